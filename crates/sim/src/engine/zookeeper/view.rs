@@ -17,8 +17,8 @@ use crate::engine::{self, Caches};
 use crate::machine::Machine;
 use crate::scenario::Node;
 use crate::view::{
-    DamageView, EntryState, EntryView, Inside, Query, SegmentView, TransactionsView, WalRow, WalView,
-    ZookeeperView,
+    DamageView, EntryState, EntryView, Inside, Query, SegmentView, TransactionsView, WalRow,
+    WalView, ZookeeperView,
 };
 
 /// Room for a file's header.
