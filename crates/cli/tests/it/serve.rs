@@ -106,7 +106,8 @@ fn a_program_s_run_with_a_crash_in_the_middle_replays_event_for_event() {
     assert_eq!(again["fingerprint"], *fingerprint, "{end}");
     assert_eq!(again["violations"], Value::Array(Vec::new()));
     let answers = again["answers"].as_array().unwrap();
-    let read = answers.iter().find(|answer| answer["command"] == "get greeting").unwrap();
+    // etcdctl asks again if the leader changed meanwhile.
+    let read = answers.iter().rfind(|answer| answer["command"] == "get greeting").unwrap();
     assert_eq!(read["output"], "greeting\nhello");
     let link = end.lines().find(|line| line.starts_with("#s1=")).unwrap();
     let opened = quorarium(&["open", link]);
