@@ -27,6 +27,8 @@ jobs:
           restore-keys: pages-
       - run: rustup toolchain install
       - run: cargo xtask dist site
+        env:
+          QUORARIUM_PROJECT: ${{ github.server_url }}/${{ github.repository }}
       - uses: actions/upload-pages-artifact@v5
         with:
           path: dist

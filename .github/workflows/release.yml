@@ -34,6 +34,8 @@ jobs:
           echo "version=$version" >> "$GITHUB_OUTPUT"
       - run: rustup toolchain install
       - run: cargo xtask dist site
+        env:
+          QUORARIUM_PROJECT: ${{ github.server_url }}/${{ github.repository }}
       - uses: actions/upload-artifact@v7
         with:
           name: site

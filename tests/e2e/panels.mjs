@@ -1,6 +1,7 @@
 // What a new visitor tries first on the panels: each does what it promises, and none shows what is not so.
 
 import { check, same, until } from "./harness.mjs";
+import { picture } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const allUp = async (visitor) => (await visitor.state()).nodes.every(({ up }) => up);
@@ -109,10 +110,13 @@ export const panels = [
         await door("A story").click();
         await page.locator(".tales li").first().waitFor();
         await page.keyboard.press("Escape");
-        await door("A server's disk").click();
+        await picture(visitor, "desktop-light", "doors");
+        await door("A broken disk").click();
         await page.getByRole("button", { name: "Back to the laboratory" }).click();
         await door("A broken promise").click();
-        await page.locator(".told", { hasText: "An answer too early" }).waitFor();
+        await page.locator(".notice").getByRole("button", { name: "When did it become inevitable?" }).waitFor();
+        await page.locator(".notice").getByRole("button", { name: "Find the fewest steps" }).waitFor();
+        await picture(visitor, "desktop-light", "door-promise");
       }),
   },
   {

@@ -20,6 +20,7 @@ import { moments } from "./moments.mjs";
 import { sharing } from "./sharing.mjs";
 import { panels } from "./panels.mjs";
 import { pictures } from "./pictures.mjs";
+import { sources } from "./sources.mjs";
 import { zookeeper } from "./zookeeper.mjs";
 import { firefox, inFirefox } from "./firefox.mjs";
 
@@ -57,7 +58,7 @@ const isWanted = ({ claim, onRequest }) =>
   words.length === 0 ? !onRequest : words.some((word) => claim.includes(word));
 
 // The longest first, so that none of them is left over at the end.
-const chosen = [looks, moments, pictures, panels, sharing, messages, zookeeper, survival, reading, damage, links, releases, keeping, tabs, session].flat().filter(isWanted);
+const chosen = [looks, sources, moments, pictures, panels, sharing, messages, zookeeper, survival, reading, damage, links, releases, keeping, tabs, session].flat().filter(isWanted);
 const together = chosen.filter(({ alone }) => !alone);
 const first = inFirefox(firefox.filter(isWanted), work).then(() => work(together));
 await Promise.all([first, ...Array.from({ length: JOBS - 1 }, () => work(together))]);

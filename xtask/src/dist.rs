@@ -57,7 +57,7 @@ fn site_address(text: &str) -> Result<String, Failure> {
     let is_address =
         |host: &str| !host.is_empty() && !host.contains(|sign| " \"<>?#".contains(sign));
     if !host.is_some_and(is_address) {
-        return Err(format!("--url {text}: wants an address such as https://lab.example/").into());
+        return Err(format!("{text}: wants an address such as https://lab.example/").into());
     }
     Ok(format!("{}/", text.trim_end_matches('/')))
 }
@@ -68,6 +68,13 @@ fn with_address(page: &str, address: &str) -> Result<String, Failure> {
     let (before, after) = page.split_once(PICTURE).ok_or("index.html has no og:image")?;
     let own = format!(r#"<meta property="og:url" content="{address}">"#);
     Ok(format!("{before}{own}{PICTURE}{address}{after}"))
+}
+
+/// The page with a link to the project.
+pub(crate) fn with_project(page: &str, address: &str) -> Result<String, Failure> {
+    const PROJECT: &str = r#"<meta name="project" content=""#;
+    let (before, after) = page.split_once(PROJECT).ok_or("index.html names no project")?;
+    Ok(format!("{before}{PROJECT}{}{after}", site_address(address)?))
 }
 
 /// The profile and target of what runs in the browser.
@@ -125,6 +132,8 @@ mod tests {
             page.contains(r#"<meta property="og:image" content="https://lab.example/a/card.png">"#)
         );
         assert!(page.contains(r#"<meta property="og:url" content="https://lab.example/a/">"#));
+        let linked = with_project(&page, "https://code.example/q").expect("it names one");
+        assert!(linked.contains(r#"<meta name="project" content="https://code.example/q/">"#));
         for wrong in ["lab.example", "https://", "https://a b/", "https://a/?x=1", "ftp://a/"] {
             assert!(site_address(wrong).is_err(), "{wrong}");
         }

@@ -18,7 +18,7 @@ const SCENARIOS: &str = "scenarios.txt";
 const GALLERY: &str = "www/gallery.txt";
 /// What Trunk leaves without a hash, and in which files each name is mentioned. Whoever is mentioned
 /// comes first: a name changes what mentions it.
-const FILES: [(&str, &[&str]); 13] = [
+const FILES: [(&str, &[&str]); 15] = [
     ("worker_bg.wasm", &["worker.js"]),
     ("worker.js", &["worker_loader.js"]),
     ("worker_loader.js", &[DOCUMENT]),
@@ -29,6 +29,8 @@ const FILES: [(&str, &[&str]); 13] = [
     ("reader.js", &["reader_loader.js"]),
     ("reader_loader.js", &[DOCUMENT]),
     (SCENARIOS, &[DOCUMENT]),
+    ("sources.txt", &[DOCUMENT]),
+    ("samples.tgz", &[DOCUMENT]),
     ("start.js", &[DOCUMENT]),
     ("theme.js", &[DOCUMENT]),
     ("card.png", &[DOCUMENT]),
@@ -41,6 +43,10 @@ pub(crate) fn run() -> Result<ExitCode, Failure> {
         folder.ok_or("Trunk calls this, and says in TRUNK_STAGING_DIR where its site is")?;
     fs::write(Path::new(&folder).join(SCENARIOS), scenarios()?)?;
     name_by_content(Path::new(&folder))?;
+    if let Ok(address) = std::env::var("QUORARIUM_PROJECT") {
+        let page = Path::new(&folder).join(DOCUMENT);
+        fs::write(&page, crate::dist::with_project(&fs::read_to_string(&page)?, &address)?)?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -127,7 +133,7 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("names-{}", std::process::id()));
         let (one, other) = (site(&folder, "one"), site(&folder, "other"));
         let changed: Vec<&String> = one.iter().filter(|name| !other.contains(name)).collect();
-        assert_eq!(one.len(), 7);
+        assert_eq!(one.len(), 9);
         assert!(matches!(changed[..], [name] if name.starts_with("worker_loader-")), "{changed:?}");
     }
 }

@@ -36,6 +36,7 @@
 
 pub mod api;
 pub mod bridge;
+mod caption;
 pub mod page;
 pub mod protocol;
 pub mod reader;

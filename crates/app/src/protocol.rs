@@ -14,12 +14,14 @@
 //! What a reply or a frame shows as acknowledged is in IndexedDB already, or
 //! [`StorageStatus`] said before that the session lives in memory.
 
+use files::report::Piece;
 use serde::{Deserialize, Serialize};
 use sim::scenario::Node;
 use sim::timeline::{Difference, Mark};
 use sim::view::{Trail, Window};
 use thiserror::Error;
 
+pub use crate::caption::Caption;
 use crate::store::sessions::Entry;
 
 /// Ties a [`Command`] to its [`Event::Reply`]; chosen by the page.
@@ -127,6 +129,29 @@ pub enum Command {
         /// Ties the reply.
         id: RequestId,
     },
+    /// Asks for [`Answer::Link`]: the same link with words of its sender.
+    Caption {
+        /// Ties the reply.
+        id: RequestId,
+        /// `#s1=…`
+        link: String,
+        /// What the sender adds.
+        caption: Caption,
+    },
+    /// Asks for [`Answer::Record`]: the log record of the request whose way is shown.
+    Record {
+        /// Ties the reply.
+        id: RequestId,
+    },
+    /// Shows another run beside this one from now on, or none.
+    Beside {
+        /// Ties the reply.
+        id: RequestId,
+        /// Which.
+        other: Option<Other>,
+    },
+    /// Goes on until a turn of this server's loop begins or ends, and pauses there.
+    NextTurn(Node),
     /// Starts another run, paused at its beginning (a scenario) or its moment (a link), in memory:
     /// the stored session stays as it is.
     Load {
@@ -225,6 +250,15 @@ pub enum Command {
     TakeOver,
 }
 
+/// A run to show beside the one on the stage.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Other {
+    /// The branch with this number.
+    Branch(u32),
+    /// The same run without its known bugs.
+    WithoutBugs,
+}
+
 /// Most events that one [`Command::Step`] runs.
 pub const STEP_EVENTS_MAX: u32 = 100_000;
 
@@ -307,6 +341,10 @@ fn number(text: &str) -> Result<u32, SpeedError> {
 pub struct Selection {
     /// A server by name (`n1`); none: frames carry the cluster alone.
     pub node: Option<String>,
+    /// Whether the logs of all servers are shown.
+    pub has_logs: bool,
+    /// Whether the server's loop is shown.
+    pub has_loop: bool,
     /// Rows of the WAL list.
     pub wal: Window,
     /// The record whose bytes are shown, as segment and offset; the newest when there is none.
@@ -485,6 +523,8 @@ pub enum Opening {
     Link {
         /// The run's fingerprint at the moment differs from the sharer's: another engine made it.
         differs: bool,
+        /// What its sender added.
+        caption: Caption,
     },
     /// From a scenario, paused at its beginning, in memory.
     Scenario,
@@ -610,6 +650,8 @@ pub enum Answer {
     Console(ConsoleAnswer),
     /// `#s1=…`
     Link(String),
+    /// A record of a log, if it is still on the disk.
+    Record(Option<Box<Piece>>),
     /// The session in short.
     State(Box<SessionState>),
     /// The way of the console's last request.

@@ -100,6 +100,7 @@ struct Shown {
     /// Its line of the table: name, events, fingerprint.
     line: String,
     /// The run as text.
+    #[cfg_attr(target_arch = "wasm32", expect(dead_code, reason = "it is compared with files"))]
     text: String,
     /// Expectations that were not met, and broken promises that the scenario does not announce.
     surprises: Vec<String>,

@@ -120,6 +120,16 @@ impl Restored {
         until: Option<Zxid>,
         length_max: i32,
     ) -> Result<(), RestoreError> {
+        self.replay_observed(logs, until, length_max, &mut |_| {})
+    }
+
+    fn replay_observed(
+        &mut self,
+        logs: &[LogFile],
+        until: Option<Zxid>,
+        length_max: i32,
+        observer: &mut dyn FnMut(&Restored),
+    ) -> Result<(), RestoreError> {
         if until.is_some_and(|until| until <= self.database.last_processed) {
             return Ok(());
         }
@@ -142,6 +152,7 @@ impl Restored {
             self.database.apply(&logged, &mut |_, _| {});
             self.replayed += 1;
             self.compare_digest(next, logged.digest);
+            observer(self);
             if until == Some(next) {
                 return Ok(());
             }
@@ -251,14 +262,20 @@ impl Files {
 
     /// What a server makes of them.
     pub fn restore(&self) -> Result<Restored, RestoreError> {
-        self.restore_with(false)
+        self.restore_with(false, &mut |_| {})
     }
 
     /// The same, perhaps with the mistake of [`ServerConfig::forgets_acls`](crate::server::ServerConfig::forgets_acls).
-    pub(crate) fn restore_with(&self, forgets_acls: bool) -> Result<Restored, RestoreError> {
+    /// `observer` sees the state after the snapshot and after each transaction.
+    pub(crate) fn restore_with(
+        &self,
+        forgets_acls: bool,
+        observer: &mut dyn FnMut(&Restored),
+    ) -> Result<Restored, RestoreError> {
         let mut restored = self.newest_snapshot(LENGTH_MAX)?;
         restored.database.tree.forgets_acls = forgets_acls;
-        restored.replay(&self.logs, None, LENGTH_MAX)?;
+        observer(&restored);
+        restored.replay_observed(&self.logs, None, LENGTH_MAX, observer)?;
         restored.database.tree.forgets_acls = false;
         Ok(restored)
     }

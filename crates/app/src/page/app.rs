@@ -13,12 +13,15 @@ use crate::page::model::page::{Page, PageEvent, Worker};
 use crate::page::model::promises::Tally;
 use crate::page::model::scene::Scene;
 use crate::page::model::search::RunSearch;
+use crate::page::model::walk::Way;
 use crate::page::panels::console::Console;
 use crate::page::panels::directory::ReadingCard;
 use crate::page::panels::events::EventLog;
+use crate::page::panels::logs::Cluster;
 use crate::page::panels::notices::{Notices, Props as NoticeProps};
 use crate::page::panels::scenarios::Sequel;
 use crate::page::panels::server::Server;
+use crate::page::panels::source::Sources;
 use crate::page::panels::stage::Stage;
 use crate::page::panels::stage::motion::SharedMotion;
 use crate::page::panels::tabs::Tabs;
@@ -47,11 +50,12 @@ pub(crate) fn App() -> Html {
     html! {
         <ContextProvider<Actions> context={actions.clone()}>
         <ContextProvider<&'static EngineText> context={EngineText::of(page.engine)}>
-            <main class="screen" data-panel={page.panel.id()} data-embedded={browser::is_embedded().to_string()}
-                inert={page.covered()}>{ panels(&actions, &page, &motion) }</main>
-            <ReadingCard reading={page.reading.clone()} />
-            { cards::over(&actions, &page) }
-            <p class="only-heard" role="status" aria-live="polite">{ &page.said }</p>
+            <ContextProvider<Sources> context={Sources(page.sources.clone())}>
+                    <main class="screen" data-panel={page.panel.id()} data-embedded={browser::is_embedded().to_string()} inert={page.covered()}>{ panels(&actions, &page, &motion) }</main>
+                    <ReadingCard reading={page.reading.clone()} />
+                    { cards::over(&actions, &page) }
+                    <p class="only-heard" role="status" aria-live="polite">{ &page.said }</p>
+                </ContextProvider<Sources>>
         </ContextProvider<&'static EngineText>>
         </ContextProvider<Actions>>
     }
@@ -103,17 +107,21 @@ fn panels(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     let told = scene.and_then(|scene| scene.narration.as_ref());
     let notices = NoticeProps {
         // A story begins with its own words, and speaks of the promises that it breaks.
-        opening: page
-            .opening
-            .clone()
-            .filter(|opening| told.is_none() || *opening != Opening::Scenario),
+        opening: page.opening.clone().filter(|opening| {
+            (told.is_none() && scene.is_none_or(|scene| scene.violations.is_empty()))
+                || *opening != Opening::Scenario
+        }),
         storage: page.storage.clone(),
         refusal: page.refusal.clone().map(AttrValue::from),
-        violation: page.new_violation().filter(|_| told.is_none()).cloned(),
+        violation: page
+            .new_violation()
+            .filter(|_| told.is_none() && page.search.is_none())
+            .cloned(),
         search: page.search.clone(),
         visiting: page.visiting() && !browser::is_embedded(),
     };
     let covered = notices.any();
+    let way = Rc::new(scene.map(|scene| page.walk.way(scene)).unwrap_or_default());
     if browser::is_embedded() {
         return html! {
             <>
@@ -121,22 +129,23 @@ fn panels(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
                     { glyph::mark() }{ words::NAME }{ " ↗" }</a></header>
                 { transport(scene) }
                 { strip(actions, page) }
-                { stage(page, motion, covered) }
+                { stage(page, motion, covered, &way) }
                 <Notices ..notices />
-                { trail(scene) }
+                { trail(page, &way) }
             </>
         };
     }
     html! {
         <>
-            <TopBar engine={EngineText::of(page.engine)} version={page.version.clone()} servers={scene.map(|scene| scene.nodes.len())} storage={page.storage.clone()} theme={page.theme} visiting={page.visiting()} />
+            <TopBar engine={EngineText::of(page.engine)} version={page.version.clone()} servers={scene.map(|scene| scene.nodes.len())} storage={page.storage.clone()} theme={page.theme} has_sources={page.sources.is_some()} visiting={page.visiting()} />
             { transport(scene) }
             { strip(actions, page) }
-            { stage(page, motion, covered) }
+            { stage(page, motion, covered, &way) }
             <Notices ..notices />
             <Tabs class="panel-tabs" panels={page.engine.panels} shown={page.panel} label={words::PANELS} />
-            <Server node={page.looked_at().cloned().map(Rc::new)} depth={page.depth().cloned()} inspected={page.inspected.clone()} />
-            { trail(scene) }
+            <Server node={page.looked_at().cloned().map(Rc::new)} depth={page.depth().cloned()} inspected={page.inspected.clone()}
+                logs={scene.filter(|scene| !scene.logs.is_empty()).map(Cluster::of)} />
+            { trail(page, &way) }
             <Console transcript={page.console.clone()} verbs={page.verbs.clone()} servers={page.servers.clone()} keys={page.keys.clone()}
                 clients={scene.map(|scene| scene.clients.clone())}
                 promises={scene.map(|scene| Tally::of(&scene.promises)).unwrap_or_default()}
@@ -152,11 +161,10 @@ fn transport(scene: Option<&Scene>) -> Html {
     html! { <Transport {playback} {now_ns} {event} ready={scene.is_some()} /> }
 }
 
-fn trail(scene: Option<&Scene>) -> Html {
-    let event = scene.filter(|scene| scene.playback.span.is_earlier).map(|scene| scene.event);
-    let (trail, whole) = scene
-        .map_or_else(Default::default, |scene| (scene.trail.clone(), scene.whole_trail.clone()));
-    html! { <TrailStrip {trail} {whole} {event} /> }
+fn trail(page: &Page, way: &Rc<Way>) -> Html {
+    let trail =
+        page.scene.as_ref().and_then(|scene| scene.trail.clone().or(scene.whole_trail.clone()));
+    html! { <TrailStrip {trail} way={way.clone()} is_playing={page.walk.is_playing} /> }
 }
 
 fn strip(actions: &Actions, page: &Page) -> Html {
@@ -169,7 +177,7 @@ fn strip(actions: &Actions, page: &Page) -> Html {
     timeline::strip(actions, &shown)
 }
 
-fn stage(page: &Page, motion: &SharedMotion, noticed: bool) -> Html {
+fn stage(page: &Page, motion: &SharedMotion, noticed: bool, way: &Rc<Way>) -> Html {
     let Some(scene) = &page.scene else {
         let waits = page.worker == Worker::Starting || !noticed;
         return html! {
@@ -179,6 +187,7 @@ fn stage(page: &Page, motion: &SharedMotion, noticed: bool) -> Html {
     html! {
         <Stage scene={scene.clone()} selected={page.looked_at().map(|node| node.node)}
             marked={page.marked.clone()} partition={page.partition_line().map(AttrValue::from)} possible={Possible::on(page)}
-            picked={page.picked_message().cloned()} hint={page.hint()} sequel={Sequel::of(page)} motion={motion.clone()} {noticed} />
+            picked={page.picked_message().cloned()} hint={page.hint()} sequel={Sequel::of(page)} motion={motion.clone()} {noticed}
+            is_first_look={page.is_first_look()} way={way.clone()} walk={page.walk.clone()} />
     }
 }

@@ -27,6 +27,10 @@ const RESTORED: &str = "The snapshot was restored as by `etcdctl snapshot restor
 const DEFAULTS: &str =
     "Flags are not in the files: they have the defaults of etcd 3.4.34, and URLs of their own.";
 
+const ALONE: &str = "This server boots from your files, alone, with the defaults of ZooKeeper 3.8. The clients of its sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file.";
+/// Where a simulated ZooKeeper has its files. This program is built without that engine, so it cannot ask.
+const ZOOKEEPER_DIR: &str = "/var/lib/zookeeper/version-2";
+
 /// A directory and what is known of its member.
 struct Member {
     directory: DataDir,
@@ -40,6 +44,20 @@ pub fn boot(files: &[DataFile]) -> Told {
     bootable(files).map_or_else(Told::Refused, |session| Told::Bootable(Box::new(session)))
 }
 
+/// The same for a directory of ZooKeeper: snapshots and log lie in one folder, wherever they came from.
+pub fn boot_zookeeper(directory: &zookeeper::datadir::DataDir) -> Told {
+    let files = directory.database();
+    let files =
+        files.snapshots.iter().map(|one| &one.file).chain(files.logs.iter().map(|one| &one.file));
+    let files: Vec<DataFile> = files
+        .map(|file| file.at(file.path.rsplit('/').next().unwrap_or_default().to_owned()))
+        .collect();
+    let said = Booted { said: ALONE.to_owned(), is_short: false };
+    let file = disk_of(&files, ZOOKEEPER_DIR)
+        .and_then(|disk| session("cluster zookeeper nodes=1 seed=1", vec![disk]));
+    file.map_or_else(Told::Refused, |file| Told::Bootable(Box::new(Bootable { file, said })))
+}
+
 fn bootable(files: &[DataFile]) -> Result<Bootable, String> {
     let mut members = Vec::new();
     for directory in directories(files)? {
@@ -48,7 +66,7 @@ fn bootable(files: &[DataFile]) -> Result<Bootable, String> {
     ordered::sort_by(&mut members, |one, other| one.name().cmp(other.name()));
     check(&members)?;
     let disks: Result<Vec<Disk>, String> =
-        members.iter().map(|member| disk_of(&member.directory)).collect();
+        members.iter().map(|member| disk_of(member.directory.files(), DATA_DIR)).collect();
     let said = Booted { said: said(&members), is_short: is_short(&members) };
     Ok(Bootable { file: session(&cluster(&members), disks?)?, said })
 }
@@ -168,10 +186,10 @@ fn cluster(members: &[Member]) -> String {
 }
 
 /// The files on a disk, where a server looks for them. Holes stay holes.
-fn disk_of(directory: &DataDir) -> Result<Disk, String> {
+fn disk_of(files: &[DataFile], folder: &str) -> Result<Disk, String> {
     let mut disk = Disk::new(DISK_BYTES);
-    for file in directory.files() {
-        let path = format!("{DATA_DIR}/{}", file.path);
+    for file in files {
+        let path = format!("{folder}/{}", file.path);
         let copied = copy(file, &path, &mut disk);
         copied.map_err(|error| format!("{}: {error}", file.path))?;
     }

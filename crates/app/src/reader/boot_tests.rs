@@ -32,7 +32,7 @@ fn files_of(world: &World, nodes: &[u32]) -> Vec<DataFile> {
     nodes.iter().flat_map(files).collect()
 }
 
-fn lived(text: &str) -> World {
+pub(super) fn lived(text: &str) -> World {
     let scenario = Scenario::parse(text).expect("well-formed");
     let mut world = World::of_scenario(&scenario);
     world.run_until(8 * SECOND_NS);
@@ -47,7 +47,7 @@ fn session(files: &[DataFile]) -> Bootable {
 }
 
 /// The world as the stage has it, after a few seconds.
-fn revived(session: &Bootable) -> World {
+pub(super) fn revived(session: &Bootable) -> World {
     let records = file::unpack(&session.file).expect("our own file");
     let stored = Stored::from_records(&records).expect("it is whole").expect("it is there");
     let revived = revive(stored).expect("it goes on");
@@ -56,7 +56,7 @@ fn revived(session: &Bootable) -> World {
     world
 }
 
-fn act(world: &mut World, line: &str) {
+pub(super) fn act(world: &mut World, line: &str) {
     let action = parse_command(line, world.spec().context()).expect("well-formed");
     world.perform(action);
 }

@@ -46,4 +46,6 @@ mod picture_tests;
 #[cfg(test)]
 mod rewrite_tests;
 #[cfg(test)]
+mod sample_tests;
+#[cfg(test)]
 mod tests;

@@ -14,18 +14,18 @@ fn open(name: &str, bytes: Vec<u8>) -> Directory {
     Directory::open(name, vec![Dropped::new(name, bytes)], "").expect(name)
 }
 
-fn repaired(directory: &Directory) -> Result<Rewritten, String> {
+pub(super) fn repaired(directory: &Directory) -> Result<Rewritten, String> {
     directory.rewrite(&Rewrite::Repair { release: String::new() })
 }
 
 /// The new file, opened as a visitor opens it who has saved it.
-fn reopened(made: &Rewritten) -> Directory {
+pub(super) fn reopened(made: &Rewritten) -> Directory {
     let mut bytes = Vec::new();
     made.write(1_600_000_000, &mut bytes).expect("in memory");
     open(&made.name, bytes)
 }
 
-fn verdict(directory: &mut Directory) -> Findings {
+pub(super) fn verdict(directory: &mut Directory) -> Findings {
     match directory.answer(&Question::Verify { release: String::new() }) {
         Told::Verified(verdict) => *verdict,
         other => panic!("{other:?}"),
@@ -54,7 +54,7 @@ fn fixture(name: &str) -> Directory {
     open(name, fs::read(format!("{folder}/{name}")).expect("it is in the repository"))
 }
 
-fn lines(notes: &[Note], kind: NoteKind) -> Vec<&str> {
+pub(super) fn lines(notes: &[Note], kind: NoteKind) -> Vec<&str> {
     notes.iter().filter(|note| note.kind == kind).map(|note| note.text.as_str()).collect()
 }
 

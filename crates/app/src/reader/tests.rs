@@ -23,9 +23,9 @@ const SCENARIO: &str = "cluster etcd nodes=1 seed=7
 ";
 
 /// A file, before it is dropped.
-struct Written {
-    path: String,
-    bytes: Vec<u8>,
+pub(super) struct Written {
+    pub(super) path: String,
+    pub(super) bytes: Vec<u8>,
 }
 
 fn open(name: &str, files: Vec<Written>) -> Result<Opened, OpenError> {
@@ -413,7 +413,7 @@ fn the_fixtures_of_the_page_are_written() {
     std::fs::write(format!("{FIXTURES}/zookeeper.tar.gz"), archive(&files)).expect("as above");
 }
 
-fn archive(files: &[Written]) -> Vec<u8> {
+pub(super) fn archive(files: &[Written]) -> Vec<u8> {
     let gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::best());
     let mut tar = tar::Builder::new(gzip);
     for file in files {

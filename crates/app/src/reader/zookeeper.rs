@@ -99,9 +99,7 @@ impl Zookeeper {
                 Err(why) => Told::Refused(why),
             },
             Question::Make(_) => Told::Refused(REWRITES.to_owned()),
-            Question::Boot => {
-                Told::Refused("only directories of etcd boot as a cluster here".to_owned())
-            }
+            Question::Boot => super::boot::boot_zookeeper(&self.directory),
             Question::At { .. }
             | Question::Keys { .. }
             | Question::Key { .. }
@@ -168,6 +166,7 @@ impl Zookeeper {
             index: zxid.map(self::number),
             term: None,
             crc: crc.unwrap_or_default(),
+            is_header: false,
             crc_ok: zxid.is_some(),
             synced: true,
             piece: Piece { offset, length, kind, summary, bytes, fields, ..Piece::default() },

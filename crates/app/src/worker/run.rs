@@ -3,19 +3,21 @@
 //! Nothing here knows of storage or of a browser. A turn runs events until the playhead or the
 //! caller's patience is reached, so that no world, however busy, hangs the worker.
 
+use files::report::Piece;
 use sim::console::{self, Entered};
 use sim::engine::Engine;
 use sim::link::Link;
 use sim::scenario::{Group, Node, find_verb, read_command, verbs};
-use sim::timeline::{MAIN, Mark, Timeline, Wanted};
+use sim::timeline::{Beside, MAIN, Mark, Timeline, Wanted};
 use sim::view::{Condition, NarrationView, Query, Role, Trail, View, Viewer, Window, contents};
 use sim::world::{Guess, Performed, World};
 
 use super::journal::Journal;
 use super::playhead::Playhead;
 use crate::protocol::{
-    Answer, BranchAct, BranchView, ConsoleAnswer, Event, Frame, NodeState, Playback, ROWS_MAX,
-    Refusal, RequestId, STEP_EVENTS_MAX, Selection, SessionState, Span, Speed, Usage,
+    Answer, BranchAct, BranchView, Caption, ConsoleAnswer, Event, Frame, NodeState, Other,
+    Playback, ROWS_MAX, Refusal, RequestId, STEP_EVENTS_MAX, Selection, SessionState, Span, Speed,
+    Usage,
 };
 
 /// Events between two looks at the clock and at the console's answers.
@@ -45,6 +47,8 @@ pub struct Run {
     /// The console's lines.
     pub journal: Journal,
     timeline: Timeline,
+    /// The run that is shown beside this one.
+    beside: Option<Beside>,
     viewer: Viewer,
     query: Query,
     playhead: Playhead,
@@ -96,6 +100,8 @@ struct Goal {
     marks: usize,
     /// Whether a question on the way ends it.
     is_asked: bool,
+    /// It ends as soon as this server's loop is not at this step any more.
+    turn: Option<(Node, Option<u64>)>,
 }
 
 impl Run {
@@ -105,6 +111,7 @@ impl Run {
             journal: Journal::default(),
             playhead: Playhead::at(world.now_ns(), Speed::DEFAULT),
             timeline: Timeline::new(world),
+            beside: None,
             viewer: Viewer::new(),
             query: Query::default(),
             playing,
@@ -149,12 +156,16 @@ impl Run {
 
     /// Whether a turn would do anything.
     pub fn is_moving(&self) -> bool {
-        self.playing || self.goal.is_some() || self.is_driven()
+        self.playing || self.goal.is_some() || self.is_driven() || self.is_beside_behind()
     }
 
     /// Whether a jump to an event is under way.
     pub fn is_travelling(&self) -> bool {
         self.goal.is_some()
+    }
+
+    fn is_beside_behind(&self) -> bool {
+        self.beside.as_ref().is_some_and(|beside| beside.is_behind(self.clock_ns()))
     }
 
     fn is_driven(&self) -> bool {
@@ -224,6 +235,8 @@ impl Run {
         let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
         self.query = Query {
             node: selection.node.as_deref().and_then(|name| self.node_named(name)),
+            has_logs: selection.has_logs,
+            has_loop: selection.has_loop,
             log: window(selection.log),
             entry: selection.entry,
             wal: window(selection.wal),
@@ -267,7 +280,7 @@ impl Run {
     /// Pauses and goes to a moment; whether there is such a one.
     pub fn look_for(&mut self, id: Option<RequestId>, wanted: Wanted) -> bool {
         let Some(moment) = self.timeline.look_for(wanted) else { return false };
-        self.set_out(Goal { id, moment, marks: usize::MAX, is_asked: false });
+        self.set_out(Goal { id, moment, marks: usize::MAX, is_asked: false, turn: None });
         true
     }
 
@@ -281,11 +294,24 @@ impl Run {
         let marks = marks.len();
         self.timeline.look_at_newest();
         let moment = Wanted::Time(self.world().now_ns() + QUIET_NS);
-        self.set_out(Goal { id: None, moment, marks, is_asked: true });
+        self.set_out(Goal { id: None, moment, marks, is_asked: true, turn: None });
+    }
+
+    /// Pauses and goes on until a turn of a server's loop begins or ends.
+    pub fn next_turn(&mut self, node: Node) {
+        let (moment, turn) =
+            (Wanted::Time(self.shown().now_ns() + QUIET_NS), Some((node, self.turns(node))));
+        self.set_out(Goal { id: None, moment, marks: usize::MAX, is_asked: true, turn });
+    }
+
+    fn turns(&self, node: Node) -> Option<u64> {
+        Some(self.shown().machines().get(node.index())?.server()?.turns())
     }
 
     fn is_ahead(&self, goal: &Goal) -> bool {
-        goal.moment.is_ahead_of(self.shown()) && self.timeline.branch().marks().len() <= goal.marks
+        goal.moment.is_ahead_of(self.shown())
+            && self.timeline.branch().marks().len() <= goal.marks
+            && goal.turn.is_none_or(|(node, turns)| self.turns(node) == turns)
     }
 
     fn set_out(&mut self, goal: Goal) {
@@ -422,7 +448,7 @@ impl Run {
     pub fn turn(&mut self, elapsed_ns: u64, out_of_time: &mut dyn FnMut() -> bool) -> Vec<Reply> {
         let mut replies = std::mem::take(&mut self.unanswered);
         let stops = self.stops();
-        if self.playing {
+        if self.playing && !self.is_beside_behind() {
             self.advance(elapsed_ns);
         }
         let mut finished = false;
@@ -443,6 +469,10 @@ impl Run {
             // A visitor who has gone back is asked again.
             let stops = self.stops();
             self.guesses.retain(|(stop, _)| *stop < stops);
+        }
+        let clock_ns = self.clock_ns();
+        if let Some(beside) = &mut self.beside {
+            beside.follow(&self.timeline, clock_ns, out_of_time);
         }
         if !self.behind {
             self.recall();
@@ -657,8 +687,33 @@ impl Run {
         view.cluster.now_ns = self.clock_ns();
         view.cluster.narration = self.narration();
         view.whole_trail = self.whole_trail(view.trail.as_ref());
+        if let Some(beside) = &mut self.beside {
+            let name = Some(self.timeline.branch().name.clone());
+            view.sides = vec![self.viewer.side(self.timeline.shown(), name), beside.view()];
+        }
         let frame = Frame { number: self.frames, playback: self.playback(stalled), view };
         frame.encode().expect("a picture is plain data")
+    }
+
+    /// Shows another run beside this one from now on, or none.
+    pub fn show_beside(&mut self, other: Option<Other>) -> Result<Answer, Refusal> {
+        let beside = other.map(|other| match other {
+            Other::Branch(id) => {
+                Beside::branch(&self.timeline, id).ok_or("there is no such branch")
+            }
+            Other::WithoutBugs => Beside::without_bugs(&self.timeline)
+                .ok_or("this run cannot be played again from its beginning"),
+        });
+        self.beside =
+            beside.transpose().map_err(|why| Refusal::NotPossible { message: why.to_owned() })?;
+        Ok(Answer::Done)
+    }
+
+    /// Finds the first log record of the request whose way is shown. The newest moment has it before an earlier one does.
+    pub fn record(&self) -> Option<Box<Piece>> {
+        let trail = self.world().trails().of(self.trail()?.request)?;
+        let (node, place) = trail.steps.iter().find_map(|step| step.node.zip(step.record))?;
+        Viewer::new().record(self.world(), node, place, trail.index?).map(Box::new)
     }
 
     /// All that the run knows of a request's way, where an earlier moment is looked at.
@@ -725,6 +780,12 @@ impl Run {
             .encode()
             .map_err(|error| Refusal::Link { message: error.to_string() })
     }
+}
+
+/// Adds the sender's words to a link.
+pub fn captioned(link: &str, caption: &Caption) -> Result<Answer, Refusal> {
+    let link = Link::decode(link).and_then(|link| Link { view: caption.encode(), ..link }.encode());
+    link.map(Answer::Link).map_err(|error| Refusal::Link { message: error.to_string() })
 }
 
 fn role(role: Role) -> &'static str {

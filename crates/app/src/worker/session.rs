@@ -6,7 +6,7 @@
 use super::keeper::{self, Keeper, Released};
 use sim::timeline::Wanted;
 
-use super::run::{Reply, Run};
+use super::run::{Reply, Run, captioned};
 use crate::protocol::{
     Answer, Command, ConsoleLine, Event, MemoryReason, Refusal, RequestId, StorageStatus,
 };
@@ -230,24 +230,21 @@ impl Session {
                 }
             }
             Command::NextMark => self.run.next_mark(),
+            Command::NextTurn(node) => self.run.next_turn(node),
             Command::Newest => self.run.return_to_newest(),
             Command::Text { id } => {
-                let text = self.run.world().recorded().to_string();
-                self.reply((id, Ok(Answer::Text(text))));
+                self.reply((id, Ok(Answer::Text(self.run.world().recorded().to_string()))));
             }
-            Command::Marks { id } => {
-                let marks = self.run.marks();
-                self.reply((id, Ok(Answer::Marks(marks))));
+            Command::Marks { id } => self.reply((id, Ok(Answer::Marks(self.run.marks())))),
+            Command::Record { id } => self.reply((id, Ok(Answer::Record(self.run.record())))),
+            Command::Beside { id, other } => {
+                let shown = self.run.show_beside(other);
+                self.reply((id, shown));
             }
+            Command::Caption { id, link, caption } => self.reply((id, captioned(&link, &caption))),
             Command::Select(selection) => self.run.select(&selection),
-            Command::Link { id } => {
-                let link = self.run.link().map(Answer::Link);
-                self.reply((id, link));
-            }
-            Command::Disk { id, node } => {
-                let disk = self.run.disk(node);
-                self.answer(vec![(id, disk)]);
-            }
+            Command::Link { id } => self.reply((id, self.run.link().map(Answer::Link))),
+            Command::Disk { id, node } => self.answer(vec![(id, self.run.disk(node))]),
             Command::State { id } => {
                 let state = Answer::State(Box::new(self.run.state()));
                 self.reply((id, Ok(state)));

@@ -228,6 +228,9 @@ impl Shell {
             | Command::Marks { id }
             | Command::Text { id }
             | Command::Link { id }
+            | Command::Caption { id, .. }
+            | Command::Record { id }
+            | Command::Beside { id, .. }
             | Command::Flushed { id }
             | Command::Save { id }
             | Command::State { id }
@@ -255,6 +258,7 @@ impl Shell {
             | Command::Pause
             | Command::SeekTime { .. }
             | Command::NextMark
+            | Command::NextTurn(_)
             | Command::Newest
             | Command::Select(_) => {}
         }

@@ -63,6 +63,7 @@ mod snapshot;
 mod starting;
 mod stopping;
 mod transfer;
+mod turns;
 mod view;
 mod warnings;
 
@@ -80,6 +81,7 @@ pub use past::{FOUNDATION, write_past};
 pub use recovery::BootStep;
 pub use stopping::TERMINATED;
 pub use transfer::{SnapshotMessage, SnapshotStatus};
+pub use turns::Turn;
 pub use view::{LogView, Phase, Ticks, View};
 pub use warnings::Warning;
 

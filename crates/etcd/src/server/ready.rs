@@ -43,6 +43,7 @@ impl Running {
     ) -> Result<(), Fatal> {
         let mut ready = self.node.ready()?;
         self.tell_role(now_ns, &ready, effects);
+        self.turns.begin(&ready, self.told.soft.role == Role::Leader);
         for state in &ready.read_states {
             self.reads.confirmed(&state.request_context, state.index);
         }

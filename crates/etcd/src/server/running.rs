@@ -25,6 +25,7 @@ use super::snapshot::Snapshots;
 use super::starting::Starting;
 use super::stopping::Stopping;
 use super::transfer::Transfers;
+use super::turns::Turns;
 use super::warnings::Delays;
 use super::{Effects, Fatal, Input, ServerConfig};
 use crate::apply::Applier;
@@ -76,6 +77,7 @@ pub(super) struct Running {
     pub(super) log_work: Vec<(RequestId, LogWork)>,
     /// What the raft log lost last, for pictures of it.
     pub(super) dropped: Option<Dropped>,
+    pub(super) turns: Turns,
     pub(super) transfers: Transfers,
     pub(super) purge: Purge,
     pub(super) corruption: Corruption,
@@ -156,6 +158,7 @@ impl Running {
             snapshots: Snapshots::after(snapshot),
             log_work: Vec::new(),
             dropped: None,
+            turns: Turns::default(),
             transfers: Transfers::default(),
             purge: Purge::default(),
             corruption: Corruption::at_start(now_ns, config.corrupt_check_ns),

@@ -6,7 +6,7 @@ use raft::{BasicStatus, Entry, EntryId, Role, Status};
 
 use super::log_work::Dropped;
 use super::running::Running;
-use super::{Server, ServerConfig, State};
+use super::{Server, ServerConfig, State, Turn};
 use crate::membership::Cluster;
 use crate::mvcc::{DiskBackend, Store};
 use crate::wal::Wal;
@@ -139,6 +139,11 @@ impl<'a> View<'a> {
     /// What the raft log lost last.
     pub fn dropped(self) -> Option<&'a Dropped> {
         self.running()?.dropped.as_ref()
+    }
+
+    /// The last turns of its loop, oldest first. The newest one has ended unless [`View::is_syncing`].
+    pub fn turns(self) -> &'a [Turn] {
+        self.running().map_or(&[], |running| running.turns.all())
     }
 
     /// The term of the entry at an index, from the one before the first to the last.

@@ -215,6 +215,11 @@ pub trait Packet {
 
     /// Its name, its term (0 for none) and a few words.
     fn words(&self) -> (String, u64, String);
+
+    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    fn source(&self) -> &'static str {
+        ""
+    }
 }
 
 /// Part of a message in a request. Who asked waits for the end and notices when either is lost.
@@ -246,6 +251,9 @@ pub trait Event {
 
     /// What people want to read of it.
     fn words(&self) -> Option<(Tone, String)>;
+
+    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    fn source(&self) -> &'static str;
 
     /// Whether people want to go back to it; then there are words for it too.
     fn mark(&self) -> Option<MarkKind>;

@@ -12,7 +12,7 @@ use crate::machine::{Machine, Start};
 use crate::rng::Stream;
 use crate::scenario::verb::Verb;
 use crate::scenario::{ClusterSpec, Node};
-use crate::view::{Inside, Query, WalView};
+use crate::view::{Inside, LogView, Query, WalView};
 
 /// What is known of an engine before any of its processes runs.
 pub struct Engine {
@@ -61,6 +61,8 @@ pub struct Engine {
     pub(crate) checks: fn(&[Machine]) -> Checks,
     /// What panels show of a server.
     pub(crate) inside: fn(&mut Caches, &Machine, &Query) -> (WalView, Inside),
+    /// The outline of a server's log; `None` if servers have no common log.
+    pub(crate) log: Option<fn(&mut Caches, &Machine) -> LogView>,
 }
 
 impl Engine {

@@ -48,6 +48,11 @@ pub trait Process {
     /// The proposals that these entries of its log carry.
     fn proposals(&self, entries: Range<u64>) -> Vec<Proposed>;
 
+    /// Grows when a turn of its loop begins or ends, if it has such a loop.
+    fn turns(&self) -> u64 {
+        0
+    }
+
     /// How far its compactions have come.
     fn compactions(&self) -> Compactions {
         Compactions::default()

@@ -6,6 +6,7 @@
 //!
 //! Nothing of this is part of a run: the same scenario has the same fingerprint with and without a timeline.
 
+mod beside;
 mod compare;
 mod find;
 mod history;
@@ -14,6 +15,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub use beside::Beside;
 pub use compare::{Difference, compare};
 pub use find::Wanted;
 pub use history::{History, MOMENTS_MAX};

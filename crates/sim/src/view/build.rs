@@ -1,15 +1,17 @@
 //! Making pictures of the world.
 
+use files::report::Piece;
+
 use super::cluster::{
     ClientsView, ClusterView, Condition, Endpoint, ExpectationView, LoadView, LossView,
     MessageClass, MessageView, NodeView, OperationView, PromiseView, WatcherView,
 };
-use super::{Query, View, inside, text};
-use crate::check::Promise;
+use super::{LogView, Query, SideView, View, Window, inside, text};
+use crate::check::{Promise, State};
 use crate::client::{Clients, Ended, Operation, Stage, Watcher};
-use crate::engine::Caches;
+use crate::engine::{Caches, RecordPlace};
 use crate::judge::Judgement;
-use crate::machine::Power;
+use crate::machine::{Machine, Power};
 use crate::network::{Flight, Loss};
 use crate::scenario::{Action, Node};
 use crate::workload::Shown;
@@ -41,7 +43,67 @@ impl Viewer {
             let summary = cluster.nodes[node.index()].clone();
             inside::server(&mut self.caches, world, node, summary, query)
         });
-        View { cluster, server, trail: world.trails().last().cloned(), whole_trail: None }
+        let logs = if query.has_logs { self.logs(world) } else { Vec::new() };
+        let trail = world.trails().last().cloned();
+        View { cluster, logs, sides: Vec::new(), server, trail, whole_trail: None }
+    }
+
+    /// Outlines a run.
+    pub fn side(&mut self, world: &World, branch: Option<String>) -> SideView {
+        let operations = world.operations();
+        let is_broken = |promise: &PromiseView| matches!(promise.state, State::Broken { .. });
+        SideView {
+            branch,
+            nodes: nodes(world),
+            logs: self.logs(world),
+            operations: [operations.acknowledged, operations.failed, operations.unknown],
+            broken: promises(world)
+                .into_iter()
+                .filter(is_broken)
+                .map(|promise| promise.id)
+                .collect(),
+        }
+    }
+
+    /// Finds the record of an entry among those that a server appended together.
+    pub fn record(
+        &mut self,
+        world: &World,
+        node: Node,
+        place: RecordPlace,
+        index: u64,
+    ) -> Option<Piece> {
+        let (machine, hidden) = (world.machines().get(node.index())?, Window { first: 0, rows: 0 });
+        let mut query =
+            Query { log: hidden, wal: hidden, keys: hidden, steps: hidden, ..Query::default() };
+        let mut offset = place.offset;
+        while offset < place.offset + place.length {
+            query.record = Some((place.segment, offset));
+            let (wal, _) = (world.spec().engine.engine().inside)(&mut self.caches, machine, &query);
+            let (_, row) = wal.record.filter(|(_, row)| row.piece.offset == offset)?;
+            if row.index == Some(index) {
+                return Some(row.piece);
+            }
+            offset += row.piece.length;
+        }
+        None
+    }
+
+    /// Outlines all logs. Who votes is known to the server that has applied most.
+    fn logs(&mut self, world: &World) -> Vec<LogView> {
+        let Some(outline) = world.spec().engine.engine().log else { return Vec::new() };
+        let servers = world.machines().iter().filter_map(Machine::server);
+        let members =
+            servers.max_by_key(|server| server.status().applied).map(|server| server.members());
+        let members = members.filter(|members| !members.is_empty());
+        let log = |machine: &Machine| {
+            let is_voter = match &members {
+                Some(members) => members.contains(&(machine.node(), true)),
+                None => machine.has_log() && !machine.last_status().is_learner,
+            };
+            LogView { is_voter, ..outline(&mut self.caches, machine) }
+        };
+        world.machines().iter().map(log).collect()
     }
 }
 
@@ -52,7 +114,8 @@ pub fn cluster(world: &World) -> ClusterView {
         event: world.event(),
         fingerprint: world.fingerprint(),
         tick_ns: world.spec().tick_ns,
-        nodes: (0..world.machines().len()).map(|index| node(world, Node::at(index))).collect(),
+        nodes: nodes(world),
+        has_bugs: world.has_bugs(),
         leader: world.leader(),
         groups: world.network().groups(),
         network_rules: world.network().rules(),
@@ -75,6 +138,10 @@ fn promises(world: &World) -> Vec<PromiseView> {
         state: found.state(*promise),
     };
     world.checks().promises().iter().map(view).collect()
+}
+
+fn nodes(world: &World) -> Vec<NodeView> {
+    (0..world.machines().len()).map(|index| node(world, Node::at(index))).collect()
 }
 
 fn node(world: &World, node: Node) -> NodeView {
@@ -118,6 +185,7 @@ fn messages(world: &World) -> Vec<MessageView> {
             to: Endpoint::Node(flight.to),
             class,
             is_response: flight.message.is_response(),
+            source: flight.message.source().to_owned(),
             kind,
             term,
             label,
@@ -159,6 +227,7 @@ fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {
         to,
         class,
         is_response: class == MessageClass::Reply,
+        source: String::new(),
         kind: operation.command.verb().to_owned(),
         term: 0,
         label: operation.command.to_string(),

@@ -21,6 +21,8 @@ pub struct ClusterView {
     pub tick_ns: u64,
     /// In the order of their numbers.
     pub nodes: Vec<NodeView>,
+    /// Whether a known bug is switched on.
+    pub has_bugs: bool,
     /// Who leads with the highest term, of those that are up.
     pub leader: Option<Node>,
     /// The groups that hear each other; one group when the network is whole.
@@ -209,6 +211,8 @@ pub struct MessageView {
     pub class: MessageClass,
     /// Whether it answers another one.
     pub is_response: bool,
+    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    pub source: String,
     /// `MsgApp`, or the client's verb.
     pub kind: String,
     /// Raft term; 0 for clients.
@@ -321,6 +325,8 @@ pub struct LogLine {
     pub node: Option<Node>,
     /// What it means.
     pub tone: Tone,
+    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    pub source: String,
     /// In words.
     pub text: String,
 }

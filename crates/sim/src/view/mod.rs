@@ -10,11 +10,14 @@ mod cluster;
 mod directory;
 mod history;
 mod inside;
+mod logs;
 mod own;
 mod recovery;
 mod server;
+mod side;
 mod text;
 mod trail;
+mod turns;
 
 use std::ops::Range;
 
@@ -37,24 +40,32 @@ pub use history::{
     ChangeView, CompactionStage, CompactionView, Fate, HistoryView, KeyHistory, RoomView,
 };
 pub use inside::contents;
+pub use logs::LogView;
 pub use own::{
-    SessionClient, SessionView, SessionsView, SnapshotView, SnapshotsView, TransactionsView,
-    TreeView, ZnodeView, ZookeeperView,
+    QueueView, SessionClient, SessionView, SessionsView, SnapshotView, SnapshotsView,
+    TransactionsView, TreeView, ZnodeView, ZookeeperView,
 };
-pub use recovery::{Recovered, RecoveryView, StepKind, StepView};
+pub(crate) use recovery::Steps;
+pub use recovery::{Rebuilt, RebuiltLog, RebuiltTree, Recovered, RecoveryView, StepKind, StepView};
 pub use server::{
     DamageView, DiskView, DroppedBy, DroppedView, EntryState, EntryView, EtcdView, FileView,
     Inside, KeyRevision, KeyView, RaftView, SegmentView, ServerView, StoreView, WalRow, WalView,
 };
+pub use side::SideView;
 pub(crate) use text::is_notable;
 pub use text::{message_words, said_of};
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
+pub use turns::{LoopView, MemberView, ProgressView, TurnView};
 
 /// One picture of the world.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct View {
     /// All servers and what travels between them.
     pub cluster: ClusterView,
+    /// The logs of all servers, if they were asked for.
+    pub logs: Vec<LogView>,
+    /// This run and another one, while they are compared.
+    pub sides: Vec<SideView>,
     /// The selected server.
     pub server: Option<ServerView>,
     /// How the last console request travelled.
@@ -68,6 +79,10 @@ pub struct View {
 pub struct Query {
     /// The server; `None` for the cluster alone.
     pub node: Option<Node>,
+    /// Whether the logs of all servers are wanted.
+    pub has_logs: bool,
+    /// Whether the server's loop is wanted.
+    pub has_loop: bool,
     /// Entries of the raft log.
     pub log: Window,
     /// The index of one of them; the newest when there is none.

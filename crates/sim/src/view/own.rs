@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::recovery::RecoveryView;
 use super::server::EntryView;
 
 /// What a server of ZooKeeper has.
@@ -15,6 +16,19 @@ pub struct ZookeeperView {
     pub sessions: SessionsView,
     /// The snapshots on its disk.
     pub snapshots: SnapshotsView,
+    /// Transactions on their way to the disk.
+    pub queue: QueueView,
+    /// How it started last, if that is known.
+    pub recovery: Option<RecoveryView>,
+}
+
+/// Transactions that are prepared and not yet applied.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QueueView {
+    /// Number of those that wait for the next batch.
+    pub queued: u64,
+    /// Number of those that are written and wait for their sync.
+    pub written: u64,
 }
 
 /// The transactions in a server's log.

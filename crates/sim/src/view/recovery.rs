@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Query;
 use super::server::{EntryState, WalRow};
 
 /// The steps of a start.
@@ -17,6 +18,35 @@ pub struct RecoveryView {
     pub shown: Option<(u64, Recovered)>,
     /// The next step after that one which does more than read a record.
     pub next_decision: Option<u64>,
+}
+
+/// A start of a server of any engine.
+pub(crate) trait Steps {
+    /// Returns the number of steps.
+    fn total(&self) -> usize;
+    /// Describes a step.
+    fn step(&self, number: usize) -> StepView;
+    /// Returns what the server has after a step.
+    fn after(&self, number: usize) -> Recovered;
+    /// Returns whether a step does more than read one more record.
+    fn decides(&self, number: usize) -> bool;
+
+    /// Shows the part that is asked for.
+    fn view(&self, query: &Query) -> RecoveryView {
+        let total = self.total() as u64;
+        let shown = query.steps.of(total);
+        let at = |number: u64| usize::try_from(number).expect("steps are counted in memory");
+        let number =
+            total.checked_sub(1).map(|last| query.step.map_or(last, |step| last.min(step)));
+        RecoveryView {
+            steps: (at(shown.start)..at(shown.end)).map(|number| self.step(number)).collect(),
+            first: shown.start,
+            total,
+            shown: number.map(|number| (number, self.after(at(number)))),
+            next_decision: number
+                .and_then(|number| (number + 1..total).find(|number| self.decides(at(*number)))),
+        }
+    }
 }
 
 /// A step.
@@ -41,11 +71,44 @@ pub enum StepKind {
     Refused,
 }
 
-/// What a server has in memory after a step.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// A step in detail.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recovered {
     /// What the step says.
     pub says: String,
+    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    pub source: String,
+    /// The record that was read, as it was then.
+    pub record: Option<WalRow>,
+    /// What the server has in memory.
+    pub rebuilt: Rebuilt,
+}
+
+/// What a start builds in memory.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Rebuilt {
+    /// A raft log.
+    Log(RebuiltLog),
+    /// A tree of nodes.
+    Tree(RebuiltTree),
+}
+
+/// A tree of nodes, as far as it was read.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RebuiltTree {
+    /// The transaction in the name of the snapshot that was read.
+    pub snapshot: Option<u64>,
+    /// The last transaction that was applied.
+    pub zxid: u64,
+    /// Number of nodes.
+    pub nodes: u64,
+    /// Number of sessions.
+    pub sessions: u64,
+}
+
+/// A raft log, as far as it was read.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RebuiltLog {
     /// Index and term of the sentinel.
     pub sentinel: (u64, u64),
     /// The last entries of its log: index, term, and how far each has come.
@@ -56,6 +119,4 @@ pub struct Recovered {
     pub commit: u64,
     /// The last entry whose effect is in its database, once that is known.
     pub consistent_index: Option<u64>,
-    /// The record that was read, as it was then.
-    pub record: Option<WalRow>,
 }

@@ -8,6 +8,7 @@ use super::directory::{DirectoryView, TickView};
 use super::history::HistoryView;
 use super::own::ZookeeperView;
 use super::recovery::RecoveryView;
+use super::turns::LoopView;
 use crate::scenario::Node;
 
 /// One server in depth. A server without power shows its disk and its write-ahead log alone.
@@ -58,6 +59,8 @@ impl Inside {
 pub struct EtcdView {
     /// The raft log.
     pub raft: RaftView,
+    /// Its loop, if that was asked for.
+    pub turns: LoopView,
     /// Keys.
     pub store: StoreView,
     /// How it started last, if that is known.
@@ -79,6 +82,8 @@ pub struct RaftView {
     pub committed: u64,
     /// Applied index.
     pub applied: u64,
+    /// The last entry whose effect the key-value store has.
+    pub consistent_index: u64,
     /// First index that raft has not handed to storage for good.
     pub unstable_offset: u64,
     /// Last entry that the last snapshot covers; 0 for none.
@@ -205,6 +210,8 @@ pub struct WalRow {
     pub index: Option<u64>,
     /// Raft term (entries, states, snapshots).
     pub term: Option<u64>,
+    /// Whether it is a file's header, which has no checksum.
+    pub is_header: bool,
     /// The checksum that the record carries.
     pub crc: u32,
     /// Whether it fits the records before it.

@@ -21,7 +21,19 @@ pub(crate) fn is_notable(what: &TraceEvent) -> bool {
 
 fn line(record: &Record, engine: &Engine) -> Option<LogLine> {
     let Words { node, tone, text } = words(&record.what, engine.stream)?;
-    Some(LogLine { event: record.event, at_ns: record.at_ns, node, tone, text })
+    let source = source_of(&record.what).to_owned();
+    Some(LogLine { event: record.event, at_ns: record.at_ns, node, tone, source, text })
+}
+
+/// Returns the key of the real server's function for an event. No function cuts the power or the network.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other events happen outside of servers")]
+fn source_of(what: &TraceEvent) -> &'static str {
+    match what {
+        TraceEvent::Told(_, event) => event.source(),
+        TraceEvent::Booted(_, 1) => "@start",
+        TraceEvent::Booted(..) => "@restart",
+        _ => "",
+    }
 }
 
 /// Who it is about and what people read of it.

@@ -170,6 +170,11 @@ impl World {
         &self.given
     }
 
+    /// Whether a known bug is switched on.
+    pub fn has_bugs(&self) -> bool {
+        !self.bugs.is_empty()
+    }
+
     /// What happened lately.
     pub fn trace(&self) -> &Trace {
         &self.trace

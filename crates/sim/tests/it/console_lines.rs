@@ -50,7 +50,9 @@ fn the_raft_log_of_one_server_is_worked_on_by_hand() {
         ("snapshot take n2", Ok(format!("n2 saved a snapshot at index {index}"))),
         (
             "snapshot take n2",
-            Err(format!("no entry was applied since the snapshot at index {index}")),
+            Err(format!(
+                "no entry was applied since the snapshot at index {index} (ErrSnapOutOfDate)"
+            )),
         ),
         (
             "raft compact n2 9999",
@@ -58,7 +60,10 @@ fn the_raft_log_of_one_server_is_worked_on_by_hand() {
                 "the last snapshot covers entries up to {index}; later ones are needed for a restart"
             )),
         ),
-        ("raft compact n2 1", Err(format!("entries up to {index} are compacted already"))),
+        (
+            "raft compact n2 1",
+            Err(format!("entries up to {index} are compacted already (ErrCompacted)")),
+        ),
         (
             "on n3 raft compact 1",
             Err("the last snapshot covers entries up to 0; later ones are needed for a restart"

@@ -19,6 +19,7 @@ mod forks;
 mod given_logs;
 mod links;
 mod members;
+mod outlines;
 mod pictures;
 mod programs;
 mod promises;

@@ -384,9 +384,11 @@ fn a_zookeeper_server_shows_its_sessions_tree_and_snapshots() {
         "{newest:?}"
     );
     let Inside::Zookeeper(inside) = server.inside else { panic!("it is one") };
-    let ZookeeperView { transactions, tree, sessions, snapshots } = inside;
+    let ZookeeperView { transactions, tree, sessions, snapshots, .. } = inside;
     assert_eq!((transactions.oldest, transactions.newest), (1, server.summary.applied));
-    assert_eq!((server.wal.total, server.wal.damage), (transactions.total, None));
+    let headers = server.wal.rows.iter().filter(|row| row.is_header).count();
+    assert_eq!(headers, server.wal.segments.len());
+    assert_eq!((server.wal.total, server.wal.damage), (transactions.total + headers as u64, None));
     let paths: Vec<&str> = tree.nodes.iter().map(|node| node.path.as_str()).collect();
     assert_eq!(paths[..5], ["/", "/a", "/a/c", "/a-b", "/lock"], "children follow their parents");
     assert_eq!((tree.nodes[1].children, tree.nodes[2].children), (1, 0));

@@ -4,7 +4,9 @@ use crate::support::etcd;
 use sim::console::enter;
 use sim::scenario::SECOND_NS;
 use sim::timeline::{Timeline, Wanted};
-use sim::view::{Query, Recovered, RecoveryView, StepKind, StepView, Viewer, Window};
+use sim::view::{
+    Inside, Query, Rebuilt, RebuiltLog, Recovered, RecoveryView, StepKind, StepView, Viewer, Window,
+};
 use sim::{Node, Scenario, World};
 
 const CLUSTER: &str = "cluster etcd nodes=1 seed=3 snapshot-count=20 catch-up=5\n";
@@ -25,13 +27,22 @@ fn at(scenario: &str, seconds: u64) -> Timeline {
 fn recovery(timeline: &Timeline, step: Option<u64>) -> RecoveryView {
     let query = Query { node: Some(Node(1)), step, ..Query::default() };
     let server = Viewer::new().view(timeline.shown(), &query).server.expect("it was asked for");
-    etcd(server).recovery.expect("it has started")
+    match server.inside {
+        Inside::Etcd(inside) => inside.recovery,
+        Inside::Zookeeper(inside) => inside.recovery,
+    }
+    .expect("it has started")
 }
 
 /// What the server has after each step.
 fn walk(timeline: &Timeline) -> Vec<Recovered> {
     let step = |number| recovery(timeline, Some(number)).shown.expect("there is one").1;
     (0..recovery(timeline, None).total).map(step).collect()
+}
+
+fn log(after: &Recovered) -> &RebuiltLog {
+    let Rebuilt::Log(log) = &after.rebuilt else { panic!("it is of etcd") };
+    log
 }
 
 #[test]
@@ -43,11 +54,12 @@ fn a_start_from_a_snapshot_is_walked_step_by_step() {
         &Query { node: Some(Node(1)), log: Window::default(), ..Query::default() },
     );
     let now = etcd(view.server.expect("it was asked for")).raft;
-    let last = walk.last().expect("there are steps");
+    let last = log(walk.last().expect("there are steps"));
     assert!(last.sentinel.0 >= 20 && last.sentinel.0 <= now.snapshot_index, "{last:?}");
     assert!(last.consistent_index >= Some(last.sentinel.0), "{last:?}");
-    assert_eq!(walk[0].sentinel, (0, 0), "nothing is read yet");
-    let read: Vec<&Recovered> = walk.iter().filter(|after| after.record.is_some()).collect();
+    assert_eq!(log(&walk[0]).sentinel, (0, 0), "nothing is read yet");
+    let read: Vec<&RebuiltLog> =
+        walk.iter().filter(|after| after.record.is_some()).map(log).collect();
     let commits: Vec<u64> = read.iter().map(|after| after.commit).collect();
     assert!(commits.is_sorted() && commits.last() > commits.first(), "{commits:?}");
     for after in &read {
@@ -103,4 +115,30 @@ fn an_earlier_moment_has_the_start_of_then() {
     timeline.look_for(Wanted::Event(100)).unwrap();
     run_to(&mut timeline, 1);
     assert_eq!(recovery(&timeline, None).steps.last(), first.steps.last());
+}
+
+#[test]
+fn zookeeper_replays_each_transaction_up_to_a_damaged_one() {
+    let walked = |fault: &str| {
+        let text = format!(
+            "cluster zookeeper nodes=1\n1s create /a 1\n2s create /b 2\n3s crash n1\n{fault}4s restart n1\n6s get /a\n"
+        );
+        let mut timeline = Timeline::new(crate::support::world(&text));
+        run_to(&mut timeline, 5);
+        walk(&timeline)
+    };
+    let whole = walked("");
+    let tree = |after: &Recovered| match &after.rebuilt {
+        Rebuilt::Tree(tree) => (tree.zxid, tree.nodes, tree.sessions),
+        Rebuilt::Log(_) => panic!("it is of ZooKeeper"),
+    };
+    assert_eq!(
+        whole[..4].iter().map(tree).collect::<Vec<_>>(),
+        [(0, 4, 0), (1, 4, 1), (2, 5, 1), (3, 6, 1)]
+    );
+    assert!(whole[5].says.starts_with("writes snapshot.3"), "{whole:?}");
+    let offset = whole[3].record.as_ref().expect("that of /b").piece.offset;
+    let damaged = walked(&format!("3.5s flip n1 wal {}\n", offset + 30));
+    assert_eq!(damaged[..3], whole[..3]);
+    assert!(damaged[3].says.ends_with(&format!("(log.1 at offset {offset})")), "{damaged:?}");
 }

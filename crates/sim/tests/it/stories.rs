@@ -42,7 +42,7 @@ fn play(scenario: &Scenario) -> (World, Vec<(u64, String)>) {
             let told = world.narration().expect("it has a story");
             let look = told.look.as_ref().expect("every sentence is about a server");
             let is_dark = !world.machine(look.node).is_up();
-            let has_memory = look.panel == "raft" || look.panel == "keys";
+            let has_memory = ["raft", "loop", "keys"].contains(&&*look.panel);
             assert!(!is_dark || !has_memory, "{} has lost what it shows: {}", look.node, told.text);
             stops.push((world.event(), told.text));
         }

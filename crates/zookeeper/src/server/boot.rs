@@ -33,16 +33,17 @@ pub(super) struct Booting {
     names: Vec<Ticket>,
 }
 
-/// Reads the disk, and begins the snapshot.
+/// Reads the disk, and begins the snapshot. `observer` sees how the database is restored.
 pub(super) fn begin(
     config: &Arc<ServerConfig>,
     seed: u64,
     disk: &mut Disk,
     effects: &mut Effects,
+    observer: &mut dyn FnMut(&Restored),
 ) -> Result<Box<Booting>, Fatal> {
     let mut files = files(config, disk)?;
     remove_empty_logs(&mut files, disk, effects).map_err(|error| unusable(&error))?;
-    let restored = files.restore_with(config.forgets_acls);
+    let restored = files.restore_with(config.forgets_acls, observer);
     let restored = restored
         .map_err(|error| Fatal { reason: error.message(""), cause: Cause::Files(error) })?;
     report(&restored, effects);

@@ -44,6 +44,7 @@ mod event;
 mod message;
 mod prepare;
 mod read;
+mod recovery;
 mod running;
 mod saving;
 mod sync;
@@ -56,6 +57,7 @@ mod tests;
 pub use config::ServerConfig;
 pub use event::ServerEvent;
 pub use message::{Connect, ConnectionId, EventKind, Message, Said, WatchEvent};
+pub use recovery::{BootStep, Progress};
 pub use view::{ConnectionView, Monitor, Phase, SnapshotProgress, View};
 
 use std::sync::Arc;
@@ -173,7 +175,8 @@ impl Server {
                 State::Running(running)
             }
             (State::Off, Input::Boot) => {
-                boot::begin(&self.config, self.seed, disk, effects)?.next(now_ns, effects)
+                boot::begin(&self.config, self.seed, disk, effects, &mut |_| {})?
+                    .next(now_ns, effects)
             }
             (State::Booting(mut booting), Input::Synced(ticket)) => {
                 booting.synced(ticket, disk)?;

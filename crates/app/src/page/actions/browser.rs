@@ -192,11 +192,15 @@ pub(crate) fn file(path: &str, length: u64, bytes: &[u8]) -> Result<File, JsValu
     File::new_with_u8_array_sequence(&parts, path)
 }
 
+/// Returns what the document says under a name, unless that is empty.
+pub(crate) fn meta(name: &str) -> Option<String> {
+    let entry = document().query_selector(&format!("meta[name={name}]")).ok()??;
+    entry.get_attribute("content").filter(|content| !content.is_empty())
+}
+
 /// Loads a file of the site that the document names.
 pub(crate) fn fetch(name: &str) -> Result<Promise, JsValue> {
-    let entry = document().query_selector(&format!("meta[name={name}]"))?;
-    let file = entry.and_then(|entry| entry.get_attribute("content"));
-    let file = file.ok_or_else(|| JsValue::from(format!("the document names no {name}")))?;
+    let file = meta(name).ok_or_else(|| JsValue::from(format!("the document names no {name}")))?;
     Ok(window().fetch_with_str(&file))
 }
 

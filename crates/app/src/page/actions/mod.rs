@@ -10,8 +10,10 @@ pub(crate) mod reader;
 pub(crate) mod scenarios;
 pub(crate) mod searcher;
 pub(crate) mod sessions;
+pub(crate) mod site;
 pub(crate) mod table;
 pub(crate) mod time;
+pub(crate) mod walk;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -26,7 +28,7 @@ use crate::page::model::engine::ENGINES;
 use crate::page::model::page::{Page, PageEvent};
 use crate::page::model::timeline::Comparison;
 use crate::page::words::{self, EngineText};
-use crate::protocol::{Answer, BranchAct, Command, Refusal, RequestId};
+use crate::protocol::{Answer, BranchAct, Command, Other, Refusal, RequestId};
 
 use reader::Reader;
 use searcher::Searcher;
@@ -84,6 +86,23 @@ impl Actions {
     pub(crate) fn running(&self, action: Action) -> Callback<MouseEvent> {
         let actions = self.clone();
         Callback::from(move |_| action.run(&actions, &actions.page(), ""))
+    }
+
+    /// Returns what a click does.
+    pub(crate) fn clicking(&self, act: impl Fn(&Actions) + 'static) -> Callback<MouseEvent> {
+        self.boxed(Box::new(act))
+    }
+
+    /// One callback for all closures keeps the page small.
+    fn boxed(&self, act: Box<dyn Fn(&Actions)>) -> Callback<MouseEvent> {
+        let actions = self.clone();
+        Callback::from(move |_| act(&actions))
+    }
+
+    /// Shows another run beside the one on the stage, or none.
+    pub(crate) fn show_beside(&self, other: Option<Other>) {
+        self.dispatch(PageEvent::Close);
+        self.try_to(|id| Command::Beside { id, other });
     }
 
     /// Changes the page.

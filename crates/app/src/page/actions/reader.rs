@@ -90,8 +90,13 @@ impl Reader {
         name: String,
         files: Vec<PathAndFile>,
     ) -> Result<JsValue, String> {
-        self.inner.files.replace((name, files));
+        self.hold(name, files);
         self.open_below("").await
+    }
+
+    /// Takes the files among which a directory is opened next.
+    pub(super) fn hold(&self, name: String, files: Vec<PathAndFile>) {
+        self.inner.files.replace((name, files));
     }
 
     /// The same, and shows a page of its database.
@@ -116,7 +121,8 @@ impl Reader {
         });
     }
 
-    async fn open_below(&self, folder: &str) -> Result<JsValue, String> {
+    /// Opens the directory in a folder of these files.
+    pub(super) async fn open_below(&self, folder: &str) -> Result<JsValue, String> {
         let inner = &self.inner;
         inner.session.take();
         let (name, files) = {

@@ -2,31 +2,20 @@
 
 use std::rc::Rc;
 
-use wasm_bindgen::{JsCast, JsValue};
-use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::Response;
+use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
 use crate::page::model::card::{Card, Menu};
 use crate::page::model::page::PageEvent;
 use crate::page::model::scenarios::{Scenario, parse};
-use crate::page::words;
-use crate::protocol::{Answer, Command};
 
-use super::{Actions, browser};
+use crate::protocol::{Answer, Command, Speed};
+
+use super::{Actions, site};
 
 /// Loads all scenarios.
 pub(crate) async fn load() -> Result<Vec<Scenario>, String> {
-    let loaded = async {
-        let response = JsFuture::from(browser::fetch("scenarios")?).await?;
-        let response: Response = response.dyn_into()?;
-        if !response.ok() {
-            return Err(JsValue::from(response.status_text()));
-        }
-        JsFuture::from(response.text()?).await
-    };
-    let text = loaded.await.map_err(|error| format!("{}: {error:?}", words::SCENARIOS_REFUSED))?;
-    Ok(parse(&text.as_string().unwrap_or_default()))
+    Ok(parse(&String::from_utf8_lossy(&site::load("scenarios").await?)))
 }
 
 /// Opens the gallery.
@@ -41,14 +30,15 @@ pub(crate) fn open_menu(actions: &Actions) {
     });
 }
 
-/// Puts a scenario of the gallery on the stage.
-pub(crate) fn tell(actions: &Actions, name: &'static str) {
+/// Plays a scenario of the gallery, as fast as life.
+pub(crate) fn play(actions: &Actions, name: &'static str) {
     let actions = actions.clone();
     spawn_local(async move {
         match load().await {
             Ok(scenarios) => {
                 if let Some(scenario) = scenarios.into_iter().find(|one| one.name == name) {
                     run(&actions, scenario.text);
+                    actions.send(Command::Play { speed: Some(Speed { num: 1, den: 1 }) });
                 }
             }
             Err(why) => actions.dispatch(PageEvent::Refused(why)),

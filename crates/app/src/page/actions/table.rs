@@ -13,7 +13,7 @@ use crate::protocol::{Command, Playback};
 
 use super::browser::{PROMPT, focus_element, take_focus_along};
 use super::time::{play_or_pause, rung, set_speed, step};
-use super::{Actions, scenarios};
+use super::{Actions, scenarios, site};
 
 /// The name of an action; its row has the same place in [`TABLE`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,6 +36,7 @@ pub(crate) enum Action {
     Mark,
     Heal,
     Console,
+    Source,
     Help,
     Close,
     Scenarios,
@@ -108,7 +109,7 @@ const NOTHING: Row = Row {
 const SCROLLS: &str = "[role=tablist], [role=region], [role=log], [role=tabpanel], ol, input";
 
 /// All actions, in the order in which the help lists their keys.
-static TABLE: [Row; 24] = [
+static TABLE: [Row; 25] = [
     Row {
         action: Action::Play,
         keys: &[" "],
@@ -296,6 +297,21 @@ static TABLE: [Row; 24] = [
         run: |now| {
             now.actions.dispatch(PageEvent::Show(Panel::Console));
             focus_element(PROMPT);
+        },
+        ..NOTHING
+    },
+    Row {
+        action: Action::Source,
+        keys: &["s"],
+        free: Free::Once,
+        caps: "s",
+        help: words::SOURCE_HELP,
+        word: words::SOURCE,
+        title: Some(words::SOURCE_TITLE),
+        icon: Some(Icon::Source),
+        run: |now| match now.page.sources {
+            Some(_) => now.actions.dispatch(PageEvent::Sources(None)),
+            None => site::show_sources(now.actions),
         },
         ..NOTHING
     },
@@ -491,7 +507,7 @@ mod tests {
     fn the_help_lists_every_key_that_a_button_shows_and_puts_related_ones_together() {
         let lines: Vec<_> = keys().collect();
         assert_eq!(lines[1], (vec![",", "."], words::STEP_HELP));
-        assert_eq!(lines.len(), 13);
+        assert_eq!(lines.len(), 14);
     }
 
     #[test]

@@ -14,6 +14,8 @@ use super::timeline::Comparison;
 pub(crate) enum Card {
     /// Keys, shapes and colours.
     Help,
+    /// A `MemoryStorage` to play with.
+    Sandbox,
     /// The promises of the cluster.
     Promises,
     /// The branches of the run, and what differs from one of them.

@@ -43,8 +43,8 @@ pub(crate) enum Hint {
     Partition(Node),
     /// Mend the network.
     Heal,
-    /// The tour is over: a story, a data directory (this server's), a broken promise.
-    Onward(Node),
+    /// The tour is over: a story, a broken disk, a broken promise.
+    Onward,
 }
 
 impl Hint {
@@ -82,7 +82,7 @@ impl Hint {
             (_, Some(client)) => Hint::Vanish(client.to_owned()),
             (Seen { crash: false, .. }, _) => Hint::Crash(leader),
             (Seen { partition: false, .. }, _) if scene.nodes.len() > 1 => Hint::Partition(leader),
-            _ => Hint::Onward(leader),
+            _ => Hint::Onward,
         })
     }
 }

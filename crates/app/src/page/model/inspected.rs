@@ -14,8 +14,12 @@ pub(crate) const ROWS: u32 = 64;
 /// A panel. Those inside a server are tabs; when the screen is narrow, all of them are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Panel {
+    /// The logs of all servers.
+    Logs,
     /// The selected server's raft log.
     Raft,
+    /// The turns of its loop.
+    Loop,
     /// Its write-ahead log.
     Wal,
     /// Its keys.
@@ -33,10 +37,26 @@ pub(crate) enum Panel {
 }
 
 impl Panel {
+    /// Returns the key of its pictures and buttons in the table of sources.
+    pub(crate) fn source(self) -> &'static str {
+        match self {
+            Panel::Logs => "@tab-logs",
+            Panel::Raft => "@tab-entries",
+            Panel::Loop => "@tab-loop",
+            Panel::Wal => "@tab-files",
+            Panel::Keys => "@tab-keys",
+            Panel::Sessions => "@tab-sessions",
+            Panel::Recovery => "@tab-recovery",
+            Panel::Trail | Panel::Console | Panel::Log => "",
+        }
+    }
+
     /// Returns its name in the page's markup.
     pub(crate) fn id(self) -> &'static str {
         match self {
+            Panel::Logs => "logs",
             Panel::Raft => "raft",
+            Panel::Loop => "loop",
             Panel::Wal => "wal",
             Panel::Keys => "keys",
             Panel::Sessions => "sessions",
@@ -152,6 +172,8 @@ impl Inspected {
         let window = |panel| if self.tab == panel { self.window } else { hidden };
         Selection {
             node,
+            has_logs: self.tab == Panel::Logs,
+            has_loop: self.tab == Panel::Loop,
             wal: window(Panel::Wal),
             record: self.record.map(|record| (record.segment, record.offset)),
             log: window(Panel::Raft),

@@ -7,6 +7,7 @@
 
 use std::rc::Rc;
 
+use files::report::Piece;
 use ordered::Set;
 
 use sim::check::Violation;
@@ -28,7 +29,9 @@ use super::scenarios::Scenario;
 use super::scene::{Depth, Part, Picture, Scene};
 use super::search::RunSearch;
 use super::sessions::Sessions;
+use super::sources::Source;
 use super::timeline::{Comparison, Timeline};
+use super::walk::Walk;
 
 /// Whether there is a world behind the page.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -133,6 +136,10 @@ pub(crate) struct Page {
     pub(crate) card: Option<Card>,
     /// All scenarios of the site, once they were wanted.
     pub(crate) scenarios: Option<Rc<Vec<Scenario>>>,
+    /// The real servers' functions, while they are shown.
+    pub(crate) sources: Option<Rc<Vec<Source>>>,
+    /// The walk along a request's way.
+    pub(crate) walk: Walk,
     /// The text in the editor.
     pub(crate) draft: Option<Rc<str>>,
     /// Broken promises that the visitor knows of.
@@ -166,13 +173,15 @@ impl Default for Page {
             messages: Vec::new(),
             picked: None,
             panel: Panel::Console,
-            inspected: Inspected::new(Panel::Raft),
+            inspected: Inspected::new(Panel::Logs),
             servers: Rc::default(),
             verbs: Rc::default(),
             keys: Rc::default(),
             console: Rc::default(),
             card: None,
             scenarios: None,
+            sources: None,
+            walk: Walk::default(),
             draft: None,
             violations_read: 0,
             reading: Rc::default(),
@@ -204,8 +213,14 @@ pub(crate) enum PageEvent {
     PickRecord(RecordPick),
     /// An entry of the raft log was chosen.
     PickEntry(u64),
-    /// The way of a request leads to a moment, and to what is chosen next.
-    Led,
+    /// The way of a request leads to a moment, and to what is chosen next: the stage's place and event.
+    Led(usize, u64),
+    /// The walk along that way goes on by itself, or stops.
+    Walking(bool),
+    /// The log record of that request was looked for.
+    Record(Option<Box<Piece>>),
+    /// The real servers' functions are shown, or hidden.
+    Sources(Option<Vec<Source>>),
     /// A step of a server's start was chosen, or the last one.
     PickStep(Option<u64>),
     /// The history of a key was opened or closed.
@@ -284,7 +299,10 @@ impl Page {
             PageEvent::PickRecord(place) => self.pick(|it| it.record = Some(place)),
             PageEvent::PickEntry(index) => self.pick(|it| it.entry = Some(index)),
             PageEvent::PickStep(step) => self.pick(|it| it.step = step),
-            PageEvent::Led => self.inspected.is_led = true,
+            PageEvent::Led(place, event) => self.led(place, event),
+            PageEvent::Walking(is_playing) => self.walk.is_playing = is_playing,
+            PageEvent::Record(record) => self.walk.record = record.map(Rc::from),
+            PageEvent::Sources(sources) => self.sources = sources.map(Rc::new),
             PageEvent::ToggleKey(key) => toggle(&mut self.inspected.open_keys, key),
             PageEvent::Cut(cut) => self.inspect(|it, depth| it.cut_at(cut, depth)),
             PageEvent::Until(until) => self.inspected.until = until,
@@ -365,6 +383,11 @@ impl Page {
         self.scene.as_ref().and_then(|scene| Hint::of(scene, self.seen))
     }
 
+    /// Returns whether the stage introduces itself: in a visitor's own new session, until the first power cut.
+    pub(crate) fn is_first_look(&self) -> bool {
+        self.opening == Some(Opening::Fresh) && !self.seen.crash && !self.seen.enough
+    }
+
     /// Finds the last mark before the moment on the stage.
     pub(crate) fn mark_before(&self) -> Option<u64> {
         let event = self.scene.as_ref()?.event;
@@ -430,7 +453,7 @@ impl Page {
         if self.engine != engine {
             (self.engine, self.scene, self.seen) = (engine, None, Seen::default());
             if !engine.inside.contains(&self.inspected.tab) {
-                self.inspected.tab = Panel::Raft;
+                self.inspected.show(engine.inside[0]);
             }
             if !engine.panels.contains(&self.panel) {
                 self.panel = Panel::Console;
@@ -446,6 +469,7 @@ impl Page {
             self.selected = None;
             self.inspected = Inspected::new(self.inspected.tab);
             self.said_event = 0;
+            self.walk = Walk::default();
             self.violations_read = 0;
             // The curve is drawn over a run that has gone.
             self.search = None;
@@ -487,6 +511,9 @@ impl Page {
         let runs = |scene: &Scene| scene.playback.playing && !scene.playback.span.is_earlier;
         if self.inspected.is_led && runs(&scene) && !self.scene.as_ref().is_some_and(runs) {
             self.inspected.release();
+        }
+        if let Some(before) = &self.scene {
+            self.walk.follow(before, &scene);
         }
         self.say(&scene);
         self.learn_names(&scene);
@@ -543,6 +570,12 @@ impl Page {
             }
             Ok(_) | Err(_) => {}
         }
+    }
+
+    /// Walks to a stage. Its caption takes the place of the notice about how the session began.
+    fn led(&mut self, place: usize, event: u64) {
+        (self.inspected.is_led, self.walk.chosen) = (true, Some((place, event)));
+        self.opening.take_if(|opening| *opening != Opening::Fresh);
     }
 
     fn select(&mut self, node: Node) {

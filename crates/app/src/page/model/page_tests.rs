@@ -99,7 +99,7 @@ fn hints_lead_from_a_write_to_a_crash_to_a_partition() {
     let page = draw(page, |picture| picture.view.cluster.groups = vec![vec![], vec![]]);
     assert_eq!(page.hint(), Some(Hint::Heal));
     let page = draw(page, |_| {});
-    assert_eq!(page.hint(), Some(Hint::Onward(Node(2))), "the tour leads on");
+    assert_eq!(page.hint(), Some(Hint::Onward), "the tour leads on");
     assert_eq!(page.after(PageEvent::NoHints).hint(), None);
 }
 
@@ -109,7 +109,8 @@ fn a_list_follows_again_once_time_runs_on_after_a_walk_along_a_write() {
         picture.playback.playing = false;
         picture.playback.span.is_earlier = true;
     };
-    let page = draw(Page::default(), |_| {}).after(PageEvent::Led).after(PageEvent::PickEntry(1));
+    let page =
+        draw(Page::default(), |_| {}).after(PageEvent::Led(0, 0)).after(PageEvent::PickEntry(1));
     let held = page.after(PageEvent::Scroll(Window { first: 0, rows: 8 }));
     let page = draw(held, |_| {});
     assert!(!page.inspected.follows(), "the picture is older than the click");
@@ -199,6 +200,7 @@ fn a_session_that_waits_for_storage_shows_no_other_run() {
 #[test]
 fn important_events_are_said_once() {
     let line = LogLine {
+        source: String::new(),
         event: 9,
         at_ns: 1,
         node: Some(Node(2)),
@@ -244,5 +246,5 @@ fn another_engine_has_other_panels_and_begins_with_an_empty_stage() {
     assert!(page.scene.is_none(), "no server of etcd is described in ZooKeeper's words");
     assert_eq!((page.inspected.tab, page.panel), (Panel::Sessions, Panel::Sessions));
     let page = speaks(page, "etcd");
-    assert_eq!((page.inspected.tab, page.panel), (Panel::Raft, Panel::Console));
+    assert_eq!((page.inspected.tab, page.panel), (Panel::Logs, Panel::Console));
 }

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use sim::check::Violation;
 use sim::scenario::Node;
 use sim::view::{
-    ClientsView, ClusterView, Condition, ExpectationView, LogLine, NarrationView, NodeView,
-    PromiseView, Role, ServerView, Trail, View, WalView,
+    ClientsView, ClusterView, Condition, ExpectationView, LogLine, LogView, NarrationView,
+    NodeView, PromiseView, Role, ServerView, SideView, Trail, View, WalView,
 };
 
 use crate::protocol::{Frame, Playback};
@@ -30,6 +30,12 @@ pub(crate) struct Scene {
     pub(crate) tick_ns: u64,
     /// The servers, in the order of their numbers.
     pub(crate) nodes: Rc<Vec<NodeView>>,
+    /// Their logs, while these are shown.
+    pub(crate) logs: Rc<Vec<LogView>>,
+    /// This run and another one, while they are compared.
+    pub(crate) sides: Rc<Vec<SideView>>,
+    /// Whether a known bug is switched on.
+    pub(crate) has_bugs: bool,
     /// Who leads.
     pub(crate) leader: Option<Node>,
     /// The groups that hear each other.
@@ -70,11 +76,13 @@ pub(crate) struct Depth {
 impl Scene {
     /// Takes a picture apart; what is as it was in `before` is shared with it.
     pub(crate) fn after(before: Option<&Scene>, picture: Picture) -> Scene {
-        let View { cluster, server, trail, whole_trail } = picture.view;
+        let View { cluster, logs, sides, server, trail, whole_trail } = picture.view;
         let trail_before = before.and_then(|scene| scene.trail.as_ref());
         let whole_before = before.and_then(|scene| scene.whole_trail.as_ref());
         let depth_before = before.and_then(|scene| scene.server.as_ref());
         Scene {
+            logs: keep(before.map(|scene| &scene.logs), logs),
+            sides: Rc::new(sides),
             server: server.map(|server| Depth::after(depth_before, server)),
             trail: trail.map(|trail| keep(trail_before, trail)),
             whole_trail: whole_trail.map(|whole| keep(whole_before, whole)),
@@ -100,6 +108,9 @@ impl Scene {
             expectations: keep(before.map(|scene| &scene.expectations), cluster.expectations),
             promises: keep(before.map(|scene| &scene.promises), cluster.promises),
             violations: keep(before.map(|scene| &scene.violations), cluster.violations),
+            has_bugs: cluster.has_bugs,
+            logs: Rc::default(),
+            sides: Rc::default(),
             server: None,
             trail: None,
             whole_trail: None,

@@ -43,6 +43,23 @@ impl Stage {
         Stage::Reply,
     ];
 
+    /// Returns its key in the table of sources.
+    pub(crate) fn source(self) -> &'static str {
+        match self {
+            Stage::Request => "@request",
+            Stage::Entry => "@entry",
+            Stage::Record => "@record",
+            Stage::Synced => "@synced",
+            Stage::Committed => "@committed",
+            Stage::Revision => "@revision",
+            Stage::Reply => "@reply",
+            Stage::Scheduled => "@scheduled",
+            Stage::Walked => "@walked",
+            Stage::Batch => "@batch",
+            Stage::Finished => "@finished",
+        }
+    }
+
     /// As the page's API calls it.
     pub(crate) fn name(self) -> &'static str {
         match self {

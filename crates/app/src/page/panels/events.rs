@@ -15,6 +15,7 @@ use crate::page::words::quantity::time;
 use crate::protocol::Command;
 
 use super::place::linked;
+use super::source::{Room, source};
 
 /// How many marks are listed before the latest events.
 const MARKS_MAX: usize = 100;
@@ -64,6 +65,7 @@ fn earlier(marks: &[Mark], log: &[LogLine]) -> impl Iterator<Item = LogLine> {
         at_ns: mark.at_ns,
         node: mark.node,
         tone: tone(mark.kind),
+        source: String::new(),
         text: mark.text.clone(),
     })
 }
@@ -92,7 +94,7 @@ fn line(actions: &Actions, line: &LogLine) -> Html {
             <button class="moment" onclick={go} title={words::go_to(line.event)}><time>{ time(line.at_ns) }</time></button><span class="mark" aria-hidden="true">{ mark }</span>
             <span>
                 if let Some(node) = line.node {
-                    <b>{ node.to_string() }</b>{ " " }{ linked(actions, node, &line.text) }
+                    <b>{ node.to_string() }</b>{ " " }{ linked(actions, node, &line.text) }{ source(&line.source, Room::Name) }
                 } else {
                     { &line.text }
                 }
@@ -115,6 +117,7 @@ mod tests {
             text: format!("mark {event}"),
         };
         let line = |event| LogLine {
+            source: String::new(),
             event,
             at_ns: event,
             node: None,

@@ -82,6 +82,7 @@ impl Icon {
             Icon::MarkBefore => html! { <path class="solid" d="M8 3v10L2 8zM14 3v10L8 8z" /> },
             Icon::MarkAfter => html! { <path class="solid" d="M8 3v10l6-5zM2 3v10l6-5z" /> },
             Icon::Share => html! { <path d="M8 10V2m0 0L5 5m3-3 3 3M3.5 8.5v4.7h9V8.5" /> },
+            Icon::Source => html! { <path d="M5.5 4 1.8 8l3.7 4M10.5 4l3.7 4-3.7 4" /> },
             Icon::Home => html! { <path d="M2.2 8 8 2.6 13.8 8M4 6.8v6.4h8V6.8" /> },
             Icon::Scenarios => {
                 html! { <path d="M2 3.5h5v4H2zM9 3.5h5v4H9zM2 9.5h5v4H2zM9 9.5h5v4H9z" /> }

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use sim::check::Violation;
+use sim::hunt::Fate;
 use yew::prelude::*;
 
 use crate::page::actions::{Actions, browser, sessions, use_actions};
@@ -10,7 +11,7 @@ use crate::page::model::card::Card;
 use crate::page::model::page::PageEvent;
 use crate::page::model::search::RunSearch;
 use crate::page::words;
-use crate::protocol::{Command, MemoryReason, Opening, StorageStatus};
+use crate::protocol::{Caption, Command, MemoryReason, Opening, StorageStatus};
 
 use super::search;
 
@@ -51,19 +52,20 @@ pub(crate) fn Notices(props: &Props) -> Html {
             if let Some(status) = &props.storage { { storage(&actions, status) } }
             if let Some(began) = &props.opening { { opening(&actions, began, props.visiting) } }
             if let Some(broken) = &props.violation {
-                { notice("broken", &words::violation(broken), violation(&actions)) }
+                { notice("broken", words::violation(broken), violation(&actions, broken)) }
             }
             if let Some(search) = &props.search { { search::said(&actions, search) } }
             if let Some(refusal) = &props.refusal {
-                { notice("broken", refusal, dismiss(&actions, words::DISMISS, || PageEvent::RefusalRead)) }
+                { notice("broken", refusal.as_str(), dismiss(&actions, words::DISMISS, || PageEvent::RefusalRead)) }
             }
         </div>
     }
 }
 
-fn violation(actions: &Actions) -> Html {
+fn violation(actions: &Actions, broken: &Violation) -> Html {
     html! {
         <>
+            { search::choices(actions, &Fate::Broken(broken.promise)) }
             { dismiss(actions, words::PROMISES, || PageEvent::Open(Card::Promises)) }
             { dismiss(actions, words::DISMISS, || PageEvent::ViolationsRead) }
         </>
@@ -71,10 +73,10 @@ fn violation(actions: &Actions) -> Html {
 }
 
 /// A sentence with what can be done about it.
-pub(crate) fn notice(kind: &'static str, said: &str, acts: Html) -> Html {
+pub(crate) fn notice(kind: &'static str, said: impl Into<Html>, acts: Html) -> Html {
     html! {
         <div class="notice" data-kind={kind} role={if kind == "broken" { "alert" } else { "status" }}>
-            <p>{ said }</p><div class="acts-inline">{ acts }</div>
+            <p>{ said.into() }</p><div class="acts-inline">{ acts }</div>
         </div>
     }
 }
@@ -88,7 +90,9 @@ fn opening(actions: &Actions, opening: &Opening, visiting: bool) -> Html {
         {
             "agreed"
         }
-        Opening::Recovered(_) | Opening::File(_) | Opening::Link { differs: true } => "undecided",
+        Opening::Recovered(_) | Opening::File(_) | Opening::Link { differs: true, .. } => {
+            "undecided"
+        }
         Opening::Fresh
         | Opening::Link { .. }
         | Opening::Scenario
@@ -107,7 +111,22 @@ fn opening(actions: &Actions, opening: &Opening, visiting: bool) -> Html {
             { dismiss(actions, words::DISMISS, || PageEvent::OpeningRead) }
         }
     };
-    notice(kind, &said, acts)
+    let Opening::Link { caption, .. } = opening else { return notice(kind, said, acts) };
+    let again = act(actions, words::FROM_BEGINNING, true, |actions| {
+        actions.go_to(0);
+        actions.send(Command::Play { speed: None });
+        actions.dispatch(PageEvent::OpeningRead);
+    });
+    notice(kind, html! { <>{ sender(caption) }{ said }</> }, html! { <>{ again }{ acts }</> })
+}
+
+/// Draws the words of a link's sender, set apart from the page's own.
+fn sender(Caption { title, sentence, .. }: &Caption) -> Html {
+    html! {
+        if !title.is_empty() || !sentence.is_empty() {
+            <span class="sender">{ words::SENDER_SAYS }<bdi><b>{ title }</b>{ " " }{ sentence }</bdi></span>
+        }
+    }
 }
 
 fn storage(actions: &Actions, status: &StorageStatus) -> Html {

@@ -7,9 +7,11 @@ use crate::page::actions::{Actions, scenarios, searcher};
 use crate::page::model::page::PageEvent;
 use crate::page::model::search::RunSearch;
 use crate::page::words;
+use crate::protocol::Other;
 use crate::search::Question;
 
 use super::notices::notice;
+use super::text::button;
 
 /// Buttons that begin a search.
 pub(crate) fn choices(actions: &Actions, fate: &Fate) -> Html {
@@ -24,6 +26,15 @@ pub(crate) fn choices(actions: &Actions, fate: &Fate) -> Html {
             if matches!(fate, Fate::Broken(_)) { { button(Question::Fewest, words::FEWEST, words::FEWEST_TITLE) } }
         </>
     }
+}
+
+/// Draws the button that shows the same run without its bugs beside it.
+pub(crate) fn beside_fix(actions: &Actions, class: &'static str) -> Html {
+    button(
+        class,
+        words::BESIDE_FIX,
+        actions.clicking(|actions| actions.show_beside(Some(Other::WithoutBugs))),
+    )
 }
 
 /// What is said of it over the stage.

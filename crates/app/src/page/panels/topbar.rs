@@ -26,6 +26,8 @@ pub(crate) struct Props {
     pub(crate) servers: Option<usize>,
     /// Where the session is kept, once known.
     pub(crate) storage: Option<StorageStatus>,
+    /// Whether the real server's functions are shown.
+    pub(crate) has_sources: bool,
     /// Light or dark.
     pub(crate) theme: Theme,
     /// Whether the run is not the visitor's own.
@@ -45,6 +47,7 @@ pub(crate) fn TopBar(props: &Props) -> Html {
             <div class="end">
                 if props.visiting { { button(&actions, Action::Home, Some("home")) } }
                 if let Some(status) = &props.storage { { storage(&actions, status) } }
+                { button(&actions, Action::Source, Some(if props.has_sources { "to-source on" } else { "to-source" })) }
                 { button(&actions, Action::Open, None) }
                 { button(&actions, Action::Share, None) }
                 <button class="plain" aria-label={words::theme(theme)} title={words::theme(theme)}

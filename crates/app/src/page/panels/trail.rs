@@ -6,10 +6,10 @@ use std::rc::Rc;
 use sim::view::{RequestKind, Trail};
 use yew::prelude::*;
 
-use crate::page::actions::{Actions, use_actions, use_engine};
-use crate::page::model::inspected::{Panel, RecordPick};
+use crate::page::actions::{Actions, use_actions, use_engine, walk};
 use crate::page::model::page::PageEvent;
-use crate::page::model::trail::{Passed, Stage, Standing, beside, looked_at, stages_at};
+use crate::page::model::trail::{Passed, Standing};
+use crate::page::model::walk::Way;
 use crate::page::words::{self, EngineText};
 
 use super::glyph::Icon;
@@ -19,17 +19,18 @@ use super::glyph::Icon;
 pub(crate) struct Props {
     /// The last console request's way.
     pub(crate) trail: Option<Rc<Trail>>,
-    /// The same with what comes after an earlier moment.
-    pub(crate) whole: Option<Rc<Trail>>,
-    /// The earlier moment that is looked at.
-    pub(crate) event: Option<u64>,
+    /// Its stages.
+    pub(crate) way: Rc<Way>,
+    /// Whether a walk along them goes on by itself.
+    pub(crate) is_playing: bool,
 }
 
 /// The strip.
 #[component]
 pub(crate) fn TrailStrip(props: &Props) -> Html {
-    let (actions, engine, chosen) = (use_actions(), use_engine(), use_state(|| None));
-    let Some(trail) = props.trail.as_ref().or(props.whole.as_ref()) else {
+    let (actions, engine, way) = (use_actions(), use_engine(), &props.way);
+    walk::use_pace(&actions, way.at.filter(|_| props.is_playing));
+    let Some(trail) = &props.trail else {
         return html! {
             <section class="trail" aria-label={words::trail(RequestKind::Write)}>
                 <div class="panel-head"><h2>{ words::trail(RequestKind::Write) }</h2></div>
@@ -38,40 +39,38 @@ pub(crate) fn TrailStrip(props: &Props) -> Html {
         };
     };
     let name = words::trail(trail.kind);
-    let mut stages = stages_at(props.trail.as_deref(), props.whole.as_deref());
-    stages.retain(is_shown);
-    let event = props.event.unwrap_or(u64::MAX);
-    let (back, on) = beside(&stages, event, *chosen);
-    let at = looked_at(&stages, event, *chosen);
-    let go = |place: usize| {
-        let (actions, passed, chosen) = (actions.clone(), stages[place].clone(), chosen.clone());
-        Callback::from(move |_: MouseEvent| {
-            chosen.set(Some(place));
-            lead(&actions, &passed);
-        })
-    };
-    let along = |word: &'static str, label: &'static str, place: Option<usize>| {
-        html! { <button disabled={place.is_none()} aria-label={label} title={label} onclick={place.map(go)}>{ word }</button> }
-    };
-    let step = |(place, passed)| step(&actions, engine, passed, at == Some(place), go(place));
+    let go = |place| actions.clicking(move |actions| walk::go(actions, place, false));
+    let step = |(place, passed)| step(&actions, engine, passed, way.at == Some(place), go(place));
     html! {
         <section class="trail" aria-label={name}>
             <div class="panel-head">
                 <h2>{ name }</h2>
                 <span class="what" title={trail.command.clone()}>{ &trail.command }</span>
-                <span class="walk">
-                    { along(words::STEP_BACK, words::STAGE_BEFORE, back) }
-                    { along(words::STEP_ON, words::STAGE_AFTER, on) }
-                </span>
+                { controls(&actions, way, props.is_playing) }
             </div>
-            <ol class="steps">{ for stages.iter().enumerate().map(step) }</ol>
+            <ol class="steps">{ for way.stages.iter().enumerate().map(step) }</ol>
         </section>
     }
 }
 
-/// The way of a compaction is long, and its record is like any other.
-fn is_shown(passed: &Passed) -> bool {
-    passed.compacts.is_none() || !matches!(passed.stage, Stage::Record | Stage::Synced)
+/// Draws the buttons that walk a way.
+pub(crate) fn controls(actions: &Actions, way: &Way, is_playing: bool) -> Html {
+    let to = |word: &'static str,
+              label: Option<&'static str>,
+              place: Option<usize>,
+              plays: bool| {
+        let go =
+            place.map(|place| actions.clicking(move |actions| walk::go(actions, place, plays)));
+        html! { <button disabled={go.is_none()} aria-label={label} title={label.or(plays.then_some(words::WALK_TITLE))} onclick={go}>{ word }</button> }
+    };
+    let from = way.at.filter(|_| is_playing || way.on.is_some()).unwrap_or(0);
+    html! {
+        <span class="walk">
+            { to(words::STEP_BACK, Some(words::STAGE_BEFORE), way.back, false) }
+            { to(words::STEP_ON, Some(words::STAGE_AFTER), way.on, false) }
+            { to(if is_playing { words::STOP } else { words::WALK }, None, Some(from), !is_playing) }
+        </span>
+    }
 }
 
 fn step(
@@ -107,35 +106,4 @@ fn crash(actions: &Actions, passed: &Passed) -> Html {
         actions.crash_at(event, node);
     });
     html! { <button class="crash" title={after} aria-label={after} onclick={click}>{ Icon::Power.draw() }</button> }
-}
-
-/// Goes to the moment of a stage, and to the panel in which it can be seen.
-fn lead(actions: &Actions, passed: &Passed) {
-    if let Some(node) = passed.node {
-        actions.dispatch(PageEvent::Select(node));
-    }
-    passed.event.into_iter().for_each(|event| actions.go_to(event));
-    actions.dispatch(PageEvent::Led);
-    match passed.stage {
-        Stage::Request | Stage::Reply => actions.dispatch(PageEvent::Show(Panel::Console)),
-        Stage::Entry | Stage::Committed => {
-            actions.dispatch(PageEvent::Show(Panel::Raft));
-            passed
-                .index
-                .into_iter()
-                .for_each(|index| actions.dispatch(PageEvent::PickEntry(index)));
-        }
-        Stage::Record | Stage::Synced => {
-            actions.dispatch(PageEvent::Show(Panel::Wal));
-            if let Some(at) = passed.record {
-                actions.dispatch(PageEvent::PickRecord(RecordPick {
-                    segment: at.segment,
-                    offset: at.offset,
-                }));
-            }
-        }
-        Stage::Revision | Stage::Scheduled | Stage::Walked | Stage::Batch | Stage::Finished => {
-            actions.dispatch(PageEvent::Show(Panel::Keys));
-        }
-    }
 }

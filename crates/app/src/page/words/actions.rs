@@ -28,6 +28,18 @@ pub(crate) const OPEN_TITLE: &str =
     "Open a data directory, a snapshot file or a scenario (or drop it here)";
 pub(crate) const SHARE: &str = "Share";
 
+pub(crate) const SOURCE: &str = "Source";
+pub(crate) const SOURCE_TITLE: &str =
+    "Name the real server's function beside each event, step and picture, with a link to its line";
+pub(crate) const SOURCE_SHOW: &str = "Show the source";
+pub(crate) const SOURCE_HIDE: &str = "Hide the source";
+pub(crate) const SOURCE_HELP: &str = "show or hide the real server's functions";
+
+/// Says that a file of the site did not come.
+pub(crate) fn not_loaded(name: &str, why: &str) -> String {
+    format!("The {name} could not be loaded: {why}")
+}
+
 pub(crate) const PLAY_HELP: &str = "play or pause";
 pub(crate) const STEP_HELP: &str = "one event back, one on";
 pub(crate) const MARKS_HELP: &str = "the last mark, the next thing that happens";
@@ -70,6 +82,8 @@ pub(crate) enum Icon {
     ThemeLight,
     /// The moon.
     ThemeDark,
+    /// Angle brackets.
+    Source,
     /// A house.
     Home,
     /// Cards in a row.

@@ -6,8 +6,14 @@ use crate::reader::protocol::Written;
 
 use super::quantity::size;
 
-pub(crate) const OPEN_TEXT: &str = "Of etcd: a .tar.gz, .tar or .zip of a data directory, a snapshot file of etcdctl, a bbolt file, or the folder itself. Or a scenario (.scn) or a saved session, which start a cluster of their own. Drop it anywhere on this page, or choose it. It is read in this tab, sent nowhere and never changed.";
-pub(crate) const VERIFYING: &str = "Checking how etcd would boot from it…";
+pub(crate) const OPEN_TEXT: &str = "A data directory of etcd or ZooKeeper, as a folder, .tar.gz, .tar or .zip; a snapshot; a bbolt file. Or a scenario (.scn) or a saved session, which start a cluster of their own. Drop it anywhere on this page, or choose it. It is read in this tab, sent nowhere and never changed.";
+pub(crate) const SAMPLES_TEXT: &str =
+    "No directory at hand? Look inside one that a simulated server wrote:";
+/// Engines and states of the samples, each as in the names of their files and in words.
+pub(crate) const SAMPLE_ENGINES: [(&str, &str); 2] = [("etcd", "etcd"), ("zookeeper", "ZooKeeper")];
+pub(crate) const SAMPLE_STATES: [(&str, &str); 3] =
+    [("flipped", "One flipped bit"), ("torn", "A torn tail"), ("healthy", "Healthy")];
+pub(crate) const VERIFYING: &str = "Checking how a server would boot from it…";
 pub(crate) const REPAIR: &str = "Repair";
 pub(crate) const REPAIR_TEXT: &str = "Writes everything that can still be read to new files, and lists what is lost. Your files stay as they are.";
 pub(crate) const REPAIRING: &str = "Repairing, and checking that a server starts with the result…";

@@ -42,6 +42,10 @@ pub(crate) struct EngineText {
     pub(crate) watches: &'static str,
     /// Names one of them by the command that began it.
     pub(crate) watch: fn(&str) -> &str,
+    /// What this place is, on the first screen.
+    pub(crate) welcome: &'static str,
+    /// What happens at each stage of a write; `{}` is the server.
+    stage_texts: &'static [(Stage, &'static str)],
     /// What the laboratory is, for its page of help.
     pub(crate) about: &'static str,
     /// Shapes of servers there.
@@ -77,6 +81,27 @@ pub(crate) static TEXTS: [EngineText; 2] = [
         log_is_left: "The write-ahead log is still on the disk: see WAL.",
         watches: "Watches",
         watch: |command| command,
+        welcome: "An etcd cluster runs in this tab, down to the bytes on its disks. Break it, and watch it recover.",
+        stage_texts: &[
+            (
+                Stage::Entry,
+                "The leader {} gives the request an index and its term, and sends this entry to the others.",
+            ),
+            (
+                Stage::Record,
+                "{} appends the entry to its write-ahead log, with length and checksum. A power cut could still lose it.",
+            ),
+            (Stage::Synced, "The fsync of {} is done, and so a majority has the entry on disk."),
+            (
+                Stage::Committed,
+                "{} counts a majority that has the entry, and commits it: every later leader has it too.",
+            ),
+            (Stage::Revision, "{} applies the entry to its key-value store."),
+            (Stage::Scheduled, "{} notes in its database that a compaction has begun."),
+            (Stage::Walked, "{} has removed the old revisions from its index in memory."),
+            (Stage::Batch, "{} deletes a batch of them from the database."),
+            (Stage::Finished, "{} notes in its database that the compaction is complete."),
+        ],
         about: "An etcd 3.4 cluster, reimplemented in Rust: raft, WAL and MVCC store, with etcd's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link.",
         shapes: &[
             (Part::Leader, "leader"),
@@ -119,6 +144,25 @@ pub(crate) static TEXTS: [EngineText; 2] = [
         log_is_left: "The transaction log is still on the disk: see Log.",
         watches: "Sessions",
         watch: session_of,
+        welcome: "A ZooKeeper server runs in this tab, down to the bytes on its disk. Break it, and watch it recover.",
+        stage_texts: &[
+            (
+                Stage::Entry,
+                "{} checks the request against the tree, and makes it a transaction with the next zxid.",
+            ),
+            (
+                Stage::Record,
+                "{} appends the transaction to its log, with checksum and length. A power cut could still lose it.",
+            ),
+            (
+                Stage::Synced,
+                "The fsync of {} is done: the transaction is on disk, with all others of its batch.",
+            ),
+            (
+                Stage::Revision,
+                "{} applies the transaction to its tree, and fires the watches on what changed.",
+            ),
+        ],
         about: "A standalone ZooKeeper 3.8 server, reimplemented in Rust: sessions, tree, transaction log and snapshots, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link.",
         shapes: &[(Part::Leader, "serves"), (Part::Booting, "booting"), (Part::Down, "down")],
         messages: &[REQUEST, REPLY],
@@ -151,6 +195,8 @@ impl EngineText {
     /// A tab's name.
     pub(crate) fn panel(&self, panel: Panel) -> &'static str {
         named(self.panel_names, &panel).unwrap_or(match panel {
+            Panel::Logs => "Logs",
+            Panel::Loop => "Loop",
             Panel::Trail => "Write",
             Panel::Sessions => "Sessions",
             Panel::Recovery => "Recovery",
@@ -229,6 +275,11 @@ impl EngineText {
             Stage::Finished => "Finished",
             Stage::Entry | Stage::Record | Stage::Revision | Stage::Reply => "Reply",
         })
+    }
+
+    /// Says what a server does at a stage of a write.
+    pub(crate) fn stage_text(&self, stage: Stage, server: &str) -> Option<String> {
+        named(self.stage_texts, &stage).map(|text| text.replace("{}", server))
     }
 
     /// A server as it is heard.

@@ -4,13 +4,19 @@
 mod actions;
 mod directory;
 mod engine;
+mod logs;
 mod message;
 mod pictures;
 pub(crate) mod quantity;
+mod sandbox;
 mod scenarios;
 mod search;
 mod sessions;
 mod share;
+mod transactions;
+mod turns;
+mod walk;
+mod welcome;
 
 use sim::check::{PromiseGroup, Violation};
 use sim::scenario::Node;
@@ -26,13 +32,19 @@ use crate::protocol::{BranchView, MemoryReason, Opening, Recovery, StorageStatus
 pub(crate) use actions::*;
 pub(crate) use directory::*;
 pub(crate) use engine::EngineText;
+pub(crate) use logs::*;
 pub(crate) use message::*;
 pub(crate) use pictures::*;
 use quantity::{count, size, span, time};
+pub(crate) use sandbox::*;
 pub(crate) use scenarios::*;
 pub(crate) use search::*;
 pub(crate) use sessions::*;
 pub(crate) use share::*;
+pub(crate) use transactions::*;
+pub(crate) use turns::*;
+pub(crate) use walk::*;
+pub(crate) use welcome::*;
 
 pub(crate) const NAME: &str = "Quorarium";
 pub(crate) const STARTING: &str = "Starting the cluster…";
@@ -256,15 +268,9 @@ pub(crate) fn hint(engine: &EngineText, hint: &Hint) -> (String, Option<String>)
         Hint::Heal => {
             ("The network is partitioned: only a side with a majority can commit. Heal it:".into(), Some("heal".into()))
         }
-        Hint::Onward(_) => ("Next:".into(), None),
+        Hint::Onward => ("Next:".into(), None),
     }
 }
-
-pub(crate) const TO_STORY: &str = "A story";
-pub(crate) const TO_DISK: &str = "A server's disk";
-pub(crate) const TO_BROKEN: &str = "A broken promise";
-/// A scenario of the gallery in which one does.
-pub(crate) const BROKEN: &str = "early-answer";
 
 /// What a watch has heard.
 pub(crate) fn events(number: u64) -> String {
@@ -379,10 +385,10 @@ pub(crate) fn opening(opening: &Opening) -> Option<String> {
             Some(format!("{} Your own session is not changed.", recovered(recovery)))
         }
         Opening::Directories(booted) => Some(format!("{} Press Play to boot.", booted.said)),
-        Opening::Link { differs: false } => {
+        Opening::Link { differs: false, .. } => {
             Some("This is a shared run. Your own session is not changed.".into())
         }
-        Opening::Link { differs: true } => Some(
+        Opening::Link { differs: true, .. } => Some(
             "A shared run, but another version of the engine made it: this replay differs from what was shared.".into(),
         ),
         Opening::Scenario => {

@@ -4,7 +4,7 @@
 use sim::scenario::Node;
 use sim::view::{
     ChangeView, CompactionStage, CompactionView, DroppedBy, DroppedView, HistoryView, KeyHistory,
-    PageUse, PagesView, RaftView, Recovered, RoomView, SegmentView, SnapshotMark, StoreView,
+    PageUse, PagesView, RaftView, RebuiltLog, RoomView, SegmentView, SnapshotMark, StoreView,
 };
 
 use crate::page::model::trail::Stage;
@@ -358,7 +358,7 @@ pub(crate) fn step_of(number: u64, total: u64) -> String {
 }
 
 /// The log in memory after a step, as it is heard.
-pub(crate) fn memory_after(after: &Recovered) -> String {
+pub(crate) fn memory_after(after: &RebuiltLog) -> String {
     let (sentinel, term) = after.sentinel;
     let log = match (after.entries.first(), after.entries.last()) {
         (Some((first, ..)), Some((last, ..))) => format!("entries {first} to {last}"),
@@ -368,7 +368,7 @@ pub(crate) fn memory_after(after: &Recovered) -> String {
 }
 
 /// How a server starts, with what it has after a step.
-pub(crate) fn explain_recovery(after: &Recovered) -> Vec<String> {
+pub(crate) fn explain_recovery(after: &RebuiltLog) -> Vec<String> {
     let (sentinel, _) = after.sentinel;
     let begins = if sentinel > 0 {
         format!(
@@ -439,7 +439,7 @@ mod tests {
         let said = |consistent_index| {
             let sentinel = (120, 2);
             let after =
-                Recovered { sentinel, commit: 140, consistent_index, ..Recovered::default() };
+                RebuiltLog { sentinel, commit: 140, consistent_index, ..RebuiltLog::default() };
             explain_recovery(&after).join(" ")
         };
         assert!(said(None).contains("the newest one is at 120: it becomes the sentinel"));

@@ -12,7 +12,7 @@ pub(crate) const SCENARIOS: &str = "Scenarios";
 pub(crate) const SCENARIOS_TITLE: &str =
     "Choose a scenario, set up a cluster, or edit this run as text";
 pub(crate) const SCENARIOS_WAIT: &str = "The scenarios are being loaded …";
-pub(crate) const SCENARIOS_REFUSED: &str = "The scenarios could not be loaded";
+
 pub(crate) const MENDED: &str = "Fixed";
 pub(crate) const MENDED_TITLE: &str = "The same run without the bug";
 pub(crate) const FIXED_SAYS: &str = "The same events without the bug: what a correct cluster does.";

@@ -16,6 +16,10 @@ pub(crate) const SHARE_WAIT: &str = "Making the link…";
 pub(crate) const SHARE_REFUSED: &str = "This session cannot be shared as a link:";
 pub(crate) const SHARE_BY_HAND: &str =
     "This browser did not let the page copy. Select the link and copy it by hand.";
+pub(crate) const CAPTION_TITLE: &str = "Title";
+pub(crate) const CAPTION_SENTENCE: &str = "What to look at";
+pub(crate) const FROM_BEGINNING: &str = "Play from the beginning";
+pub(crate) const SENDER_SAYS: &str = "From the sender: ";
 pub(crate) const LINK: &str = "Link";
 pub(crate) const MARKDOWN: &str = "Markdown";
 pub(crate) const ISSUE: &str = "Text for an issue";
@@ -118,7 +122,7 @@ fn escaped(text: &str, signs: &str, code: impl Fn(char) -> String) -> String {
 
 /// Writes the text of an issue: what was seen, the steps, and the version.
 pub(crate) fn issue(seen: &RunReport, address: &str, scenario: &str) -> String {
-    let RunReport { title, at, wrong } = seen;
+    let wrong = &seen.wrong;
     let wrong =
         if wrong.is_empty() { SEEN_HERE.to_owned() } else { format!("- {}", wrong.join("\n- ")) };
     // A scenario can have such a line as well.
@@ -126,10 +130,10 @@ pub(crate) fn issue(seen: &RunReport, address: &str, scenario: &str) -> String {
         scenario.lines().map(|line| line.len() - line.trim_start_matches('`').len()).max();
     let fence = "`".repeat(longest.unwrap_or(0).max(2) + 1);
     format!(
-        "### {}\n\n{wrong}\n\n### {}\n\n[{title}, {at}]({})\n\n{}\n\n{fence}text\n{}\n{fence}\n\n{} {}\n",
+        "### {}\n\n{wrong}\n\n### {}\n\n{}\n\n{}\n\n{fence}text\n{}\n{fence}\n\n{} {}\n",
         SEEN,
         STEPS_TO_IT,
-        in_brackets(address),
+        markdown(seen, address),
         STEPS_AS_TEXT,
         scenario.trim_end(),
         NAME,

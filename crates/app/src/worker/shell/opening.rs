@@ -10,7 +10,7 @@ use sim::world::World;
 
 use super::{IS_DEAD, Shell, Store, TURN_MS, pause};
 use crate::protocol::{
-    Answer, Booted, Command, Event, MemoryReason, Opening, Refusal, StorageStatus,
+    Answer, Booted, Caption, Command, Event, MemoryReason, Opening, Refusal, StorageStatus,
 };
 use crate::store::database::{Database, Durability};
 use crate::store::lock::{Ask, Lock, acquire};
@@ -155,7 +155,12 @@ impl Shell {
             self.session.borrow().as_ref().map(|session| session.run().world().fingerprint());
         let differs =
             !self.is_travelling() && link.fingerprint.is_some_and(|shared| Some(shared) != found);
-        self.staged(Opening::Link { differs });
+        let caption = Caption::decode(&link.view);
+        if let Some(session) = self.session.borrow_mut().as_mut().filter(|_| caption.plays) {
+            session.run_mut().travel(None, 0);
+            session.run_mut().play(None);
+        }
+        self.staged(Opening::Link { differs, caption });
     }
 
     /// Whether the visitor does not wait for this session any more.

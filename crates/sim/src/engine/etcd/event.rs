@@ -57,6 +57,10 @@ impl engine::Event for Event {
         words(self)
     }
 
+    fn source(&self) -> &'static str {
+        super::source::of_event(self)
+    }
+
     #[expect(clippy::wildcard_enum_match_arm, reason = "most events are worth no mark")]
     fn mark(&self) -> Option<MarkKind> {
         match self {

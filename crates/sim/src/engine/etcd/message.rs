@@ -137,6 +137,10 @@ impl Packet for Message {
     fn words(&self) -> (String, u64, String) {
         words::message(self)
     }
+
+    fn source(&self) -> &'static str {
+        super::source::of_message(self)
+    }
 }
 
 /// What a message of raft is about.

@@ -17,6 +17,7 @@ mod process;
 mod request;
 mod rot;
 mod settings;
+mod source;
 mod view;
 mod watch;
 mod words;
@@ -76,5 +77,6 @@ pub(super) static ENGINE: Engine = Engine {
     write_past: Some(past::write),
     rot: rot::choose,
     inside: view::inside,
+    log: Some(view::outline),
     checks: |machines| super::Checks::Etcd(Box::new(Checks::new(machines))),
 };

@@ -325,6 +325,11 @@ impl Process for Server {
         self.etcd.view().entries(entries).iter().filter_map(carried).collect()
     }
 
+    fn turns(&self) -> u64 {
+        let view = self.etcd.view();
+        view.turns().last().map_or(0, |turn| 2 * turn.number - u64::from(view.is_syncing()))
+    }
+
     fn compactions(&self) -> Compactions {
         let Some(store) = self.etcd.view().store() else { return Compactions::default() };
         let walked = store

@@ -106,6 +106,10 @@ impl engine::Event for Event {
         }
     }
 
+    fn source(&self) -> &'static str {
+        if let What::Server(event) = &self.what { source(event) } else { "" }
+    }
+
     fn warning(&self) -> Option<Warning> {
         if let What::Server(event) = &self.what { warning(event) } else { None }
     }
@@ -133,7 +137,30 @@ fn warning(event: &ServerEvent) -> Option<Warning> {
     Some(Warning { kind: "length", text })
 }
 
-fn words(event: &ServerEvent) -> Option<(Tone, String)> {
+/// Returns the key of an event in the table of ZooKeeper's functions.
+pub(super) fn source(event: &ServerEvent) -> &'static str {
+    match event {
+        ServerEvent::EmptyLogRemoved { .. } => "@empty-log",
+        ServerEvent::SnapshotUnreadable { .. } => "@snapshot-broken",
+        ServerEvent::DigestMismatch { .. } => "@digest",
+        ServerEvent::Restored { .. } => "@replayed",
+        ServerEvent::Ready => "@serving",
+        ServerEvent::LogRolled => "@new-segment",
+        ServerEvent::SnapshotBegun { .. } | ServerEvent::SnapshotTaken { .. } => "@snapshot-saved",
+        ServerEvent::SnapshotSkipped => "@snapshot-skipped",
+        ServerEvent::SessionExpired { .. } => "@session-expired",
+        ServerEvent::ContainerExpired { .. } => "@container-expired",
+        ServerEvent::SlowSync { .. } => "@synced",
+        ServerEvent::RequestTooLong { .. }
+        | ServerEvent::Prepared { .. }
+        | ServerEvent::Appended { .. }
+        | ServerEvent::Synced { .. }
+        | ServerEvent::Applied { .. }
+        | ServerEvent::Answered { .. } => "",
+    }
+}
+
+pub(super) fn words(event: &ServerEvent) -> Option<(Tone, String)> {
     Some(match event {
         ServerEvent::EmptyLogRemoved { file } => {
             (Tone::Agreed, format!("removes {file}, which has no header"))

@@ -73,5 +73,6 @@ pub(super) static ENGINE: Engine = Engine {
     write_past: None,
     rot: rot::choose,
     inside: view::inside,
+    log: None,
     checks: |_| super::Checks::Zookeeper(Box::new(Checks::new())),
 };

@@ -1,5 +1,6 @@
 //! Pictures of a ZooKeeper server: its transactions and the files of its log; what it has in memory is in [`state`].
 
+mod recovery;
 mod state;
 
 use ::zookeeper::datadir::{Record, Records};
@@ -17,8 +18,8 @@ use crate::engine::{self, Caches};
 use crate::machine::Machine;
 use crate::scenario::Node;
 use crate::view::{
-    DamageView, EntryState, EntryView, Inside, Query, SegmentView, TransactionsView, WalRow,
-    WalView, ZookeeperView,
+    DamageView, EntryState, EntryView, Inside, Query, QueueView, SegmentView, TransactionsView,
+    WalRow, WalView, ZookeeperView,
 };
 
 /// Room for a file's header.
@@ -31,13 +32,16 @@ const ROW_BYTES_MAX: u64 = 4_096;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
     logs: Map<Node, Log>,
+    recovery: recovery::Cache,
 }
 
 /// Only what was appended since the last picture is looked at.
 #[derive(Clone, Debug, Default)]
 struct Log {
     files: Vec<Part>,
+    /// Headers of files, and transactions.
     places: Vec<Place>,
+    transactions: Vec<Place>,
     damage: Option<DamageView>,
     /// Damage of the disk when it was read.
     corruptions: u32,
@@ -59,7 +63,7 @@ struct Place {
     part: usize,
     offset: u64,
     length: u64,
-    /// Nothing of damage.
+    /// None for a file's header.
     zxid: Option<Zxid>,
 }
 
@@ -71,7 +75,16 @@ pub(super) fn inside(caches: &mut Caches, machine: &Machine, query: &Query) -> (
     let view = server.map(|server| server.server().view());
     let database = view.and_then(View::database);
     let applied = database.map_or(Zxid::ZERO, |database| database.last_processed);
+    let prepared = view.map_or(0, |view| number(view.last_prepared()));
+    let written = log
+        .transactions
+        .iter()
+        .rev()
+        .take_while(|place| database.is_some() && place.zxid > Some(applied));
+    let written = written.count() as u64;
     let inside = ZookeeperView {
+        queue: QueueView { queued: prepared.saturating_sub(number(applied) + written), written },
+        recovery: recovery::view(&mut caches.zookeeper.recovery, machine, query),
         transactions: log.transactions(&machine.disk, query, applied),
         tree: view.map(|view| state::tree(view, query)).unwrap_or_default(),
         sessions: server.map(|server| state::sessions(machine, server)).unwrap_or_default(),
@@ -110,6 +123,11 @@ impl Log {
     }
 
     fn read_on(&mut self, disk: &Disk, part: usize) {
+        let Part { file, end, .. } = &mut self.files[part];
+        if *end == 0 && disk.data_end(*file) >= HEADER_BYTES {
+            *end = HEADER_BYTES;
+            self.places.push(Place { part, offset: 0, length: HEADER_BYTES, zxid: None });
+        }
         let (start, log) = self.files[part].rest(disk);
         for record in Records::from(&log, HEADER_BYTES) {
             let (offset, length) = (start + record.offset - HEADER_BYTES, record.length);
@@ -123,7 +141,9 @@ impl Log {
                 // It may be the record that is being written.
                 break;
             }
-            self.places.push(Place { part, offset, length, zxid });
+            let place = Place { part, offset, length, zxid };
+            self.places.push(place);
+            self.transactions.push(place);
             self.files[part].end = offset + length;
         }
     }
@@ -152,20 +172,26 @@ impl Log {
 
     fn transactions(&self, disk: &Disk, query: &Query, applied: Zxid) -> TransactionsView {
         let zxid = |place: Option<&Place>| place.and_then(|place| place.zxid).map_or(0, number);
-        let (oldest, newest) = (zxid(self.places.first()), zxid(self.places.last()));
-        let total = self.places.len() as u64;
+        let (oldest, newest) = (zxid(self.transactions.first()), zxid(self.transactions.last()));
+        let total = self.transactions.len() as u64;
         let shown = query.log.of(total);
-        let at = |number: u64| usize::try_from(number).unwrap_or(usize::MAX).min(self.places.len());
+        let at = |number: u64| {
+            usize::try_from(number).unwrap_or(usize::MAX).min(self.transactions.len())
+        };
         let picked = query.entry.unwrap_or(newest);
-        let picked = self.places.iter().rposition(|place| place.zxid.map(number) == Some(picked));
+        let picked =
+            self.transactions.iter().rposition(|place| place.zxid.map(number) == Some(picked));
         let entry = |place| self.entry(disk, place, applied);
         TransactionsView {
             oldest,
             newest,
-            rows: self.places[at(shown.start)..at(shown.end)].iter().filter_map(entry).collect(),
+            rows: self.transactions[at(shown.start)..at(shown.end)]
+                .iter()
+                .filter_map(entry)
+                .collect(),
             first: shown.start,
             total,
-            shown: picked.and_then(|at| Some((at as u64, entry(&self.places[at])?))),
+            shown: picked.and_then(|at| Some((at as u64, entry(&self.transactions[at])?))),
         }
     }
 
@@ -210,6 +236,16 @@ impl Log {
         let range = place.offset..place.offset + place.length;
         let shown = place.offset..range.end.min(place.offset + ROW_BYTES_MAX);
         let bytes = disk.read_range(part.file, shown).ok()?;
+        if place.zxid.is_none() {
+            let (segment, synced) = (number(part.first), disk.is_durable(part.file, range));
+            return Some(WalRow {
+                segment,
+                synced,
+                is_header: true,
+                piece: header(bytes),
+                ..WalRow::default()
+            });
+        }
         let crc = bytes.get(4..8).and_then(|crc| crc.try_into().ok()).map_or(0, u32::from_be_bytes);
         self.record(disk, place, |record| {
             let (kind, summary) = said(record);
@@ -226,6 +262,7 @@ impl Log {
                 term: place.zxid.map(|zxid| zxid.epoch().cast_unsigned()),
                 crc,
                 crc_ok: record.what.is_ok(),
+                is_header: false,
                 synced: disk.is_durable(part.file, range),
                 piece: Piece {
                     offset: place.offset,
@@ -272,6 +309,19 @@ fn parts(disk: &Disk) -> Vec<Part> {
         .collect();
     ordered::sort_by_key(&mut parts, |part| part.first);
     parts
+}
+
+/// Names the fields of a `FileHeader`.
+fn header(bytes: Vec<u8>) -> Piece {
+    let number = |name, from: u8, to: u8| {
+        let digits = &bytes[from.into()..to.into()];
+        let value = digits.iter().fold(0, |value, byte| value << 8 | u64::from(*byte));
+        Field::new(name, from.into()..to.into()).number(Some(value))
+    };
+    let magic = Field { ok: Some(bytes.starts_with(b"ZKLG")), ..Field::new("magic", 0..4) };
+    let fields = vec![magic.text_of(&bytes[..4]), number("version", 4, 8), number("dbid", 8, 16)];
+    let (kind, summary) = ("header".to_owned(), "FileHeader: no checksum covers it".to_owned());
+    Piece { length: HEADER_BYTES, kind, summary, bytes, fields, ..Piece::default() }
 }
 
 /// What kind of transaction a record has, and what that does.

@@ -80,7 +80,7 @@ impl DataDir {
     }
 
     fn examine(&self, release: Release) -> (Verification, Result<Restored, RestoreError>) {
-        let restored = self.files_for(release).restore_with(release.forgets_acls());
+        let restored = self.files_for(release).restore_with(release.forgets_acls(), &mut |_| {});
         let refusal = match &restored {
             _ if self.log_folder.is_some() => Some(Refusal::Directories),
             Ok(restored) => self.refusal(restored, release),

@@ -4,8 +4,9 @@
 use std::rc::Rc;
 
 use sim::view::{
-    EtcdView, HistoryView, Inside as Picture, RaftView, RecoveryView, SessionClient, SessionsView,
-    SnapshotsView, StoreView, TransactionsView, TreeView, ZookeeperView,
+    EtcdView, HistoryView, Inside as Picture, LoopView, QueueView, RaftView, RecoveryView,
+    SessionClient, SessionView, SessionsView, SnapshotsView, StoreView, TransactionsView, TreeView,
+    ZookeeperView,
 };
 
 use crate::page::model::inspected::Panel;
@@ -22,6 +23,7 @@ pub(crate) enum Inside {
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Etcd {
     pub(crate) raft: Rc<RaftView>,
+    pub(crate) turns: Rc<LoopView>,
     pub(crate) store: Rc<StoreView>,
     /// Its last start, step by step.
     pub(crate) recovery: Option<Rc<RecoveryView>>,
@@ -34,22 +36,33 @@ pub(crate) struct Zookeeper {
     pub(crate) tree: Rc<TreeView>,
     pub(crate) sessions: Rc<SessionsView>,
     pub(crate) snapshots: Rc<SnapshotsView>,
+    pub(crate) queue: QueueView,
+    pub(crate) recovery: Option<Rc<RecoveryView>>,
 }
 
 impl Inside {
     /// Takes a picture apart; what is as it was in `before` is shared with it.
     pub(crate) fn after(before: Option<&Inside>, picture: Picture) -> Inside {
+        let started = before.and_then(Inside::recovery);
         match picture {
-            Picture::Etcd(EtcdView { raft, store, recovery }) => {
+            Picture::Etcd(EtcdView { raft, turns, store, recovery }) => {
                 let before = before.and_then(Inside::etcd);
-                let started = before.and_then(|etcd| etcd.recovery.as_ref());
+
                 Inside::Etcd(Etcd {
                     raft: keep(before.map(|etcd| &etcd.raft), raft),
+                    turns: keep(before.map(|etcd| &etcd.turns), turns),
                     store: keep(before.map(|etcd| &etcd.store), store),
                     recovery: recovery.map(|recovery| keep(started, recovery)),
                 })
             }
-            Picture::Zookeeper(ZookeeperView { transactions, tree, sessions, snapshots }) => {
+            Picture::Zookeeper(ZookeeperView {
+                transactions,
+                tree,
+                sessions,
+                snapshots,
+                queue,
+                recovery,
+            }) => {
                 let before = match before {
                     Some(Inside::Zookeeper(before)) => Some(before),
                     Some(Inside::Etcd(_)) | None => None,
@@ -59,6 +72,8 @@ impl Inside {
                     tree: keep(before.map(|one| &one.tree), tree),
                     sessions: keep(before.map(|one| &one.sessions), sessions),
                     snapshots: keep(before.map(|one| &one.snapshots), snapshots),
+                    queue,
+                    recovery: recovery.map(|recovery| keep(started, recovery)),
                 })
             }
         }
@@ -71,12 +86,25 @@ impl Inside {
         }
     }
 
+    /// Returns the server's last start, if it is known.
+    pub(crate) fn recovery(&self) -> Option<&Rc<RecoveryView>> {
+        let (Inside::Etcd(Etcd { recovery, .. }) | Inside::Zookeeper(Zookeeper { recovery, .. })) =
+            self;
+        recovery.as_ref()
+    }
+
+    /// Returns the sessions of its clients, where an engine has such.
+    pub(crate) fn sessions(&self) -> &[SessionView] {
+        match self {
+            Inside::Etcd(_) => &[],
+            Inside::Zookeeper(zookeeper) => &zookeeper.sessions.shown,
+        }
+    }
+
     /// Returns the number of the first row that is there of a tab's list.
     pub(crate) fn first_row(&self, tab: Panel) -> u64 {
         match self {
-            Inside::Etcd(Etcd { recovery: Some(recovery), .. }) if tab == Panel::Recovery => {
-                recovery.first
-            }
+            _ if tab == Panel::Recovery => self.recovery().map_or(0, |recovery| recovery.first),
             Inside::Etcd(Etcd { raft, .. }) => {
                 raft.entries.first().map_or(0, |first| first.index - raft.first_index)
             }
@@ -96,8 +124,7 @@ impl Inside {
 
     /// Finds a client with a name whose session owns something that ends with it.
     pub(crate) fn ephemeral_owner(&self) -> Option<&str> {
-        let Inside::Zookeeper(Zookeeper { sessions, .. }) = self else { return None };
-        sessions.shown.iter().find_map(|session| match &session.client {
+        self.sessions().iter().find_map(|session| match &session.client {
             Some(SessionClient::Named(name)) if session.is_connected => {
                 Some(name.as_str()).filter(|_| session.ephemerals_total > 0)
             }

@@ -20,6 +20,10 @@ pub(crate) struct Engine {
     pub(crate) inside: &'static [Panel],
     /// Tabs of a narrow screen: these and all other panels.
     pub(crate) panels: &'static [Panel],
+    /// Folder of its log in a data directory.
+    pub(crate) log_folder: &'static str,
+    /// First and last field of a log record that hold the request, and the same for the entry around it.
+    pub(crate) wrapped: [(&'static str, &'static str); 2],
     /// How its servers agree.
     pub(crate) consensus: Consensus,
     /// Whether a server writes before a visitor does.
@@ -40,32 +44,39 @@ pub(crate) static ENGINES: [Engine; 2] = [
     Engine {
         name: "etcd",
         fresh_servers: 3,
-        inside: &[Panel::Raft, Panel::Wal, Panel::Keys, Panel::Recovery],
+        inside: &[Panel::Logs, Panel::Raft, Panel::Loop, Panel::Wal, Panel::Keys, Panel::Recovery],
         panels: &[
             Panel::Console,
+            Panel::Logs,
             Panel::Raft,
+            Panel::Loop,
             Panel::Wal,
             Panel::Keys,
             Panel::Recovery,
             Panel::Trail,
             Panel::Log,
         ],
+        log_folder: "member/wal",
+        wrapped: [("data.data", "data.data"), ("data", "data")],
         consensus: Consensus::Raft,
         writes_by_itself: false,
     },
     Engine {
         name: "zookeeper",
         fresh_servers: 1,
-        inside: &[Panel::Raft, Panel::Wal, Panel::Keys, Panel::Sessions],
+        inside: &[Panel::Raft, Panel::Wal, Panel::Keys, Panel::Sessions, Panel::Recovery],
         panels: &[
             Panel::Console,
             Panel::Raft,
             Panel::Wal,
             Panel::Keys,
             Panel::Sessions,
+            Panel::Recovery,
             Panel::Trail,
             Panel::Log,
         ],
+        log_folder: "version-2",
+        wrapped: [("path", "data"), ("clientId", "treeDigest")],
         consensus: Consensus::Standalone,
         writes_by_itself: true,
     },

@@ -7,7 +7,7 @@ use crate::page::actions::use_actions;
 use crate::page::model::page::PageEvent;
 use crate::page::model::timeline::{Comparison, Timeline};
 use crate::page::words;
-use crate::protocol::{BranchAct, BranchView, Command};
+use crate::protocol::{BranchAct, BranchView, Command, Other};
 
 /// Draws all branches of the run.
 pub(super) fn branches(timeline: &Timeline, comparison: Option<&Comparison>) -> Html {
@@ -77,6 +77,7 @@ fn Branch(props: &BranchProps) -> Html {
                     <button onclick={act(BranchAct::Delete)}>{ words::BRANCH_DELETE }</button>
                     <button onclick={ask(false)}>{ words::BRANCH_KEEP }</button>
                 } else {
+                    <button disabled={*is_on} onclick={actions.clicking(move |actions| actions.show_beside(Some(Other::Branch(id))))}>{ words::BESIDE }</button>
                     <button disabled={*is_on} onclick={compare}>{ words::COMPARE }</button>
                     <button disabled={*is_on} onclick={act(BranchAct::Open)}>{ words::BRANCH_OPEN }</button>
                     <button disabled={*is_on} onclick={ask(true)}>{ words::BRANCH_DELETE }</button>

@@ -4,13 +4,15 @@ use yew::prelude::*;
 
 use crate::page::actions::table;
 use crate::page::panels::glyph::{message_path, role_path};
+use crate::page::panels::source::{Room, source};
+use crate::page::panels::stage::project;
 use crate::page::words::{self, EngineText};
 
 /// Draws the page of help.
 pub(super) fn help(engine: &EngineText) -> Html {
     html! {
         <>
-            <p>{ engine.about }{ " " }{ words::VERSION }</p>
+            <p>{ engine.about }{ " " }{ words::VERSION }{ " " }{ project() }</p>
             <div class="columns">
                 <div>
                     <h3>{ words::HELP_KEYS }</h3>
@@ -21,6 +23,7 @@ pub(super) fn help(engine: &EngineText) -> Html {
                 <div>{ shapes(engine) }</div>
             </div>
             <p>{ words::HELP_COLOURS }</p>
+            { source("@stage", Room::List) }
         </>
     }
 }

@@ -3,6 +3,7 @@
 mod branches;
 mod help;
 pub(crate) mod promises;
+mod sandbox;
 mod sessions;
 mod share;
 
@@ -33,6 +34,7 @@ fn opened(actions: &Actions, page: &Page, card: &Card) -> Html {
     let engine = EngineText::of(page.engine);
     let (title, class, inside) = match card {
         Card::Help => (words::HELP, "help-card", help::help(engine)),
+        Card::Sandbox => (words::SANDBOX, "sandbox-card", html! { <sandbox::Storage /> }),
         Card::Promises => {
             let list = page.scene.as_ref().map(|scene| promises::list(actions, engine, scene));
             (words::PROMISES_TITLE, "promises-card", list.unwrap_or_default())

@@ -37,7 +37,7 @@ pub(crate) fn list(actions: &Actions, engine: &EngineText, scene: &Scene) -> Htm
     let Scene { promises, violations, expectations, .. } = scene;
     html! {
         <div class="promise-list">
-            <p>{ words::PROMISES_TEXT }</p>
+            <p>{ words::PROMISES_TEXT }{ " " }if scene.has_bugs { { search::beside_fix(actions, "link") } }</p>
             if !violations.is_empty() {
                 <ul class="violations">{ for firsts(violations).map(|(one, times)| violation(actions, engine, one, times)) }</ul>
             }

@@ -2,12 +2,17 @@
 
 use std::rc::Rc;
 
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
 use crate::page::actions::scenarios::fetch_text;
 use crate::page::actions::{Actions, browser, use_actions};
 use crate::page::model::card::Share;
+use crate::page::model::page::PageEvent;
+use crate::page::panels::glyph::drawn;
 use crate::page::words::{self, RunReport};
+use crate::protocol::{Answer, Caption, Command};
 
 /// Draws the link and what can be made of it, or why there is none.
 pub(super) fn share(actions: &Actions, share: &Share) -> Html {
@@ -72,7 +77,9 @@ struct Props {
 #[component]
 fn Shared(props: &Props) -> Html {
     let actions = use_actions();
-    let (form, copied) = (use_state(|| Form::Link), use_state(|| Form::Link));
+    let (form, copied) =
+        (use_state(|| Form::Link), use_state(|| Some(browser::address_of(&props.hash))));
+    let link = use_state(|| (props.hash.to_string(), String::new()));
     let scenario = use_state(|| None::<Rc<str>>);
     use_effect_with(*form == Form::Issue, {
         let (actions, scenario) = (actions.clone(), scenario.clone());
@@ -82,12 +89,18 @@ fn Shared(props: &Props) -> Html {
             }
         }
     });
-    let text = form.text(&props.report, &browser::address_of(&props.hash), scenario.as_deref());
-    let is_copied = props.copied == Some(true) && *copied == *form;
+    let (hash, title) = &*link;
+    let title = if title.is_empty() { &props.report.title } else { title }.clone();
+    let text = form.text(
+        &RunReport { title, ..props.report.clone() },
+        &browser::address_of(hash),
+        scenario.as_deref(),
+    );
+    let is_copied = props.copied == Some(true) && *copied == text;
     let copy = {
-        let (actions, text, form) = (actions.clone(), text.clone(), *form);
+        let (actions, text) = (actions.clone(), text.clone());
         Callback::from(move |_| {
-            copied.set(form);
+            copied.set(text.clone());
             if let Some(text) = &text {
                 actions.copy(text.clone());
             }
@@ -100,6 +113,7 @@ fn Shared(props: &Props) -> Html {
     };
     html! {
         <>
+            { caption(&actions, &link) }
             <div class="sides" role="group" aria-label={words::SHARE_TITLE}>{ for Form::ALL.into_iter().map(choice) }</div>
             <div class="link-box">
                 { shown(*form, text) }
@@ -108,6 +122,42 @@ fn Shared(props: &Props) -> Html {
             if props.copied == Some(false) { <p role="status">{ words::SHARE_BY_HAND }</p> }
         </>
     }
+}
+
+/// Draws the fields for the sender's words. `link` has the link and its title, and follows what is typed.
+fn caption(actions: &Actions, link: &UseStateHandle<(String, String)>) -> Html {
+    let (actions, made) = (actions.clone(), link.clone());
+    let oninput = Callback::from(move |event: InputEvent| {
+        let Some(caption) = typed(&event.target_unchecked_into()) else { return };
+        let (actions, made, title) =
+            (actions.clone(), made.clone(), caption.title.trim().to_owned());
+        wasm_bindgen_futures::spawn_local(async move {
+            match actions.request(|id| Command::Caption { id, link: made.0.clone(), caption }).await
+            {
+                Ok(Answer::Link(hash)) => made.set((hash, title)),
+                Ok(_) => {}
+                Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.to_string())),
+            }
+        });
+    });
+    let field = |label, most| drawn(format!("<label>{label} <input maxlength=\"{most}\"></label>"));
+    html! {
+        <div class="caption" {oninput}>
+            { field(words::CAPTION_TITLE, Caption::TITLE_MAX) }
+            { field(words::CAPTION_SENTENCE, Caption::SENTENCE_MAX) }
+            { drawn(format!("<label><input type=\"checkbox\"> {}</label>", words::FROM_BEGINNING)) }
+        </div>
+    }
+}
+
+fn typed(field: &Element) -> Option<Caption> {
+    let fields = field.closest(".caption").ok()??.query_selector_all("input").ok()?;
+    let field = |at| fields.get(at).map(JsCast::unchecked_into::<HtmlInputElement>);
+    Some(Caption {
+        title: field(0)?.value(),
+        sentence: field(1)?.value(),
+        plays: field(2)?.checked(),
+    })
 }
 
 fn shown(form: Form, text: Option<String>) -> Html {

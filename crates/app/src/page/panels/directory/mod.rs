@@ -14,13 +14,14 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
-use crate::page::actions::{Actions, files, use_actions};
+use crate::page::actions::{Actions, files, site, use_actions};
 use crate::page::model::directory::{Directory, Look, Reading, ReadingEvent};
 use crate::page::words;
 use crate::page::words::quantity::count;
 use crate::reader::protocol::Server;
 
 use super::glyph::Icon;
+use super::text::button;
 
 /// What is shown.
 #[derive(Properties, PartialEq)]
@@ -146,8 +147,23 @@ fn choice(actions: &Actions) -> Html {
                     <input type="file" class="only-heard" webkitdirectory=true onchange={chosen(actions)} />
                 </label>
             </div>
+            <p>{ words::SAMPLES_TEXT }</p>
+            { for words::SAMPLE_ENGINES.into_iter().map(|engine| samples(actions, engine)) }
         </>
     }
+}
+
+/// Draws the ways to the sample directories of an engine.
+fn samples(actions: &Actions, (engine, name): (&'static str, &'static str)) -> Html {
+    let sample = |(state, word)| {
+        button(
+            "choice",
+            word,
+            actions
+                .clicking(move |actions| site::open_sample(actions, format!("{engine}-{state}"))),
+        )
+    };
+    html! { <div class="choices samples" role="group" aria-label={name}><b>{ name }</b>{ for words::SAMPLE_STATES.into_iter().map(sample) }</div> }
 }
 
 fn open(actions: &Actions, directory: &Directory) -> Html {
@@ -159,7 +175,7 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
                     <span class="role">{ &directory.description.overview.kind }</span>
                 </div>
                 { looks(actions, directory) }
-                if directory.description.server == Server::Etcd { { boot(actions) } }
+                { boot(actions) }
                 { another(actions) }
                 { close(actions) }
             </header>

@@ -19,11 +19,17 @@ pub(super) fn doing(
 }
 
 /// Draws sentences about a picture, for those who open them.
-pub(crate) fn explained(sentences: &[String]) -> Html {
+pub(crate) fn explained(sentences: &[impl ToString]) -> Html {
+    explained_with(&sentences.iter().map(ToString::to_string).collect::<Vec<_>>(), html! {})
+}
+
+/// Draws them with something to do after them.
+pub(super) fn explained_with(sentences: &[String], after: Html) -> Html {
     html! {
         <details class="explain">
             <summary>{ words::EXPLAIN }</summary>
             { for sentences.iter().map(|one| html! { <p>{ with_code(one) }</p> }) }
+            { after }
         </details>
     }
 }

@@ -178,12 +178,12 @@ pub(crate) fn database(pages: &PagesView, damaged: &[usize], open: &Callback<u64
 }
 
 /// The whole disk in the reader, and faults at the record that is shown.
-fn acts(actions: &Actions, node: Node, wal: &WalView) -> Html {
+pub(super) fn acts(actions: &Actions, node: Node, wal: &WalView) -> Html {
     let record = wal.record.as_ref().map(|(_, record)| record);
     let segment =
         record.and_then(|record| wal.segments.iter().find(|one| one.seq == record.segment));
     let place = record.zip(segment).map(|(record, segment)| {
-        let path = format!("member/wal/{}", segment.name);
+        let path = format!("{}/{}", actions.page().engine.log_folder, segment.name);
         (path, record.piece.offset + record.piece.length / 2, record.synced)
     });
     let flip = place.as_ref().map(|(path, at, _)| format!("flip {node} {path} {at}"));

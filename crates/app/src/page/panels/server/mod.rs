@@ -4,6 +4,7 @@ mod acts;
 mod directory;
 pub(crate) mod etcd;
 pub(crate) mod hex;
+mod recovery;
 mod strip;
 pub(crate) mod wal;
 mod zookeeper;
@@ -20,11 +21,16 @@ use crate::page::model::scene::{Depth, Part};
 use crate::page::words::{self, EngineText};
 
 use super::glyph::role_inline;
+use super::logs::{Cluster, Logs};
 use super::place::linked;
+use super::source::{Room, source};
 use super::tabs::Tabs;
 
 pub(crate) use acts::explained;
 pub(crate) use etcd::keys;
+use etcd::rebuilt;
+use recovery::Recovery;
+pub(crate) use strip::style;
 use wal::Wal;
 
 /// What the panel shows.
@@ -36,6 +42,8 @@ pub(crate) struct Props {
     pub(crate) depth: Option<Depth>,
     /// What is looked at.
     pub(crate) inspected: Inspected,
+    /// The logs of all servers, while they are shown.
+    pub(crate) logs: Option<Cluster>,
 }
 
 /// The panel.
@@ -54,6 +62,7 @@ pub(crate) fn Server(props: &Props) -> Html {
                     <p class="fatal"><b>{ "✖ exited: " }</b>{ linked(&actions, node.node, reason) }</p>
                 }
                 if let Some(depth) = &props.depth { { inside(&actions, engine, props, node, depth) } }
+                { source(props.inspected.tab.source(), Room::List) }
             </div>
         </section>
     }
@@ -77,12 +86,23 @@ fn inside(
     node: &NodeView,
     depth: &Depth,
 ) -> Html {
-    if props.inspected.tab == Panel::Wal {
-        return html! { <Wal node={node.node} wal={depth.wal.clone()} picked={props.inspected.record} follows={props.inspected.follows()} /> };
-    }
+    let Inspected { tab, record, entry, .. } = props.inspected;
     match &depth.inside {
+        _ if tab == Panel::Logs => html! {
+            if let Some(cluster) = props.logs.clone() { <Logs {cluster} selected={(node.node, entry)} /> }
+        },
+        inside if tab == Panel::Wal => html! {
+            <>
+                if let Inside::Zookeeper(inside) = inside { { zookeeper::files(actions, node.node, &depth.wal, inside.queue) } }
+                <Wal node={node.node} wal={depth.wal.clone()} picked={record} follows={props.inspected.follows()} />
+            </>
+        },
         _ if Part::of(node) == Part::New => empty(&[words::NOT_STARTED]),
-        Inside::Etcd(inside) => etcd::draw(engine, &props.inspected, node, inside),
+        inside if tab == Panel::Recovery => match inside.recovery() {
+            Some(recovery) => html! { <Recovery recovery={recovery.clone()} /> },
+            None => empty(&[words::START_NOT_KEPT]),
+        },
+        Inside::Etcd(inside) => etcd::draw(actions, engine, &props.inspected, node, inside),
         Inside::Zookeeper(inside) => {
             zookeeper::draw(actions, engine, &props.inspected, node, inside)
         }

@@ -98,7 +98,7 @@ fn picking(actions: &Actions) -> Callback<MouseEvent> {
 }
 
 /// Gives the name of a state in the style sheet.
-pub(super) fn style(state: EntryState) -> &'static str {
+pub(crate) fn style(state: EntryState) -> &'static str {
     match state {
         EntryState::Unstable => "unstable",
         EntryState::Appended => "stable",

@@ -40,7 +40,7 @@ pub(super) fn Wal(props: &Props) -> Html {
             if let Some(shown) = &wal.directory { { directory(&actions, props.node, wal, shown) } }
             <div class="wal">
                 <List node={props.node} wal={wal.clone()} shown={*number} picked={props.picked.is_some()} follows={props.follows} />
-                <Record piece={record.piece.clone()} crc={(record.crc, record.crc_ok)} />
+                <Record piece={record.piece.clone()} crc={(!record.is_header).then_some((record.crc, record.crc_ok))} />
             </div>
         </>
     }
@@ -110,7 +110,7 @@ struct RowFacts {
     place: RecordPick,
     kind: AttrValue,
     numbers: String,
-    crc_ok: bool,
+    crc_ok: Option<bool>,
     synced: bool,
     summary: AttrValue,
 }
@@ -121,7 +121,7 @@ impl RowFacts {
             place: RecordPick { segment: row.segment, offset: row.piece.offset },
             kind: row.piece.kind.clone().into(),
             numbers: engine.record(row),
-            crc_ok: row.crc_ok,
+            crc_ok: (!row.is_header).then_some(row.crc_ok),
             synced: row.synced,
             summary: row.piece.summary.clone().into(),
         }
@@ -147,7 +147,7 @@ fn Row(props: &RowProps) -> Html {
             <td class="offset">{ at.offset }</td>
             <td><button class="pick" aria-pressed={props.picked.to_string()} tabindex={if props.is_stop { "0" } else { "-1" }}>{ &facts.kind }</button></td>
             <td class="number">{ &facts.numbers }</td>
-            <td>{ crc(facts.crc_ok) }</td>
+            <td>{ facts.crc_ok.map(crc) }</td>
             <td>{ synced(facts.synced) }</td>
         </tr>
     }

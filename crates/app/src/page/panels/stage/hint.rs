@@ -1,9 +1,9 @@
 //! One sentence that says what to try, and does it when asked to.
 
-use sim::scenario::Node;
 use yew::prelude::*;
 
 use crate::page::actions::{Actions, scenarios, use_actions, use_engine};
+use crate::page::model::directory::ReadingEvent;
 use crate::page::model::hint::Hint;
 use crate::page::model::inspected::Panel;
 use crate::page::model::page::PageEvent;
@@ -27,8 +27,8 @@ pub(crate) fn HintLine(props: &Props) -> Html {
         <p class="hint">
             <span>{ sentence }</span>
             if let Some(line) = line { { doing(&actions, line) } }
-            if let Hint::Onward(node) = hint { { doors(&actions, *node) } }
-            if matches!(hint, Hint::Onward(_) | Hint::Look(_)) {
+            if *hint == Hint::Onward { { doors(&actions) } }
+            if matches!(hint, Hint::Onward | Hint::Look(_)) {
                 <button class="plain" aria-label={words::NO_HINTS} title={words::NO_HINTS}
                     onclick={actions.dispatching(|_| PageEvent::NoHints)}>{ Icon::Close.draw() }</button>
             }
@@ -37,16 +37,15 @@ pub(crate) fn HintLine(props: &Props) -> Html {
 }
 
 /// The ways on from the first tour.
-fn doors(actions: &Actions, node: Node) -> Html {
-    let door = |word: &'static str, open: fn(&Actions, Node)| {
-        let actions = actions.clone();
-        html! { <button onclick={Callback::from(move |_| open(&actions, node))}>{ word }</button> }
+fn doors(actions: &Actions) -> Html {
+    let door = |(name, behind): (&'static str, &'static str), open: fn(&Actions)| {
+        html! { <button class="door" onclick={actions.clicking(open)}><b>{ name }</b><span>{ behind }</span></button> }
     };
     html! {
         <>
-            { door(words::TO_STORY, |actions, _| scenarios::open_menu(actions)) }
-            { door(words::TO_DISK, |actions, node| actions.open_disk(node, None)) }
-            { door(words::TO_BROKEN, |actions, _| scenarios::tell(actions, words::BROKEN)) }
+            { door(words::TO_STORY, scenarios::open_menu) }
+            { door(words::TO_DISK, |actions| actions.reader().dispatch(ReadingEvent::Choose)) }
+            { door(words::TO_BROKEN, |actions| scenarios::play(actions, words::BROKEN)) }
         </>
     }
 }

@@ -6,6 +6,7 @@ use yew::prelude::*;
 use crate::page::actions::Actions;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::Icon;
+use crate::page::panels::source::{Room, source};
 use crate::page::words;
 
 /// In the place of the hint.
@@ -18,7 +19,7 @@ pub(super) fn picked(actions: &Actions, message: &MessageView) -> Html {
     };
     html! {
         <p class="hint told picked" aria-live="polite">
-            <span><b>{ kind }</b><span class="tag">{ words::way(*from, *to, *term) }</span>{ label }</span>
+            <span><b>{ kind }</b><span class="tag">{ words::way(*from, *to, *term) }</span>{ label }{ source(&message.source, Room::Name) }</span>
             if is_between_servers {
                 if !is_held { { act(words::HOLD, "hold") } }
                 { act(words::DELIVER, "deliver") }

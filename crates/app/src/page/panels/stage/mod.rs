@@ -1,6 +1,7 @@
 //! The stage: servers on a ring, what travels between them, and the acts at hand.
 
 mod acts;
+mod beside;
 mod clients;
 mod extent;
 mod hint;
@@ -11,6 +12,9 @@ mod moving;
 mod narration;
 mod node;
 mod ring;
+mod sessions;
+mod walk;
+mod welcome;
 
 use std::rc::Rc;
 
@@ -20,16 +24,18 @@ use sim::view::{MessageView, NodeView};
 use yew::prelude::*;
 
 use crate::page::actions::table::Possible;
-use crate::page::actions::use_actions;
+use crate::page::actions::{Actions, use_actions, use_engine};
 use crate::page::model::hint::Hint;
 use crate::page::model::page::PageEvent;
 use crate::page::model::scene::Scene;
-use crate::page::words;
+use crate::page::model::walk::{Walk, Way};
+use crate::page::words::{self, EngineText};
 
 use super::scenarios::Sequel;
 
 pub(crate) use acts::Acts;
 pub(crate) use hint::HintLine;
+pub(crate) use welcome::project;
 
 use clients::Clients;
 use extent::use_extent;
@@ -63,6 +69,12 @@ pub(crate) struct Props {
     pub(crate) picked: Option<MessageView>,
     /// Whether a notice stands where the hint would.
     pub(crate) noticed: bool,
+    /// Whether the stage introduces itself.
+    pub(crate) is_first_look: bool,
+    /// The way of the last request …
+    pub(crate) way: Rc<Way>,
+    /// … and the visitor's walk along it.
+    pub(crate) walk: Walk,
 }
 
 /// More servers than this, and everything is drawn smaller.
@@ -71,24 +83,21 @@ const MANY: usize = 9;
 /// The stage.
 #[component]
 pub(crate) fn Stage(props: &Props) -> Html {
-    let (actions, place) = (use_actions(), use_node_ref());
+    let (actions, engine, place) = (use_actions(), use_engine(), use_node_ref());
     let extent = use_extent(&place);
     let servers = props.scene.nodes.len();
     let ring = use_memo((servers, extent), |(servers, extent)| Ring::new(*servers, *extent));
     let selected = props.selected.and_then(|node| props.scene.node(node)).cloned();
-    let hint = props.hint.clone().filter(|_| !props.noticed);
+    let sessions = props.scene.server.as_ref().map_or(&[][..], |depth| depth.inside.sessions());
     html! {
         <section class="stage" aria-label={words::STAGE}>
-            if let Some(message) = &props.picked {
-                { message::picked(&actions, message) }
-            } else if let Some(told) = &props.scene.narration {
-                { narration(&actions, told, &props.sequel, props.scene.playback.playing) }
-            } else {
-                <HintLine {hint} />
-            }
+            { said(&actions, engine, props) }
+            if let [here, there] = &props.scene.sides[..] { { beside::beside(&actions, engine, here, there) } }
             <svg ref={place} onclick={picking(&actions)} viewBox={format!("0 0 {} {}", extent.width, extent.height)} class={classes!((servers > MANY).then_some("many"))} aria-hidden={(servers == 0).then_some("true")}>
                 <Links ring={ring.clone()} groups={props.scene.groups.clone()} />
                 <Clients ring={ring.clone()} clients={props.scene.clients.clone()} />
+                { sessions::sessions(&ring, extent, sessions) }
+                if props.is_first_look { { welcome::labels(&ring, &props.scene.nodes) } }
                 <Moving ring={ring.clone()} motion={props.motion.clone()}
                     nodes={props.scene.nodes.clone()} tick_ns={props.scene.tick_ns}>
                     <Servers {ring} nodes={props.scene.nodes.clone()} selected={props.selected}
@@ -97,6 +106,24 @@ pub(crate) fn Stage(props: &Props) -> Html {
             </svg>
             <Acts {selected} marked={props.marked.clone()} partition={props.partition.clone()} possible={props.possible} />
         </section>
+    }
+}
+
+/// Draws what is said above the servers.
+fn said(actions: &Actions, engine: &EngineText, props: &Props) -> Html {
+    let trail = props.scene.trail.as_ref().filter(|_| !props.noticed);
+    let walked =
+        trail.and_then(|trail| walk::caption(actions, engine, trail.kind, &props.way, &props.walk));
+    match (&props.picked, walked, &props.scene.narration) {
+        (Some(message), ..) => message::picked(actions, message),
+        (_, Some(walked), _) => walked,
+        (_, _, Some(told)) => narration(actions, told, &props.sequel, &props.scene),
+        _ => html! {
+            <div class="say">
+                if props.is_first_look && !props.noticed { { welcome::welcome(engine) } }
+                <HintLine hint={props.hint.clone().filter(|_| !props.noticed)} />
+            </div>
+        },
     }
 }
 

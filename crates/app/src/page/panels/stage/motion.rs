@@ -303,6 +303,7 @@ mod tests {
             sent_ns,
             arrives_ns,
             is_held: false,
+            source: String::new(),
         }
     }
 

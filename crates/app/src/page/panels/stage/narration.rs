@@ -5,7 +5,9 @@ use sim::view::NarrationView;
 use yew::prelude::*;
 
 use crate::page::actions::Actions;
+use crate::page::model::scene::Scene;
 use crate::page::panels::scenarios::{self, Sequel};
+use crate::page::panels::search;
 use crate::page::words;
 use crate::protocol::Command;
 
@@ -14,8 +16,9 @@ pub(super) fn narration(
     actions: &Actions,
     told: &NarrationView,
     sequel: &Sequel,
-    is_playing: bool,
+    scene: &Scene,
 ) -> Html {
+    let is_playing = scene.playback.playing;
     let NarrationView { title, text, number, of, meanwhile, answers, guess, .. } = told;
     let is_over = number == of;
     let said = if is_playing && !meanwhile.is_empty() { meanwhile } else { text };
@@ -26,6 +29,7 @@ pub(super) fn narration(
                 if let Some(guess) = guess { <b>{ words::guessed(guess) }</b> }
                 { said }
                 if is_over { { words::STORY_OVER } }
+                if scene.has_bugs && scene.sides.is_empty() { { " " }{ search::beside_fix(actions, "link") } }
             </span>
             if !answers.is_empty() {
                 { question(actions, answers) }

@@ -2,12 +2,15 @@
 
 mod directory;
 mod history;
+mod outline;
 mod raft_log;
 mod recovery;
 mod store;
+mod turns;
 mod wal;
 
 pub use history::history_view;
+pub(super) use outline::outline;
 pub use store::{key_with_values, store_view};
 pub(crate) use wal::Cache;
 pub use wal::{named_snapshot, tick_kind, ticks, wal_row_without_fields};
@@ -23,7 +26,9 @@ pub(super) fn inside(caches: &mut Caches, machine: &Machine, query: &Query) -> (
     let etcd = machine.server().map(|server| server.etcd().server().view());
     let store = etcd.and_then(View::store);
     let wal = wal::view(&mut caches.etcd, machine.node(), &machine.disk, query);
+    let looped = machine.server().filter(|_| query.has_loop);
     let inside = EtcdView {
+        turns: looped.map(|server| turns::view(server.etcd())).unwrap_or_default(),
         raft: etcd.map_or_else(RaftView::default, |view| raft_log::view(view, query)),
         store: store.map_or_else(StoreView::default, |store| {
             let keys = store::keys(store, query.keys);

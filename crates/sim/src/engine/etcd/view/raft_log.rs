@@ -1,5 +1,6 @@
 //! The raft log as the array that it is.
 
+use ::etcd::mvcc::Store;
 use ::etcd::server::{Dropped, DroppedBy as By, View};
 
 use crate::engine::etcd::logged;
@@ -36,6 +37,7 @@ pub(super) fn view(view: View<'_>, query: &Query) -> RaftView {
         last_index: log.last_index,
         committed: log.committed,
         applied: log.applied,
+        consistent_index: view.store().map_or(0, Store::consistent_index),
         unstable_offset: log.unstable_offset,
         snapshot_index: log.snapshot,
         being_saved: log.being_saved,

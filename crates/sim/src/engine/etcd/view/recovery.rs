@@ -9,8 +9,12 @@ use etcd::wal::{RecordKind, RecordRead, SegmentName};
 
 use super::wal::Log;
 use crate::engine;
+use crate::engine::etcd::source;
 use crate::machine::{Machine, Started};
-use crate::view::{EntryState, Query, Recovered, RecoveryView, StepKind, StepView, WalRow};
+use crate::view::{
+    EntryState, Query, Rebuilt, RebuiltLog, Recovered, RecoveryView, StepKind, StepView, Steps,
+    WalRow,
+};
 
 /// Entries that are shown of the log after a step.
 const ENTRIES: usize = 8;
@@ -46,23 +50,14 @@ impl Cache {
 /// The part that is asked for; nothing of a server whose start nobody kept.
 pub(super) fn view(cache: &mut Cache, machine: &Machine, query: &Query) -> Option<RecoveryView> {
     let started = machine.started().filter(|_| query.steps.rows > 0)?;
-    let start = cache.start(started);
-    let total = start.steps.len() as u64;
-    let shown = query.steps.of(total);
-    let at = |number: u64| usize::try_from(number).expect("steps are counted in memory");
-    let last = total.checked_sub(1);
-    let number = query.step.map_or(last, |step| last.map(|last| last.min(step)));
-    Some(RecoveryView {
-        steps: (at(shown.start)..at(shown.end)).map(|number| start.step(number)).collect(),
-        first: shown.start,
-        total,
-        shown: number.map(|number| (number, start.after(at(number)))),
-        next_decision: number
-            .and_then(|number| (number + 1..total).find(|number| start.decides(at(*number)))),
-    })
+    Some(cache.start(started).view(query))
 }
 
-impl Start {
+impl Steps for Start {
+    fn total(&self) -> usize {
+        self.steps.len()
+    }
+
     fn step(&self, number: usize) -> StepView {
         let (kind, says) = match &self.steps[number] {
             BootStep::RecordRead(read) => self.read(number, read),
@@ -99,6 +94,35 @@ impl Start {
         StepView { kind, says }
     }
 
+    fn after(&self, number: usize) -> Recovered {
+        let steps = &self.steps[..=number];
+        let mut recovered = RebuiltLog::default();
+        for event in steps.iter().filter_map(BootStep::event) {
+            if let ServerEvent::SnapshotLoaded { index, term, .. } = event {
+                recovered.sentinel = (*index, *term);
+            } else if let ServerEvent::StoreRestored { consistent_index, .. } = event {
+                recovered.consistent_index = Some(*consistent_index);
+            }
+        }
+        let state = self.read_before(number + 1).map(|read| read.hard_state).unwrap_or_default();
+        (recovered.term, recovered.commit) = (state.term, state.commit);
+        recovered.entries = self.entries(steps, &recovered);
+        Recovered {
+            says: self.step(number).says,
+            source: source::of_step(&self.steps[number]).to_owned(),
+            record: self.record_of(number),
+            rebuilt: Rebuilt::Log(recovered),
+        }
+    }
+
+    fn decides(&self, number: usize) -> bool {
+        let BootStep::RecordRead(read) = &self.steps[number] else { return true };
+        let before = self.read_before(number).and_then(|before| before.last_index);
+        read.kind == RecordKind::Entry && before >= read.last_index
+    }
+}
+
+impl Start {
     /// A record, and the entries that it takes away.
     fn read(&self, number: usize, read: &RecordRead) -> (StepKind, String) {
         let Some(row) = self.record(read.segment, read.offset) else {
@@ -115,13 +139,6 @@ impl Start {
             }
             _ => (StepKind::Record, says),
         }
-    }
-
-    /// Whether a step does more than read one more record.
-    fn decides(&self, number: usize) -> bool {
-        let BootStep::RecordRead(read) = &self.steps[number] else { return true };
-        let before = self.read_before(number).and_then(|before| before.last_index);
-        read.kind == RecordKind::Entry && before >= read.last_index
     }
 
     /// The newest record that was read before a step.
@@ -150,29 +167,8 @@ impl Start {
         }
     }
 
-    /// What the server has after a step.
-    fn after(&self, number: usize) -> Recovered {
-        let steps = &self.steps[..=number];
-        let mut recovered = Recovered {
-            says: self.step(number).says,
-            record: self.record_of(number),
-            ..Recovered::default()
-        };
-        for event in steps.iter().filter_map(BootStep::event) {
-            if let ServerEvent::SnapshotLoaded { index, term, .. } = event {
-                recovered.sentinel = (*index, *term);
-            } else if let ServerEvent::StoreRestored { consistent_index, .. } = event {
-                recovered.consistent_index = Some(*consistent_index);
-            }
-        }
-        let state = self.read_before(number + 1).map(|read| read.hard_state).unwrap_or_default();
-        (recovered.term, recovered.commit) = (state.term, state.commit);
-        recovered.entries = self.entries(steps, &recovered);
-        recovered
-    }
-
     /// The last entries of the log. What a later record took the place of is passed over.
-    fn entries(&self, steps: &[BootStep], recovered: &Recovered) -> Vec<(u64, u64, EntryState)> {
+    fn entries(&self, steps: &[BootStep], recovered: &RebuiltLog) -> Vec<(u64, u64, EntryState)> {
         let read = self.read_before(steps.len());
         let mut wanted = read.and_then(|read| read.last_index).unwrap_or(0);
         let mut entries = Vec::new();

@@ -21,7 +21,7 @@ use super::recovery;
 use crate::engine::etcd::{LOG_DIR, SNAP_DIR, logged};
 use crate::scenario::Node;
 use crate::view::{
-    DamageView, Query, SegmentView, SnapshotMark, TickKind, TickView, WalRow, WalView,
+    DamageView, LogView, Query, SegmentView, SnapshotMark, TickKind, TickView, WalRow, WalView,
 };
 
 /// Records that are drawn of a segment, at most.
@@ -46,6 +46,8 @@ pub(super) struct Log {
     damage: Option<DamageView>,
     /// Records that name a snapshot, each with its index and term.
     marks: Vec<(usize, SnapshotMark, u64)>,
+    /// Entries and commit index of the records before the first damaged one.
+    outline: LogView,
     /// Of the disk, when it was read.
     corruptions: u32,
 }
@@ -68,6 +70,24 @@ struct Place {
     /// The checksum that the record carries.
     crc: u32,
     kind: TickKind,
+}
+
+impl Cache {
+    /// Outlines the log that a start would read: the entries after the newest snapshot that is committed and has a file.
+    pub(super) fn outline(&mut self, node: Node, disk: &Disk) -> LogView {
+        let log = self.logs.get_or_default(node);
+        log.follow(disk);
+        let mut outline = log.outline.clone();
+        for (mark, (.., term)) in log.marks(disk).iter().zip(&log.marks) {
+            if mark.has_file && mark.index <= outline.committed {
+                outline.sentinel = (mark.index, *term);
+            }
+        }
+        outline.terms.retain(|(last, _)| *last > outline.sentinel.0);
+        outline.stable = outline.last().0;
+        outline.is_damaged |= log.damage.is_some();
+        outline
+    }
 }
 
 /// The log of a server's disk.
@@ -244,10 +264,29 @@ impl Log {
                 self.marks.push((index, mark, name.term));
             }
             self.places.push(Place { segment: index, offset, length, chain: self.crc, crc, kind });
+            self.note(&record);
             self.crc = crc;
             at += length;
         }
         self.segments[index].end = start + at;
+    }
+
+    /// Adds the next record to the outline.
+    fn note(&mut self, record: &walpb::Record) {
+        self.outline.is_damaged |= !is_chained(record, self.crc);
+        let Some(data) = record.data.clone().filter(|_| !self.outline.is_damaged) else { return };
+        match tick_kind(record) {
+            TickKind::Entry => {
+                if let Ok(entry) = raftpb::Entry::decode(data) {
+                    self.outline.append(entry.index, entry.term);
+                }
+            }
+            TickKind::State => {
+                self.outline.committed =
+                    raftpb::HardState::decode(data).map_or(0, |state| state.commit);
+            }
+            TickKind::Other => {}
+        }
     }
 
     /// The number of the record that has a byte of a segment, or of the newest one.
@@ -320,6 +359,7 @@ pub fn wal_row_without_fields(segment: u64, offset: u64, frame: &Bytes, chain: u
         segment,
         index: said.index,
         term: said.term,
+        is_header: false,
         crc: record.as_ref().map_or(0, |record| record.crc),
         crc_ok: record.is_some_and(|record| is_chained(&record, chain)),
         synced: true,

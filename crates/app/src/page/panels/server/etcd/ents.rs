@@ -2,16 +2,17 @@
 //! Below it are the cells that went last.
 
 use sim::scenario::Node;
-use sim::view::{DroppedView, EntryState, EntryView, RaftView, Window};
+use sim::view::{DroppedView, EntryState, EntryView, RaftView, RebuiltLog, Window};
 use yew::prelude::*;
 
 use crate::page::actions::Actions;
+use crate::page::model::card::Card;
 use crate::page::model::inspected::ROWS;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::drawn;
-use crate::page::panels::server::acts::{doing, explained};
-use crate::page::panels::server::strip::{Cell, Strip, style};
-use crate::page::panels::text::with_code;
+use crate::page::panels::server::acts::{doing, explained_with};
+use crate::page::panels::server::strip::{Cell, Strip, legend, style};
+use crate::page::panels::text::{button, with_code};
 use crate::page::words;
 
 /// Returns the strip of the log's cells. `follows`: whether it stays at its end while entries come.
@@ -67,7 +68,7 @@ fn position(raft: &RaftView, entry: &EntryView) -> String {
 }
 
 /// Returns a cell that nobody chooses, as markup; the sentinel has no state.
-pub(super) fn cell(index: u64, term: u64, state: Option<EntryState>) -> String {
+fn cell(index: u64, term: u64, state: Option<EntryState>) -> String {
     let (class, at) = match state {
         Some(state) => (format!("entry\" data-state=\"{}", style(state)), ""),
         None => ("entry sentinel".to_owned(), "<span class=\"at\">◇[0]</span>"),
@@ -108,7 +109,32 @@ pub(super) fn acts(
             if !follows {
                 <button onclick={actions.dispatching(|_| PageEvent::Scroll(Window::newest(ROWS)))}>{ words::FOLLOW }</button>
             }
-            { explained(&words::explain_log(raft)) }
+            { explained_with(&words::explain_log(raft), button("", words::TO_SANDBOX, actions.dispatching(|_| PageEvent::Open(Card::Sandbox)))) }
         </div>
+    }
+}
+
+/// Draws the log in memory, as far as it was read.
+pub(crate) fn rebuilt(after: &RebuiltLog) -> Html {
+    let RebuiltLog { sentinel: (index, term), entries, .. } = after;
+    let applied = after.consistent_index.map_or_else(|| "–".to_owned(), |index| index.to_string());
+    let facts = [
+        ("term", after.term.to_string()),
+        ("commit", after.commit.to_string()),
+        ("consistent index", applied),
+    ];
+    let facts = facts.map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
+    let left_out = entries.first().map_or(0, |first| first.0 - index - 1);
+    let gap = if left_out > 0 { format!("<span>… {left_out} …</span>") } else { String::new() };
+    let cells = entries.iter().map(|(index, term, state)| cell(*index, *term, Some(*state)));
+    let cells: String = cells.collect();
+    html! {
+        <>
+            { drawn(format!("<h3>{facts}</h3>")) }
+            <div class="recovered" role="img" aria-label={words::memory_after(after)}>
+                { drawn(format!("<div>{}{gap}{cells}</div>", cell(*index, *term, None))) }
+            </div>
+            { legend(&[EntryState::Applied, EntryState::Committed, EntryState::Appended], false) }
+        </>
     }
 }

@@ -103,6 +103,7 @@ fn range(raft: &RaftView) -> Html {
         ("last index", raft.last_index.to_string()),
         ("unstable from", raft.unstable_offset.to_string()),
         ("snapshot", snapshot),
+        ("consistent index", raft.consistent_index.to_string()),
     ];
     let named = named.map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
     drawn(format!("<h3>{named}</h3>"))

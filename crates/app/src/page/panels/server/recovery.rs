@@ -2,20 +2,20 @@
 
 use std::rc::Rc;
 
-use sim::view::{EntryState, Recovered, RecoveryView, StepKind, StepView};
+use sim::view::{Rebuilt, RecoveryView, StepKind, StepView};
 use yew::prelude::*;
 
 use crate::page::actions::{Actions, use_actions};
 use crate::page::model::page::PageEvent;
-use crate::page::panels::glyph::drawn;
 use crate::page::panels::scroll::Scroll;
 use crate::page::panels::server::acts::explained;
 use crate::page::panels::server::hex::Record;
-use crate::page::panels::server::strip::legend;
+use crate::page::panels::server::strip::facts;
+use crate::page::panels::source::{Room, source};
 use crate::page::panels::tabs::go_along;
 use crate::page::words;
 
-use super::ents::cell;
+use super::rebuilt;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -26,50 +26,31 @@ pub(super) struct Props {
 pub(super) fn Recovery(props: &Props) -> Html {
     let (actions, recovery) = (use_actions(), &props.recovery);
     let Some((number, after)) = &recovery.shown else { return html! {} };
+    let (memory, explanation) = match &after.rebuilt {
+        Rebuilt::Log(log) => (rebuilt(log), explained(&words::explain_recovery(log))),
+        Rebuilt::Tree(tree) => {
+            (facts(&words::tree_facts(tree)), explained(&words::RESTORE_EXPLAINED))
+        }
+    };
     html! {
         <>
             <div class="strip-wrap">
-                { memory(after) }
-                { legend(&[EntryState::Applied, EntryState::Committed, EntryState::Appended], false) }
+                { memory }
                 <div class="picture-acts">
                     { walk(&actions, words::STEP_FIRST, Some(0).filter(|_| *number > 0)) }
                     { walk(&actions, words::STEP_BACK, number.checked_sub(1)) }
                     { walk(&actions, words::STEP_ON, Some(number + 1).filter(|next| *next < recovery.total)) }
                     { walk(&actions, words::STEP_DECISION, recovery.next_decision) }
                     <span class="quiet">{ words::step_of(*number, recovery.total) }</span>
-                    { explained(&words::explain_recovery(after)) }
+                    { explanation }
                 </div>
             </div>
             <div class="wal">
                 <Steps recovery={recovery.clone()} shown={*number} />
                 <div class="step">
-                    <p>{ &after.says }</p>
+                    <p>{ &after.says }{ source(&after.source, Room::Name) }</p>
                     if let Some(record) = &after.record { <Record piece={record.piece.clone()} crc={(record.crc, record.crc_ok)} /> }
                 </div>
-            </div>
-        </>
-    }
-}
-
-/// Draws the log in memory, as far as it was read.
-fn memory(after: &Recovered) -> Html {
-    let Recovered { sentinel: (index, term), entries, .. } = after;
-    let applied = after.consistent_index.map_or_else(|| "–".to_owned(), |index| index.to_string());
-    let facts = [
-        ("term", after.term.to_string()),
-        ("commit", after.commit.to_string()),
-        ("consistent index", applied),
-    ];
-    let facts = facts.map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
-    let left_out = entries.first().map_or(0, |first| first.0 - index - 1);
-    let gap = if left_out > 0 { format!("<span>… {left_out} …</span>") } else { String::new() };
-    let cells = entries.iter().map(|(index, term, state)| cell(*index, *term, Some(*state)));
-    let cells: String = cells.collect();
-    html! {
-        <>
-            { drawn(format!("<h3>{facts}</h3>")) }
-            <div class="recovered" role="img" aria-label={words::memory_after(after)}>
-                { drawn(format!("<div>{}{gap}{cells}</div>", cell(*index, *term, None))) }
             </div>
         </>
     }

@@ -1,0 +1,63 @@
+//! Files of the site that a first visit does without: each is loaded when it is wanted.
+
+use js_sys::Uint8Array;
+use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+use web_sys::Response;
+
+use crate::page::model::directory::{Look, ReadingEvent};
+use crate::page::model::page::PageEvent;
+use crate::page::model::sources;
+use crate::page::words;
+
+use super::{Actions, browser};
+
+/// Loads a file that the document names.
+pub(super) async fn load(name: &str) -> Result<Vec<u8>, String> {
+    let loaded = async {
+        let response: Response = JsFuture::from(browser::fetch(name)?).await?.dyn_into()?;
+        if !response.ok() {
+            return Err(JsValue::from(format!("status {}", response.status())));
+        }
+        JsFuture::from(response.array_buffer()?).await
+    };
+    let why = |error: JsValue| String::from(error.unchecked_into::<js_sys::Object>().to_string());
+    let bytes = loaded.await.map_err(|error| words::not_loaded(name, &why(error)))?;
+    Ok(Uint8Array::new(&bytes).to_vec())
+}
+
+/// Shows the real servers' functions.
+pub(super) fn show_sources(actions: &Actions) {
+    let actions = actions.clone();
+    spawn_local(async move {
+        let table = load("sources").await.and_then(|file| {
+            sources::parse(&String::from_utf8_lossy(&file))
+                .map_err(|line| words::not_loaded("sources", line))
+        });
+        actions.dispatch(
+            table.map_or_else(PageEvent::Refused, |table| PageEvent::Sources(Some(table))),
+        );
+    });
+}
+
+/// Opens one of the sample directories, at its verdict. They are folders of one archive.
+pub(crate) fn open_sample(actions: &Actions, folder: String) {
+    let reader = actions.reader().clone();
+    reader.dispatch(ReadingEvent::Opening(folder.clone()));
+    spawn_local(async move {
+        let name = "samples";
+        let file = load(name)
+            .await
+            .and_then(|bytes| browser::file(name, 0, &bytes).map_err(|error| format!("{error:?}")));
+        match file {
+            Ok(file) => {
+                reader.hold(name.to_owned(), vec![(name.to_owned(), file)]);
+                // The page shows why it does not open.
+                if reader.open_below(&format!("{folder}/")).await.is_ok() {
+                    reader.dispatch(ReadingEvent::Look(Look::Damage));
+                }
+            }
+            Err(why) => reader.dispatch(ReadingEvent::Failed(why)),
+        }
+    });
+}

@@ -1,0 +1,84 @@
+//! A walk along the way of a request: each stage leads to its moment, its server and its panel.
+
+use gloo::timers::callback::Timeout;
+use wasm_bindgen_futures::spawn_local;
+use yew::prelude::*;
+
+use crate::page::model::inspected::{Panel, RecordPick};
+use crate::page::model::page::PageEvent;
+use crate::page::model::trail::{Passed, Stage};
+use crate::page::model::walk::Way;
+use crate::protocol::{Answer, Command};
+
+use super::Actions;
+
+/// Time to read a stage.
+const STAGE_MS: u32 = 4_000;
+
+/// Goes to a stage by its place; from there the walk goes on by itself, or not.
+pub(crate) fn go(actions: &Actions, place: usize, is_playing: bool) {
+    let way = way(actions);
+    let Some((passed, event)) = way.stages.get(place).and_then(|one| Some((one, one.event?)))
+    else {
+        return;
+    };
+    if let Some(node) = passed.node {
+        actions.dispatch(PageEvent::Select(node));
+    }
+    actions.dispatch(PageEvent::Led(place, event));
+    actions.dispatch(PageEvent::Walking(is_playing));
+    show(actions, passed);
+    let (actions, there) = (actions.clone(), actions.request(|id| Command::Seek { id, event }));
+    spawn_local(async move {
+        if there.await.is_ok()
+            && let Ok(Answer::Record(record)) = actions.request(|id| Command::Record { id }).await
+        {
+            actions.dispatch(PageEvent::Record(record));
+        }
+    });
+}
+
+fn way(actions: &Actions) -> Way {
+    let page = actions.page();
+    page.scene.as_ref().map(|scene| page.walk.way(scene)).unwrap_or_default()
+}
+
+/// Goes on after a while from the stage at which a walk that goes by itself has arrived.
+#[hook]
+pub(crate) fn use_pace(actions: &Actions, at: Option<usize>) {
+    let actions = actions.clone();
+    use_effect_with(at, move |at| {
+        let next = move || match way(&actions).on {
+            Some(place) => go(&actions, place, true),
+            None => actions.dispatch(PageEvent::Walking(false)),
+        };
+        let timer = at.map(|_| Timeout::new(STAGE_MS, next));
+        move || drop(timer)
+    });
+}
+
+/// Opens the panel in which a stage can be seen.
+fn show(actions: &Actions, passed: &Passed) {
+    match passed.stage {
+        Stage::Request | Stage::Reply => actions.dispatch(PageEvent::Show(Panel::Console)),
+        Stage::Entry | Stage::Committed => {
+            actions.dispatch(PageEvent::Show(Panel::Raft));
+            passed
+                .index
+                .into_iter()
+                .for_each(|index| actions.dispatch(PageEvent::PickEntry(index)));
+        }
+        Stage::Record | Stage::Synced => {
+            actions.dispatch(PageEvent::Show(Panel::Wal));
+            if let Some(at) = passed.record {
+                actions.dispatch(PageEvent::PickRecord(RecordPick {
+                    segment: at.segment,
+                    offset: at.offset,
+                }));
+            }
+        }
+        Stage::Revision | Stage::Scheduled | Stage::Walked | Stage::Batch | Stage::Finished => {
+            actions.dispatch(PageEvent::Show(Panel::Keys));
+        }
+    }
+}

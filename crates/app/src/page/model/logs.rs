@@ -1,0 +1,140 @@
+//! All logs in one picture: what is the same is folded, what differs gets room.
+//!
+//! A column is a range of indices. Columns end wherever any log has an edge (its sentinel, the end of a term, what is
+//! stable, committed, applied). If there are too many, old ones are joined; if room is left, entries get their own.
+
+use sim::view::{EntryState, LogView};
+
+/// Columns of a picture, at most.
+const COLUMNS: usize = 14;
+
+/// First and last index of a column.
+pub(crate) type Column = (u64, u64);
+
+/// What a log has in a column.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cell {
+    /// A snapshot covers it.
+    Compacted,
+    /// It ends with the sentinel, which has this term.
+    Sentinel(u64),
+    /// Entries: the terms of the first and the last one, the index of the last one and how far that has come.
+    Entries { terms: (u64, u64), last: u64, state: EntryState },
+    /// The log ends before it.
+    Missing,
+}
+
+/// Divides the indices that any of the logs has into columns.
+pub(crate) fn columns(logs: &[&LogView]) -> Vec<Column> {
+    let mut columns = between_edges(logs);
+    while columns.len() > COLUMNS {
+        let is_plain = |pair: &[Column]| pair.iter().all(|column| !differs(logs, *column));
+        let at = columns[1..].windows(2).position(is_plain).unwrap_or(0) + 1;
+        columns[at].1 = columns.remove(at + 1).1;
+    }
+    while columns.len() < COLUMNS {
+        let is_folded = |(first, last): &Column| first < last;
+        let differing = columns.iter().rposition(|one| is_folded(one) && differs(logs, *one));
+        let Some(at) = differing.or_else(|| columns.iter().rposition(is_folded)) else { break };
+        let last = columns[at].1;
+        columns[at].1 -= 1;
+        columns.insert(at + 1, (last, last));
+    }
+    columns
+}
+
+fn between_edges(logs: &[&LogView]) -> Vec<Column> {
+    let mut first = logs.iter().map(|log| log.sentinel.0).min().unwrap_or(0);
+    let mut edges = Vec::new();
+    for log in logs {
+        edges.extend([log.sentinel.0, log.stable, log.committed, log.applied]);
+        edges.extend(log.terms.iter().map(|(last, _)| *last));
+    }
+    ordered::sort_by_key(&mut edges, |edge| *edge);
+    let mut columns = Vec::new();
+    for last in edges {
+        if last >= first {
+            columns.push((first, last));
+            first = last.saturating_add(1);
+        }
+    }
+    columns
+}
+
+/// Returns whether the logs have other entries at the end of a column, or not all of them reach it.
+pub(crate) fn differs(logs: &[&LogView], (_, last): Column) -> bool {
+    let mut terms = logs.iter().filter(|log| log.sentinel.0 <= last).map(|log| log.term(last));
+    terms.next().is_some_and(|first| terms.any(|term| term != first))
+}
+
+/// Returns what a log has in a column.
+pub(crate) fn cell(log: &LogView, (first, last): Column) -> Cell {
+    let (sentinel, term) = log.sentinel;
+    if last <= sentinel {
+        return if last == sentinel { Cell::Sentinel(term) } else { Cell::Compacted };
+    }
+    let last = last.min(log.last().0);
+    let state = match last {
+        _ if last <= log.applied => EntryState::Applied,
+        _ if last <= log.committed => EntryState::Committed,
+        _ if last <= log.stable => EntryState::Appended,
+        _ => EntryState::Unstable,
+    };
+    let terms = log.term(first.max(sentinel + 1)).zip(log.term(last));
+    terms.map_or(Cell::Missing, |terms| Cell::Entries { terms, last, state })
+}
+
+/// Returns whether another log lacks this entry. Of what the other has compacted, nothing is known.
+pub(crate) fn conflicts(log: &LogView, index: u64, other: &LogView) -> bool {
+    index >= other.sentinel.0 && other.term(index) != log.term(index)
+}
+
+/// Returns whether the owner of a log may vote for a candidate: raft's `isUpToDate`.
+pub(crate) fn would_vote(log: &LogView, candidate: &LogView) -> bool {
+    let ((index, term), (own_index, own_term)) = (candidate.last(), log.last());
+    (term, index) >= (own_term, own_index)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn log(terms: &str) -> LogView {
+        let mut log = LogView::default();
+        for (index, term) in (1..).zip(terms.bytes()) {
+            log.append(index, u64::from(term - b'0'));
+        }
+        LogView { stable: log.last().0, ..log }
+    }
+
+    #[test]
+    fn figure_7_has_a_column_for_each_entry_and_the_papers_verdicts() {
+        let leader = log("1114455666");
+        let logs =
+            ["111445566", "1114", "11144556666", "111445566677", "1114444", "11122233333"].map(log);
+        assert!(columns(&logs.each_ref()).into_iter().eq((0..=12).map(|index| (index, index))));
+        let lost =
+            |log: &LogView| (1..=log.last().0).filter(|at| conflicts(log, *at, &leader)).count();
+        assert_eq!(logs.each_ref().map(lost), [0, 0, 1, 2, 2, 8]);
+        let votes = |candidate| logs.iter().filter(|log| would_vote(log, candidate)).count();
+        assert_eq!(logs.each_ref().map(votes), [4, 2, 5, 6, 3, 1]);
+    }
+
+    #[test]
+    fn long_logs_of_many_servers_fit_and_no_index_is_left_out() {
+        let log = |server: u64| LogView {
+            sentinel: (server * 10, 1),
+            terms: (1..40).map(|term| (term * 250 + term / 39 * server, term)).collect(),
+            ..LogView::default()
+        };
+        let logs: Vec<LogView> = (0..25).map(log).collect();
+        let columns = columns(&logs.iter().collect::<Vec<_>>());
+        assert_eq!(
+            (columns.len(), columns[0], columns[COLUMNS - 1]),
+            (COLUMNS, (0, 0), (9774, 9774))
+        );
+        assert!(columns.windows(2).all(|pair| pair[0].1 + 1 == pair[1].0), "{columns:?}");
+        assert_eq!([0, 1].map(|at| cell(&logs[at], (0, 0))), [Cell::Sentinel(1), Cell::Compacted]);
+        assert_eq!(cell(&logs[0], (9774, 9774)), Cell::Missing);
+    }
+}

@@ -1,0 +1,61 @@
+//! The loop: the last turns beside each other, each with its steps in their order; below them the members.
+
+use std::cmp::Ordering;
+
+use sim::view::{LoopView, MemberView, NodeView, TurnView};
+use yew::prelude::*;
+
+use crate::page::actions::Actions;
+use crate::page::panels::server::explained;
+use crate::page::panels::text::within;
+use crate::page::words;
+use crate::protocol::Command;
+
+pub(super) fn draw(actions: &Actions, node: &NodeView, view: &LoopView, consistent: u64) -> Html {
+    if view.turns.is_empty() {
+        return within("p", "empty", words::NO_TURN);
+    }
+    let server = node.node;
+    let next = actions.clicking(move |actions| actions.send(Command::NextTurn(server)));
+    html! {
+        <div class="loop">
+            <div class="picture-acts">
+                <button title={words::NEXT_TURN_TITLE} onclick={next}>{ words::NEXT_TURN }</button>
+                { within("span", "tag", words::indices(node.commit, node.applied, consistent)) }
+                { explained(&words::LOOP_EXPLAINED) }
+            </div>
+            { within("div", "turns", view.turns.iter().map(turn).collect::<Html>()) }
+            { members(node, &view.members) }
+        </div>
+    }
+}
+
+fn turn(turn: &TurnView) -> Html {
+    let waits_at = if turn.has_ended { usize::MAX } else { words::waiting_step(turn) };
+    let step = |(at, (name, work)): (usize, (&str, Option<String>))| {
+        let class = match at.cmp(&waits_at) {
+            _ if work.is_none() => "idle",
+            Ordering::Less => "done",
+            Ordering::Equal => "waits",
+            Ordering::Greater => "ahead",
+        };
+        within("li", class, html! { <>{ within("code", "", name) }{ " " }{ work }</> })
+    };
+    let steps: Html = words::turn_steps(turn).into_iter().enumerate().map(step).collect();
+    within(
+        "div",
+        "turn",
+        html! { <>{ within("h3", "", words::turn(turn)) }{ within("ol", "", steps) }</> },
+    )
+}
+
+fn members(node: &NodeView, members: &[MemberView]) -> Html {
+    let rows: Vec<Vec<String>> =
+        members.iter().map(|one| words::member(one, node.leader)).collect();
+    let names = words::MEMBER_COLUMNS.into_iter().take(rows.first().map_or(0, Vec::len));
+    let head = within("tr", "", names.map(|name| within("th", "", name)).collect::<Html>());
+    let row = |cells: Vec<String>| {
+        within("tr", "", cells.into_iter().map(|cell| within("td", "", cell)).collect::<Html>())
+    };
+    within("table", "members", html! { <>{ head }{ for rows.into_iter().map(row) }</> })
+}

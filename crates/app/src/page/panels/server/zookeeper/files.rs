@@ -1,0 +1,38 @@
+//! The newest file of the log with its reserved rest, the transactions on their way into it, and faults of its disk.
+
+use sim::scenario::Node;
+use sim::view::{QueueView, WalView};
+use yew::prelude::*;
+
+use crate::page::actions::Actions;
+use crate::page::panels::server::directory::acts;
+use crate::page::panels::server::explained;
+use crate::page::panels::text::within;
+use crate::page::words;
+
+/// Transactions that are drawn in one place of the queue.
+const DRAWN_MAX: usize = 12;
+
+pub(crate) fn files(actions: &Actions, node: Node, wal: &WalView, waiting: QueueView) -> Html {
+    html! {
+        <section class="directory" aria-label={words::DIRECTORY}>
+            { queue(waiting) }
+            if let Some(file) = wal.segments.last() {
+                <label class="log-file"><progress max={file.bytes.to_string()} value={file.used_bytes.to_string()} />{ words::log_file(file) }</label>
+            }
+            <div class="picture-acts">{ acts(actions, node, wal) }{ explained(&words::FILES_EXPLAINED) }</div>
+        </section>
+    }
+}
+
+fn queue(queue: QueueView) -> Html {
+    let place = |(name, count): (&str, u64)| {
+        let drawn = "▪".repeat(usize::try_from(count).unwrap_or(DRAWN_MAX).min(DRAWN_MAX));
+        within(
+            "li",
+            "",
+            html! { <>{ within("b", "", count) }{ " " }{ name }{ " " }{ within("span", "undecided", drawn) }</> },
+        )
+    };
+    within("ol", "queue", words::queue(queue).into_iter().map(place).collect::<Html>())
+}

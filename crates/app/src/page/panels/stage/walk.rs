@@ -1,0 +1,69 @@
+//! What happens at the stage of a request's way that the visitor has walked to, with its bytes; in the place of the hint.
+
+use files::report::Piece;
+use sim::view::RequestKind;
+use yew::prelude::*;
+
+use crate::page::actions::Actions;
+use crate::page::model::trail::{Passed, Stage};
+use crate::page::model::walk::{Walk, Way};
+use crate::page::panels::source::{Room, source};
+use crate::page::panels::text::within;
+use crate::page::panels::trail::controls;
+use crate::page::words::{self, EngineText};
+
+/// Bytes of a record that are shown; its panel has all.
+const BYTES_MAX: usize = 112;
+
+/// Draws it, if the visitor walks.
+pub(super) fn caption(
+    actions: &Actions,
+    engine: &EngineText,
+    kind: RequestKind,
+    way: &Way,
+    walk: &Walk,
+) -> Option<Html> {
+    let passed = &way.stages[way.at.filter(|_| way.is_walked)?];
+    Some(html! {
+        <div class="hint walked">
+            <p aria-live="polite">
+                { within("b", "", engine.stage(passed.stage)) }{ " " }{ words::stage_text(engine, passed) }{ " " }
+                { source(key(kind, passed), Room::Line) }
+            </p>
+            { walk.record.as_ref().map(|record| bytes(engine, record, passed.stage)) }
+            { controls(actions, way, walk.is_playing) }
+        </div>
+    })
+}
+
+fn key(kind: RequestKind, passed: &Passed) -> &'static str {
+    match (kind, passed.stage) {
+        (RequestKind::Act, _) => "",
+        (RequestKind::Read, _) => "@read",
+        (_, Stage::Request | Stage::Revision) if passed.compacts.is_some() => "@compact",
+        (_, stage) => stage.source(),
+    }
+}
+
+/// Draws the record, and marks the part that exists at a stage: the request, then the entry around it, then all.
+fn bytes(engine: &EngineText, record: &Piece, stage: Stage) -> Html {
+    let field = |name| record.fields.iter().find(|field| field.name == name);
+    let (start, end) = match engine.facts.wrapped.get(stage as usize) {
+        Some((first, last)) => field(*first).map_or((record.offset, record.offset), |first| {
+            (first.start, field(*last).unwrap_or(first).end)
+        }),
+        None => (record.offset, record.offset + record.length),
+    };
+    let mut parts = [const { String::new() }; 3];
+    for (at, byte) in (record.offset..).zip(record.bytes.iter().take(BYTES_MAX)) {
+        parts[usize::from(at >= start) + usize::from(at >= end)].extend([format!("{byte:02x} ")]);
+    }
+    let [before, made, after] = parts;
+    let more = if record.length > BYTES_MAX as u64 { "… " } else { "" };
+    let said = within("span", "tag", words::wrapped(end - start, record.length));
+    within(
+        "p",
+        "wrapped",
+        html! { <>{ before }{ within("mark", "", made) }{ after }{ more }{ said }</> },
+    )
+}

@@ -1,0 +1,70 @@
+//! What is said beside the pictures of ZooKeeper's transactions, files, tree and sessions, with the names of its source.
+
+use sim::view::{QueueView, RebuiltTree, SegmentView, SessionView};
+
+use super::quantity::{count, size};
+
+pub(crate) const TRANSACTIONS_EXPLAINED: [&str; 3] = [
+    "`PrepRequestProcessor` checks a write against the tree and the writes before it, and makes it a transaction with the next zxid. One that fails is logged too, as `error`; a read is not logged.",
+    "`SyncRequestProcessor` takes all that waits in `queuedRequests`, writes it (`FileTxnLog.append`), and syncs it as one batch (`FileTxnLog.commit`). Only then does `FinalRequestProcessor` apply it and answer.",
+    "After a number of transactions between half of `snapCount` and all of it, the log gets a new file (`rollLog`) and a snapshot begins. Writes go on meanwhile, so it may have parts of later ones.",
+];
+pub(crate) const FILES_EXPLAINED: [&str; 3] = [
+    "A file is named after its first zxid, and begins with the 16 bytes of a `FileHeader`: the magic ZKLG, version 2, and a `dbid`.",
+    "A record is an Adler-32 checksum, a length, `TxnHeader`, the transaction and its digest in jute, and the byte 0x42.",
+    "`FilePadding.padFile` reserves `preAllocSize` bytes of zeros ahead, so that a sync seldom has to save a new length. A start reads a length of 0 as the end of the file, which is no error.",
+];
+pub(crate) const TREE_EXPLAINED: [&str; 2] = [
+    "`DataTree` keeps every node in memory, in one map by path. A read is answered from it without the disk, and only `DataTree.processTxn` changes it.",
+    "A node has no history. `version` counts the changes of its data, and `mZxid` is the transaction of the last one. Choose a node for its whole `Stat`.",
+];
+pub(crate) const SESSIONS_EXPLAINED: [&str; 2] = [
+    "Each request or ping moves the end of its session (`SessionTrackerImpl.touchSession`). When the time is over, the server logs a `closeSession`, which deletes the session's ephemeral nodes.",
+    "Sessions are in log and snapshot, so they survive a restart, with a full timeout. Watches belong to the connection: a client sets them again when it comes back. One that is not persistent fires once.",
+];
+pub(crate) const RESTORE_EXPLAINED: [&str; 3] = [
+    "`FileTxnSnapLog.restore` reads the newest snapshot whose checksum is right, and then applies every transaction of the log after the zxid in its name (`fastForwardFromEdits`).",
+    "A record that is not complete ends its file. A wrong checksum ends the start.",
+    "`loadData` then writes a snapshot, before any client is served.",
+];
+
+/// Gives the places that a transaction passes, each with what is there.
+pub(crate) fn queue(queue: QueueView) -> [(&'static str, u64); 2] {
+    [("queued for the next batch", queue.queued), ("written, waiting for fsync", queue.written)]
+}
+
+/// Describes a file of the log.
+pub(crate) fn log_file(file: &SegmentView) -> String {
+    let (used, rest) = (size(file.used_bytes), size(file.bytes.saturating_sub(file.used_bytes)));
+    format!("{}: {used} of header and records, {rest} reserved", file.name)
+}
+
+/// Gives the numbers of a tree that is being restored.
+pub(crate) fn tree_facts(tree: &RebuiltTree) -> [(&'static str, String); 4] {
+    let snapshot = tree.snapshot.map_or_else(|| "none".to_owned(), |zxid| format!("{zxid:#x}"));
+    [
+        ("snapshot", snapshot),
+        ("applied", format!("{:#x}", tree.zxid)),
+        ("nodes", count(tree.nodes)),
+        ("sessions", count(tree.sessions)),
+    ]
+}
+
+/// Says in short lines what ends with a session.
+pub(crate) fn session_holds(session: &SessionView) -> Vec<String> {
+    let line = |verb: &str, path: &str, total: u64| {
+        let more = if total > 1 { format!(" +{}", total - 1) } else { String::new() };
+        format!("{verb} {}{more}", shortened(path, 12))
+    };
+    let owns = session.ephemerals.first().map(|path| line("owns", path, session.ephemerals_total));
+    let watches =
+        session.watches.first().map(|(path, _)| line("watches", path, session.watches_total));
+    owns.into_iter().chain(watches).collect()
+}
+
+/// Cuts a text to a number of characters.
+pub(crate) fn shortened(text: &str, most: usize) -> String {
+    text.char_indices()
+        .nth(most)
+        .map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+}

@@ -1,0 +1,63 @@
+//! A start, step by step: a copy of the server boots from a copy of the disk, so the steps are those of the real boot.
+
+use disk::Disk;
+
+use super::{Effects, Fatal, Server, ServerEvent, boot};
+use crate::Zxid;
+use crate::database::Restored;
+
+/// A step of a start.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum BootStep {
+    /// An event that the trace has too.
+    Told(ServerEvent),
+    /// A snapshot was read.
+    Loaded(Progress),
+    /// A transaction of the log was applied.
+    Replayed(Progress),
+    /// The snapshot was written without which the server answers nobody.
+    Saved,
+    /// The server exits.
+    Refused(Fatal),
+}
+
+/// The database after a step.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Progress {
+    /// The last transaction that was applied.
+    pub zxid: Zxid,
+    /// Number of nodes.
+    pub nodes: usize,
+    /// Number of sessions.
+    pub sessions: usize,
+}
+
+impl Server {
+    /// Returns the steps of a start from this disk, which stays as it is.
+    pub fn recovery(&self, disk: &Disk) -> Vec<BootStep> {
+        let (mut disk, mut effects, mut read) = (disk.clone(), Effects::default(), Vec::new());
+        disk.disarm_crash();
+        let mut observer = |restored: &Restored| read.extend(step(restored));
+        let booted = boot::begin(&self.config, self.seed, &mut disk, &mut effects, &mut observer);
+        // Files are put aside before anything is read; the other events sum up what was read.
+        let (before, after): (Vec<_>, Vec<_>) = effects.trace.into_iter().partition(|event| {
+            matches!(
+                event,
+                ServerEvent::EmptyLogRemoved { .. } | ServerEvent::SnapshotUnreadable { .. }
+            )
+        });
+        let mut steps: Vec<BootStep> = before.into_iter().map(BootStep::Told).collect();
+        steps.extend(read);
+        steps.extend(after.into_iter().map(BootStep::Told));
+        steps.push(booted.map_or_else(BootStep::Refused, |_| BootStep::Saved));
+        steps
+    }
+}
+
+fn step(Restored { database, snapshot, replayed, .. }: &Restored) -> Option<BootStep> {
+    let (nodes, sessions) = (database.tree.len(), database.sessions.len());
+    let progress = Progress { zxid: database.last_processed, nodes, sessions };
+    snapshot.map(|_| {
+        if *replayed == 0 { BootStep::Loaded(progress) } else { BootStep::Replayed(progress) }
+    })
+}
