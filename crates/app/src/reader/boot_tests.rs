@@ -11,8 +11,9 @@ use sim::view::Role;
 use sim::world::World;
 
 use super::boot::boot;
+use super::directory::Directory;
 use super::dropped::{self, Dropped};
-use super::protocol::{Bootable, Told};
+use super::protocol::{Bootable, Question, Told};
 use crate::store::{Stored, file};
 use crate::worker::revive::revive;
 
@@ -186,4 +187,29 @@ fn servers_on_the_stage_boot_what_real_ones_boot() {
         }
     }
     assert!(different.is_empty(), "{}", different.join("\n"));
+}
+
+#[test]
+fn real_directories_of_zookeeper_boot_take_a_write_and_break_no_promise() {
+    let Some(corpus) = reference::data("corpus/zookeeper") else { return };
+    let inside = |folder: PathBuf| {
+        std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path())
+    };
+    let mut booted = 0;
+    for path in
+        inside(corpus).flat_map(inside).filter(|path| path.extension().is_some_and(|it| it == "gz"))
+    {
+        let dropped = vec![Dropped::new("archive", std::fs::read(&path).unwrap())];
+        let Ok(mut directory) = Directory::open("archive", dropped, "") else { continue };
+        let Told::Bootable(session) = directory.answer(&Question::Boot) else {
+            panic!("{}", path.display())
+        };
+        let mut world = revived(&session);
+        act(&mut world, "create /booted yes");
+        world.run_until(60 * SECOND_NS);
+        assert_eq!(world.checks().found().violations(), [], "{}", path.display());
+        assert_eq!(world.operations().acknowledged, 1, "{}", path.display());
+        booted += 1;
+    }
+    assert!(booted > 5, "{booted}");
 }

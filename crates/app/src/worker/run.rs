@@ -689,7 +689,10 @@ impl Run {
         view.whole_trail = self.whole_trail(view.trail.as_ref());
         if let Some(beside) = &mut self.beside {
             let name = Some(self.timeline.branch().name.clone());
-            view.sides = vec![self.viewer.side(self.timeline.shown(), name), beside.view()];
+            view.sides = vec![
+                self.viewer.side(self.timeline.shown(), name),
+                beside.view(view.cluster.now_ns),
+            ];
         }
         let frame = Frame { number: self.frames, playback: self.playback(stalled), view };
         frame.encode().expect("a picture is plain data")

@@ -49,9 +49,12 @@ impl Beside {
     }
 
     /// Outlines it.
-    pub fn view(&mut self) -> SideView {
+    pub fn view(&mut self, now_ns: u64) -> SideView {
         let name = self.made_from.is_none().then(|| self.timeline.branch().name.clone());
-        self.viewer.side(self.timeline.shown(), name)
+        SideView {
+            is_behind: self.is_behind(now_ns),
+            ..self.viewer.side(self.timeline.shown(), name)
+        }
     }
 }
 

@@ -54,6 +54,7 @@ impl Viewer {
         let is_broken = |promise: &PromiseView| matches!(promise.state, State::Broken { .. });
         SideView {
             branch,
+            is_behind: false,
             nodes: nodes(world),
             logs: self.logs(world),
             operations: [operations.acknowledged, operations.failed, operations.unknown],

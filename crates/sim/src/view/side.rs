@@ -10,6 +10,8 @@ use super::logs::LogView;
 pub struct SideView {
     /// Name of its branch; none for the run that leaves out the known bugs of the other.
     pub branch: Option<String>,
+    /// Whether it is still on its way to that time.
+    pub is_behind: bool,
     /// Its servers.
     pub nodes: Vec<NodeView>,
     /// Their logs.

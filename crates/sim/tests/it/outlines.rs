@@ -81,7 +81,7 @@ fn the_run_beside_a_bug_is_the_fixed_one_forth_and_back() {
         beside.follow(&timeline, second * SECOND_NS, &mut || false);
         let mut fixed = world(&FIGURE_8.replace("0s      bug", "# bug"));
         fixed.run_until(second * SECOND_NS);
-        assert_eq!(beside.view(), Viewer::new().side(&fixed, None), "{second} s");
-        assert_eq!(beside.view().broken, [""; 0]);
+        assert_eq!(beside.view(second * SECOND_NS), Viewer::new().side(&fixed, None), "{second} s");
+        assert_eq!(beside.view(second * SECOND_NS).broken, [""; 0]);
     }
 }

@@ -14,16 +14,17 @@ pub(crate) const LOGS_LEGEND: [(&str, &str); 5] = [
     ("committed", "committed"),
     ("stable", "on disk"),
     ("unstable", "in memory"),
-    ("stable conflict", "will be overwritten"),
+    ("stable conflict", "the leader lacks it"),
 ];
 pub(crate) const LOGS_EXPLAINED: [&str; 3] = [
     "Logs that have the same term at an index are the same up to there. ≠ marks the columns in which they are not; a wide column stands for several entries.",
     "◇ is the sentinel: a snapshot covers all up to it. A server that does not run shows what a start would read from its disk.",
-    "A leader never changes its own log. What it lacks is crossed out, and is overwritten when its entries arrive (`raftLog.findConflict`); the term that was there stays in a corner of the cell.",
+    "A leader never changes its own log. What it lacks is crossed out, and is overwritten if its entries arrive there (`raftLog.findConflict`); the term that was there stays in a corner of the cell.",
 ];
 pub(crate) const BESIDE: &str = "Side by side";
 pub(crate) const BESIDE_FIX: &str = "Beside its fix";
 pub(crate) const BESIDE_TEXT: &str = "Two runs at the same virtual time. What differs is marked.";
+pub(crate) const BESIDE_BEHIND: &str = "The second run is being played up to this moment …";
 pub(crate) const BESIDE_END: &str = "Back to one run";
 
 /// Describes a log as it is heard.
@@ -53,7 +54,7 @@ pub(crate) fn election(candidate: Node, is_voter: bool, yes: &[Node], no: &[Node
     let refused = if no.is_empty() {
         String::new()
     } else {
-        format!(" A later last term, or a longer log in the same one: {}.", names(no))
+        format!("  Refused by {}: a later last term wins, then the longer log.", names(no))
     };
     format!("{candidate} can get {votes} of {all} votes: {}.{refused} {end}.", names(yes))
 }

@@ -170,7 +170,7 @@ pub(crate) fn bytes_long(length: u64) -> String {
 /// A broken promise in a sentence.
 pub(crate) fn violation(broken: &Violation) -> String {
     let info = broken.promise.info();
-    format!("A promise is broken. {} {}", info.says, broken.detail)
+    format!("A promise is broken. “{}” {}", info.says, broken.detail)
 }
 
 pub(crate) const CLOSE: &str = "Close";

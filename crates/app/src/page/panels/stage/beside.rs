@@ -4,7 +4,7 @@ use sim::view::{LogView, NodeView, SideView};
 use yew::prelude::*;
 
 use crate::page::actions::Actions;
-use crate::page::model::logs::{Column, cell, columns};
+use crate::page::model::logs::{Column, columns};
 use crate::page::model::scene::Part;
 use crate::page::panels::glyph::role_inline;
 use crate::page::panels::logs::{cells, head};
@@ -26,7 +26,7 @@ pub(super) fn beside(
         <div class="beside" role="region" tabindex="0" aria-label={words::BESIDE}>
             { side(engine, &columns, here, there) }
             { side(engine, &columns, there, here) }
-            <p class="tag">{ words::BESIDE_TEXT }{ " " }{ end }</p>
+            <p class="tag">{ if there.is_behind { words::BESIDE_BEHIND } else { words::BESIDE_TEXT } }{ " " }{ end }</p>
         </div>
     }
 }
@@ -35,7 +35,8 @@ fn side(engine: &EngineText, columns: &[Column], side: &SideView, other: &SideVi
     let row = |(at, (node, twin)): (usize, (&NodeView, &NodeView))| {
         let name = html! { <>{ role_inline(Part::of(node)) }{ &node.name }</> };
         let log = if let Some((log, twin)) = side.logs.get(at).zip(other.logs.get(at)) {
-            cells(log, columns, &|column| marked(cell(log, column) != cell(twin, column)))
+            let entry = |log: &LogView, index| (log.term(index), index <= log.committed);
+            cells(log, columns, &|(_, last)| marked(entry(log, last) != entry(twin, last)))
         } else {
             fact([node, twin].map(|one| engine.server_fine(one.last_index, one.commit)))
         };

@@ -31,7 +31,7 @@ fn client(session: &SessionView, at: Point, server: Point) -> Html {
     let name = session
         .client
         .as_ref()
-        .map_or_else(|| format!("…{:x}", session.id & 0xffff), words::session_client);
+        .map_or_else(|| format!("0x…{:04x}", session.id & 0xffff), words::session_client);
     let left = 56 * session.left_ms / session.timeout_ms.max(1);
     html! {
         <g class={if session.is_connected { "client session" } else { "client session gone" }} transform={format!("translate({:.1} {:.1})", at.x, at.y)}>
