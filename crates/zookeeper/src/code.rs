@@ -61,6 +61,8 @@ codes! {
     SessionMoved = -118 "Session moved",
     /// The client does not watch this.
     NoWatcher = -121 "NoWatcher",
+    /// The members cannot be changed.
+    ReconfigDisabled = -123 "Reconfig is disabled",
     /// A node would be above its quota.
     QuotaExceeded = -125 "Quota has exceeded",
 }

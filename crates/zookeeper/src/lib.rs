@@ -15,6 +15,7 @@
 //! | [`request`] | what clients ask and are answered, and by whom they are known |
 //! | [`session`] | sessions: their numbers, passwords and ends |
 //! | [`server`] | the server that joins them |
+//! | [`wire`] | the client protocol as bytes |
 
 mod acl;
 mod code;
@@ -33,6 +34,7 @@ mod text;
 pub mod tree;
 pub mod txn;
 pub mod txnlog;
+pub mod wire;
 
 pub use acl::Acl;
 pub use code::{Code, Number};

@@ -25,7 +25,10 @@ impl Running {
                 let result = self.read(id, caller, read, effects);
                 self.answer(id, caller.xid, result, effects);
             }
-            (Work::Ping | Work::Read(_), _) => {}
+            (Work::Invalid(code), Some(id)) if self.connections.contains_key(&id) => {
+                self.answer(id, caller.xid, Err(code), effects);
+            }
+            (Work::Ping | Work::Read(_) | Work::Invalid(_), _) => {}
         }
     }
 

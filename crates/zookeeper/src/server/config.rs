@@ -95,7 +95,7 @@ impl ServerConfig {
     }
 
     /// The timeout that a client gets which wants this one.
-    pub(super) fn negotiate(&self, timeout_ms: i32) -> i32 {
+    pub fn negotiate(&self, timeout_ms: i32) -> i32 {
         let ticks = |count: i32| self.tick_ms.saturating_mul(count);
         let min_ms = self.session_timeout_min_ms.unwrap_or(ticks(2));
         let max_ms = self.session_timeout_max_ms.unwrap_or(ticks(20));

@@ -42,7 +42,9 @@ impl Running {
         let Some(connection) = self.connections.get_mut(&id) else {
             return match said {
                 Said::Connect(connect) => self.connect(id, connect, effects),
-                Said::Request { .. } | Said::Ping => effects.messages.push((id, Message::Closed)),
+                Said::Request { .. } | Said::Invalid { .. } | Said::Unknown { .. } | Said::Ping => {
+                    effects.messages.push((id, Message::Closed));
+                }
                 Said::Close => {}
             };
         };
@@ -57,6 +59,16 @@ impl Running {
                 }
             }
             (Said::Request { xid, request }, None) => self.request(id, xid, request, effects),
+            (Said::Invalid { xid, code, is_write }, None) => match self.touch(id, xid) {
+                Some(caller) if is_write => self.write(caller, Change::Invalid(code), effects),
+                Some(caller) => self.syncing.queue(caller, Work::Invalid(code)),
+                None => {}
+            },
+            (Said::Unknown { xid }, None) => {
+                let (zxid, result) = (Zxid(-1), Err(Code::Unimplemented));
+                effects.messages.extend(xid.map(|xid| (id, Message::Answer { xid, zxid, result })));
+                self.close_connection(id, effects);
+            }
         }
     }
 

@@ -23,6 +23,20 @@ pub enum Said {
         /// The request.
         request: Request,
     },
+    /// It sends a request that fails whatever the tree contains, such as one that ends too early.
+    Invalid {
+        /// Its number for the request.
+        xid: i32,
+        /// The answer, which keeps its place among the others.
+        code: Code,
+        /// Whether it takes a transaction number.
+        is_write: bool,
+    },
+    /// It sends something that is not of the protocol, and loses its connection.
+    Unknown {
+        /// The number of a request whose type is unknown, which is answered first.
+        xid: Option<i32>,
+    },
     /// It is there. A session lives as long as something is said in it.
     Ping,
     /// The connection is gone. The session lives on until its timeout; [`Request::CloseSession`] ends it.

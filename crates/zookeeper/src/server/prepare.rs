@@ -46,6 +46,7 @@ pub(super) enum Change {
     CreateSession { timeout_ms: i32 },
     CloseSession,
     DeleteContainer { path: String },
+    Invalid(Code),
 }
 
 /// The state to which everything on its way will lead.
@@ -91,6 +92,7 @@ impl Prepared {
                 Txn::CloseSession { paths: Some(paths) }
             }
             Change::DeleteContainer { path } => self.delete_container(path)?,
+            Change::Invalid(code) => return Err(code),
         };
         self.apply(header, &txn);
         Ok(txn)

@@ -9,6 +9,10 @@ use crate::code::Code;
 use crate::request::{Identity, Read, ReadOperation, ReadResult, Reply, SetWatches};
 use crate::tree::{AclId, Node};
 
+/// What the reads of one request may find together. One frame can ask for the same large node 60,000 times, and the
+/// original has no limit; Java's client takes 1 MiB.
+const MULTI_BYTES_MAX: usize = 16 << 20;
+
 impl Running {
     /// Answers a read.
     pub(super) fn read(
@@ -48,13 +52,7 @@ impl Running {
             }
             Read::GetAcl { path } => self.acl(&path, client),
             Read::Sync { path } => Ok(Reply::Synced { path }),
-            Read::Multi(reads) => {
-                let read = |read: &ReadOperation| {
-                    let result = self.read_one(read, client);
-                    result.unwrap_or_else(|code| ReadResult::Error(code.number()))
-                };
-                Ok(Reply::MultiRead(reads.iter().map(read).collect()))
-            }
+            Read::Multi(reads) => self.read_all(&reads, client).map(Reply::MultiRead),
             Read::GetEphemerals { prefix } => {
                 let is_all = matches!(prefix.trim(), "" | "/");
                 let paths = tree.ephemerals(caller.session);
@@ -98,6 +96,26 @@ impl Running {
 
     fn names(&self, path: &str) -> Vec<String> {
         self.database.tree.children(path).map(|(name, _)| name.to_owned()).collect()
+    }
+
+    fn read_all(
+        &self,
+        reads: &[ReadOperation],
+        client: Client<'_>,
+    ) -> Result<Vec<ReadResult>, Code> {
+        let mut room = MULTI_BYTES_MAX;
+        let read = |read: &ReadOperation| {
+            let result = self.read_one(read, client);
+            let result = result.unwrap_or_else(|code| ReadResult::Error(code.number()));
+            let bytes = match &result {
+                ReadResult::Data { data, .. } => data.as_deref().map_or(0, <[u8]>::len),
+                ReadResult::Children(names) => names.iter().map(|name| name.len() + 4).sum(),
+                ReadResult::Error(_) => 0,
+            };
+            room = room.checked_sub(bytes).ok_or(Code::MarshallingError)?;
+            Ok(result)
+        };
+        reads.iter().map(read).collect()
     }
 
     fn read_one(&self, read: &ReadOperation, client: Client<'_>) -> Result<ReadResult, Code> {

@@ -16,6 +16,7 @@ use super::prepare::Caller;
 use super::running::Running;
 use super::{Cause, Effects, Fatal, ServerConfig, ServerEvent};
 use crate::Zxid;
+use crate::code::Code;
 use crate::random::Random;
 use crate::request::Read;
 use crate::txn::{Logged, Txn};
@@ -25,6 +26,7 @@ use crate::txn::{Logged, Txn};
 pub(super) enum Work {
     Ping,
     Read(Read),
+    Invalid(Code),
     Write(Box<Logged>),
 }
 
@@ -154,7 +156,7 @@ impl Running {
         let mut batch = self.syncing.batch.iter();
         let next = batch.find_map(|(_, work)| match work {
             Work::Write(logged) => Some(&**logged),
-            Work::Ping | Work::Read(_) => None,
+            Work::Ping | Work::Read(_) | Work::Invalid(_) => None,
         });
         let next = next.unwrap_or(appended);
         if self.config.counts_half_multi && matches!(next.txn, Txn::Multi(_)) {
@@ -183,7 +185,7 @@ impl Running {
         }
         let last = self.syncing.batch.iter().rev().find_map(|(_, work)| match work {
             Work::Write(logged) => Some(logged.header.zxid),
-            Work::Ping | Work::Read(_) => None,
+            Work::Ping | Work::Read(_) | Work::Invalid(_) => None,
         });
         effects.trace.extend(last.map(|zxid| ServerEvent::Synced { zxid }));
         self.report_slow_sync(effects);
