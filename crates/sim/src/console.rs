@@ -62,7 +62,9 @@ pub fn enter(world: &mut World, line: &str) -> Result<Entered, ParseError> {
     {
         *on = Some(Target::Node(world.contact(command)));
     }
-    let asks = |command: &Command| command.watch().is_none() && !command.ends_watches();
+    let asks = |command: &Command| {
+        command.watch().is_none() && !command.ends_watches() && !command.is_on_stream()
+    };
     let is_request = matches!(&action, Action::Client(client) if asks(&client.command));
     let said = said(&action, world);
     let performed = world.perform(action);

@@ -5,6 +5,7 @@
 //! does a client's patience of [`PATIENCE_NS`]. Reads that did not come back are failed: they
 //! change nothing either way.
 
+mod cuts;
 mod keeper;
 mod stream;
 mod watch;
@@ -15,6 +16,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub use cuts::{ClientCuts, Who};
 pub use watch::{WATCHERS_MAX, Watcher};
 pub(crate) use watch::{compacted, digest};
 
@@ -151,6 +153,7 @@ pub struct Clients {
     pub(crate) keepers: Keepers,
     watchers: Map<u64, Watcher>,
     streams: Streams,
+    pub(crate) cuts: ClientCuts,
     /// Servers that asked another one in the place of a program, by request.
     homes: Map<u64, Node>,
     /// What the console's watches received lately, oldest first: the revision and a digest of each change.
@@ -216,6 +219,7 @@ impl Clients {
             turn: head.turn,
             watchers: watchers.map(|one| (one.watcher, one)).collect(),
             streams: Map::new(),
+            cuts: ClientCuts::default(),
             homes: Map::new(),
             received: VecDeque::new(),
             next_watcher: head.next_watcher,
@@ -398,6 +402,7 @@ impl Clients {
 
     /// Everything under way is orphaned; gives each request with how it ended.
     pub(crate) fn orphan_all(&mut self) -> Vec<(u64, Outcome)> {
+        self.cuts.clear();
         self.connection_free_ns.clear();
         self.streams = Map::new();
         self.homes = Map::new();
@@ -414,6 +419,11 @@ impl Clients {
             self.operations.count(*outcome);
         }
         ended
+    }
+
+    /// Who is cut off from which servers.
+    pub fn cuts(&self) -> &ClientCuts {
+        &self.cuts
     }
 
     /// An operation without an answer.

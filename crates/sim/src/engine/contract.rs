@@ -126,6 +126,11 @@ pub trait Subscription: fmt::Display {
         false
     }
 
+    /// The name of its client, if that has one.
+    fn client_name(&self) -> Option<&str> {
+        None
+    }
+
     /// Whether another one is of the same client, where one number stands for several.
     fn is_of_client(&self, _other: &Watch) -> bool {
         true
@@ -154,6 +159,11 @@ pub trait Telling {
 
     /// What the client prints of it, or its error line. Nothing, if it only confirms the watch.
     fn print(&self) -> Result<String, String>;
+
+    /// The request that it answers, in a few words, where programs send requests on the stream too.
+    fn request(&self) -> Option<String> {
+        None
+    }
 
     /// The changes that it tells of, in their order.
     fn events(&self) -> Vec<WatchEvent>;

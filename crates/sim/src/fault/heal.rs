@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::heal_one::HealOne;
-use super::{Kind, Strike, Survival};
+use super::{Kind, Strike, Survival, isolate_client};
 use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
@@ -20,11 +20,12 @@ pub(super) static KIND: Kind = Kind {
     verb: Some(Verb {
         name: "heal",
         group: Group::Network,
-        usage: "heal [partition|isolate|cut|bridge|ring|loss|delay|duplicate|reorder|clog]",
+        usage: "heal [partition|isolate|cut|bridge|ring|loss|delay|duplicate|reorder|clog] · heal client NAME|N|all [from SERVER]",
         help: "ends every partition, loss and delay, or those of one kind",
         example: "heal",
-        parse: |words, _| match words.take() {
+        parse: |words, context| match words.take() {
             None => Ok(Action::Fault(Heal.into())),
+            Some(word) if word.text == "client" => isolate_client::parse(words, context, true),
             Some(word) => HealOne::parse(&word).map(|heal| Action::Fault(heal.into())),
         },
     }),

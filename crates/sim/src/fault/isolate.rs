@@ -23,10 +23,13 @@ pub(super) static KIND: Kind = Kind {
     verb: Some(Verb {
         name: "isolate",
         group: Group::Network,
-        usage: "isolate SERVER|leader",
-        help: "cuts one server off from the others",
+        usage: "isolate SERVER|leader · isolate client NAME|N|all [from SERVER]",
+        help: "cuts one server off from the others, or a client from the servers",
         example: "isolate leader",
         parse: |words, context| {
+            if words.take_if("client") {
+                return super::isolate_client::parse(words, context, false);
+            }
             Ok(Action::Fault(Isolate { target: words.one_target(context)? }.into()))
         },
     }),

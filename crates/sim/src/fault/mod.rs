@@ -234,6 +234,8 @@ kinds! {
     Twin = twin,
     /// A server starts without the other members.
     RestartAlone = restart_alone(target),
+    /// A client is cut off, or no longer.
+    IsolateClient = isolate_client(from),
 }
 
 /// The names of all faults: of the kinds that break something, and of the points of crashes.

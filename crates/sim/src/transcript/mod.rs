@@ -103,7 +103,9 @@ impl Transcript {
                     self.push(ended.at_ns, What::Answered(Arc::clone(ended)));
                 }
                 Delivery::Watch(client, answer) if answer.print() != Ok(String::new()) => {
-                    let (command, answer) = (format!("client {client} watch"), Arc::clone(answer));
+                    let request = answer.request().unwrap_or_else(|| "watch".to_owned());
+                    let (command, answer) =
+                        (format!("client {client} {request}"), Arc::clone(answer));
                     self.push(world.now_ns(), What::Received { command, answer });
                 }
                 Delivery::Watch(..) | Delivery::StreamEnd(..) => {}

@@ -83,6 +83,7 @@ impl World {
 
     /// Every cut and every rule ends.
     pub(crate) fn heal_network(&mut self) {
+        self.clients.cuts.clear();
         for departed in self.network.heal(self.now_ns) {
             self.depart(departed);
         }

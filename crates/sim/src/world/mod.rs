@@ -13,6 +13,7 @@
 mod act;
 mod disks;
 mod find;
+mod isolation;
 mod messages;
 mod narration;
 mod program;
@@ -480,7 +481,8 @@ impl World {
         if command.is_about_members() {
             self.tell_broken_links(node);
         }
-        if self.machine(node).is_up() {
+        let is_cut_off = command.session().is_some_and(|session| self.is_cut_off(&session, node));
+        if self.machine(node).is_up() && !is_cut_off {
             self.tell(TraceEvent::Received(node, request));
             self.feed(node, Input::Request { id: request, client, command });
         } else if !self.asks_next_leader(request) {

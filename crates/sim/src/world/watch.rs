@@ -61,7 +61,9 @@ impl World {
             // The connection broke before the server heard of it: nobody would hear an answer.
             return;
         }
-        if self.machine(node).is_up() {
+        let is_cut_off =
+            matches!(&said, WatchSaid::Open { watch, .. } if self.is_cut_off(watch, node));
+        if self.machine(node).is_up() && !is_cut_off {
             self.feed(node, Input::Watch { stream, said });
         } else {
             self.watch_ended(stream, None);

@@ -13,6 +13,7 @@ mod program;
 mod rot;
 mod session;
 mod settings;
+mod socket;
 mod view;
 
 pub use ::zookeeper::server::WatchEvent;
@@ -22,11 +23,12 @@ pub use event::{Event, What};
 pub use layout::{DATA_DIR, LOG_DIR};
 pub use load::Sessions;
 pub use message::Message;
-pub use print::Reply;
+pub use print::{Reply, dump, monitor};
 pub(crate) use print::{print, renewed_s};
 pub use process::Server;
 pub use session::{Session as Watch, Told as WatchAnswer, Watched, WatchedKind};
 pub use settings::Settings;
+pub use socket::Frame;
 pub(crate) use view::Cache;
 
 use super::{Engine, NoAnswer};

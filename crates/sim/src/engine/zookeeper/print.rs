@@ -25,7 +25,7 @@ pub enum Reply {
 /// What zkCli prints: standard output, or its error line.
 pub(crate) fn print(command: &Command, _: Node, reply: &Reply) -> Result<String, String> {
     match reply {
-        Reply::Answer(answer) => Ok(answered(&command.ask, answer)),
+        Reply::Answer(answer) => Ok(answered(answer, is_with_stat(&command.ask))),
         Reply::Text(text) => Ok(text.clone()),
         Reply::Failed(code) => Err(failed(&command.ask, *code)),
         Reply::Refused(why) => Err(why.clone()),
@@ -37,7 +37,7 @@ pub(crate) fn renewed_s(_: &Reply) -> Option<u64> {
     None
 }
 
-fn answered(ask: &Ask, answer: &Answer) -> String {
+pub(super) fn answered(answer: &Answer, with_stat: bool) -> String {
     let with = |text: String, shown: bool, stat: &ClientStat| {
         let lines = [Some(text).filter(|text| !text.is_empty()), shown.then(|| stat.to_string())];
         lines.into_iter().flatten().collect::<Vec<_>>().join("\n")
@@ -45,20 +45,14 @@ fn answered(ask: &Ask, answer: &Answer) -> String {
     match answer {
         Answer::Done => String::new(),
         Answer::Created { path, .. } => format!("Created {path}"),
-        Answer::Stat(found) => {
-            let is_shown = matches!(
-                ask,
-                Ask::Stat(_) | Ask::Set { stat: true, .. } | Ask::SetAcl { stat: true, .. }
-            );
-            with(String::new(), is_shown, found)
-        }
+        Answer::Stat(found) => with(String::new(), with_stat, found),
         Answer::Data { data, stat } => {
             let text = data.as_deref().map_or("null".into(), String::from_utf8_lossy);
-            with(text.into_owned(), is_with_stat(ask), stat)
+            with(text.into_owned(), with_stat, stat)
         }
         Answer::Acl { acl, stat } => {
             let acl: Vec<String> = acl.iter().map(list_entry).collect();
-            with(acl.join("\n"), is_with_stat(ask), stat)
+            with(acl.join("\n"), with_stat, stat)
         }
         Answer::Children { names, stat } => {
             let names = list(names);
@@ -81,6 +75,10 @@ fn answered(ask: &Ask, answer: &Answer) -> String {
 
 fn is_with_stat(ask: &Ask) -> bool {
     matches!(ask, Ask::Get(look) | Ask::GetAcl(look) if look.stat)
+        || matches!(
+            ask,
+            Ask::Stat(_) | Ask::Set { stat: true, .. } | Ask::SetAcl { stat: true, .. }
+        )
 }
 
 fn list(names: &[String]) -> String {
@@ -127,6 +125,7 @@ fn failed(ask: &Ask, code: Code) -> String {
         | Code::MarshallingError
         | Code::SessionExpired
         | Code::SessionMoved
+        | Code::ReconfigDisabled
         | Code::Unimplemented => return code.to_string(),
     };
     format!("{words}{path}")
@@ -135,7 +134,7 @@ fn failed(ask: &Ask, code: Code) -> String {
 // ---- four-letter words ----
 
 /// What `mntr` prints, as far as a simulated server has it.
-pub(super) fn monitor(view: View<'_>) -> String {
+pub fn monitor(view: View<'_>) -> String {
     let found = view.monitor();
     let rows = [
         ("zk_server_state", "standalone".to_owned()),
@@ -152,7 +151,7 @@ pub(super) fn monitor(view: View<'_>) -> String {
 }
 
 /// What `dump` prints: the sessions with their ephemeral nodes.
-pub(super) fn dump(view: View<'_>) -> String {
+pub fn dump(view: View<'_>) -> String {
     let mut text = format!("Global Sessions({}):", view.sessions().count());
     for (id, session) in view.sessions() {
         let _ = write!(text, "\n{id:#x}\t{}ms", session.timeout_ms);

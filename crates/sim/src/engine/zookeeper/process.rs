@@ -26,6 +26,7 @@ use super::layout::LOG_DIR;
 use super::print::{self, Reply};
 use super::program::Next;
 use super::session::{Session, Told};
+use super::socket::Socket;
 use crate::bugs::Toggle;
 use crate::engine::{self, AnswerBody, Memory, Message, Site};
 use crate::machine::{
@@ -45,6 +46,8 @@ pub struct Server {
     node: Node,
     zookeeper: ZooKeeper,
     connections: Vec<Connection>,
+    /// Those of programs, by stream.
+    sockets: Map<u64, Socket>,
     /// Requests whose connection is still to come.
     early: Vec<(Client, u64, Arc<engine::Command>)>,
     /// Whose each session is, also when its client is gone.
@@ -69,6 +72,7 @@ pub(super) fn start(
         node: site.node,
         zookeeper,
         connections: Vec::new(),
+        sockets: Map::new(),
         early: Vec::new(),
         owners: Map::new(),
     };
@@ -207,8 +211,14 @@ impl Server {
                 }
                 inputs
             }
-            WatchSaid::Sent(_) | WatchSaid::Taken(_) => Vec::new(),
+            WatchSaid::Sent(command) => {
+                let Ask::Call(call) = &command.zookeeper().ask else { return Vec::new() };
+                self.sockets.get_or_default(stream).sent(call);
+                vec![said(stream, call.said().clone())]
+            }
+            WatchSaid::Taken(_) => Vec::new(),
             WatchSaid::Close => {
+                self.sockets.remove(&stream);
                 self.connections.retain(|one| one.stream != stream);
                 vec![said(stream, Said::Close)]
             }
@@ -374,7 +384,13 @@ impl Process for Server {
                 effects.trace.extend(told.into_iter().map(engine::ServerEvent::Zookeeper));
             }
             for (ConnectionId(stream), message) in own.messages {
-                inputs.extend(self.told(stream, message, now_ns, effects));
+                if let Some(socket) = self.sockets.get_mut(&stream) {
+                    let told =
+                        engine::WatchAnswer::Zookeeper(Told::Frame(socket.frame(message).into()));
+                    effects.said.push(Word::Watch(stream, Arc::new(told)));
+                } else {
+                    inputs.extend(self.told(stream, message, now_ns, effects));
+                }
             }
         }
         Ok(())

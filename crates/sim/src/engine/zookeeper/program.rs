@@ -275,6 +275,7 @@ fn request(ask: &Ask) -> Option<Request> {
         | Ask::Monitor
         | Ask::Dump
         | Ask::Connect(_)
+        | Ask::Call(_)
         | Ask::Vanish => return None,
     })
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use ::zookeeper::server::{EventKind, WatchEvent};
 use serde::Serialize;
 
+use super::socket::Frame;
 use crate::client::digest;
 use crate::engine::{self, Change, Heard, Subscription, Telling};
 use crate::scenario::arguments::Arguments;
@@ -166,7 +167,9 @@ impl Session {
             Told::Known { scheme, credentials } => {
                 self.auth.push((scheme.clone(), credentials.clone()));
             }
-            Told::Watching(_) | Told::Expired { .. } | Told::Closed => return false,
+            Told::Watching(_) | Told::Expired { .. } | Told::Closed | Told::Frame(_) => {
+                return false;
+            }
         }
         true
     }
@@ -251,6 +254,10 @@ impl Subscription for Arc<Session> {
         true
     }
 
+    fn client_name(&self) -> Option<&str> {
+        self.client.as_deref()
+    }
+
     fn is_of_client(&self, other: &engine::Watch) -> bool {
         self.client == other.zookeeper().client
     }
@@ -280,7 +287,8 @@ impl Subscription for Arc<Session> {
             | Told::Watching(_)
             | Told::Known { .. }
             | Told::Expired { .. }
-            | Told::Closed => self.typed(),
+            | Told::Closed
+            | Told::Frame(_) => self.typed(),
         }
     }
 }
@@ -321,6 +329,8 @@ pub enum Told {
     },
     /// The client has ended it.
     Closed,
+    /// Anything, to a program that has a library of its own.
+    Frame(Box<Frame>),
 }
 
 impl Telling for Told {
@@ -329,7 +339,11 @@ impl Telling for Told {
             Told::Expired { session } => format!("session {session:#x} has expired"),
             Told::Closed => "closed by the client".to_owned(),
             Told::Connected { .. } => return Heard::Changes { is_first: true, up_to: None },
-            Told::Watching(_) | Told::NotWatching { .. } | Told::Known { .. } | Told::Event(_) => {
+            Told::Watching(_)
+            | Told::NotWatching { .. }
+            | Told::Known { .. }
+            | Told::Event(_)
+            | Told::Frame(_) => {
                 return Heard::Changes { is_first: false, up_to: None };
             }
         };
@@ -342,6 +356,7 @@ impl Telling for Told {
             Told::Connected { .. } => state("SyncConnected"),
             Told::Event(event) => event.print(),
             Told::Expired { .. } => return Err(state("Expired")),
+            Told::Frame(frame) => return frame.print(),
             Told::Closed => return Err(state("Closed")),
             Told::NotWatching { .. } => {
                 let events: Vec<String> = self.events().iter().map(|event| event.print()).collect();
@@ -349,6 +364,10 @@ impl Telling for Told {
             }
             Told::Watching(_) | Told::Known { .. } => String::new(),
         })
+    }
+
+    fn request(&self) -> Option<String> {
+        if let Told::Frame(frame) = self { frame.request() } else { None }
     }
 
     fn events(&self) -> Vec<engine::WatchEvent> {
@@ -362,7 +381,8 @@ impl Telling for Told {
             | Told::Watching(_)
             | Told::Known { .. }
             | Told::Expired { .. }
-            | Told::Closed => Vec::new(),
+            | Told::Closed
+            | Told::Frame(_) => Vec::new(),
         }
     }
 }

@@ -95,6 +95,7 @@ fn is_one_request(ask: &Ask) -> bool {
         | Ask::Monitor
         | Ask::Dump
         | Ask::Connect(_)
+        | Ask::Call(_)
         | Ask::Vanish => false,
         Ask::Create(_)
         | Ask::Get(_)

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Serialize, Serializer};
 
-use super::{Ask, Command, Create, Look, others};
+use super::{Ask, Command, Create, Look, call, others};
 use crate::scenario::arguments::{arguments, flag};
 use crate::scenario::word::quoted;
 
@@ -68,6 +68,7 @@ impl fmt::Display for Ask {
             | Ask::Count(path)
             | Ask::ListQuota(path)
             | Ask::DeleteQuota(path) => print_words(f, [path.as_str()]),
+            Ask::Call(frame) => call::print(frame, f),
             Ask::Connect(session) => session.print_options(f),
             Ask::WhoAmI | Ask::Monitor | Ask::Dump | Ask::Close | Ask::Vanish => Ok(()),
         }

@@ -3,13 +3,17 @@
 //! Each client has a session. That of the console begins with its first command; `as NAME …` is another client with
 //! one of its own.
 
+mod call;
 mod line;
 mod nodes;
 mod others;
 mod quota;
 mod session;
 
+use std::sync::Arc;
+
 use ::zookeeper::Acl;
+use ::zookeeper::wire::Call;
 
 pub use quota::Limit;
 
@@ -134,6 +138,8 @@ pub enum Ask {
     Close,
     /// `vanish`
     Vanish,
+    /// `call TYPE FRAME`
+    Call(Arc<Call>),
 }
 
 /// A node that is to be created.
@@ -168,7 +174,7 @@ pub struct Look {
 
 /// The families of commands, in the order in which `help` lists them.
 pub(super) const FAMILIES: &[&[Verb]] =
-    &[nodes::VERBS, others::VERBS, quota::VERBS, session::VERBS];
+    &[nodes::VERBS, others::VERBS, quota::VERBS, session::VERBS, call::VERBS];
 
 type Parse = fn(&mut Words) -> Result<Ask, Problem>;
 
@@ -238,12 +244,17 @@ impl Request for Command {
     }
 
     fn session(&self) -> Option<engine::Watch> {
-        let needs_none = matches!(self.ask, Ask::Connect(_) | Ask::Monitor | Ask::Dump);
+        let needs_none =
+            matches!(self.ask, Ask::Connect(_) | Ask::Monitor | Ask::Dump | Ask::Call(_));
         (!needs_none).then(|| self.own_session().into())
     }
 
     fn ends_watches(&self) -> bool {
         self.ask == Ask::Vanish
+    }
+
+    fn is_on_stream(&self) -> bool {
+        matches!(self.ask, Ask::Call(_))
     }
 
     fn keeps_alive(&self) -> Option<i64> {
@@ -315,6 +326,7 @@ impl Ask {
             | Ask::SetAcl { .. }
             | Ask::SetQuota { .. }
             | Ask::DeleteQuota(_)
+            | Ask::Call(_)
             | Ask::Close => true,
         }
     }
@@ -348,6 +360,7 @@ impl Ask {
             | Ask::Dump
             | Ask::Connect(_)
             | Ask::Close
+            | Ask::Call(_)
             | Ask::Vanish => None,
         }
     }
@@ -380,6 +393,7 @@ impl Ask {
             Ask::Connect(_) => "connect",
             Ask::Close => "close",
             Ask::Vanish => "vanish",
+            Ask::Call(_) => "call",
         }
     }
 }

@@ -1,0 +1,46 @@
+//! Frames of programs, byte for byte: `call getData AAAAAQAAAAQAAAACL2EA # /a`.
+
+use std::fmt;
+use std::sync::Arc;
+
+use ::zookeeper::wire::Call;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+
+use super::{Ask, client};
+use crate::scenario::error::Problem;
+use crate::scenario::verb::{Group, Verb};
+use crate::scenario::word::{Words, quoted};
+
+/// Characters of a path that the comment shows.
+const PATH_SHOWN: usize = 100;
+
+pub(super) const VERBS: &[Verb] = &[Verb {
+    name: "call",
+    group: Group::Client,
+    usage: "call TYPE FRAME",
+    help: "sends a frame of the client protocol, in base64, as a program did",
+    example: "client 1 on n1 call getData AAAAAQAAAAQAAAACL2EA",
+    parse: |words, _| client(words, parse),
+}];
+
+fn parse(words: &mut Words) -> Result<Ask, Problem> {
+    let name = words.expect("`connect`, or a type of request such as `getData`")?;
+    let expected = "a frame in base64, without its length";
+    let frame = words.expect(expected)?;
+    let bytes = STANDARD.decode(&frame.text).map_err(|_| frame.problem("not base64:", expected))?;
+    let read = if name.text == "connect" { Call::first } else { Call::request };
+    let call = read(bytes.into());
+    if call.name() != name.text {
+        return Err(name.problem("the frame is not of type", &format!("`{}`", call.name())));
+    }
+    Ok(Ask::Call(Arc::new(call)))
+}
+
+/// The path follows as a comment, so that people can read and search a recording.
+pub(super) fn print(call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    write!(f, " {} {}", call.name(), quoted(&STANDARD.encode(call.payload())))?;
+    let Some(path) = call.path() else { return Ok(()) };
+    let shown = path.chars().filter(|one| !one.is_control()).take(PATH_SHOWN);
+    write!(f, " # {}", shown.collect::<String>())
+}

@@ -1,0 +1,82 @@
+//! Connections of programs that speak the protocol themselves.
+//!
+//! Such a program has its own library, so nothing is sent or remembered in its place: frames go to the server as they
+//! are, and each message comes back with the call that it answers.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use ::zookeeper::server::{Message, Said};
+use ::zookeeper::wire::{self, Call};
+use serde::{Serialize, Serializer};
+
+use super::print;
+use crate::engine::Change as _;
+
+/// The calls of one connection that have no answer yet, oldest first.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Socket(VecDeque<Arc<Call>>);
+
+/// A message of the server to a program.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Frame {
+    /// The message.
+    pub message: Message,
+    /// What it answers; events and the end of the connection answer nothing.
+    pub call: Option<Arc<Call>>,
+}
+
+impl Socket {
+    pub(super) fn sent(&mut self, call: &Arc<Call>) {
+        self.0.push_back(Arc::clone(call));
+    }
+
+    /// The oldest call is not always the one: the answer to `auth` overtakes others.
+    pub(super) fn frame(&mut self, message: Message) -> Frame {
+        let place = self.0.iter().position(|call| match &message {
+            Message::Connected { .. } | Message::SessionExpired => true,
+            Message::Answer { xid, .. } => call.xid() == Some(*xid),
+            Message::Pong { .. } => *call.said() == Said::Ping,
+            Message::Event(_) | Message::Closed => false,
+        });
+        Frame { message, call: place.and_then(|place| self.0.remove(place)) }
+    }
+}
+
+impl Frame {
+    /// Its bytes without their length; none if the server closes the connection.
+    pub fn payload(&self) -> Option<Vec<u8>> {
+        wire::encode(&self.message, self.call.as_deref())
+    }
+
+    /// The call in a few words.
+    pub(super) fn request(&self) -> Option<String> {
+        let call = self.call.as_ref()?;
+        let name = call.name();
+        Some(call.path().map_or_else(|| name.to_owned(), |path| format!("{name} {path}")))
+    }
+
+    /// What the text of a run shows of it.
+    pub(super) fn print(&self) -> Result<String, String> {
+        match &self.message {
+            Message::Connected { session, timeout_ms, .. } => {
+                Ok(format!("session {session:#x}, timeout {timeout_ms} ms"))
+            }
+            Message::SessionExpired => Err("Session expired".to_owned()),
+            Message::Answer { result: Ok(reply), .. } => {
+                let text = print::answered(reply, false);
+                Ok(if text.is_empty() { "OK".to_owned() } else { text })
+            }
+            Message::Answer { result: Err(code), .. } => Err(format!("KeeperErrorCode = {code}")),
+            Message::Event(event) => Ok(event.print()),
+            Message::Pong { .. } | Message::Closed => Ok(String::new()),
+        }
+    }
+}
+
+/// The fingerprint covers every byte that a program is sent.
+impl Serialize for Frame {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.payload().map(bytes::Bytes::from).serialize(serializer)
+    }
+}

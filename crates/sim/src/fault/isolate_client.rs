@@ -1,0 +1,61 @@
+//! A client reaches one server no more, or none; the servers still reach each other.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Kind, Strike, Survival};
+use crate::client::Who;
+use crate::scenario::error::Problem;
+use crate::scenario::word::{Words, quoted};
+use crate::scenario::{Action, Context, Target};
+use crate::world::World;
+
+/// See the module's head.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IsolateClient {
+    /// Which client.
+    pub who: Who,
+    /// From which servers.
+    pub from: Target,
+    /// Whether the cut ends: `heal client`.
+    pub heals: bool,
+}
+
+pub(super) static KIND: Kind =
+    Kind { name: "isolate client", survival: Survival::Survived, verb: None, draw: None };
+
+/// Reads what follows `isolate client` or `heal client`.
+pub(super) fn parse(words: &mut Words, context: Context, heals: bool) -> Result<Action, Problem> {
+    let who = Who::of(&words.expect("a client's name or number, or `all`")?.text);
+    let from = if words.take_if("from") { words.target(context)? } else { Target::All };
+    Ok(Action::Fault(IsolateClient { who, from, heals }.into()))
+}
+
+impl Strike for IsolateClient {
+    fn strike(self, world: &mut World) {
+        for node in world.targets(self.from) {
+            if self.heals {
+                world.clients_mut().cuts.heal(&self.who, node);
+            } else {
+                world.isolate_client(&self.who, node);
+            }
+        }
+    }
+
+    fn breaks(&self) -> bool {
+        !self.heals
+    }
+}
+
+impl fmt::Display for IsolateClient {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.heals { "heal client " } else { "isolate client " })?;
+        match &self.who {
+            Who::All => f.write_str("all")?,
+            Who::Number(number) => number.fmt(f)?,
+            Who::Name(name) => f.write_str(&quoted(name))?,
+        }
+        if self.from == Target::All { Ok(()) } else { write!(f, " from {}", self.from) }
+    }
+}
