@@ -1,6 +1,9 @@
 //! `quorarium do LINE…`: gives a line of the scenario language to a cluster that `quorarium serve` runs.
 
+use std::io::{self, ErrorKind};
 use std::process::ExitCode;
+
+use ::serve::{Done, ETCD_PORT, ZOOKEEPER_PORT};
 
 use crate::failure::Failure;
 use crate::output::Output;
@@ -11,14 +14,14 @@ pub(crate) struct Arguments {
     /// The line, such as 'crash leader'; several words are one line
     #[arg(value_name = "LINE", required = true, trailing_var_arg = true)]
     line: Vec<String>,
-    /// The port of the cluster's first server
-    #[arg(long, value_name = "P", default_value_t = 2379)]
-    port: u16,
+    /// The port of the cluster's first server [default: 2379, or else 2181]
+    #[arg(long, value_name = "P")]
+    port: Option<u16>,
 }
 
 impl Arguments {
     /// The line may have options of its own, such as `get a --prefix`; a port at its end is the command's.
-    fn split(&self) -> Result<(&[String], u16), Failure> {
+    fn split(&self) -> Result<(&[String], Option<u16>), Failure> {
         let (line, port) = match self.line.as_slice() {
             [line @ .., name, port] if name == "--port" && !line.is_empty() => {
                 (line, port.as_str())
@@ -30,13 +33,14 @@ impl Arguments {
         };
         let port =
             port.parse().map_err(|_| Failure::Usage(format!("--port {port}: not a port")))?;
-        Ok((line, port))
+        Ok((line, Some(port)))
     }
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let (line, port) = arguments.split()?;
-    let done = ::serve::tell(port, &line.join(" ")).map_err(|error| {
+    let done = tell(port, &line.join(" ")).map_err(|error| {
+        let port = port.map_or(format!("{ETCD_PORT} or {ZOOKEEPER_PORT}"), |port| port.to_string());
         Failure::Usage(format!("port {port}: {error} (is `quorarium serve` running there?)"))
     })?;
     if !done.ok {
@@ -47,4 +51,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     output.line(&done.text)?;
     output.finish()?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn tell(port: Option<u16>, line: &str) -> io::Result<Done> {
+    match ::serve::tell(port.unwrap_or(ETCD_PORT), line) {
+        Err(error) if port.is_none() && error.kind() == ErrorKind::ConnectionRefused => {
+            ::serve::tell(ZOOKEEPER_PORT, line)
+        }
+        done => done,
+    }
 }

@@ -9,7 +9,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::thread;
 
-use ::serve::{Cluster, End, Line, Options};
+use ::serve::{Cluster, End, Endpoint, Line, Options};
+use sim::engine::{Settings, zookeeper};
 use sim::link::Link;
 use sim::scenario::{ClusterSpec, Scenario, Span};
 
@@ -23,7 +24,13 @@ pub(crate) struct Arguments {
     /// The cluster, and what happens to it; without a file, three etcd servers
     #[arg(value_name = "FILE.scn")]
     file: Option<PathBuf>,
-    /// The port of the first server, the others have the next ones; 0 takes free ones [default: 2379, 22379, 32379 …]
+    /// Runs one ZooKeeper server in place of three of etcd
+    #[arg(long)]
+    zookeeper: bool,
+    /// Opens further ports for one program, so that `isolate client NAME` cuts off that one; may be repeated
+    #[arg(long = "client", value_name = "NAME")]
+    clients: Vec<String>,
+    /// The port of the first server, the others have the next ones; 0 takes free ones [default: 2379, 22379, 32379 …; ZooKeeper: 2181]
     #[arg(long, value_name = "P")]
     port: Option<u16>,
     /// Listens on this address; whoever reaches it can use and break the cluster
@@ -45,14 +52,19 @@ fn speed(text: &str) -> Result<f64, String> {
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let scenario = match &arguments.file {
         Some(file) => read_scenario(file)?,
-        None => Scenario::new(usual_cluster()),
+        None => Scenario::new(usual_cluster(arguments.zookeeper)),
     };
+    if arguments.zookeeper && !matches!(scenario.cluster.engine, Settings::Zookeeper(_)) {
+        return Err(Failure::Usage("--zookeeper: the file describes a cluster of etcd".to_owned()));
+    }
     let Arguments { address, port, speed, .. } = *arguments;
-    let options = Options { scenario, address, port, speed, record: arguments.record.clone() };
+    let (clients, record) = (arguments.clients.clone(), arguments.record.clone());
+    let options = Options { scenario, address, port, clients, speed, record };
     let cluster = Cluster::start(&options).map_err(|error| Failure::Usage(error.to_string()))?;
     let mut output = Output::new();
-    for (node, address) in cluster.servers() {
-        output.line(&format!("{node} {address}"))?;
+    for Endpoint { client, node, address } in cluster.endpoints() {
+        let client = client.as_ref().map_or_else(String::new, |name| format!(" {name}"));
+        output.line(&format!("{node} {address}{client}"))?;
     }
     output.line("ready")?;
     output.finish()?;
@@ -63,10 +75,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     end.map_or(Ok(ExitCode::FAILURE), finish)
 }
 
-/// Three servers on one machine: their messages take less time than those of a cluster in several places.
-fn usual_cluster() -> ClusterSpec {
+/// Servers on one machine: their messages take less time than those of a cluster in several places.
+fn usual_cluster(is_zookeeper: bool) -> ClusterSpec {
     let latency = Span { low_ns: 100_000, high_ns: 300_000 };
-    ClusterSpec { latency, ..ClusterSpec::default() }
+    let zookeeper = || ClusterSpec::of(Settings::Zookeeper(zookeeper::Settings::default()));
+    let usual = if is_zookeeper { zookeeper() } else { ClusterSpec::default() };
+    ClusterSpec { latency, ..usual }
 }
 
 fn take_lines(cluster: &Line) {

@@ -18,7 +18,9 @@ use http_body_util::BodyExt as _;
 use hyper::body::{Body, Frame, Incoming, SizeHint};
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::{Response, StatusCode};
-use tokio::sync::{Semaphore, SemaphorePermit, mpsc};
+use tokio::sync::mpsc;
+
+use crate::room::{self, Room};
 
 /// The largest message that a server reads: 1.5 MiB for the request and 512 KiB around it.
 const MESSAGE_BYTES_MAX: usize = 2 << 20;
@@ -76,17 +78,12 @@ fn percent_encoded(text: &str) -> String {
     text.bytes().map(encoded).collect()
 }
 
-/// Room for long messages that are under way, of all clients together, in KiB.
-static ROOM: Semaphore = Semaphore::const_new(256 * 1024);
-/// Shorter messages need none.
-const SHORT_BYTES: usize = 16 * 1024;
-
 /// The messages of a call, as they arrive.
 pub(crate) struct Messages {
     body: Incoming,
     read: BytesMut,
     /// Taken for the last message, until the next one is asked for.
-    room: Option<SemaphorePermit<'static>>,
+    room: Option<Room>,
 }
 
 impl Messages {
@@ -111,11 +108,10 @@ impl Messages {
     }
 
     fn take_room(&mut self) -> Result<(), Status> {
-        let bytes = announced(&self.read).map_or(0, |(_, bytes)| bytes);
-        if self.room.is_none() && (SHORT_BYTES..=MESSAGE_BYTES_MAX).contains(&bytes) {
-            let kib = u32::try_from(bytes.div_ceil(1024)).expect("a message has at most 2 MiB");
-            let full = |_| Status::new(Code::ResourceExhausted, "too many long messages at a time");
-            self.room = Some(ROOM.try_acquire_many(kib).map_err(full)?);
+        if let Some((_, bytes @ ..=MESSAGE_BYTES_MAX)) = announced(&self.read)
+            && self.room.is_none()
+        {
+            self.room = Some(room_for(bytes)?);
         }
         Ok(())
     }
@@ -126,6 +122,12 @@ impl Messages {
         }
         Err(Status::new(Code::Internal, "unexpected EOF"))
     }
+}
+
+/// Memory for a message, or the refusal.
+pub(crate) fn room_for(bytes: usize) -> Result<Room, Status> {
+    let full = || Status::new(Code::ResourceExhausted, "too many long messages at a time");
+    room::take(bytes).ok_or_else(full)
 }
 
 /// Whether the first message is compressed, and its length.

@@ -10,14 +10,17 @@ use std::net::{Ipv4Addr, TcpStream};
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::Incoming;
 use hyper::{Method, Request, Response, StatusCode};
+use sim::client::Who;
 use sim::console::{self, Answer, Entered};
 use sim::fault::Fault;
-use sim::scenario::{Action, Node, SECOND_NS, Statement, TEXT_BYTES_MAX};
+use sim::scenario::{Action, Node, SECOND_NS, Statement, TEXT_BYTES_MAX, read_command};
 use sim::{Performed, World};
 
 use crate::grpc::Frames;
-use crate::host::{Host, is_serving};
+use crate::host::Host;
+use crate::peers::Peers;
 use crate::ports::Doors;
+use crate::presence::is_serving;
 use crate::{guard, http};
 
 /// Servers that were started have so much virtual time until they serve; some need a majority that is not there.
@@ -36,8 +39,15 @@ pub(crate) enum Pending {
 }
 
 impl Pending {
-    /// What is to come of a line whose action has just run.
-    pub(crate) fn new(entered: Entered, world: &World) -> Pending {
+    /// Runs the action of a line at once.
+    pub(crate) fn enter(line: &str, world: &mut World) -> Pending {
+        let entered = match console::enter(world, line) {
+            Ok(entered) => entered,
+            Err(error) => return Pending::Done(refused(&error.to_string())),
+        };
+        if let Entered::Acted(performed, _) | Entered::Asked(performed) = &entered {
+            world.run_until(performed.at_ns);
+        }
         match entered {
             Entered::Answered(answer) => Pending::Done(answer),
             Entered::Asked(performed) => Pending::Asked(performed),
@@ -94,6 +104,33 @@ fn lacks_majority(world: &World) -> bool {
         let running = voters.clone().filter(|(node, _)| runs(*node)).count();
         !members.is_empty() && 2 * running <= voters.count()
     })
+}
+
+/// Why a line that cuts a client off would do nothing: a test with a mistyped name must not pass.
+pub(crate) fn unknown_client(
+    line: &str,
+    world: &World,
+    names: &[String],
+    peers: &Peers,
+) -> Option<String> {
+    let action = read_command(line.trim(), world.spec().context());
+    let Ok(Action::Fault(Fault::IsolateClient(cut))) = action else { return None };
+    let is_simulated =
+        |name: &str| world.clients().watchers().any(|one| one.watch.client_name() == Some(name));
+    match cut.who {
+        Who::Number(number) if !cut.heals && !peers.lock().contains_key(&number) => {
+            Some(format!("no connection has the number {number}; `clients` lists them"))
+        }
+        Who::Name(name) if !names.contains(&name) && !is_simulated(&name) => {
+            Some(format!("no client is named {name}; `serve --client {name}` opens ports for it"))
+        }
+        Who::All | Who::Number(_) | Who::Name(_) => None,
+    }
+}
+
+/// The answer to a line that is done.
+pub(crate) fn done(output: String) -> Answer {
+    Answer { ok: true, output, ..Answer::default() }
 }
 
 /// The answer to a line that cannot be read.

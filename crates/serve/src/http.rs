@@ -1,18 +1,44 @@
-//! What etcd answers over HTTP/1 on the port of its clients: `/health`, `/version` and `/metrics`.
+//! HTTP on the port of etcd's clients: gRPC, the JSON gateway, `/health`, `/version` and `/metrics`.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use etcd::request::{Reply, StatusReply};
 use hyper::body::Incoming;
 use hyper::header::{CONTENT_TYPE, HeaderValue};
-use hyper::{Method, Request, Response, StatusCode};
+use hyper::service::service_fn;
+use hyper::{Method, Request, Response, StatusCode, Version};
+use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use hyper_util::server::conn::auto::Builder;
+use tokio::net::TcpStream;
 
+use crate::authority::Lenient;
+use crate::connection::Client;
 use crate::etcd::{ask, asks};
 use crate::grpc::Frames;
 use crate::guard;
-use crate::ports::Client;
 
 /// A health check waits so long for a majority.
 const HEALTH_NS: u64 = 1_000_000_000;
+/// Calls at a time on one connection. Real servers have no limit.
+const CALLS_MAX: u32 = 10_000;
+/// How long a client of HTTP/1 may take for its headers.
+const HEADERS: Duration = Duration::from_secs(30);
+
+/// Serves a connection until either side closes it.
+pub(crate) async fn serve(client: &Arc<Client>, stream: TcpStream) {
+    let mut builder = Builder::new(TokioExecutor::new());
+    builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADERS);
+    builder.http2().max_concurrent_streams(CALLS_MAX);
+    let service = service_fn(|request| {
+        let client = Arc::clone(client);
+        async move { Ok::<_, Infallible>(answer(&client, request).await) }
+    });
+    // Whatever broke, the client knows as much.
+    let _ = builder.serve_connection(TokioIo::new(Lenient::new(stream)), service).await;
+}
 
 /// A plain answer.
 pub(crate) fn text(status: StatusCode, text: impl Into<Bytes>) -> Response<Frames> {
@@ -26,9 +52,14 @@ fn typed(status: StatusCode, kind: &'static str, text: impl Into<Bytes>) -> Resp
     response
 }
 
-/// Answers a request that is none of gRPC.
-pub(crate) async fn answer(client: &Client, request: &Request<Incoming>) -> Response<Frames> {
-    if let Err(refusal) = guard::check(request) {
+async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Frames> {
+    let kind = request.headers().get(CONTENT_TYPE);
+    let is_grpc = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"));
+    // A page can send that type too, but only over HTTP/1.
+    if is_grpc && request.version() == Version::HTTP_2 {
+        return crate::etcd::call(client, request).await;
+    }
+    if let Err(refusal) = guard::check(&request) {
         return refusal;
     }
     let page = match request.uri().path() {

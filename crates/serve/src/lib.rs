@@ -1,56 +1,65 @@
 //! Simulated servers on ports of this machine, for any client of theirs.
 //!
 //! ```text
-//! program ─ gRPC ─→ ports   one for each server, which behaves as its machine does
+//! program ─ TCP ─→  ports   one for each server, which behaves as its machine does
 //!                    ↓  ↑
-//!                   etcd    calls become requests, replies become messages
+//!         etcd, zookeeper   messages become requests, replies become messages
 //!                    ↓  ↑
-//!                   host    the thread that owns the world; its clock runs with the real one
+//!                   stage   the thread that owns the world; its clock runs with the real one
 //!                    ↓
 //!                  record   every action with its time: the run as a scenario
 //! ```
 //!
 //! The simulator stays as it is: no engine knows of sockets, threads or clocks. Whatever a program sends is an action of
 //! the scenario language, so the recording is the run, and replays event for event.
-//!
-//! ZooKeeper's servers are to come: a module beside `etcd` that speaks its protocol.
 
+mod addresses;
 mod authority;
 mod clock;
+mod connection;
 mod etcd;
 mod grpc;
 mod guard;
 mod hand;
 mod host;
 mod http;
+mod peers;
 mod ports;
+mod presence;
 mod record;
+mod room;
+mod stage;
+mod zookeeper;
 
 use std::convert::Infallible;
 use std::future::Future;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use sim::World;
 use sim::console::Answer;
-use sim::scenario::{MILLISECOND_NS, Node, SECOND_NS, Scenario};
+use sim::engine::Settings;
+use sim::scenario::{ClusterSpec, MILLISECOND_NS, SECOND_NS, Scenario};
 use tokio::net::{TcpListener, TcpSocket};
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
+pub use addresses::{ETCD_PORT, Endpoint, ZOOKEEPER_PORT};
 pub use hand::{Done, tell};
 pub use host::End;
 
-use host::{Door, Host, Presence};
-use ports::{Common, Doors, Port};
+use addresses::Reserved;
+use host::Host;
+use peers::Shared;
+use ports::{Common, Doors, Port, Protocol};
+use presence::{Door, Presence};
 use record::Recorder;
 
 /// Servers have so much virtual time until they serve their first client.
 const START_NS: u64 = 60 * SECOND_NS;
-/// Ports that the system chooses are tried so often: the one before the first and those after it must be free.
-const TRIES: u32 = 50;
 
 /// What is served, and where.
 #[derive(Clone, Debug)]
@@ -60,8 +69,10 @@ pub struct Options {
     /// Where the servers listen.
     pub address: IpAddr,
     /// The port of the first server; the others have the next ones. 0 lets the system choose. `None` are the ports of
-    /// etcd's own examples: 2379, 22379, 32379 …
+    /// etcd's own examples: 2379, 22379, 32379 …, or ZooKeeper's 2181.
     pub port: Option<u16>,
+    /// Names of clients that get ports of their own, so that lines can name them.
+    pub clients: Vec<String>,
     /// How fast virtual time runs.
     pub speed: f64,
     /// Where the run is recorded.
@@ -71,9 +82,14 @@ pub struct Options {
 /// Why nothing is served.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// Only etcd's servers listen so far.
-    #[error("`serve` has servers of etcd only")]
-    Engine,
+    /// Lines could not name this client.
+    #[error(
+        "--client {0}: expected a word that begins with a letter, is not `all` and is given once"
+    )]
+    Name(String),
+    /// The first port is too high.
+    #[error("the cluster needs ports above 65535 (--port N takes others)")]
+    TooFewPorts,
     /// A port cannot be had.
     #[error("{address}: {error} (--port N takes others)")]
     Port {
@@ -100,7 +116,7 @@ pub struct Cluster {
     runtime: tokio::runtime::Runtime,
     host: Host,
     doors: Doors,
-    servers: Vec<(Node, SocketAddr)>,
+    endpoints: Vec<Endpoint>,
 }
 
 /// The way to a running cluster from another thread.
@@ -125,29 +141,24 @@ impl Line {
 impl Cluster {
     /// Lets the servers start, in no real time, and opens their ports.
     pub fn start(options: &Options) -> Result<Cluster, Error> {
-        if options.scenario.cluster.engine.engine().name != "etcd" {
-            return Err(Error::Engine);
-        }
+        check_names(&options.clients)?;
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(1).enable_io().enable_time().build()?;
         let guard = runtime.enter();
-        let (hand, sockets) = reserve(options)?;
+        let Reserved { hand, servers } = addresses::reserve_all(options)?;
         let recorder = recorder(options)?;
-        let (host, presences) = host::start(begun(&options.scenario), options.speed, recorder);
-        let reached = sockets.iter().map(|(_, address)| reached_at(*address));
-        let servers: Vec<(Node, SocketAddr)> = (1..).map(Node).zip(reached).collect();
-        let names = servers.iter().map(|(node, at)| (node.to_string(), at.to_string())).collect();
-        let common = Common::new(host.clone(), names, options.scenario.cluster.context());
-        let doors = open(sockets, presences, &common);
+        let (host, presences) = stage::start(begun(&options.scenario), options, recorder);
+        let endpoints: Vec<Endpoint> = servers.iter().map(|(one, _)| one.reached()).collect();
+        let doors = open(servers, &endpoints, &presences, &host, &options.scenario.cluster);
         tokio::spawn(take_lines(hand, host.clone(), doors.clone()));
         runtime.block_on(doors.settle());
         drop(guard);
-        Ok(Cluster { runtime, host, doors, servers })
+        Ok(Cluster { runtime, host, doors, endpoints })
     }
 
-    /// The servers with the addresses at which they listen.
-    pub fn servers(&self) -> &[(Node, SocketAddr)] {
-        &self.servers
+    /// Where the servers listen: their usual ports, then those of each named client.
+    pub fn endpoints(&self) -> &[Endpoint] {
+        &self.endpoints
     }
 
     /// For lines from elsewhere.
@@ -174,21 +185,46 @@ fn recorder(options: &Options) -> Result<Recorder, Error> {
         .map_err(|error| Error::Record { path: path.unwrap_or_default(), error })
 }
 
+fn check_names(names: &[String]) -> Result<(), Error> {
+    for (place, name) in names.iter().enumerate() {
+        let is_word = name.starts_with(char::is_alphabetic)
+            && name.chars().all(|one| one.is_alphanumeric() || "-_.".contains(one));
+        if !is_word || name == "all" || names[..place].contains(name) {
+            return Err(Error::Name(name.clone()));
+        }
+    }
+    Ok(())
+}
+
 /// Lets each port follow its server.
 fn open(
-    sockets: Vec<(TcpSocket, SocketAddr)>,
-    presences: Vec<watch::Receiver<Presence>>,
-    common: &Common,
+    sockets: Vec<(Endpoint, TcpSocket)>,
+    endpoints: &[Endpoint],
+    presences: &[watch::Receiver<Presence>],
+    host: &Host,
+    cluster: &ClusterSpec,
 ) -> Doors {
-    let servers = (1..).map(Node).zip(sockets).zip(presences);
-    let open = |((node, (socket, address)), server): (_, watch::Receiver<Presence>)| {
-        let (shown, is_shown) = watch::channel(Presence::UNSEEN);
-        let door = (server.clone(), is_shown);
-        let port = Port { node, address, server, shown, common: common.clone() };
-        tokio::spawn(port.run(socket));
-        door
+    let connections = Arc::new(Semaphore::new(ports::CONNECTIONS_MAX));
+    let protocol = match cluster.engine {
+        Settings::Etcd(_) => Protocol::Etcd,
+        Settings::Zookeeper(_) => Protocol::Zookeeper(Shared::default()),
     };
-    Doors(servers.map(open).collect())
+    let open = |(Endpoint { client, node, address }, socket)| {
+        let own = endpoints.iter().filter(|one| one.client == client);
+        let common = Common {
+            host: host.clone(),
+            protocol: protocol.clone(),
+            connections: Arc::clone(&connections),
+            addresses: own.map(|one| (one.node, one.address)).collect(),
+            name: client,
+            context: cluster.context(),
+        };
+        let server = presences[node.index()].clone();
+        let (shown, is_shown) = watch::channel(Presence::UNSEEN);
+        tokio::spawn(Port { node, address, server: server.clone(), shown, common }.run(socket));
+        (server, is_shown)
+    };
+    Doors(sockets.into_iter().map(open).collect())
 }
 
 /// Waits for Ctrl+C, or for the signal with which a system ends programs.
@@ -219,48 +255,6 @@ fn begun(scenario: &Scenario) -> World {
     // The first leader also looks for leases and versions before anybody asks.
     world.run_until(world.now_ns() + 100 * MILLISECOND_NS);
     world
-}
-
-/// Holds a port for the hand and one for each server.
-fn reserve(options: &Options) -> Result<(TcpListener, Vec<(TcpSocket, SocketAddr)>), Error> {
-    let servers = options.scenario.cluster.nodes;
-    if options.port != Some(0) {
-        return reserve_from(options.address, options.port, servers);
-    }
-    let mut tries = 0;
-    loop {
-        tries += 1;
-        let any = SocketAddr::new(options.address, 0);
-        let free = ports::reserve(any).and_then(|socket| socket.local_addr())?;
-        match reserve_from(options.address, Some(free.port()), servers) {
-            Err(_) if tries < TRIES => {}
-            reserved => return reserved,
-        }
-    }
-}
-
-fn reserve_from(
-    ip: IpAddr,
-    port: Option<u16>,
-    servers: u32,
-) -> Result<(TcpListener, Vec<(TcpSocket, SocketAddr)>), Error> {
-    let addresses = ports::addresses(ip, port, servers);
-    let failed = |address| move |error| Error::Port { address, error };
-    let first = addresses[0];
-    let hand = hand::port_before(first.port()).map_err(failed(first))?;
-    let hand = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), hand);
-    let listener = ports::reserve(hand).and_then(|socket| socket.listen(16));
-    let listener = listener.map_err(failed(hand))?;
-    let reserved = |address| Ok((ports::reserve(address).map_err(failed(address))?, address));
-    Ok((listener, addresses.into_iter().map(reserved).collect::<Result<_, Error>>()?))
-}
-
-/// Where clients on this machine reach a server that listens on all addresses.
-fn reached_at(address: SocketAddr) -> SocketAddr {
-    if address.ip().is_unspecified() {
-        return SocketAddr::new(Ipv4Addr::LOCALHOST.into(), address.port());
-    }
-    address
 }
 
 /// Serves the hand, a connection after the other in tasks of their own.

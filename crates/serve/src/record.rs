@@ -44,6 +44,8 @@ impl Recorder {
     /// Takes what has run since the last call.
     pub(crate) fn write(&mut self, world: &mut World) {
         if !world.remembers_all() {
+            // Memory must not grow with a run that is too long to be recorded.
+            world.forget_recorded();
             return;
         }
         let new = &world.recorded_lines()[self.lines..];

@@ -33,6 +33,8 @@ const ETCD_SOURCE: &[&str] = &["golang-go", "golang-etcd-server-dev"];
 pub(crate) const GO_PATH: &str = "/usr/share/gocode";
 /// What Debian's package with ZooKeeper contains.
 const ZOOKEEPER: &str = "/usr/share/java/zookeeper.jar";
+/// The same of kazoo.
+const KAZOO: &str = "/usr/lib/python3/dist-packages/kazoo";
 /// The oldest Node.js that the end-to-end tests run with: that of Debian 12.
 const NODE_MAJOR_MIN: u32 = 18;
 /// npm is a script; on Windows its name must be said whole.
@@ -54,6 +56,7 @@ pub(crate) const EVERYTHING: &[Tool] = &[
     Tool::Firefox,
     Tool::Etcd,
     Tool::ZooKeeper,
+    Tool::Kazoo,
 ];
 
 /// One thing that a command needs on the machine.
@@ -70,6 +73,7 @@ pub(crate) enum Tool {
     Etcd,
     EtcdSource,
     ZooKeeper,
+    Kazoo,
     Gungraun,
 }
 
@@ -118,6 +122,7 @@ impl Tool {
             Tool::Firefox => "Firefox".to_owned(),
             Tool::Etcd => "etcd with etcdctl, which the acceptance tests boot".to_owned(),
             Tool::ZooKeeper => "ZooKeeper with Java, which our server is compared with".to_owned(),
+            Tool::Kazoo => "kazoo, the Python client that `serve` is tested with".to_owned(),
             Tool::EtcdSource => "Go with etcd's source, which is measured beside ours".to_owned(),
             Tool::Gungraun => format!("gungraun-runner {GUNGRAUN}, which counts instructions"),
         }
@@ -126,7 +131,7 @@ impl Tool {
     /// About how long the installation takes.
     fn duration(self) -> &'static str {
         match self {
-            Tool::WasmTarget | Tool::NpmPackages | Tool::WasmOpt => "seconds",
+            Tool::WasmTarget | Tool::NpmPackages | Tool::WasmOpt | Tool::Kazoo => "seconds",
             Tool::Gungraun => "about 3 minutes, compiled",
             Tool::WasmBindgen if release::are_unwanted() => "about 4 minutes, compiled",
             Tool::WasmBindgen => "seconds; 4 minutes if it must be compiled",
@@ -184,6 +189,7 @@ impl Tool {
                 on_path("apt-get").is_none()
                     || (on_path("java").is_some() && Path::new(ZOOKEEPER).exists())
             }
+            Tool::Kazoo => on_path("apt-get").is_none() || Path::new(KAZOO).is_dir(),
             Tool::EtcdSource => {
                 on_path("go").is_some()
                     && Path::new(GO_PATH).join("src/go.etcd.io/etcd/mvcc").is_dir()
@@ -230,6 +236,7 @@ impl Tool {
             Tool::Chromium => install_packages(&["chromium", "chromium-driver"]),
             Tool::Firefox => install_packages(&["firefox-esr"]),
             Tool::Etcd => install_packages(&["etcd-server", "etcd-client"]),
+            Tool::Kazoo => install_packages(&["python3-kazoo"]),
             Tool::EtcdSource => install_packages(ETCD_SOURCE),
             Tool::ZooKeeper => install_packages(&["zookeeper", "default-jdk-headless"]),
         }
@@ -274,6 +281,9 @@ impl Tool {
             Tool::ZooKeeper => {
                 "sudo apt-get update && sudo apt-get install -y zookeeper default-jdk-headless"
                     .to_owned()
+            }
+            Tool::Kazoo => {
+                "sudo apt-get update && sudo apt-get install -y python3-kazoo".to_owned()
             }
             Tool::EtcdSource => {
                 format!("sudo apt-get update && sudo apt-get install -y {}", ETCD_SOURCE.join(" "))

@@ -1,5 +1,7 @@
 //! Replies of the servers as the messages of gRPC.
 
+use std::net::SocketAddr;
+
 use bytes::Bytes;
 use etcd::membership;
 use etcd::proto::{mvccpb, rpc};
@@ -8,6 +10,7 @@ use etcd::request::{
     TxnReply,
 };
 use prost::Message as _;
+use sim::scenario::Node;
 
 use super::messages::{
     AlarmResponse, DeleteRangeResponse, Event, HashKvResponse, HashResponse, HeaderResponse,
@@ -22,8 +25,8 @@ const SNAPSHOT_PIECE_BYTES: usize = 32 * 1024;
 /// Bytes of the digest that ends a snapshot.
 const DIGEST_BYTES: usize = 32;
 
-/// Where clients reach the servers, by name: members say so.
-pub(crate) type Addresses = [(String, String)];
+/// Where clients reach the servers: members say so.
+pub(crate) type Addresses = [(Node, SocketAddr)];
 
 impl From<request::ResponseHeader> for ResponseHeader {
     fn from(header: request::ResponseHeader) -> Self {
@@ -128,7 +131,7 @@ fn txn(reply: TxnReply) -> TxnResponse {
 
 fn member(member: membership::Member, addresses: &Addresses) -> Member {
     let membership::Member { id, name, peer_urls, client_urls, is_learner } = member;
-    let own = addresses.iter().find(|(server, _)| *server == name);
+    let own = addresses.iter().find(|(server, _)| server.to_string() == name);
     let client_urls = own.map_or(client_urls, |(_, address)| vec![format!("http://{address}")]);
     Member { id, name, peer_urls, client_urls, is_learner }
 }

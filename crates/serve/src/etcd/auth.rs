@@ -6,8 +6,8 @@ use prost::Message as _;
 
 use super::messages::HeaderResponse;
 use super::{ask, asks, status};
+use crate::connection::Client;
 use crate::grpc::{Code, Status};
-use crate::ports::Client;
 
 pub(super) async fn answer(client: &Client, method: &str) -> Result<Bytes, Status> {
     let words = match method {

@@ -14,8 +14,8 @@ use hyper::Response;
 
 use super::messages::{HeaderResponse, ResponseHeader};
 use super::queue::{self, Watch, encoded, read};
+use crate::connection::Client;
 use crate::grpc::{self, Code, Frames, Messages, Sender, Status};
-use crate::ports::Client;
 
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct NameRequest {

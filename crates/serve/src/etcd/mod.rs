@@ -24,8 +24,8 @@ use hyper::{Request, Response};
 use prost::Message as _;
 use sim::engine::AnswerBody;
 
+use crate::connection::Client;
 use crate::grpc::{self, Code, Frames, Messages, Status};
-use crate::ports::Client;
 use messages::{HealthRequest, HealthResponse};
 
 /// Answers a call.

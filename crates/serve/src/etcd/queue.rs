@@ -22,9 +22,9 @@ use sim::engine::etcd::Command;
 use tokio::sync::mpsc::Receiver;
 
 use super::{ask, asks};
+use crate::connection::Client;
 use crate::grpc::{Code, Status};
 use crate::host::Heard;
-use crate::ports::Client;
 
 /// Of a lease that the server grants for a lock, in seconds.
 const TTL_S: i64 = 60;
@@ -179,7 +179,7 @@ impl<'a> Watch<'a> {
         let call = call.expect("the server knows its own messages");
         let host = &client.common.host;
         let number = host.new_client();
-        let heard = host.listen(number);
+        let heard = host.listen(number, super::watch::UNREAD_MAX);
         host.say(number, client.node, Command::Call(call).into());
         Watch { client, number, heard }
     }

@@ -8,9 +8,12 @@ use sim::engine::etcd::Command;
 use tokio::sync::mpsc;
 
 use super::{Context, answer, refused, status};
+use crate::connection::Client;
 use crate::grpc::{self, Code, Frames, Messages, Sender, Status};
 use crate::host::Heard;
-use crate::ports::Client;
+
+/// Messages that a client has not read. One that is further behind loses the stream.
+pub(super) const UNREAD_MAX: usize = 4096;
 
 pub(super) fn serve(
     client: &Arc<Client>,
@@ -19,7 +22,7 @@ pub(super) fn serve(
 ) -> Response<Frames> {
     let (sender, response) = grpc::stream();
     let number = client.common.host.new_client();
-    let heard = client.common.host.listen(number);
+    let heard = client.common.host.listen(number, UNREAD_MAX);
     let client = Arc::clone(client);
     tokio::spawn(async move {
         let mut stream = Stream { client: &client, number, context, messages, heard };

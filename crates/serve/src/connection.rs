@@ -1,0 +1,150 @@
+//! One connection, from its first byte to its end or that of its server's process.
+//!
+//! While the server is silent or the client is cut off, nobody polls the connection: not even a ping is answered, and
+//! what either side has sent arrives afterwards, as TCP would deliver it.
+
+use std::io;
+use std::net::{SocketAddr, TcpStream as StdStream};
+use std::sync::Arc;
+use std::time::Duration;
+
+use sim::client::ClientCuts;
+use sim::scenario::Node;
+use socket2::SockRef;
+use tokio::io::Interest;
+use tokio::net::TcpStream;
+use tokio::sync::watch;
+
+use crate::peers::Peer;
+use crate::ports::{Common, Protocol};
+use crate::presence::{Door, Presence};
+
+/// How often a connection that waits with unread bytes is looked at.
+const LOOK: Duration = Duration::from_millis(200);
+
+/// The program at the other end of a connection.
+pub(crate) struct Client {
+    pub(crate) number: u32,
+    pub(crate) node: Node,
+    pub(crate) common: Common,
+}
+
+impl Client {
+    pub(crate) fn new(common: Common, node: Node, address: SocketAddr) -> Client {
+        let number = common.host.new_client();
+        common.host.peers.lock().insert(number, Peer { name: common.name.clone(), node, address });
+        Client { number, node, common }
+    }
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        self.common.host.peers.lock().remove(&self.number);
+        self.common.host.close(self.number);
+    }
+}
+
+/// The way from a client to its server.
+struct Route {
+    client: Arc<Client>,
+    server: watch::Receiver<Presence>,
+    cuts: watch::Receiver<ClientCuts>,
+}
+
+/// Serves a connection.
+pub(crate) async fn run(
+    client: Client,
+    server: watch::Receiver<Presence>,
+    stream: TcpStream,
+) -> io::Result<()> {
+    stream.set_nodelay(true)?;
+    let client = Arc::new(client);
+    let cuts = client.common.host.cuts.clone();
+    let mut route = Route { client: Arc::clone(&client), server, cuts };
+    let Some(boot) = route.opens(&stream).await else { return Ok(()) };
+    let handle = SockRef::from(&stream).try_clone()?.into();
+    let talk = async {
+        match &client.common.protocol {
+            Protocol::Etcd => crate::http::serve(&client, stream).await,
+            Protocol::Zookeeper(traffic) => crate::zookeeper::serve(&client, traffic, stream).await,
+        }
+    };
+    route.carry(boot, &handle, talk).await;
+    Ok(())
+}
+
+impl Route {
+    /// The server, unless the client is cut off from it.
+    fn now(&mut self) -> Option<Presence> {
+        let Client { number, node, common } = &*self.client;
+        let server = *self.server.borrow_and_update();
+        let is_cut =
+            self.cuts.borrow_and_update().is_cut(Some(*number), common.name.as_deref(), *node);
+        (!is_cut).then_some(server)
+    }
+
+    /// `None` when the run is over.
+    async fn changed(&mut self) -> Option<()> {
+        tokio::select! {
+            changed = self.server.changed() => changed.ok(),
+            changed = self.cuts.changed() => changed.ok(),
+        }
+    }
+
+    /// Waits until a process takes the connection, and gives which start of the server that is.
+    async fn opens(&mut self, stream: &TcpStream) -> Option<u32> {
+        loop {
+            match self.now() {
+                Some(Presence { door: Door::Open, boot, .. }) => return Some(boot),
+                Some(Presence { door: Door::Closed, .. }) => return None,
+                Some(Presence { has_power: true, .. }) => self.changed().await?,
+                Some(_) | None => unless_abandoned(stream, self.changed()).await??,
+            }
+        }
+    }
+
+    /// Lets the two talk whenever they can.
+    async fn carry(&mut self, boot: u32, handle: &StdStream, talk: impl Future<Output = ()>) {
+        let mut talk = std::pin::pin!(talk);
+        let mut was_reachable = true;
+        loop {
+            let now = self.now();
+            if now.is_some_and(|now| now.door == Door::Closed || now.boot != boot) {
+                if !was_reachable {
+                    // The machine knows nothing of this connection, and resets it.
+                    let _ = SockRef::from(handle).set_linger(Some(Duration::ZERO));
+                }
+                return;
+            }
+            was_reachable = now.is_some_and(|now| now.has_power);
+            tokio::select! {
+                biased;
+                changed = self.changed() => if changed.is_none() { return },
+                () = &mut talk, if now.is_some_and(|now| now.door == Door::Open) => return,
+            }
+        }
+    }
+}
+
+/// Waits for something on behalf of a connection that cannot reach its server yet; `None` if the client gives up first.
+/// On a real network that connection was never made, so the server must not get its bytes later.
+pub(crate) async fn unless_abandoned<T>(
+    stream: &TcpStream,
+    wanted: impl Future<Output = T>,
+) -> Option<T> {
+    let abandoned = || async {
+        while stream.ready(Interest::READABLE).await.is_ok_and(|ready| !ready.is_read_closed()) {
+            tokio::time::sleep(LOOK).await;
+        }
+    };
+    let found = tokio::select! {
+        () = abandoned() => return None,
+        found = wanted => found,
+    };
+    // It may have given up since the last look.
+    tokio::select! {
+        biased;
+        () = abandoned() => None,
+        () = std::future::ready(()) => Some(found),
+    }
+}

@@ -1,0 +1,49 @@
+//! What a client can find out about a server without an answer from it.
+
+use sim::engine::Server;
+use sim::machine::{Machine, Power};
+
+/// How a server meets its clients.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Door {
+    /// It answers.
+    Open,
+    /// Its port is open and nothing is answered: it starts, stands still, or has no power.
+    Silent,
+    /// Its machine runs, and no process listens.
+    Closed,
+}
+
+/// A server's door, and which of its processes stands behind it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Presence {
+    pub(crate) door: Door,
+    /// Counts the starts of the server: a connection ends with the process that took it.
+    pub(crate) boot: u32,
+    pub(crate) has_power: bool,
+}
+
+impl Presence {
+    /// Of a server that nobody has looked at.
+    pub(crate) const UNSEEN: Presence =
+        Presence { door: Door::Closed, boot: u32::MAX, has_power: false };
+
+    pub(crate) fn of(machine: &Machine) -> Presence {
+        let (boot, has_power) = (machine.boots(), machine.has_power());
+        let door = match machine.power() {
+            Power::Off if boot == 0 => Door::Closed,
+            Power::Failed(_) => Door::Closed,
+            Power::On(server) if !machine.is_paused() && is_serving(server) => Door::Open,
+            Power::Off | Power::On(_) => Door::Silent,
+        };
+        Presence { door, boot, has_power }
+    }
+}
+
+/// Whether a server takes requests of clients.
+pub(crate) fn is_serving(server: &Server) -> bool {
+    match server {
+        Server::Etcd(own) => own.server().view().phase() == etcd::server::Phase::Serving,
+        Server::Zookeeper(_) => !server.is_booting(),
+    }
+}

@@ -1,0 +1,249 @@
+//! The thread that runs the cluster.
+//!
+//! The world has one owner and no locks. Orders become actions at the time that the clock shows when they are taken.
+//! Between two orders the thread lets happen what is due, and sleeps.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, mpsc as orders};
+use std::time::{Duration, Instant};
+
+use sim::client::{ClientCuts, Ended};
+use sim::console::Answer;
+use sim::scenario::{Does, PROGRAMS_MAX, Program};
+use sim::world::Delivery;
+use sim::{Action, Performed, World};
+use tokio::sync::{Notify, mpsc, oneshot, watch};
+
+use crate::Options;
+use crate::clock::Clock;
+use crate::hand::{self, Pending};
+use crate::host::{End, Heard, Host, Order};
+use crate::peers::Peers;
+use crate::presence::Presence;
+use crate::record::Recorder;
+
+/// Orders are looked at again after so long, however much there is to do.
+const TURN: Duration = Duration::from_millis(20);
+/// Without an order, a look at the clock at least so often.
+const NAP: Duration = Duration::from_secs(1);
+
+/// Somebody who waits for the answer to an action.
+struct Waiting {
+    ticket: u64,
+    answer: oneshot::Sender<Arc<Ended>>,
+}
+
+/// What the thread owns.
+struct Stage {
+    world: World,
+    clock: Clock,
+    orders: orders::Receiver<Order>,
+    doors: Vec<watch::Sender<Presence>>,
+    cuts: watch::Sender<ClientCuts>,
+    /// Of the clients that have ports of their own.
+    names: Vec<String>,
+    peers: Peers,
+    /// By action.
+    waiting: BTreeMap<u64, Waiting>,
+    streams: BTreeMap<u32, mpsc::Sender<Heard>>,
+    /// Those that have said something, and are not gone.
+    clients: BTreeSet<u32>,
+    entered: Vec<(Pending, oneshot::Sender<Answer>)>,
+    recorder: Recorder,
+}
+
+/// Starts the thread with a cluster whose servers are up; gives the way to it, and how each server meets its clients.
+pub(crate) fn start(
+    mut world: World,
+    options: &Options,
+    recorder: Recorder,
+) -> (Host, Vec<watch::Receiver<Presence>>) {
+    world.keep_deliveries();
+    let (sender, orders) = orders::channel();
+    let doors = world.machines().iter().map(|machine| watch::channel(Presence::of(machine)));
+    let (doors, seen) = doors.unzip();
+    let clock = Clock::new(world.now_ns(), options.speed);
+    let cuts = watch::Sender::new(world.clients().cuts().clone());
+    let host = Host::new(sender, options.speed, cuts.subscribe());
+    let stage = Stage {
+        world,
+        clock,
+        orders,
+        doors,
+        cuts,
+        names: options.clients.clone(),
+        peers: host.peers.clone(),
+        waiting: BTreeMap::new(),
+        streams: BTreeMap::new(),
+        clients: BTreeSet::new(),
+        entered: Vec::new(),
+        recorder,
+    };
+    let last = Last(Arc::clone(&host.over));
+    std::thread::spawn(move || {
+        let _last = last;
+        stage.run();
+    });
+    (host, seen)
+}
+
+/// Ends the run with its thread, should that panic.
+struct Last(Arc<Notify>);
+
+impl Drop for Last {
+    fn drop(&mut self) {
+        self.0.notify_one();
+    }
+}
+
+impl Stage {
+    fn run(mut self) {
+        loop {
+            self.advance();
+            let next_ns = self.world.next_event_ns().unwrap_or(u64::MAX);
+            match self.orders.recv_timeout(self.clock.until(next_ns).min(NAP)) {
+                Ok(Order::End(end)) => {
+                    let _ = end.send(self.end());
+                    return;
+                }
+                Ok(order) => {
+                    self.advance();
+                    self.take(order);
+                }
+                Err(orders::RecvTimeoutError::Timeout) => {}
+                Err(orders::RecvTimeoutError::Disconnected) => return,
+            }
+        }
+    }
+
+    /// Lets happen what is due.
+    fn advance(&mut self) {
+        let (now_ns, begun) = (self.clock.now_ns(), Instant::now());
+        while self.world.next_event_ns().is_some_and(|next_ns| next_ns <= now_ns) {
+            self.world.step();
+            if begun.elapsed() > TURN {
+                self.clock.wait_for(self.world.now_ns());
+                break;
+            }
+        }
+        self.world.wait_until(now_ns);
+        self.publish();
+    }
+
+    /// Whatever has changed goes to those who wait for it.
+    fn publish(&mut self) {
+        // Connections must be silent before they hear that their requests have failed.
+        for (door, machine) in self.doors.iter().zip(self.world.machines()) {
+            let now = Presence::of(machine);
+            door.send_if_modified(|seen| std::mem::replace(seen, now) != now);
+        }
+        let cuts = self.world.clients().cuts();
+        if *self.cuts.borrow() != *cuts {
+            self.cuts.send_replace(cuts.clone());
+        }
+        for delivery in self.world.take_deliveries() {
+            self.deliver(delivery);
+        }
+        for at in (0..self.entered.len()).rev() {
+            if let Some(answer) = self.entered[at].0.answer(&self.world) {
+                let (_, waits) = self.entered.remove(at);
+                let _ = waits.send(answer);
+            }
+        }
+        self.recorder.write(&mut self.world);
+    }
+
+    fn deliver(&mut self, delivery: Delivery) {
+        match delivery {
+            Delivery::Answer(ended) => {
+                if let Some(waiting) = self.waiting.remove(&ended.operation.action) {
+                    let _ = waiting.answer.send(ended);
+                }
+            }
+            Delivery::Watch(client, answer) => self.tell(client, Heard::Answer(answer)),
+            Delivery::StreamEnd(client, why) => {
+                self.tell(client, Heard::End(why));
+                self.streams.remove(&client);
+            }
+        }
+    }
+
+    fn tell(&mut self, client: u32, heard: Heard) {
+        let Some(stream) = self.streams.get(&client) else { return };
+        if stream.try_send(heard).is_err() {
+            self.streams.remove(&client);
+            self.perform(Program { client, does: Does::Close });
+        }
+    }
+
+    /// An action runs at once.
+    fn perform(&mut self, program: Program) -> Performed {
+        if program.does != Does::Close {
+            self.clients.insert(program.client);
+        }
+        let performed = self.world.perform(Action::Program(program));
+        self.world.run_until(performed.at_ns);
+        performed
+    }
+
+    fn take(&mut self, order: Order) {
+        match order {
+            Order::Ask { program, ticket, answer } => {
+                let Performed { action, .. } = self.perform(program);
+                self.waiting.insert(action, Waiting { ticket, answer });
+            }
+            Order::Cancel { ticket } => self.cancel(ticket),
+            Order::Listen { client, heard } => {
+                self.streams.insert(client, heard);
+            }
+            Order::Say(program) => {
+                if self.streams.contains_key(&program.client) {
+                    self.perform(program);
+                }
+            }
+            Order::Close { client } => {
+                self.streams.remove(&client);
+                if self.clients.remove(&client) {
+                    self.perform(Program { client, does: Does::Close });
+                }
+            }
+            Order::Enter { line, answer } => {
+                let pending = self.enter(&line);
+                self.entered.push((pending, answer));
+            }
+            Order::Look(look) => look(&self.world),
+            Order::End(_) => unreachable!("the loop takes it"),
+        }
+        self.publish();
+    }
+
+    fn enter(&mut self, line: &str) -> Pending {
+        if line.trim() == "clients" {
+            return Pending::Done(hand::done(self.peers.list()));
+        }
+        match hand::unknown_client(line, &self.world, &self.names, &self.peers) {
+            Some(why) => Pending::Done(hand::refused(&why)),
+            None => Pending::enter(line, &mut self.world),
+        }
+    }
+
+    fn cancel(&mut self, ticket: u64) {
+        let found = self.waiting.iter().find(|(_, waiting)| waiting.ticket == ticket);
+        let Some(action) = found.map(|(action, _)| *action) else { return };
+        self.waiting.remove(&action);
+        let found = self.world.clients().all_pending().find(|one| one.action == action);
+        let found = found.map(|one| (one.client - PROGRAMS_MAX, one.request));
+        if let Some((client, request)) = found {
+            self.perform(Program { client, does: Does::Cancel(request) });
+        }
+    }
+
+    /// The run ends as `quorarium run` ends it, so that the recording has the same fingerprint.
+    fn end(mut self) -> End {
+        self.advance();
+        self.world.settle();
+        let scenario = self.recorder.end(&mut self.world);
+        let (event, fingerprint) = (self.world.event(), self.world.fingerprint());
+        End { scenario, event, fingerprint }
+    }
+}

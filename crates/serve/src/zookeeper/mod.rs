@@ -1,0 +1,162 @@
+//! ZooKeeper's client protocol: frames both ways, each with its length in front.
+//!
+//! A connection is a stream of the world, and each frame of the client an action on it. What frames mean is the
+//! server's business (`zookeeper::wire`). A web page gets nowhere: the first four bytes of HTTP are too great a length.
+
+mod traffic;
+mod words;
+
+use std::io::{self, ErrorKind};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use sim::client::ClientCuts;
+use sim::engine::zookeeper::{Ask, Command, WatchAnswer};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter};
+use tokio::net::TcpStream;
+use tokio::net::tcp::{ReadHalf, WriteHalf};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+use zookeeper::request::LENGTH_MAX;
+use zookeeper::server::{Message, Said};
+use zookeeper::wire::Call;
+
+pub(crate) use traffic::Traffic;
+
+use crate::connection::{Client, unless_abandoned};
+use crate::host::Heard;
+use crate::peers::Shared;
+use crate::room::{self, Room};
+
+/// `zookeeper.nio.sessionlessCnxnTimeout`: how long a client may take for its first frame.
+const FIRST_FRAME: Duration = Duration::from_secs(10);
+/// A client that reads nothing for so long loses its connection.
+const WRITE: Duration = Duration::from_mins(1);
+/// How long a client is given to read the last answer and close.
+const LINGER: Duration = Duration::from_secs(1);
+/// Requests of one connection without an answer; further ones wait in the socket.
+const OUTSTANDING_MAX: usize = 128;
+/// Messages that wait for a client. One transaction can fire a watch on each node of a large session.
+const UNREAD_MAX: usize = 1 << 16;
+
+/// A request without an answer: when it came, and its memory.
+type Outstanding = (Instant, Room);
+
+struct Connection<'a> {
+    client: &'a Client,
+    traffic: &'a Shared<Traffic>,
+}
+
+/// Serves a connection until either side closes it.
+pub(crate) async fn serve(client: &Client, traffic: &Shared<Traffic>, mut stream: TcpStream) {
+    // As a real server, it closes without a word whatever went wrong.
+    let _ = Connection { client, traffic }.run(&mut stream).await;
+    // Closing with unread bytes would reset the connection, and with it the last answer.
+    let _ = stream.shutdown().await;
+    let _ = timeout(LINGER, tokio::io::copy(&mut stream, &mut tokio::io::sink())).await;
+}
+
+impl Connection<'_> {
+    async fn run(&self, stream: &mut TcpStream) -> io::Result<()> {
+        let length = timeout(FIRST_FRAME, stream.read_u32()).await??;
+        if let Some(text) = words::answer(length.to_be_bytes(), self.client, self.traffic).await {
+            return timeout(WRITE, stream.write_all(text.as_bytes())).await?;
+        }
+        let (payload, room) = timeout(FIRST_FRAME, payload(stream, length)).await??;
+        let first = Call::first(payload);
+        self.wait_out_cut(&first, stream).await.ok_or(ErrorKind::ConnectionAborted)?;
+        let heard = self.client.common.host.listen(self.client.number, UNREAD_MAX);
+        let (asked, answered) = mpsc::channel(OUTSTANDING_MAX);
+        self.say(first, room, &asked).await?;
+        let (from, to) = stream.split();
+        tokio::select! {
+            ended = self.read(from, &asked) => ended,
+            ended = self.write(to, heard, answered) => ended,
+        }
+    }
+
+    /// `isolate client N` follows the session of that connection, or the client would just connect again.
+    async fn wait_out_cut(&self, first: &Call, stream: &TcpStream) -> Option<()> {
+        let Said::Connect(connect) = first.said() else { return Some(()) };
+        let Some(last) = self.traffic.lock().last_connection(connect.session) else {
+            return Some(());
+        };
+        let mut cuts = self.client.common.host.cuts.clone();
+        let is_healed = |cuts: &ClientCuts| !cuts.is_cut(Some(last), None, self.client.node);
+        unless_abandoned(stream, async { cuts.wait_for(is_healed).await.ok().map(drop) }).await?
+    }
+
+    async fn read(&self, from: ReadHalf<'_>, asked: &mpsc::Sender<Outstanding>) -> io::Result<()> {
+        let mut from = BufReader::new(from);
+        loop {
+            let length = from.read_u32().await?;
+            let (payload, room) = payload(&mut from, length).await?;
+            self.say(Call::request(payload), room, asked).await?;
+        }
+    }
+
+    async fn say(
+        &self,
+        call: Call,
+        room: Room,
+        asked: &mpsc::Sender<Outstanding>,
+    ) -> io::Result<()> {
+        asked.send((Instant::now(), room)).await.map_err(|_| ErrorKind::BrokenPipe)?;
+        let Client { number, node, common } = self.client;
+        self.traffic.lock().received(*number);
+        let command = Command { client: None, ask: Ask::Call(Arc::new(call)) };
+        common.host.say(*number, *node, command.into());
+        Ok(())
+    }
+
+    async fn write(
+        &self,
+        to: WriteHalf<'_>,
+        mut heard: mpsc::Receiver<Heard>,
+        mut answered: mpsc::Receiver<Outstanding>,
+    ) -> io::Result<()> {
+        let mut to = BufWriter::new(to);
+        while let Some(next) = heard.recv().await {
+            // The process is gone; how the client finds out depends on its machine.
+            let Heard::Answer(answer) = next else { return std::future::pending().await };
+            let WatchAnswer::Frame(frame) = answer.zookeeper() else { continue };
+            let Some(payload) = frame.payload() else { break };
+            let request = frame.call.as_ref().and_then(|_| answered.try_recv().ok());
+            self.count(&frame.message, request.map(|(since, _)| since.elapsed()));
+            let sent = async {
+                to.write_u32(payload.len().try_into().map_err(io::Error::other)?).await?;
+                to.write_all(&payload).await?;
+                if heard.is_empty() { to.flush().await } else { Ok(()) }
+            };
+            timeout(WRITE, sent).await??;
+        }
+        timeout(WRITE, to.flush()).await?
+    }
+
+    fn count(&self, message: &Message, latency: Option<Duration>) {
+        let mut traffic = self.traffic.lock();
+        traffic.sent(self.client.number, latency);
+        if let Message::Connected { session, timeout_ms, .. } = message {
+            traffic.connected(self.client.number, *session, *timeout_ms);
+        }
+    }
+}
+
+impl Drop for Connection<'_> {
+    fn drop(&mut self) {
+        self.traffic.lock().connections.remove(&self.client.number);
+    }
+}
+
+/// Reads the rest of a frame, unless it is longer than `jute.maxbuffer`.
+async fn payload(from: &mut (impl AsyncRead + Unpin), length: u32) -> io::Result<(Bytes, Room)> {
+    let length = length as usize;
+    if length > LENGTH_MAX {
+        return Err(ErrorKind::InvalidData.into());
+    }
+    let room = room::wait_for(length).await;
+    let mut payload = vec![0; length];
+    from.read_exact(&mut payload).await?;
+    Ok((payload.into(), room))
+}

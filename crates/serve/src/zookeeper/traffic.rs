@@ -1,0 +1,82 @@
+//! What went through the ports since `serve` began, or since `srst` and `crst`.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Sessions whose last connection is remembered; the oldest are forgotten.
+const SESSIONS_MAX: usize = 10_000;
+
+/// See the module's head.
+#[derive(Debug, Default)]
+pub(crate) struct Traffic {
+    pub(super) all: Counts,
+    /// By their numbers.
+    pub(super) connections: BTreeMap<u32, Counted>,
+    last_connections: BTreeMap<i64, u32>,
+}
+
+/// One connection.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Counted {
+    pub(super) counts: Counts,
+    pub(super) queued: u64,
+    /// With its timeout in milliseconds.
+    pub(super) session: Option<(i64, i32)>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Counts {
+    pub(super) received: u64,
+    pub(super) sent: u64,
+    answered: u32,
+    least: Option<Duration>,
+    total: Duration,
+    most: Duration,
+}
+
+impl Counts {
+    fn sent(&mut self, latency: Option<Duration>) {
+        self.sent += 1;
+        let Some(latency) = latency else { return };
+        self.answered = self.answered.saturating_add(1);
+        self.least = Some(self.least.map_or(latency, |least| least.min(latency)));
+        self.total += latency;
+        self.most = self.most.max(latency);
+    }
+
+    /// Minimum, average and maximum.
+    pub(super) fn latency_ms(&self) -> (u128, f64, u128) {
+        let average = self.total.checked_div(self.answered).unwrap_or_default();
+        let least = self.least.unwrap_or_default();
+        (least.as_millis(), average.as_secs_f64() * 1000.0, self.most.as_millis())
+    }
+}
+
+impl Traffic {
+    pub(super) fn received(&mut self, connection: u32) {
+        let own = self.connections.entry(connection).or_default();
+        own.counts.received += 1;
+        own.queued += 1;
+        self.all.received += 1;
+    }
+
+    /// An event has no latency.
+    pub(super) fn sent(&mut self, connection: u32, latency: Option<Duration>) {
+        let own = self.connections.entry(connection).or_default();
+        own.counts.sent(latency);
+        own.queued -= u64::from(latency.is_some());
+        self.all.sent(latency);
+    }
+
+    pub(super) fn connected(&mut self, connection: u32, session: i64, timeout_ms: i32) {
+        self.connections.entry(connection).or_default().session = Some((session, timeout_ms));
+        if self.last_connections.len() == SESSIONS_MAX {
+            self.last_connections.pop_first();
+        }
+        self.last_connections.insert(session, connection);
+    }
+
+    pub(super) fn last_connection(&self, session: i64) -> Option<u32> {
+        self.last_connections.get(&session).copied()
+    }
+}
