@@ -9,7 +9,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::thread;
 
-use ::serve::{Cluster, End, Endpoint, Line, Options};
+use ::serve::{Cluster, End, Endpoint, Line, Options, SCENES, Scene};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use sim::engine::{Settings, zookeeper};
 use sim::link::Link;
 use sim::scenario::{ClusterSpec, Scenario, Span};
@@ -27,6 +28,9 @@ pub(crate) struct Arguments {
     /// Runs one ZooKeeper server in place of three of etcd
     #[arg(long)]
     zookeeper: bool,
+    /// Plays a classic failure against the program that connects, and reports what that did
+    #[arg(long, value_name = "NAME", conflicts_with = "file", value_parser = scene())]
+    scene: Option<&'static Scene>,
     /// Opens further ports for one program, so that `isolate client NAME` cuts off that one; may be repeated
     #[arg(long = "client", value_name = "NAME")]
     clients: Vec<String>,
@@ -44,22 +48,28 @@ pub(crate) struct Arguments {
     record: Option<PathBuf>,
 }
 
+fn scene() -> impl TypedValueParser<Value = &'static Scene> {
+    let find = |name: String| SCENES.iter().find(|scene| scene.name == name).ok_or("no such scene");
+    PossibleValuesParser::new(SCENES.iter().map(|scene| scene.name)).try_map(find)
+}
+
 fn speed(text: &str) -> Result<f64, String> {
     let speed = text.parse().ok().filter(|speed| (0.01..=100.0).contains(speed));
     speed.ok_or_else(|| "a number from 0.01 to 100".to_owned())
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
+    let is_zookeeper = arguments.scene.map_or(arguments.zookeeper, |scene| scene.is_zookeeper);
     let scenario = match &arguments.file {
         Some(file) => read_scenario(file)?,
-        None => Scenario::new(usual_cluster(arguments.zookeeper)),
+        None => Scenario::new(usual_cluster(is_zookeeper)),
     };
     if arguments.zookeeper && !matches!(scenario.cluster.engine, Settings::Zookeeper(_)) {
-        return Err(Failure::Usage("--zookeeper: the file describes a cluster of etcd".to_owned()));
+        return Err(Failure::Usage("--zookeeper: this file or scene is for etcd".to_owned()));
     }
-    let Arguments { address, port, speed, .. } = *arguments;
+    let Arguments { address, port, scene, speed, .. } = *arguments;
     let (clients, record) = (arguments.clients.clone(), arguments.record.clone());
-    let options = Options { scenario, address, port, clients, speed, record };
+    let options = Options { scenario, address, port, clients, scene, speed, record };
     let cluster = Cluster::start(&options).map_err(|error| Failure::Usage(error.to_string()))?;
     let mut output = Output::new();
     for Endpoint { client, node, address } in cluster.endpoints() {
@@ -68,6 +78,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     }
     output.line("ready")?;
     output.finish()?;
+    if let Some(scene) = scene {
+        eprintln!("scene: waits until a program {}", scene.cue);
+    }
     let line = cluster.line();
     thread::spawn(move || take_lines(&line));
     let end = cluster.run_until(::serve::interrupted());
@@ -95,8 +108,11 @@ fn take_lines(cluster: &Line) {
 
 /// Prints the way back into the run.
 fn finish(end: End) -> Result<ExitCode, Failure> {
-    let End { scenario, event, fingerprint } = end;
+    let End { scenario, event, fingerprint, report } = end;
     let mut output = Output::new();
+    if let Some(report) = report {
+        output.line(&report)?;
+    }
     output.line(&format!("{event} events, fingerprint {fingerprint:016x}"))?;
     if let Some(scenario) = scenario {
         match Link::new(scenario, event, Some(fingerprint), String::new()).encode() {

@@ -80,7 +80,8 @@ fn percent_encoded(text: &str) -> String {
 
 /// The messages of a call, as they arrive.
 pub(crate) struct Messages {
-    body: Incoming,
+    /// `None` if all messages are there.
+    body: Option<Incoming>,
     read: BytesMut,
     /// Taken for the last message, until the next one is asked for.
     room: Option<Room>,
@@ -88,7 +89,14 @@ pub(crate) struct Messages {
 
 impl Messages {
     pub(crate) fn new(body: Incoming) -> Messages {
-        Messages { body, read: BytesMut::new(), room: None }
+        Messages { body: Some(body), read: BytesMut::new(), room: None }
+    }
+
+    /// Of a call that came another way.
+    pub(crate) fn of(messages: &[Bytes]) -> Messages {
+        let mut read = BytesMut::new();
+        read.extend(messages.iter().map(framed));
+        Messages { body: None, read, room: None }
     }
 
     /// The next message; `None` when the client has said all.
@@ -99,7 +107,8 @@ impl Messages {
             if let Some(message) = take_message(&mut self.read)? {
                 return Ok(Some(message));
             }
-            let Some(frame) = self.body.frame().await else { return self.end() };
+            let Some(body) = &mut self.body else { return self.end() };
+            let Some(frame) = body.frame().await else { return self.end() };
             let frame = frame.map_err(|_| Status::new(Code::Cancelled, "context canceled"))?;
             if let Ok(data) = frame.into_data() {
                 self.read.extend_from_slice(&data);
@@ -155,13 +164,33 @@ fn take_message(read: &mut BytesMut) -> Result<Option<Bytes>, Status> {
     Ok(Some(read.split_to(bytes).freeze()))
 }
 
+/// A message of an answer, or the status that ends it.
+pub(crate) type Part = Result<Bytes, Status>;
+
+/// The answer to a call, before it is written as gRPC or as JSON.
+pub(crate) enum Answer {
+    /// One message, or the refusal.
+    One(Part),
+    Many(mpsc::Receiver<Part>),
+}
+
+type WritePart = Box<dyn Fn(Part) -> Frame<Bytes> + Send + Sync>;
+
 /// The body of an answer: frames that are known, then those that come.
 pub(crate) struct Frames {
     known: VecDeque<Frame<Bytes>>,
-    coming: Option<mpsc::Receiver<Frame<Bytes>>>,
+    coming: Option<(mpsc::Receiver<Part>, WritePart)>,
 }
 
 impl Frames {
+    /// A body with a frame for each part of an answer.
+    pub(crate) fn coming(
+        parts: mpsc::Receiver<Part>,
+        write: impl Fn(Part) -> Frame<Bytes> + Send + Sync + 'static,
+    ) -> Frames {
+        Frames { known: VecDeque::new(), coming: Some((parts, Box::new(write))) }
+    }
+
     /// A body that is complete; an empty one ends with its headers.
     pub(crate) fn of(bytes: Bytes) -> Frames {
         let known = (!bytes.is_empty()).then(|| Frame::data(bytes));
@@ -180,8 +209,8 @@ impl Body for Frames {
         if let Some(frame) = self.known.pop_front() {
             return Poll::Ready(Some(Ok(frame)));
         }
-        let Some(coming) = &mut self.coming else { return Poll::Ready(None) };
-        Poll::Ready(ready!(coming.poll_recv(context)).map(Ok))
+        let Some((parts, write)) = &mut self.coming else { return Poll::Ready(None) };
+        Poll::Ready(ready!(parts.poll_recv(context)).map(write).map(Ok))
     }
 
     fn is_end_stream(&self) -> bool {
@@ -199,7 +228,7 @@ impl Body for Frames {
 }
 
 /// The end of an answer at which messages are put in.
-pub(crate) struct Sender(mpsc::Sender<Frame<Bytes>>);
+pub(crate) struct Sender(mpsc::Sender<Part>);
 
 /// The client no longer listens.
 #[derive(Debug)]
@@ -208,13 +237,13 @@ pub(crate) struct Gone;
 impl Sender {
     /// Sends a message, as soon as the client has read enough of what was sent before.
     pub(crate) async fn send(&self, message: &Bytes) -> Result<(), Gone> {
-        self.0.send(Frame::data(framed(message))).await.map_err(|_| Gone)
+        self.0.send(Ok(message.clone())).await.map_err(|_| Gone)
     }
 
     /// Ends the answer.
     pub(crate) async fn end(self, status: &Status) {
         // A client that is gone needs no status.
-        let _ = self.0.send(trailers(status)).await;
+        let _ = self.0.send(Err(status.clone())).await;
     }
 
     /// Waits until the client no longer listens.
@@ -244,25 +273,28 @@ fn response(body: Frames) -> Response<Frames> {
     response
 }
 
-/// The answer to a call with one message, or its refusal.
-pub(crate) fn unary(answer: Result<Bytes, Status>) -> Response<Frames> {
+/// The answer to a call, as gRPC carries it.
+pub(crate) fn respond(answer: Answer) -> Response<Frames> {
+    let frame =
+        |part: Part| part.map_or_else(|end| trailers(&end), |one| Frame::data(framed(&one)));
     match answer {
-        Ok(message) => {
-            let known = [Frame::data(framed(&message)), trailers(&Status::ok())].into();
+        Answer::One(Ok(message)) => {
+            let known = [Ok(message), Err(Status::ok())].map(frame).into();
             response(Frames { known, coming: None })
         }
-        Err(status) => {
+        Answer::One(Err(status)) => {
             let mut refusal = response(Frames::of(Bytes::new()));
             status.write(refusal.headers_mut());
             refusal
         }
+        Answer::Many(parts) => response(Frames::coming(parts, frame)),
     }
 }
 
 /// An answer of many messages.
-pub(crate) fn stream() -> (Sender, Response<Frames>) {
-    let (sender, coming) = mpsc::channel(FRAMES_MAX);
-    (Sender(sender), response(Frames { known: VecDeque::new(), coming: Some(coming) }))
+pub(crate) fn stream() -> (Sender, Answer) {
+    let (sender, parts) = mpsc::channel(FRAMES_MAX);
+    (Sender(sender), Answer::Many(parts))
 }
 
 /// How long a client waits: `grpc-timeout`, at most eight digits and a unit.

@@ -52,6 +52,8 @@ pub struct End {
     pub event: u64,
     /// The fingerprint of the whole run.
     pub fingerprint: u64,
+    /// What the program did in the scene, if there was one.
+    pub report: Option<String>,
 }
 
 /// The way to the thread.

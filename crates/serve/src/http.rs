@@ -17,8 +17,8 @@ use tokio::net::TcpStream;
 use crate::authority::Lenient;
 use crate::connection::Client;
 use crate::etcd::{ask, asks};
-use crate::grpc::Frames;
-use crate::guard;
+use crate::grpc::{self, Frames};
+use crate::{gateway, guard};
 
 /// A health check waits so long for a majority.
 const HEALTH_NS: u64 = 1_000_000_000;
@@ -45,7 +45,12 @@ pub(crate) fn text(status: StatusCode, text: impl Into<Bytes>) -> Response<Frame
     typed(status, "text/plain; charset=utf-8", text)
 }
 
-fn typed(status: StatusCode, kind: &'static str, text: impl Into<Bytes>) -> Response<Frames> {
+/// An answer of this content type.
+pub(crate) fn typed(
+    status: StatusCode,
+    kind: &'static str,
+    text: impl Into<Bytes>,
+) -> Response<Frames> {
     let mut response = Response::new(Frames::of(text.into()));
     *response.status_mut() = status;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(kind));
@@ -57,7 +62,7 @@ async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Fr
     let is_grpc = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"));
     // A page can send that type too, but only over HTTP/1.
     if is_grpc && request.version() == Version::HTTP_2 {
-        return crate::etcd::call(client, request).await;
+        return grpc::respond(crate::etcd::call(client, request).await);
     }
     if let Err(refusal) = guard::check(&request) {
         return refusal;
@@ -66,6 +71,7 @@ async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Fr
         "/health" => health(client).await,
         "/version" => version(client).await,
         "/metrics" => metrics(client).await,
+        path if gateway::path_in(path).is_some() => return gateway::answer(client, request).await,
         _ => return text(StatusCode::NOT_FOUND, "404 page not found\n"),
     };
     if request.method() == Method::GET || request.method() == Method::HEAD {

@@ -18,6 +18,7 @@ mod authority;
 mod clock;
 mod connection;
 mod etcd;
+mod gateway;
 mod grpc;
 mod guard;
 mod hand;
@@ -28,6 +29,7 @@ mod ports;
 mod presence;
 mod record;
 mod room;
+mod scene;
 mod stage;
 mod zookeeper;
 
@@ -50,6 +52,7 @@ use tokio::sync::{Semaphore, watch};
 pub use addresses::{ETCD_PORT, Endpoint, ZOOKEEPER_PORT};
 pub use hand::{Done, tell};
 pub use host::End;
+pub use scene::{SCENES, Scene};
 
 use addresses::Reserved;
 use host::Host;
@@ -73,6 +76,8 @@ pub struct Options {
     pub port: Option<u16>,
     /// Names of clients that get ports of their own, so that lines can name them.
     pub clients: Vec<String>,
+    /// What is played against the programs. The scenario must have the cluster that the scene names.
+    pub scene: Option<&'static Scene>,
     /// How fast virtual time runs.
     pub speed: f64,
     /// Where the run is recorded.

@@ -21,6 +21,7 @@ use crate::host::{End, Heard, Host, Order};
 use crate::peers::Peers;
 use crate::presence::Presence;
 use crate::record::Recorder;
+use crate::scene::{Deed, Play};
 
 /// Orders are looked at again after so long, however much there is to do.
 const TURN: Duration = Duration::from_millis(20);
@@ -50,6 +51,9 @@ struct Stage {
     clients: BTreeSet<u32>,
     entered: Vec<(Pending, oneshot::Sender<Answer>)>,
     recorder: Recorder,
+    play: Option<Play>,
+    /// Those who wait for its report.
+    reports: Vec<oneshot::Sender<Answer>>,
 }
 
 /// Starts the thread with a cluster whose servers are up; gives the way to it, and how each server meets its clients.
@@ -78,6 +82,8 @@ pub(crate) fn start(
         clients: BTreeSet::new(),
         entered: Vec::new(),
         recorder,
+        play: options.scene.map(Play::new),
+        reports: Vec::new(),
     };
     let last = Last(Arc::clone(&host.over));
     std::thread::spawn(move || {
@@ -100,7 +106,9 @@ impl Stage {
     fn run(mut self) {
         loop {
             self.advance();
-            let next_ns = self.world.next_event_ns().unwrap_or(u64::MAX);
+            let scene_ns = self.play.as_ref().and_then(|play| play.due_ns(self.world.now_ns()));
+            let next_ns =
+                self.world.next_event_ns().into_iter().chain(scene_ns).min().unwrap_or(u64::MAX);
             match self.orders.recv_timeout(self.clock.until(next_ns).min(NAP)) {
                 Ok(Order::End(end)) => {
                     let _ = end.send(self.end());
@@ -132,6 +140,8 @@ impl Stage {
 
     /// Whatever has changed goes to those who wait for it.
     fn publish(&mut self) {
+        let mut deliveries = self.world.take_deliveries();
+        self.play_scene(&mut deliveries);
         // Connections must be silent before they hear that their requests have failed.
         for (door, machine) in self.doors.iter().zip(self.world.machines()) {
             let now = Presence::of(machine);
@@ -141,7 +151,7 @@ impl Stage {
         if *self.cuts.borrow() != *cuts {
             self.cuts.send_replace(cuts.clone());
         }
-        for delivery in self.world.take_deliveries() {
+        for delivery in deliveries {
             self.deliver(delivery);
         }
         for at in (0..self.entered.len()).rev() {
@@ -151,6 +161,24 @@ impl Stage {
             }
         }
         self.recorder.write(&mut self.world);
+    }
+
+    /// Shows the scene what reaches the program, and takes out what it wants lost.
+    fn play_scene(&mut self, deliveries: &mut Vec<Delivery>) {
+        let Some(play) = &mut self.play else { return };
+        let is_lost = |one| Deed::delivered(one).is_some_and(|deed| play.see(deed, &self.world));
+        // What follows a lost answer is lost with it, or a connection would have a gap.
+        let kept = deliveries.iter().position(is_lost).unwrap_or(deliveries.len());
+        if let Some(client) = deliveries.get(kept).map(client_of) {
+            deliveries.extract_if(kept.., |one| client_of(one) == client).for_each(drop);
+        }
+        play.advance(&mut self.world);
+        if !play.is_under_way() {
+            for waits in self.reports.drain(..) {
+                let _ =
+                    waits.send(play.report().map_or_else(|why| hand::refused(&why), hand::done));
+            }
+        }
     }
 
     fn deliver(&mut self, delivery: Delivery) {
@@ -181,6 +209,11 @@ impl Stage {
         if program.does != Does::Close {
             self.clients.insert(program.client);
         }
+        if let Some(play) = &mut self.play
+            && let Some(deed) = Deed::sent(&program)
+        {
+            play.see(deed, &self.world);
+        }
         let performed = self.world.perform(Action::Program(program));
         self.world.run_until(performed.at_ns);
         performed
@@ -206,6 +239,9 @@ impl Stage {
                 if self.clients.remove(&client) {
                     self.perform(Program { client, does: Does::Close });
                 }
+            }
+            Order::Enter { line, answer } if line.trim() == "report" && self.play.is_some() => {
+                self.reports.push(answer);
             }
             Order::Enter { line, answer } => {
                 let pending = self.enter(&line);
@@ -244,6 +280,14 @@ impl Stage {
         self.world.settle();
         let scenario = self.recorder.end(&mut self.world);
         let (event, fingerprint) = (self.world.event(), self.world.fingerprint());
-        End { scenario, event, fingerprint }
+        let report = self.play.map(|play| play.report().unwrap_or_else(|why| why));
+        End { scenario, event, fingerprint, report }
+    }
+}
+
+fn client_of(delivery: &Delivery) -> u32 {
+    match delivery {
+        Delivery::Answer(ended) => ended.operation.client - PROGRAMS_MAX,
+        Delivery::Watch(client, _) | Delivery::StreamEnd(client, _) => *client,
     }
 }

@@ -10,12 +10,11 @@ use etcd::request::{
     Compare, CompareResult, CompareTarget, DeleteRange, EventKind, KeyValue, Operation, Put,
     ResponseHeader as Header, SortOrder,
 };
-use hyper::Response;
 
 use super::messages::{HeaderResponse, ResponseHeader};
 use super::queue::{self, Watch, encoded, read};
 use crate::connection::Client;
-use crate::grpc::{self, Code, Frames, Messages, Sender, Status};
+use crate::grpc::{self, Answer, Code, Messages, Sender, Status};
 
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct NameRequest {
@@ -138,7 +137,7 @@ async fn leader(client: &Client, message: Bytes) -> Result<Bytes, Status> {
 }
 
 /// Streams the leader of an election, whenever there is another one or another value.
-pub(super) fn observe(client: &Arc<Client>, mut messages: Messages) -> Response<Frames> {
+pub(super) fn observe(client: &Arc<Client>, mut messages: Messages) -> Answer {
     let (sender, response) = grpc::stream();
     let client = Arc::clone(client);
     tokio::spawn(async move {

@@ -10,7 +10,7 @@ mod election;
 mod lock;
 mod messages;
 mod queue;
-mod readable;
+pub(crate) mod readable;
 mod status;
 mod watch;
 
@@ -20,46 +20,62 @@ use std::time::Duration;
 use bytes::Bytes;
 use etcd::request::{Call, CallError, Reply};
 use hyper::body::Incoming;
-use hyper::{Request, Response};
+use hyper::{HeaderMap, Request};
 use prost::Message as _;
 use sim::engine::AnswerBody;
 
 use crate::connection::Client;
-use crate::grpc::{self, Code, Frames, Messages, Status};
+use crate::grpc::{self, Answer, Code, Messages, Status};
 use messages::{HealthRequest, HealthResponse};
 
 /// Answers a call.
-pub(crate) async fn call(client: &Arc<Client>, request: Request<Incoming>) -> Response<Frames> {
+pub(crate) async fn call(client: &Arc<Client>, request: Request<Incoming>) -> Answer {
     let path = request.uri().path().trim_start_matches('/').to_owned();
     let headers = request.headers();
-    let context = Context {
-        requires_leader: headers.get("hasleader").is_some_and(|value| value == "true"),
-        timeout_ns: grpc::timeout_ns(headers),
-    };
+    let context = Context::of(headers, "hasleader");
     if let Some(encoding) = headers.get("grpc-encoding").filter(|one| *one != "identity") {
         let encoding = String::from_utf8_lossy(encoding.as_bytes());
         let words = format!("grpc: Decompressor is not installed for grpc-encoding \"{encoding}\"");
-        return grpc::unary(Err(Status::new(Code::Unimplemented, words)));
+        return Answer::One(Err(Status::new(Code::Unimplemented, words)));
     }
-    let messages = Messages::new(request.into_body());
+    dispatch(client, &path, Messages::new(request.into_body()), context).await
+}
+
+/// Answers a call of `SERVICE/METHOD`, whichever way it came.
+pub(crate) async fn dispatch(
+    client: &Arc<Client>,
+    path: &str,
+    messages: Messages,
+    context: Context,
+) -> Answer {
     let Some((service, method)) = path.split_once('/') else {
         let words = format!("malformed method name: \"/{path}\"");
-        return grpc::unary(Err(Status::new(Code::Unimplemented, words)));
+        return Answer::One(Err(Status::new(Code::Unimplemented, words)));
     };
     match (service, method) {
         ("etcdserverpb.Watch", "Watch") => watch::serve(client, messages, context),
         ("etcdserverpb.Lease", "LeaseKeepAlive") => keep_alive(client, messages, context),
         ("etcdserverpb.Maintenance", "Snapshot") => snapshot(client, messages, context).await,
         ("v3electionpb.Election", "Observe") => election::observe(client, messages),
-        _ => grpc::unary(unary(client, messages, context, (service, method)).await),
+        _ => Answer::One(unary(client, messages, context, (service, method)).await),
     }
 }
 
 /// What comes with a call beside its messages.
 #[derive(Clone, Copy)]
-struct Context {
+pub(crate) struct Context {
     requires_leader: bool,
     timeout_ns: Option<u64>,
+}
+
+impl Context {
+    /// The gateway has another name than gRPC for the header that asks for a leader.
+    pub(crate) fn of(headers: &HeaderMap, leader_header: &str) -> Context {
+        Context {
+            requires_leader: headers.get(leader_header).is_some_and(|value| value == "true"),
+            timeout_ns: grpc::timeout_ns(headers),
+        }
+    }
 }
 
 async fn unary(
@@ -151,7 +167,7 @@ fn health(message: Bytes) -> Result<Bytes, Status> {
 }
 
 /// Each message renews a lease and has an answer, in order.
-fn keep_alive(client: &Arc<Client>, mut messages: Messages, context: Context) -> Response<Frames> {
+fn keep_alive(client: &Arc<Client>, mut messages: Messages, context: Context) -> Answer {
     let (sender, response) = grpc::stream();
     let client = Arc::clone(client);
     tokio::spawn(async move {
@@ -176,7 +192,7 @@ fn keep_alive(client: &Arc<Client>, mut messages: Messages, context: Context) ->
     response
 }
 
-async fn snapshot(client: &Arc<Client>, messages: Messages, context: Context) -> Response<Frames> {
+async fn snapshot(client: &Arc<Client>, messages: Messages, context: Context) -> Answer {
     let asked = async {
         let mut messages = messages;
         let message = messages.next().await?.unwrap_or_default();
@@ -186,8 +202,8 @@ async fn snapshot(client: &Arc<Client>, messages: Messages, context: Context) ->
     };
     let blob = match asked.await {
         Ok(Reply::Snapshot(reply)) => reply.blob,
-        Ok(_) => return grpc::unary(Err(Status::new(Code::Unknown, "no snapshot"))),
-        Err(status) => return grpc::unary(Err(status)),
+        Ok(_) => return Answer::One(Err(Status::new(Code::Unknown, "no snapshot"))),
+        Err(status) => return Answer::One(Err(status)),
     };
     let (sender, response) = grpc::stream();
     tokio::spawn(async move {

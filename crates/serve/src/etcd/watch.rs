@@ -3,23 +3,18 @@
 use std::sync::Arc;
 
 use etcd::request::{Call, CallError};
-use hyper::Response;
 use sim::engine::etcd::Command;
 use tokio::sync::mpsc;
 
 use super::{Context, answer, refused, status};
 use crate::connection::Client;
-use crate::grpc::{self, Code, Frames, Messages, Sender, Status};
+use crate::grpc::{self, Answer, Code, Messages, Sender, Status};
 use crate::host::Heard;
 
 /// Messages that a client has not read. One that is further behind loses the stream.
 pub(super) const UNREAD_MAX: usize = 4096;
 
-pub(super) fn serve(
-    client: &Arc<Client>,
-    messages: Messages,
-    context: Context,
-) -> Response<Frames> {
+pub(super) fn serve(client: &Arc<Client>, messages: Messages, context: Context) -> Answer {
     let (sender, response) = grpc::stream();
     let number = client.common.host.new_client();
     let heard = client.common.host.listen(number, UNREAD_MAX);

@@ -1,0 +1,137 @@
+//! etcd's JSON gateway: `POST /v3/kv/put {"key":"YQ==","value":"MQ=="}`.
+//!
+//! A body becomes the messages of a gRPC call, which is served and recorded as any other. Bytes are base64, integers of
+//! 64 bits are text, zeros are left out and unknown fields ignored. A stream is a line `{"result":…}` for each message.
+//! The whole body is read before the call begins, and there are no WebSockets.
+
+mod routes;
+mod schema;
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http_body_util::{BodyExt as _, Limited};
+use hyper::body::{Body as _, Frame, Incoming};
+use hyper::{Method, Request, Response, StatusCode};
+use prost::Message as _;
+use prost_reflect::{DeserializeOptions, DynamicMessage, MessageDescriptor, SerializeOptions};
+use serde_json::{Deserializer, Serializer, Value, json};
+
+use crate::connection::Client;
+use crate::etcd::Context;
+use crate::grpc::{self, Answer, Code, Frames, Messages, Part, Status};
+use crate::http;
+use routes::Route;
+
+/// Room for the largest message of gRPC in base64.
+const BODY_BYTES_MAX: usize = 3 << 20;
+const JSON: &str = "application/json";
+
+/// The rest of a path that belongs to the gateway.
+pub(crate) fn path_in(path: &str) -> Option<&str> {
+    path.strip_prefix("/v3/").or_else(|| path.strip_prefix("/v3beta/"))
+}
+
+/// Answers a request for such a path.
+pub(crate) async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Frames> {
+    let Some(route) = path_in(request.uri().path()).and_then(Route::find) else {
+        return http::text(StatusCode::NOT_FOUND, "Not Found\n");
+    };
+    if request.method() != Method::POST {
+        return http::text(StatusCode::METHOD_NOT_ALLOWED, "Method Not Allowed\n");
+    }
+    let context = Context::of(request.headers(), "grpc-metadata-hasleader");
+    let answer = match read(request.into_body(), &route).await {
+        Ok(messages) => crate::etcd::dispatch(client, route.method, messages, context).await,
+        Err(status) => Answer::One(Err(status)),
+    };
+    match answer {
+        Answer::One(Ok(message)) => {
+            http::typed(StatusCode::OK, JSON, to_json(&route.reply, message))
+        }
+        Answer::One(Err(Status { code, message })) => {
+            let (words, number) = (Value::from(message), code as u16);
+            let error = format!(r#"{{"error":{words},"message":{words},"code":{number}}}"#);
+            http::typed(http_status(code), JSON, error)
+        }
+        Answer::Many(parts) => {
+            let lines = Frames::coming(parts, move |part| Frame::data(line(&route.reply, part)));
+            http::typed(StatusCode::OK, JSON, "").map(|_| lines)
+        }
+    }
+}
+
+async fn read(body: Incoming, route: &Route) -> Result<Messages, Status> {
+    let announced = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
+    let _room = grpc::room_for(announced.unwrap_or(usize::MAX).min(BODY_BYTES_MAX))?;
+    let body = Limited::new(body, BODY_BYTES_MAX).collect().await.map_err(|error| {
+        Status::new(
+            Code::ResourceExhausted,
+            format!("{error}: a body may have {BODY_BYTES_MAX} bytes"),
+        )
+    })?;
+    from_json(&body.to_bytes(), route).map(|messages| Messages::of(&messages)).map_err(|error| {
+        let code = if route.takes_many() { Code::Unknown } else { Code::InvalidArgument };
+        Status::new(
+            code,
+            if error.is_eof() { "unexpected EOF".to_owned() } else { error.to_string() },
+        )
+    })
+}
+
+/// A call with one request takes the first value of the body, or an empty message if there is none.
+fn from_json(body: &[u8], route: &Route) -> serde_json::Result<Vec<Bytes>> {
+    let options = DeserializeOptions::new().deny_unknown_fields(false);
+    let encode = |value: serde_json::Result<Option<Value>>| {
+        let Some(value) = value? else { return Ok(Bytes::new()) };
+        let message =
+            DynamicMessage::deserialize_with_options(route.request.clone(), value, &options)?;
+        Ok(message.encode_to_vec().into())
+    };
+    let mut messages = Deserializer::from_slice(body).into_iter().map(encode);
+    if route.takes_many() {
+        return messages.collect();
+    }
+    Ok(vec![messages.next().transpose()?.unwrap_or_default()])
+}
+
+fn to_json(kind: &MessageDescriptor, message: Bytes) -> Vec<u8> {
+    let message = DynamicMessage::decode(kind.clone(), message)
+        .expect("the schema fits the servers' replies");
+    let (options, mut out) =
+        (SerializeOptions::new().use_proto_field_name(true), Serializer::new(Vec::new()));
+    message.serialize_with_options(&mut out, &options).expect("it is written to memory");
+    out.into_inner()
+}
+
+fn line(kind: &MessageDescriptor, part: Part) -> Bytes {
+    match part {
+        Ok(message) => [&br#"{"result":"#[..], &to_json(kind, message), b"}\n"].concat().into(),
+        Err(Status { code: Code::Ok, .. }) => Bytes::new(),
+        Err(Status { code, message }) => {
+            let status = http_status(code);
+            let error = json!({
+                "grpc_code": code as u16,
+                "http_code": status.as_u16(),
+                "message": message,
+                "http_status": status.canonical_reason(),
+            });
+            json!({ "error": error }).to_string().into()
+        }
+    }
+}
+
+fn http_status(code: Code) -> StatusCode {
+    match code {
+        Code::Ok => StatusCode::OK,
+        Code::Cancelled => StatusCode::REQUEST_TIMEOUT,
+        Code::InvalidArgument | Code::OutOfRange => StatusCode::BAD_REQUEST,
+        Code::DeadlineExceeded => StatusCode::GATEWAY_TIMEOUT,
+        Code::NotFound => StatusCode::NOT_FOUND,
+        Code::ResourceExhausted => StatusCode::TOO_MANY_REQUESTS,
+        Code::FailedPrecondition => StatusCode::PRECONDITION_FAILED,
+        Code::Unimplemented => StatusCode::NOT_IMPLEMENTED,
+        Code::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
+        Code::Unknown | Code::Internal | Code::DataLoss => StatusCode::INTERNAL_SERVER_ERROR,
+    }
+}

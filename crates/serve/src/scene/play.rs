@@ -1,0 +1,157 @@
+//! A scene while it runs: it is shown each deed of the program, and takes its steps in virtual time.
+
+use std::collections::VecDeque;
+
+use sim::World;
+use sim::scenario::SECOND_NS;
+
+use super::report::{Moment, Seen};
+use super::{Deed, Scene};
+use crate::hand::Pending;
+
+/// Memory for the deeds since the cue.
+const DEED_BYTES_MAX: usize = 64 << 20;
+/// A line may fail while a leader is elected; it is tried once a second, so often.
+const TRIES: u32 = 20;
+
+type Look<T> = Box<dyn Fn(&World) -> T + Send>;
+
+/// One step of a scene.
+pub(super) enum Step {
+    /// The answer that was the cue never reaches the program.
+    LoseAnswer,
+    /// Enters a line, and waits until it is done.
+    Enter(Look<String>),
+    Wait(u64),
+    Until(Look<bool>),
+    /// Unless this is so, the network heals and the scene waits for another cue.
+    Require(Look<bool>),
+    /// Tells the person what to do.
+    Say(&'static str),
+    /// The moment from which the report counts.
+    Mark,
+}
+
+/// See the module's head.
+pub(crate) struct Play {
+    scene: &'static Scene,
+    steps: VecDeque<Step>,
+    /// The cue, and what came after it.
+    deeds: Vec<Deed>,
+    deed_bytes: usize,
+    mark: Option<Moment>,
+    /// The line of the first step, once it is entered.
+    pending: Option<Pending>,
+    tries: u32,
+    resumes_ns: u64,
+    failure: Option<String>,
+}
+
+impl Play {
+    pub(crate) fn new(scene: &'static Scene) -> Play {
+        Play {
+            scene,
+            steps: VecDeque::new(),
+            deeds: Vec::new(),
+            deed_bytes: 0,
+            mark: None,
+            pending: None,
+            tries: 0,
+            resumes_ns: 0,
+            failure: None,
+        }
+    }
+
+    /// Takes a deed; gives whether its answer is to be lost.
+    pub(crate) fn see(&mut self, deed: Deed, world: &World) -> bool {
+        if self.deeds.is_empty() {
+            let Some(steps) = (self.scene.script)(&deed, world) else { return false };
+            self.steps = steps.into();
+        }
+        if self.deed_bytes < DEED_BYTES_MAX {
+            self.deed_bytes += size_of::<Deed>() + deed.key.len() + deed.end.len();
+            self.deeds.push(Deed { at_ns: world.now_ns(), ..deed });
+        }
+        matches!(self.steps.front(), Some(Step::LoseAnswer))
+    }
+
+    /// Whether it has begun and is not over.
+    pub(crate) fn is_under_way(&self) -> bool {
+        !self.steps.is_empty()
+    }
+
+    /// When it goes on, if it waits for a time.
+    pub(crate) fn due_ns(&self, now_ns: u64) -> Option<u64> {
+        (self.resumes_ns > now_ns).then_some(self.resumes_ns)
+    }
+
+    /// Takes the steps that are due.
+    pub(crate) fn advance(&mut self, world: &mut World) {
+        while world.now_ns() >= self.resumes_ns
+            && let Some(step) = self.steps.pop_front()
+        {
+            if !self.take(&step, world) {
+                return self.steps.push_front(step);
+            }
+            if self.steps.is_empty() && self.mark.is_some() {
+                eprintln!("scene: over; `report` or the end of the run says what the program did");
+            }
+        }
+    }
+
+    /// Gives whether the step is done.
+    fn take(&mut self, step: &Step, world: &mut World) -> bool {
+        match step {
+            Step::Enter(line) => return self.enter(&line(world), world),
+            Step::Until(is_so) => return is_so(world),
+            Step::Wait(ns) => self.resumes_ns = world.now_ns() + ns,
+            Step::Require(is_so) if !is_so(world) => {
+                self.enter("heal", world);
+                *self = Play::new(self.scene);
+            }
+            Step::Say(words) => eprintln!("scene: {words}"),
+            Step::Mark => self.mark = Some(Moment::of(world)),
+            Step::LoseAnswer | Step::Require(_) => {}
+        }
+        true
+    }
+
+    fn enter(&mut self, line: &str, world: &mut World) -> bool {
+        let pending = self.pending.get_or_insert_with(|| Pending::enter(line, world));
+        let Some(answer) = pending.answer(world) else { return false };
+        self.pending = None;
+        match answer.error {
+            None => eprintln!("scene: {line}"),
+            Some(_) if self.tries < TRIES => {
+                (self.tries, self.resumes_ns) = (self.tries + 1, world.now_ns() + SECOND_NS);
+                return false;
+            }
+            Some(error) => {
+                self.failure = Some(format!("`{line}` failed: {error}"));
+                self.steps.clear();
+                Pending::enter("heal", world);
+            }
+        }
+        self.tries = 0;
+        true
+    }
+
+    /// What the program did so far, or why there is nothing to say.
+    pub(crate) fn report(&self) -> Result<String, String> {
+        let Scene { name, cue, report, .. } = self.scene;
+        if let Some(failure) = &self.failure {
+            return Err(format!("{name} could not go on: {failure}"));
+        }
+        let waits = || format!("{name} has not begun: it waits until a program {cue}");
+        let (cue, deeds) = self.deeds.split_first().ok_or_else(waits)?;
+        let mark = self.mark.ok_or_else(|| format!("{name} was ended too early"))?;
+        let mut lines = report(&Seen { cue, mark, deeds });
+        if self.deed_bytes >= DEED_BYTES_MAX {
+            lines.push(format!(
+                "(only its first {} requests and events were looked at)",
+                deeds.len()
+            ));
+        }
+        Ok(format!("{name}: the program\n  {}", lines.join("\n  ")))
+    }
+}

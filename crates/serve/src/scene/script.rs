@@ -1,0 +1,197 @@
+//! What each scene does. A script gives nothing for a deed that is not its cue.
+
+use etcd::proto::rpc::PutRequest;
+use prost::Message as _;
+use sim::World;
+use sim::engine::zookeeper::{Ask, Create};
+use sim::scenario::{MILLISECOND_NS, Node, SECOND_NS};
+
+use super::deed::{Deed, Did, Watching};
+use super::play::Step;
+use super::report::Moment;
+use crate::etcd::{asks, readable};
+
+/// Time for an answer to reach the program, and for a write to reach all servers.
+const SETTLE: Step = Step::Wait(200 * MILLISECOND_NS);
+/// How long a server stays cut off: longer than its requests take to time out.
+const OUTAGE: Step = Step::Wait(10 * SECOND_NS);
+/// How long a program stays cut off after it has lost what it held.
+const OVERTIME: Step = Step::Wait(2 * SECOND_NS);
+/// The key or node that a scene writes as its own, and the value.
+const OWN: &str = "quorarium";
+
+fn enter(line: impl Into<String>) -> Step {
+    let line = line.into();
+    Step::Enter(Box::new(move |_| line.clone()))
+}
+
+/// ZooKeeper's server is alone.
+fn server(cue: &Deed) -> Node {
+    cue.node.unwrap_or(Node(1))
+}
+
+fn others(node: Node) -> [Node; 2] {
+    [Node(node.0 % 3 + 1), Node((node.0 + 1) % 3 + 1)]
+}
+
+/// As the leader has it; `None` without a leader.
+fn exists(world: &World, key: &[u8]) -> Option<bool> {
+    let leader = world.machine(world.leader()?).server().filter(|one| !one.is_booting())?;
+    Some(leader.value(key).is_some())
+}
+
+fn holds(cue: &Deed) -> bool {
+    cue.did == Did::Write && cue.is_held
+}
+
+/// A lock that was given back before the cut is not lost.
+fn still_held(cue: &Deed) -> Step {
+    let key = cue.key.clone();
+    Step::Require(Box::new(move |world| exists(world, &key) == Some(true)))
+}
+
+fn until_gone(cue: &Deed) -> Step {
+    let key = cue.key.clone();
+    Step::Until(Box::new(move |world| exists(world, &key) == Some(false)))
+}
+
+/// The key that a scene changes in what a program reads or watches.
+pub(super) fn changed_key(cue: &Deed) -> Vec<u8> {
+    let inside = [&cue.key, OWN.as_bytes()].concat();
+    if cue.covers(&inside) { inside } else { cue.key.clone() }
+}
+
+/// A key that exists keeps value and lease: the program may not be able to read another value.
+fn change(cue: &Deed) -> Step {
+    let key = changed_key(cue);
+    Step::Enter(Box::new(move |world| {
+        let keeps = exists(world, &key) == Some(true);
+        let (key, value) = (key.clone().into(), if keeps { "" } else { OWN }.into());
+        let put = PutRequest {
+            key,
+            value,
+            ignore_value: keeps,
+            ignore_lease: keeps,
+            ..PutRequest::default()
+        };
+        let put =
+            readable::command(asks("KV/Put", put.encode_to_vec().into()), world.spec().context());
+        format!("on leader {put}")
+    }))
+}
+
+fn own_writes(count: u32) -> impl Iterator<Item = Step> {
+    (1..=count).map(|number| enter(format!("put {OWN} {number}")))
+}
+
+fn bounce(node: Node) -> [Step; 2] {
+    [enter(format!("kill {node}")), enter(format!("restart {node}"))]
+}
+
+/// To the servers, a process that stands still is one that is cut off.
+pub(super) fn silent_holder(cue: &Deed, _: &World) -> Option<Vec<Step>> {
+    holds(cue).then(|| lose_hold(cue, vec![enter("isolate client all")]))
+}
+
+/// The program is on the small side of a partition, with a server that still answers.
+pub(super) fn lease_partition(cue: &Deed, _: &World) -> Option<Vec<Step>> {
+    let node = server(cue);
+    let mut cut = vec![enter(format!("isolate {node}"))];
+    cut.extend(others(node).map(|other| enter(format!("isolate client all from {other}"))));
+    holds(cue).then(|| lose_hold(cue, cut))
+}
+
+fn lose_hold(cue: &Deed, cut: Vec<Step>) -> Vec<Step> {
+    let after = [SETTLE, still_held(cue), until_gone(cue), Step::Mark, OVERTIME, enter("heal")];
+    [SETTLE].into_iter().chain(cut).chain(after).collect()
+}
+
+pub(super) fn compacted_watch(cue: &Deed, _: &World) -> Option<Vec<Step>> {
+    (cue.did == Did::Watch).then(|| {
+        let compact = |world: &World| format!("compact {}", Moment::of(world).revision);
+        let mut steps = vec![SETTLE, enter("isolate client all")];
+        steps.extend(bounce(server(cue)));
+        steps.push(change(cue));
+        steps.extend(own_writes(2));
+        steps.extend([Step::Enter(Box::new(compact)), SETTLE, Step::Mark, enter("heal")]);
+        steps
+    })
+}
+
+pub(super) fn lost_answer(cue: &Deed, _: &World) -> Option<Vec<Step>> {
+    let steps = [Step::LoseAnswer, Step::Mark].into_iter().chain(bounce(server(cue)));
+    (cue.did == Did::Write).then(|| steps.collect())
+}
+
+pub(super) fn double_create(cue: &Deed, world: &World) -> Option<Vec<Step>> {
+    lost_answer(cue, world).filter(|_| cue.is_sequential)
+}
+
+pub(super) fn silent_watch(cue: &Deed, _: &World) -> Option<Vec<Step>> {
+    (cue.did == Did::Watch).then(|| change_behind_cut(cue))
+}
+
+pub(super) fn stale_read(cue: &Deed, _: &World) -> Option<Vec<Step>> {
+    (cue.did == Did::Read).then(|| change_behind_cut(cue))
+}
+
+fn change_behind_cut(cue: &Deed) -> Vec<Step> {
+    let node = server(cue);
+    let other_leads = move |world: &World| world.leader().is_some_and(|leader| leader != node);
+    let cut = enter(format!("isolate {node}"));
+    vec![
+        SETTLE,
+        cut,
+        Step::Until(Box::new(other_leads)),
+        change(cue),
+        Step::Mark,
+        OUTAGE,
+        enter("heal"),
+    ]
+}
+
+/// The backup is the disk of a server that was stopped. The cluster is rebuilt from it, at the same addresses.
+pub(super) fn restored_backup(cue: &Deed, world: &World) -> Option<Vec<Step>> {
+    let backup = others(server(cue)).into_iter().find(|node| Some(*node) != world.leader());
+    let backup = backup.filter(|_| cue.did == Did::Write)?;
+    let mut steps = vec![SETTLE, enter(format!("stop {backup}"))];
+    steps.extend(own_writes(5));
+    steps.extend([Step::Wait(5 * SECOND_NS), enter("isolate client all")]);
+    steps.extend(others(backup).map(|node| enter(format!("wipe {node}"))));
+    steps.push(enter(format!("restart {backup} force-new-cluster")));
+    for node in others(backup) {
+        steps.extend([enter(format!("member add {node}")), enter(format!("restart {node}"))]);
+    }
+    steps.extend([Step::Mark, enter("heal")]);
+    Some(steps)
+}
+
+/// Only its owner can restart a program.
+pub(super) fn early_restart(cue: &Deed, _: &World) -> Option<Vec<Step>> {
+    let ask = Step::Say("kill your program with `kill -9` and start it again at once");
+    holds(cue).then(|| vec![SETTLE, still_held(cue), ask, until_gone(cue), Step::Mark])
+}
+
+/// Three changes before the program can react, and a fourth when it has had time to.
+pub(super) fn single_watch(cue: &Deed, world: &World) -> Option<Vec<Step>> {
+    let path =
+        String::from_utf8(cue.key.clone()).ok().filter(|path| !path.starts_with("/zookeeper"))?;
+    let [odd, even] = match cue.watching? {
+        Watching::Data => {
+            let data = world.machine(server(cue)).server()?.value(&cue.key)?;
+            let data =
+                String::from_utf8(data).ok().filter(|data| !data.contains(char::is_control))?;
+            let set = Ask::Set { path, data, version: -1, stat: false, creates: false };
+            [set.to_string(), set.to_string()]
+        }
+        Watching::Children => {
+            let path = format!("{}/{OWN}", path.trim_end_matches('/'));
+            let create = Ask::Create(Create { path: path.clone(), ..Create::default() });
+            [create.to_string(), Ask::Delete { path, version: -1 }.to_string()]
+        }
+    };
+    let mut steps = vec![SETTLE];
+    steps.extend(["isolate client all", &odd, &even, &odd, "heal"].map(enter));
+    steps.extend([OVERTIME, enter(even), Step::Mark]);
+    Some(steps)
+}

@@ -1,0 +1,166 @@
+//! Each scene against a careless program, and some against a careful one; in virtual time, without ports.
+
+use std::sync::Arc;
+
+use sim::engine::zookeeper::Ask;
+use sim::scenario::{SECOND_NS, parse_command};
+use sim::{Action, Scenario, World};
+use zookeeper::jute::Writer;
+use zookeeper::wire::Call;
+
+use super::{Deed, Play, SCENES};
+
+/// Watches `a` from now on, and from revision 2.
+const WATCH: &str = "call Watch/Watch CgMKAWE=";
+const WATCH_FROM_2: &str = "call Watch/Watch CgUKAWEYAg==";
+
+struct Run {
+    world: World,
+    play: Play,
+    connection: u32,
+}
+
+impl Run {
+    fn of(name: &str) -> Run {
+        let scene = SCENES.iter().find(|scene| scene.name == name).unwrap();
+        let cluster = if scene.is_zookeeper { "cluster zookeeper" } else { "cluster etcd" };
+        let mut world = crate::begun(&Scenario::parse(cluster).unwrap());
+        world.keep_deliveries();
+        Run { world, play: Play::new(scene), connection: 1 }
+    }
+
+    fn wait(&mut self, ns: u64) -> &mut Run {
+        let until_ns = self.world.now_ns() + ns;
+        while self.world.now_ns() < until_ns {
+            self.world.step();
+            for deed in self.world.take_deliveries().iter().filter_map(Deed::delivered) {
+                self.play.see(deed, &self.world);
+            }
+            self.play.advance(&mut self.world);
+        }
+        self
+    }
+
+    fn send(&mut self, command: &str) -> &mut Run {
+        let line = format!("client {} on n1 {command}", self.connection);
+        let action = parse_command(&line, self.world.spec().context()).unwrap();
+        if let Action::Program(program) = &action
+            && let Some(deed) = Deed::sent(program)
+        {
+            self.play.see(deed, &self.world);
+        }
+        self.world.perform(action);
+        self.wait(SECOND_NS / 10)
+    }
+
+    fn finish(&mut self) -> &mut Run {
+        while self.play.is_under_way() {
+            assert!(self.world.now_ns() < 120 * SECOND_NS, "the scene is stuck");
+            self.wait(1);
+        }
+        self.wait(2 * SECOND_NS)
+    }
+
+    fn frame(&mut self, read: fn(bytes::Bytes) -> Call, frame: &Writer) -> &mut Run {
+        self.send(&Ask::Call(Arc::new(read(frame.as_bytes().to_vec().into()))).to_string())
+    }
+
+    fn connect(&mut self) -> &mut Run {
+        self.connection += 1;
+        self.frame(Call::first, Writer::default().int(0).long(0).int(10_000).long(0).buffer(None))
+    }
+
+    fn create(&mut self, path: &str, flags: i32) -> &mut Run {
+        let mut frame = Writer::default();
+        frame
+            .int(1)
+            .int(1)
+            .string(path)
+            .string("x")
+            .int(1)
+            .int(31)
+            .string("world")
+            .string("anyone");
+        self.frame(Call::request, frame.int(flags))
+    }
+
+    #[track_caller]
+    fn reports(&mut self, words: &str) -> &mut Run {
+        let report = self.play.report().unwrap_or_else(|why| why);
+        assert!(report.contains(words), "{report}");
+        self
+    }
+}
+
+#[test]
+fn a_write_without_the_lease_is_reported_and_one_under_a_new_lease_is_not() {
+    for scene in ["paused-holder", "lease-partition"] {
+        let mut run = Run::of(scene);
+        run.send("lease grant 3 --id 7").reports("has not begun");
+        run.send("put lock me --lease 7").finish().send("del lock").reports("made no write");
+        run.send("put work 1").send("lease grant 60 --id 8").send("put lock me --lease 8");
+        run.send("put work 2").reports("after its lease had run out: 1 write without lock");
+    }
+}
+
+#[test]
+fn a_lock_that_is_given_back_at_once_is_no_cue() {
+    let mut run = Run::of("paused-holder");
+    run.send("lease grant 3 --id 7").send("put lock me --lease 7").send("del lock");
+    run.finish().reports("has not begun");
+}
+
+#[test]
+fn a_watch_below_the_compaction_needs_a_new_read() {
+    let mut run = Run::of("compacted-watch");
+    run.send(WATCH).finish().send(WATCH_FROM_2).wait(SECOND_NS);
+    run.reports("missed a change").reports("cancelled 1 time\n  was left without a watch");
+    run.send("get a").send(WATCH).reports("read a again").reports("watched again");
+}
+
+#[test]
+fn a_write_whose_answer_was_lost_takes_effect_twice_if_it_is_repeated() {
+    let mut run = Run::of("unknown-outcome");
+    run.send("put a 1").finish().reports("did not repeat").send("put a 1").reports("twice");
+    let mut run = Run::of("double-create");
+    run.connect().create("/job-", 2).finish().connect().create("/job-", 2);
+    run.reports("twice: /job-0000000000 and /job-0000000001");
+}
+
+#[test]
+fn a_server_that_is_cut_off_is_late_with_events_and_stale_in_serializable_reads() {
+    Run::of("silent-watch").send(WATCH).finish().reports("s late\n  did not move");
+    let mut run = Run::of("stale-read");
+    run.send("get a").wait(5 * SECOND_NS).send("get a --consistency=s").finish().send("get a");
+    run.reports("got a stale a in 1 of 2 reads");
+}
+
+#[test]
+fn a_restored_backup_loses_what_came_after_it() {
+    let mut run = Run::of("restored-backup");
+    run.send("put a 1").wait(SECOND_NS).send("put a 2").finish().send("get a");
+    run.reports("lost 1 acknowledged write when the cluster went back to revision 2\n  read a");
+    assert_eq!(run.world.up().count(), 3);
+}
+
+#[test]
+fn an_ephemeral_node_belongs_to_the_old_session() {
+    let mut run = Run::of("expired-session");
+    run.connect().create("/lock", 1).finish().connect().create("/work", 0);
+    run.reports("after its session had expired: 1 write without /lock, the first to /work");
+    let mut run = Run::of("early-restart");
+    run.connect().create("/me", 1).wait(5 * SECOND_NS).connect().create("/me", 1).finish();
+    run.reports("did not create /me again").reports("NodeExists");
+    run.create("/me", 1).reports("created /me");
+}
+
+#[test]
+fn a_watch_that_is_not_set_again_misses_later_changes() {
+    for get_data_or_children in [4, 8] {
+        let mut read = Writer::default();
+        read.int(1).int(get_data_or_children).string("/a").bool(true);
+        let mut run = Run::of("single-watch");
+        run.connect().create("/a", 0).frame(Call::request, &read).finish();
+        run.reports("missed the last change of /a\n  got 1 event for 4 changes\n  did not set");
+    }
+}
