@@ -1,4 +1,4 @@
-//! `quorarium serve` as etcdctl meets it, and its recording.
+//! `quorarium serve` as etcdctl and kazoo meet it, and its recording.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::path::Path;
@@ -17,10 +17,11 @@ struct Serving {
 }
 
 impl Serving {
-    fn start(recording: &Path) -> Serving {
+    fn start(recording: &Path, options: &[&str]) -> Serving {
         let mut process = Command::new(env!("CARGO_BIN_EXE_quorarium"))
             .args(["serve", "--port", "0", "--record"])
             .arg(recording)
+            .args(options)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
@@ -31,8 +32,8 @@ impl Serving {
         loop {
             let mut line = String::new();
             assert_ne!(output.read_line(&mut line).unwrap(), 0, "it ended before it was ready");
-            match line.trim().split_once(' ') {
-                Some((_, address)) => endpoints.push(address.to_owned()),
+            match line.trim().split(' ').nth(1) {
+                Some(address) => endpoints.push(address.to_owned()),
                 None => break assert_eq!(line, "ready\n"),
             }
         }
@@ -62,6 +63,22 @@ impl Serving {
         String::from_utf8(output.stdout).unwrap()
     }
 
+    /// Ends it, and gives the report of its recording, which is the same run as its link.
+    fn end_and_replay(&mut self, recording: &Path) -> Value {
+        let end = self.end();
+        let fingerprint = end.split_once("fingerprint ").unwrap().1.lines().next().unwrap();
+        let again = ours(&["run", recording.to_str().unwrap(), "--json"]);
+        assert_eq!(again["fingerprint"], *fingerprint, "{end}");
+        assert_eq!(again["violations"], Value::Array(Vec::new()));
+        let link = end.lines().find(|line| line.starts_with("#s1=")).unwrap();
+        let opened = quorarium(&["open", link]);
+        assert_eq!(
+            String::from_utf8(opened.stdout).unwrap(),
+            std::fs::read_to_string(recording).unwrap()
+        );
+        again
+    }
+
     /// Ends it by a line on its standard input; gives what it prints then.
     fn end(&mut self) -> String {
         self.input.write_all(b"end\n").unwrap();
@@ -88,7 +105,7 @@ fn a_program_s_run_with_a_crash_in_the_middle_replays_event_for_event() {
         return;
     }
     let recording = scratch("serve").join("out.scn");
-    let mut serving = Serving::start(&recording);
+    let mut serving = Serving::start(&recording, &[]);
     assert_eq!(serving.etcdctl(&["put", "greeting", "hello"]), "OK\n");
     let lease = serving.etcdctl(&["lease", "grant", "600"]);
     let lease = lease.split(' ').nth(1).unwrap();
@@ -100,18 +117,27 @@ fn a_program_s_run_with_a_crash_in_the_middle_replays_event_for_event() {
     assert_eq!(serving.etcdctl(&["endpoint", "status", "--cluster"]).lines().count(), 3);
     let kept = serving.etcdctl(&["lease", "timetolive", lease, "--keys"]);
     assert!(kept.contains("attached keys([held])"), "{kept}");
-    let end = serving.end();
-    let fingerprint = end.split_once("fingerprint ").unwrap().1.lines().next().unwrap();
-    let again = ours(&["run", recording.to_str().unwrap(), "--json"]);
-    assert_eq!(again["fingerprint"], *fingerprint, "{end}");
-    assert_eq!(again["violations"], Value::Array(Vec::new()));
+    let again = serving.end_and_replay(&recording);
     let answers = again["answers"].as_array().unwrap();
     let read = answers.iter().find(|answer| answer["command"] == "get greeting").unwrap();
     assert_eq!(read["output"], "greeting\nhello");
-    let link = end.lines().find(|line| line.starts_with("#s1=")).unwrap();
-    let opened = quorarium(&["open", link]);
-    assert_eq!(
-        String::from_utf8(opened.stdout).unwrap(),
-        std::fs::read_to_string(recording).unwrap()
-    );
+}
+
+#[test]
+fn kazoo_s_journeys_through_crashes_replay_event_for_event() {
+    // Debian's own, which finds Debian's kazoo.
+    let python = || Command::new("/usr/bin/python3");
+    if !reference::program(python().args(["-c", "import kazoo; print(kazoo)"]), "module 'kazoo'") {
+        return;
+    }
+    let recording = scratch("serve-zookeeper").join("out.scn");
+    let mut serving = Serving::start(&recording, &["--zookeeper", "--client", "worker"]);
+    let journeys = python()
+        .args(["-c", include_str!("kazoo_journeys.py")])
+        .args(&serving.endpoints)
+        .output()
+        .unwrap();
+    assert!(journeys.status.success(), "{}", String::from_utf8_lossy(&journeys.stderr));
+    let again = serving.end_and_replay(&recording).to_string();
+    assert!(again.contains("Created /worker") && again.contains("Session expired"), "{again}");
 }

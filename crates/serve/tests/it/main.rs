@@ -6,8 +6,10 @@
 
 mod client;
 mod doors;
+mod gateway;
 mod real;
 mod streams;
+mod zookeeper;
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -20,15 +22,21 @@ fn cluster() -> Cluster {
 }
 
 fn cluster_at(speed: f64) -> Cluster {
-    let scenario = Scenario::parse("cluster etcd nodes=3 seed=3 latency=100us..300us\n").unwrap();
+    start("cluster etcd nodes=3 seed=3 latency=100us..300us", speed, &[])
+}
+
+fn start(cluster: &str, speed: f64, clients: &[&str]) -> Cluster {
+    let scenario = Scenario::parse(cluster).unwrap();
+    let clients = clients.iter().map(ToString::to_string).collect();
     let address = IpAddr::V4(Ipv4Addr::LOCALHOST);
-    let options = Options { scenario, address, port: Some(0), speed, record: None };
+    let options =
+        Options { scenario, address, port: Some(0), clients, scene: None, speed, record: None };
     Cluster::start(&options).unwrap()
 }
 
 /// Where a server listens, by its number.
 fn server(cluster: &Cluster, number: usize) -> SocketAddr {
-    cluster.servers()[number - 1].1
+    cluster.endpoints()[number - 1].address
 }
 
 /// Enters a line that is done.

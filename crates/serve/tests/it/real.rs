@@ -11,17 +11,17 @@ use crate::client::{Client, Status};
 use crate::{cluster_at, server};
 
 /// A real server; it ends with the test.
-struct Etcd {
+pub(crate) struct Etcd {
     process: Child,
-    address: SocketAddr,
+    pub(crate) address: SocketAddr,
 }
 
 impl Etcd {
-    fn start() -> Option<Etcd> {
+    pub(crate) fn start(folder: &str) -> Option<Etcd> {
         if !reference::program(Command::new("etcd").arg("--version"), "etcd Version: 3.4.") {
             return None;
         }
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("serve-real-etcd");
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(folder);
         let _ = std::fs::remove_dir_all(&folder);
         let ip = reference::own_address();
         let (client, peer) = (format!("http://{ip}:2379"), format!("http://{ip}:2380"));
@@ -37,13 +37,13 @@ impl Etcd {
             .unwrap();
         let address = SocketAddr::from((ip, 2379));
         let etcd = Etcd { process, address };
-        for _ in 0..100 {
+        for _ in 0..600 {
             if std::net::TcpStream::connect(address).is_ok() {
                 return Some(etcd);
             }
             std::thread::sleep(Duration::from_millis(100));
         }
-        panic!("no server at {address} after ten seconds")
+        panic!("no server at {address} after a minute")
     }
 }
 
@@ -121,7 +121,7 @@ const CALLS: &[(&str, &[u8])] = &[
 
 #[test]
 fn odd_calls_are_answered_as_by_a_real_server() {
-    let Some(etcd) = Etcd::start() else { return };
+    let Some(etcd) = Etcd::start("serve-real-etcd") else { return };
     let cluster = cluster_at(1.0);
     let mut real = Client::new(etcd.address);
     // Leadership is moved by the leader alone, which is the real server too.

@@ -320,3 +320,18 @@ fn hostile_lines_are_refused_with_their_place() {
     let error = sim::Scenario::parse("cluster zookeeper nodes=3\n").expect_err("one server alone");
     assert!(error.to_string().contains("from 1 to 1"), "{error}");
 }
+
+#[test]
+fn a_client_that_is_cut_off_keeps_its_session_until_the_timeout() {
+    let world = &mut server();
+    told(world, "as worker create -e /worker ready");
+    for (seconds, found) in [(3, "ready"), (12, "Node does not exist: /worker")] {
+        world.perform(command("isolate client worker"));
+        assert_eq!(told(world, "as worker get /worker"), "Error: KeeperErrorCode = ConnectionLoss");
+        run_for(world, seconds);
+        world.perform(command("heal client worker"));
+        run_for(world, 12);
+        assert_eq!(told(world, "get /worker"), found, "after {seconds} s");
+    }
+    assert!(world.checks().found().violations().is_empty());
+}

@@ -381,8 +381,8 @@ impl Telling for Told {
             | Told::Watching(_)
             | Told::Known { .. }
             | Told::Expired { .. }
-            | Told::Closed
-            | Told::Frame(_) => Vec::new(),
+            | Told::Closed => Vec::new(),
+            Told::Frame(frame) => frame.event().into_iter().collect(),
         }
     }
 }

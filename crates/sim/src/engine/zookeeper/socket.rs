@@ -11,7 +11,7 @@ use ::zookeeper::wire::{self, Call};
 use serde::{Serialize, Serializer};
 
 use super::print;
-use crate::engine::Change as _;
+use crate::engine::{Change as _, WatchEvent};
 
 /// The calls of one connection that have no answer yet, oldest first.
 #[derive(Clone, Debug, Default)]
@@ -47,6 +47,11 @@ impl Frame {
     /// Its bytes without their length; none if the server closes the connection.
     pub fn payload(&self) -> Option<Vec<u8>> {
         wire::encode(&self.message, self.call.as_deref())
+    }
+
+    pub(super) fn event(&self) -> Option<WatchEvent> {
+        let Message::Event(event) = &self.message else { return None };
+        Some(WatchEvent::Zookeeper(event.clone()))
     }
 
     /// The call in a few words.

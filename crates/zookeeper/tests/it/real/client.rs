@@ -1,4 +1,4 @@
-//! One connection to a real server.
+//! One connection to a real server. Every frame on it is also compared with what `zookeeper::wire` reads and writes.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use zookeeper::jute::{LENGTH_MAX, Reader, Writer};
 use zookeeper::request::{Reply, Request};
-use zookeeper::server::WatchEvent;
+use zookeeper::server::{Message, Said, WatchEvent};
+use zookeeper::wire::{Call, encode};
 use zookeeper::{Code, Zxid};
 
 use super::wire;
@@ -64,6 +65,11 @@ impl RealClient {
         let is_known = !matches!(request, Request::Read(_));
         assert!(!is_known || request.length() == writer.as_bytes().len(), "{request:?}");
         self.send(writer.as_bytes());
+        let call = Call::request(writer.into_bytes().into());
+        let Said::Request { request: read, .. } = call.said() else { panic!("{call:?}") };
+        let mut again = Writer::default();
+        wire::write(read, again.int(self.xid));
+        assert_eq!(again.as_bytes(), call.payload(), "{request:?}");
         let mut events = Vec::new();
         loop {
             let answer = self.receive();
@@ -71,7 +77,9 @@ impl RealClient {
             let (xid, zxid) = (reader.int().unwrap(), Zxid(reader.long().unwrap()));
             let error = reader.int().unwrap();
             if xid == -1 {
-                events.push(wire::event(&mut reader));
+                let event = wire::event(&mut reader);
+                assert_eq!(encode(&Message::Event(event.clone()), None), Some(answer), "{event:?}");
+                events.push(event);
                 continue;
             }
             assert_eq!(xid, self.xid, "{request:?}");
@@ -81,6 +89,8 @@ impl RealClient {
                 Err(Code::from_number(error).unwrap_or_else(|| panic!("{error}: {request:?}")))
             };
             assert!(reader.source().is_empty(), "{request:?}: {result:?}");
+            let message = Message::Answer { xid, zxid, result: result.clone() };
+            assert_eq!(encode(&message, Some(&call)), Some(answer), "{request:?}");
             return Answer { events, zxid, result };
         }
     }

@@ -1,0 +1,89 @@
+//! The JSON gateway, beside that of the real etcd 3.4.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::{SocketAddr, TcpStream};
+use std::time::Duration;
+
+use serde_json::Value;
+
+use crate::real::Etcd;
+use crate::{enter, server, start};
+
+/// The status, and the lines of the body as they come. HTTP/1.0 has no chunks.
+fn post(
+    server: SocketAddr,
+    path: &str,
+    body: &str,
+) -> (String, impl Iterator<Item = Value> + use<>) {
+    let mut stream = TcpStream::connect(server).unwrap();
+    stream.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
+    let request =
+        format!("POST /v3/{path} HTTP/1.0\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+    stream.write_all(request.as_bytes()).unwrap();
+    let mut lines = BufReader::new(stream).lines().map(Result::unwrap);
+    let status = lines.next().unwrap().split(' ').nth(1).unwrap().to_owned();
+    (status, lines.skip_while(|line| !line.is_empty()).skip(1).map(comparable))
+}
+
+/// Without what names the server.
+fn comparable(line: String) -> Value {
+    let mut value = serde_json::from_str(&line).unwrap_or(Value::String(line));
+    for place in ["/header", "/result/header"] {
+        if let Some(Value::Object(header)) = value.pointer_mut(place) {
+            header.retain(|name, _| name == "revision");
+        }
+    }
+    value
+}
+
+/// Paths and bodies, in this order.
+const CALLS: &str = r#"kv/put {"key":"YQ==","value":"MQ==","unknown":1}
+kv/put {"key":"YQ==","value":"Mg==","prevKv":true}
+kv/put null
+kv/put {
+kv/range {"key":"AA==","range_end":"AA==","sort_order":2,"sortTarget":"MOD","limit":null}
+kv/range {"key":"YQ==","revision":"99"}
+kv/txn {"compare":[{"key":"Yg==","target":"CREATE","create_revision":0}],"success":[{"request_put":{"key":"Yg=="}}]}
+kv/deleterange {"key":"Yg==","prev_kv":true}
+watch {"create_request":{"key":"Yg==","start_revision":1,"filters":["NOPUT"]}}
+lease/grant {"TTL":3600,"ID":7}
+lease/grant {"TTL":3600,"ID":7}
+lease/keepalive {"ID":7} {"ID":8}
+kv/lease/timetolive {"ID":8}
+lease/leases {}
+lease/revoke {"ID":8}
+lock/lock {"name":"bA==","lease":7}
+election/leader {"name":"ZQ=="}
+election/campaign {"name":"ZQ==","lease":7,"value":"MQ=="}
+election/leader {"name":"ZQ=="}
+kv/compaction {"revision":3}
+maintenance/alarm {}
+auth/user/get {"name":"ann"}
+kv/nothing {}"#;
+
+#[test]
+fn calls_in_json_are_answered_as_by_a_real_server() {
+    let Some(etcd) = Etcd::start("serve-real-gateway") else { return };
+    let cluster = start("cluster etcd nodes=1", 1.0, &[]);
+    for (path, body) in CALLS.lines().filter_map(|call| call.split_once(' ')) {
+        let [ours, real] = [server(&cluster, 1), etcd.address].map(|server| {
+            let (status, lines) = post(server, path, body);
+            (status, lines.take(2).collect::<Vec<_>>())
+        });
+        assert_eq!(ours, real, "{path} {body}");
+    }
+}
+
+#[test]
+fn a_named_client_is_told_its_own_ports_and_can_be_cut_off_from_one_server() {
+    let cluster = start("cluster etcd nodes=2", 1.0, &["worker"]);
+    enter(&cluster, "isolate client worker from n1");
+    let (cut, open) = (server(&cluster, 3), server(&cluster, 4));
+    let waiting = std::thread::spawn(move || post(cut, "maintenance/status", "").0);
+    let members = post(open, "cluster/member/list", "").1.next().unwrap().to_string();
+    assert!(members.contains(&cut.to_string()), "{members}");
+    assert_eq!(post(server(&cluster, 1), "kv/put", r#"{"key":"YQ=="}"#).0, "200", "another client");
+    assert!(!waiting.is_finished());
+    enter(&cluster, "heal client worker");
+    assert_eq!(waiting.join().unwrap(), "200");
+}

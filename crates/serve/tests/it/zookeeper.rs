@@ -1,0 +1,158 @@
+//! ZooKeeper's port, frame by frame.
+
+use std::io::{Read as _, Write as _};
+use std::net::{SocketAddr, TcpStream};
+use std::time::Duration;
+
+use serve::Cluster;
+use zookeeper::jute::{LENGTH_MAX, Reader, Writer};
+use zookeeper::session::password_of;
+
+use crate::{enter, server, start};
+
+/// No session expires, however slow the machine is. The second port is that of `worker`.
+fn cluster() -> Cluster {
+    start("cluster zookeeper minSessionTimeout=3600s maxSessionTimeout=3600s", 1.0, &["worker"])
+}
+
+struct Connection(TcpStream);
+
+impl Connection {
+    fn to(server: SocketAddr) -> Connection {
+        let stream = TcpStream::connect(server).unwrap();
+        stream.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
+        Connection(stream)
+    }
+
+    fn asking_for(server: SocketAddr, session: i64) -> Connection {
+        let mut connection = Connection::to(server);
+        connection.send(
+            Writer::default()
+                .int(0)
+                .long(0)
+                .int(1)
+                .long(session)
+                .buffer(Some(&password_of(session))),
+        );
+        connection
+    }
+
+    fn in_new_session(server: SocketAddr) -> (Connection, i64) {
+        let mut connection = Connection::asking_for(server, 0);
+        let session = connection.session();
+        (connection, session)
+    }
+
+    fn send(&mut self, frame: &Writer) -> &mut Connection {
+        self.0.write_all(Writer::default().buffer(Some(frame.as_bytes())).as_bytes()).unwrap();
+        self
+    }
+
+    fn create(&mut self, path: &str, flags: i32) -> &mut Connection {
+        let mut frame = Writer::default();
+        frame.int(1).int(1).string(path).buffer(None).int(1).int(31);
+        self.send(frame.string("world").string("anyone").int(flags))
+    }
+
+    fn frame(&mut self) -> Vec<u8> {
+        Reader::new(&self.0, LENGTH_MAX).buffer().unwrap().unwrap().into()
+    }
+
+    fn session(&mut self) -> i64 {
+        i64::from_be_bytes(self.frame()[8..16].try_into().unwrap())
+    }
+
+    /// Xid, zxid and error of the next answer.
+    fn header(&mut self) -> (i32, i64, i32) {
+        let frame = self.frame();
+        let mut reader = Reader::new(&frame[..], LENGTH_MAX);
+        (reader.int().unwrap(), reader.long().unwrap(), reader.int().unwrap())
+    }
+
+    fn rest(&mut self) -> String {
+        let mut text = String::new();
+        self.0.read_to_string(&mut text).unwrap();
+        text
+    }
+
+    fn is_silent(&mut self) -> bool {
+        self.0.set_read_timeout(Some(Duration::from_millis(200))).unwrap();
+        let is_silent = self.0.peek(&mut [0]).is_err();
+        self.0.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
+        is_silent
+    }
+}
+
+fn word(cluster: &Cluster, word: &[u8]) -> String {
+    let mut connection = Connection::to(server(cluster, 1));
+    connection.0.write_all(word).unwrap();
+    connection.rest()
+}
+
+#[test]
+fn a_session_comes_back_after_a_crash_and_hears_what_its_watches_missed() {
+    let cluster = cluster();
+    let (mut old, session) = Connection::in_new_session(server(&cluster, 1));
+    assert_eq!(old.create("/a", 1).header(), (1, 2, 0));
+    enter(&cluster, "crash n1");
+    assert!(old.is_silent(), "nobody is there to close it");
+    enter(&cluster, "restart n1");
+    enter(&cluster, "set /a new");
+    let mut new = Connection::asking_for(server(&cluster, 1), session);
+    new.send(Writer::default().int(-8).int(101).long(2).int(1).string("/a").int(0).int(0));
+    assert_eq!(new.session(), session);
+    assert_eq!([new.header(), new.header()], [(-1, -1, 0), (-8, 4, 0)], "the event comes first");
+    assert_eq!(new.send(Writer::default().int(2).int(-11)).header(), (2, 5, 0), "closeSession");
+    let mut late = Connection::asking_for(server(&cluster, 1), session);
+    assert_eq!((late.session(), late.rest()), (0, String::new()), "expired, and closed");
+}
+
+#[test]
+fn bad_frames_are_refused_in_order_and_other_clients_go_on() {
+    let cluster = cluster();
+    let (mut good, _) = Connection::in_new_session(server(&cluster, 1));
+    let (mut bad, _) = Connection::in_new_session(server(&cluster, 1));
+    bad.create("/flags", 99);
+    // A delete and a getData without their records, then reconfig.
+    for kind in [2, 4, 16] {
+        bad.send(Writer::default().int(kind).int(kind));
+    }
+    let answers = [(1, 3, -8), (2, 4, -5), (4, 4, -5), (16, 5, -123)];
+    assert_eq!(answers.map(|_| bad.header()), answers, "a write that fails takes a zxid");
+    assert_eq!(bad.send(Writer::default().int(7).int(999)).header(), (7, -1, -6));
+    assert_eq!(bad.rest(), "");
+    for first in [b"POST", b"\0\x10\0\0", b"\xff\xff\xff\xff", b"\0\0\0\0"] {
+        assert_eq!(word(&cluster, first), "", "{first:?}");
+    }
+    assert_eq!(good.create("/a", 0).header(), (1, 6, 0));
+}
+
+#[test]
+fn four_letter_words_describe_the_server() {
+    let cluster = cluster();
+    let (mut client, session) = Connection::in_new_session(server(&cluster, 1));
+    client.send(Writer::default().int(1).int(3).string("/a").bool(true)).header();
+    assert_eq!(word(&cluster, b"ruok"), "imok");
+    assert!(word(&cluster, b"srvr").ends_with("Zxid: 0x1\nMode: standalone\nNode count: 5\n"));
+    assert!(word(&cluster, b"cons").contains(&format!("recved=2,sent=2,sid={session:#x}")));
+    assert_eq!(word(&cluster, b"wchp"), format!("/a\n\t{session:#x}\n\n"));
+}
+
+#[test]
+fn a_client_that_is_cut_off_hears_nothing_until_that_heals_and_others_do() {
+    let cluster = cluster();
+    let (mut worker, _) = Connection::in_new_session(server(&cluster, 2));
+    let (mut other, session) = Connection::in_new_session(server(&cluster, 1));
+    assert!(!cluster.line().enter("isolate client wroker").unwrap().ok, "nobody has that name");
+    enter(&cluster, "isolate client worker");
+    assert!(worker.create("/a", 0).is_silent());
+    assert_eq!(other.create("/a", 0).header().2, 0);
+    enter(&cluster, "heal client worker");
+    assert_eq!(worker.header().2, -110, "the other one was first");
+    assert!(enter(&cluster, "clients").contains(" worker\n2 n1 127.0.0.1:"));
+    enter(&cluster, "isolate client 2");
+    let mut again = Connection::asking_for(server(&cluster, 1), session);
+    assert!(again.is_silent(), "the cut follows the session");
+    enter(&cluster, "heal");
+    assert_eq!(again.session(), session);
+}

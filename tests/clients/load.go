@@ -1,0 +1,71 @@
+// Puts, linearizable reads and watch events a second at 127.0.0.1:2379, through etcd's own client.
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"strings"
+	"sync"
+	"time"
+
+	"go.etcd.io/etcd/clientv3"
+)
+
+const requests, watchers, events = 10000, 200, 100
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+// measure lets each of some clients do something a number of times, and prints the rate of all together.
+func measure(what string, clients, times int, do func(client, turn int)) {
+	var all sync.WaitGroup
+	all.Add(clients)
+	began := time.Now()
+	for client := 0; client < clients; client++ {
+		go func(client int) {
+			defer all.Done()
+			for turn := 0; turn < times; turn++ {
+				do(client, turn)
+			}
+		}(client)
+	}
+	all.Wait()
+	fmt.Printf("%8.0f %s/s, %d clients\n", float64(clients*times)/time.Since(began).Seconds(), what, clients)
+}
+
+func main() {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	var clients [watchers]*clientv3.Client
+	for i := range clients {
+		clients[i] = must(clientv3.NewFromURL("127.0.0.1:2379"))
+	}
+	value := strings.Repeat("x", 256)
+	for _, n := range []int{1, 50} {
+		measure("puts", n, requests/n, func(i, turn int) { must(clients[i].Put(ctx, fmt.Sprint(i, turn), value)) })
+		measure("reads", n, requests/n, func(i, turn int) { must(clients[i].Get(ctx, fmt.Sprint(i, turn))) })
+	}
+
+	var watches [watchers]clientv3.WatchChan
+	var received [watchers]int
+	for i, client := range clients {
+		watches[i] = client.Watch(ctx, "watched")
+	}
+	measure("events", watchers, events, func(i, turn int) {
+		if i == 0 {
+			must(clients[0].Put(ctx, "watched", value))
+		}
+		for received[i] <= turn {
+			response, isOpen := <-watches[i]
+			if !isOpen {
+				log.Fatalf("watch %d ended after %d events", i, received[i])
+			}
+			received[i] += len(response.Events)
+		}
+	})
+}
