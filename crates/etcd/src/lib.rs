@@ -17,6 +17,7 @@
 //! | [`mvcc`] | keys with their history: index, revisions, compactions, hashes |
 //! | [`lease`], [`watch`] | what depends on keys: leases and their expiry, watches and their events |
 //! | [`apply`] | committed entries applied to store and members |
+//! | `auth` | users, roles, permissions and tokens |
 //! | [`request`] | the v3 API as plain data, with etcd's checks and errors |
 //! | [`server`] | the process: boot, raft's loop, requests, snapshots, corruption checks |
 //! | [`datadir`] | data directories from any source: what is in them, damaged or lost, and new ones |
@@ -53,6 +54,7 @@
 //! ```
 
 pub mod apply;
+mod auth;
 pub mod bolt;
 pub mod bugs;
 pub mod datadir;

@@ -15,6 +15,7 @@ use tokio::io::Interest;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
+use crate::host::Host;
 use crate::peers::Peer;
 use crate::ports::{Common, Protocol};
 use crate::presence::{Door, Presence};
@@ -23,24 +24,37 @@ use crate::presence::{Door, Presence};
 const LOOK: Duration = Duration::from_millis(200);
 
 /// The program at the other end of a connection.
+#[derive(Clone)]
 pub(crate) struct Client {
     pub(crate) number: u32,
     pub(crate) node: Node,
     pub(crate) common: Common,
+    /// etcd's token for the call that is being served; empty without one.
+    pub(crate) token: String,
+    _open: Arc<Open>,
 }
 
 impl Client {
     pub(crate) fn new(common: Common, node: Node, address: SocketAddr) -> Client {
         let number = common.host.new_client();
         common.host.peers.lock().insert(number, Peer { name: common.name.clone(), node, address });
-        Client { number, node, common }
+        let open = Arc::new(Open(common.host.clone(), number));
+        Client { number, node, common, token: String::new(), _open: open }
+    }
+
+    pub(crate) fn signed(&self, token: String) -> Client {
+        Client { token, ..self.clone() }
     }
 }
 
-impl Drop for Client {
+/// Tells the world that a client is gone, when its connection and all its calls have ended.
+struct Open(Host, u32);
+
+impl Drop for Open {
     fn drop(&mut self) {
-        self.common.host.peers.lock().remove(&self.number);
-        self.common.host.close(self.number);
+        let Open(host, number) = self;
+        host.peers.lock().remove(number);
+        host.close(*number);
     }
 }
 
@@ -76,7 +90,7 @@ pub(crate) async fn run(
 impl Route {
     /// The server, unless the client is cut off from it.
     fn now(&mut self) -> Option<Presence> {
-        let Client { number, node, common } = &*self.client;
+        let Client { number, node, common, .. } = &*self.client;
         let server = *self.server.borrow_and_update();
         let is_cut =
             self.cuts.borrow_and_update().is_cut(Some(*number), common.name.as_deref(), *node);

@@ -17,7 +17,7 @@ use tokio::net::TcpStream;
 use crate::authority::Lenient;
 use crate::connection::Client;
 use crate::etcd::{ask, asks};
-use crate::grpc::{self, Frames};
+use crate::grpc::{self, Code, Frames};
 use crate::{gateway, guard};
 
 /// A health check waits so long for a majority.
@@ -33,11 +33,21 @@ pub(crate) async fn serve(client: &Arc<Client>, stream: TcpStream) {
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADERS);
     builder.http2().max_concurrent_streams(CALLS_MAX);
     let service = service_fn(|request| {
-        let client = Arc::clone(client);
+        let client = signed(client, &request);
         async move { Ok::<_, Infallible>(answer(&client, request).await) }
     });
     // Whatever broke, the client knows as much.
     let _ = builder.serve_connection(TokioIo::new(Lenient::new(stream)), service).await;
+}
+
+/// The client with the token of one request.
+fn signed(client: &Arc<Client>, request: &Request<Incoming>) -> Arc<Client> {
+    let names = ["token", "authorization", "grpc-metadata-token"];
+    match names.into_iter().find_map(|name| request.headers().get(name)) {
+        // No token that a server issues needs escaping, and any other must fit into a line.
+        Some(token) => Arc::new(client.signed(token.as_bytes().escape_ascii().to_string())),
+        None => Arc::clone(client),
+    }
 }
 
 /// A plain answer.
@@ -85,7 +95,14 @@ async fn health(client: &Client) -> Response<Frames> {
     let is_well = match status(client).await {
         Some(status) if status.errors.is_empty() => {
             let read = asks("KV/Range", Bytes::from_static(b"\x0a\x06health"));
-            ask(client, Some(HEALTH_NS), read).await.is_ok()
+            let refusal = ask(client, Some(HEALTH_NS), read).await.err();
+            // Permissions are checked after a majority has answered.
+            refusal.is_none_or(|status| {
+                matches!(
+                    status.code,
+                    Code::InvalidArgument | Code::PermissionDenied | Code::Unauthenticated
+                )
+            })
         }
         _ => false,
     };

@@ -147,6 +147,7 @@ impl Cluster {
     /// Lets the servers start, in no real time, and opens their ports.
     pub fn start(options: &Options) -> Result<Cluster, Error> {
         check_names(&options.clients)?;
+        let options = &with_auth(options.clone());
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(1).enable_io().enable_time().build()?;
         let guard = runtime.enter();
@@ -188,6 +189,14 @@ fn recorder(options: &Options) -> Result<Recorder, Error> {
     let path = options.record.clone();
     Recorder::new(path.clone(), &options.scenario)
         .map_err(|error| Error::Record { path: path.unwrap_or_default(), error })
+}
+
+/// Clients expect the Auth service of any etcd.
+fn with_auth(mut options: Options) -> Options {
+    if let Settings::Etcd(settings) = &mut options.scenario.cluster.engine {
+        settings.has_auth = true;
+    }
+    options
 }
 
 fn check_names(names: &[String]) -> Result<(), Error> {

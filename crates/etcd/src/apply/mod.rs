@@ -7,7 +7,7 @@
 //!
 //! A normal entry holds nothing (a leader's first entry of its term), a v3 request, or a v2 request
 //! (of which only those about members and the cluster's version count here). Requests about users
-//! and roles are passed over, and nobody is asked for a password.
+//! and roles are skipped here: they and all permissions are the business of the server's Auth service.
 //! Source: etcd release-3.4, `etcdserver/{server,apply}.go`.
 
 pub(crate) mod alarm;

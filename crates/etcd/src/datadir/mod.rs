@@ -21,7 +21,6 @@ mod listing;
 mod log;
 mod members;
 mod overview;
-mod password;
 mod recovered_store;
 mod repair;
 mod replay;

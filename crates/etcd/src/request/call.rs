@@ -14,6 +14,7 @@ use super::{
     LeaseGrant, LeaseTimeToLive, MemberAdd, MemberUpdate, Operation, Put, Range, Request,
     RequestError, Txn, WatchCreate, WatchRequest,
 };
+use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::proto::{calls, rpc};
 use calls::watch_request::Request as OnStream;
 use rpc::compare::TargetUnion;
@@ -25,7 +26,8 @@ pub struct Call {
     method: &'static str,
     message: Bytes,
     requires_leader: bool,
-    asked: Asked,
+    token: String,
+    asked: Box<Asked>,
 }
 
 /// What a message asks for.
@@ -116,6 +118,22 @@ const METHODS: &[(&str, Read)] = &[
         let calls::MemberRequest { id } = read(bytes)?;
         Ok(Request::MoveLeader { target: id }.into())
     }),
+    ("Auth/AuthEnable", |bytes| auth(1000, &bytes)),
+    ("Auth/AuthDisable", |bytes| auth(1011, &bytes)),
+    ("Auth/Authenticate", |bytes| auth(1012, &bytes)),
+    ("Auth/UserAdd", |bytes| auth(1100, &bytes)),
+    ("Auth/UserDelete", |bytes| auth(1101, &bytes)),
+    ("Auth/UserGet", |bytes| auth(1102, &bytes)),
+    ("Auth/UserChangePassword", |bytes| auth(1103, &bytes)),
+    ("Auth/UserGrantRole", |bytes| auth(1104, &bytes)),
+    ("Auth/UserRevokeRole", |bytes| auth(1105, &bytes)),
+    ("Auth/UserList", |bytes| auth(1106, &bytes)),
+    ("Auth/RoleList", |bytes| auth(1107, &bytes)),
+    ("Auth/RoleAdd", |bytes| auth(1200, &bytes)),
+    ("Auth/RoleDelete", |bytes| auth(1201, &bytes)),
+    ("Auth/RoleGet", |bytes| auth(1202, &bytes)),
+    ("Auth/RoleGrantPermission", |bytes| auth(1203, &bytes)),
+    ("Auth/RoleRevokePermission", |bytes| auth(1204, &bytes)),
 ];
 
 impl Call {
@@ -128,7 +146,21 @@ impl Call {
         if let Asked::Watch(WatchRequest::Create(create)) = &mut asked {
             create.requires_leader = requires_leader;
         }
-        Ok(Call { method, message, requires_leader, asked })
+        Ok(Call { method, message, requires_leader, token: String::new(), asked: Box::new(asked) })
+    }
+
+    /// The same with a token in its metadata; an empty one is none.
+    #[must_use]
+    pub fn signed(mut self, token: &str) -> Call {
+        if let Asked::Watch(WatchRequest::Create(create)) = &mut *self.asked {
+            token.clone_into(&mut create.token);
+        }
+        Call { token: token.to_owned(), ..self }
+    }
+
+    /// The token; empty without one.
+    pub fn token(&self) -> &str {
+        &self.token
     }
 
     /// The names of all methods.
@@ -160,12 +192,26 @@ impl Call {
 /// As it was sent: what was read of it follows from that.
 impl Serialize for Call {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        (self.method, &self.message, self.requires_leader).serialize(serializer)
+        let call = (self.method, &self.message, self.requires_leader);
+        if self.token.is_empty() {
+            call.serialize(serializer)
+        } else {
+            (call, &self.token).serialize(serializer)
+        }
     }
 }
 
 fn read<M: Message + Default>(bytes: Bytes) -> Result<M, CallError> {
     Ok(M::decode(bytes)?)
+}
+
+/// The log has each message of the Auth service as a field of its requests.
+fn auth(field: u32, message: &Bytes) -> Result<Asked, CallError> {
+    let mut logged = Vec::new();
+    prost::encoding::bytes::encode(field, message, &mut logged);
+    let logged = Bytes::from(logged);
+    read::<InternalRaftRequest>(logged.clone())?;
+    Ok(Request::Auth(logged).into())
 }
 
 impl From<Request> for Asked {
@@ -267,6 +313,7 @@ fn watch(request: calls::WatchRequest) -> Result<Asked, CallError> {
             watch_id: create.watch_id,
             fragment: create.fragment,
             requires_leader: false,
+            token: String::new(),
         }),
         OnStream::Cancel(cancel) => WatchRequest::Cancel { watch_id: cancel.watch_id },
         OnStream::Progress(_) => WatchRequest::Progress,

@@ -15,7 +15,9 @@ impl Request {
             Self::DeleteRange(delete) => delete.check(),
             Self::Txn(txn) => txn.check(),
             Self::MemberAdd(add) => check_urls(&add.peer_urls),
+            Self::Signed(_, request) => request.check(),
             Self::Compact(_)
+            | Self::Auth(_)
             | Self::MemberList
             | Self::Status
             | Self::HashKv { .. }
@@ -42,7 +44,9 @@ impl Request {
         match self {
             Self::Range(range) => range.serializable,
             Self::Status | Self::Log(_) => true,
+            Self::Signed(_, request) => request.is_for_learners(),
             Self::Put(_)
+            | Self::Auth(_)
             | Self::DeleteRange(_)
             | Self::Compact(_)
             | Self::MemberList

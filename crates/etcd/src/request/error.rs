@@ -122,6 +122,9 @@ pub enum RequestError {
     /// The raft log stays as it is.
     #[error(transparent)]
     Log(#[from] LogRefusal),
+    /// The Auth service refuses, in these words.
+    #[error("{0}")]
+    Auth(String),
 }
 
 impl RequestError {

@@ -13,6 +13,7 @@
 //! | Lease | `LeaseGrant`, `LeaseRevoke`, `LeaseKeepAlive`, `LeaseTimeToLive`, `Leases` |
 //! | Cluster | `MemberAdd`, `MemberRemove`, `MemberUpdate`, `MemberPromote`, `MemberList` |
 //! | Maintenance | `Status`, `Alarm`, `Defragment`, `Hash`, `HashKv`, `MoveLeader`, `Snapshot` |
+//! | Auth | `Auth`; `Signed` is any request with a token |
 //!
 //! What a client sends over gRPC becomes a request as a [`Call`].
 //!
@@ -21,8 +22,7 @@
 //! Which server answers: any takes writes and linearizable reads and passes them on through raft;
 //! keep-alives, times to live, promotions and `MoveLeader` are the leader's alone; the rest is
 //! about the server that is asked. A request is refused before it is proposed if no server could
-//! take it. Left out: users and roles (their data is read and shown, nobody is asked for a
-//! password), locks and elections (which clients make of these requests).
+//! take it. Left out: locks and elections (which clients make of these requests).
 
 mod call;
 mod check;
@@ -135,6 +135,10 @@ pub enum Request {
     Snapshot,
     /// Work on the raft log.
     Log(LogWork),
+    /// A method of `Auth`, as the encoded `InternalRaftRequest` that a [`Call`] makes of it.
+    Auth(Bytes),
+    /// A request with a token.
+    Signed(String, Box<Request>),
 }
 
 impl Request {
@@ -213,6 +217,13 @@ pub enum Reply {
         /// The last entry that the snapshot covers, or that is gone from memory.
         index: u64,
     },
+    /// To [`Request::Auth`].
+    Auth {
+        /// Who answered.
+        header: ResponseHeader,
+        /// The second field of the response: a token, names, or encoded permissions.
+        items: Vec<Bytes>,
+    },
 }
 
 impl Reply {
@@ -231,6 +242,7 @@ impl Reply {
             Self::LeaseKeepAlive(reply) => &mut reply.header,
             Self::LeaseTimeToLive(reply) => &mut reply.header,
             Self::Leases(reply) => &mut reply.header,
+            Self::Auth { header, .. } => header,
             Self::Hash(reply) => &mut reply.header,
             Self::MemberChange(reply) => &mut reply.header,
             Self::Alarm(_)
@@ -258,6 +270,7 @@ impl Reply {
             Self::Leases(reply) => &reply.header,
             Self::Hash(reply) => &reply.header,
             Self::MemberList(_)
+            | Self::Auth { .. }
             | Self::MemberChange(_)
             | Self::Alarm(_)
             | Self::Defragment

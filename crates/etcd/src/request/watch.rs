@@ -43,6 +43,8 @@ pub enum WatchRequest {
     },
     /// The client closes the stream.
     Close,
+    /// Stands for a `Create` that the server's Auth service has refused, with the reason.
+    Refused(String),
 }
 
 /// Watches a range of keys.
@@ -70,6 +72,8 @@ pub struct WatchCreate {
     /// End the stream when the server has known no leader for a while. In etcd's API this is said in the
     /// metadata of the stream (`hasleader`); etcdctl does.
     pub requires_leader: bool,
+    /// The token of its stream; empty without one.
+    pub token: String,
 }
 
 /// What the server says on a stream.

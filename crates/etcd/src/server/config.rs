@@ -79,6 +79,9 @@ pub struct ServerConfig {
     pub forces_new_cluster: bool,
     /// Rules to break on purpose; without the cargo feature `bugs` it has no effect.
     pub bugs: Bugs,
+    /// `--auth-token`. Without it the server has no Auth service, and ignores the users in its backend.
+    #[serde(skip)]
+    pub auth: Option<super::Auth>,
 }
 
 /// One entry of `--initial-cluster`.
@@ -149,6 +152,7 @@ impl ServerConfig {
             joins: false,
             forces_new_cluster: false,
             bugs: Bugs::default(),
+            auth: None,
         }
     }
 

@@ -36,6 +36,7 @@
 //! Source: etcd release-3.4, `etcdserver/{server,raft,v3_server,apply}.go`.
 
 mod alone;
+mod auth;
 mod autocompact;
 mod batches;
 mod boot;
@@ -69,6 +70,7 @@ mod warnings;
 #[cfg(test)]
 mod tests;
 
+pub use auth::Auth;
 pub use autocompact::Retention;
 pub use config::{Peer, QUOTA_BACKEND_BYTES, ServerConfig, UnknownVersion, Version};
 pub use corruption::{HashMessage, HashSays};

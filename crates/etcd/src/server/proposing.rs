@@ -44,7 +44,8 @@ impl Running {
             return Err(RequestError::TooManyRequests);
         }
         let proposal_id = self.proposals.next_id();
-        request.header = Some(RequestHeader { id: proposal_id, ..RequestHeader::default() });
+        let author = self.config.auth.map(|auth| (auth.author)(self, proposer));
+        request.header = Some(RequestHeader { id: proposal_id, ..author.unwrap_or_default() });
         let data = Bytes::from(request.encode_to_vec());
         if data.len() > REQUEST_BYTES_MAX {
             return Err(RequestError::TooLarge);

@@ -44,6 +44,8 @@ pub(super) enum Ask {
     TimeToLive(LeaseTimeToLive),
     /// The server itself, comparing the members' histories: no client waits.
     Corruption,
+    /// A request that the Auth service judges then.
+    Signed(Box<super::auth::Signed>),
 }
 
 #[derive(Debug, Clone)]

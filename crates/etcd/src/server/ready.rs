@@ -193,10 +193,11 @@ impl Running {
 
     fn apply(&mut self, now_ns: u64, entry: &Entry, effects: &mut Effects) -> Result<(), Fatal> {
         let is_right = !self.config.leaves_out_ranges();
+        let judged = self.config.auth.and_then(|auth| (auth.apply)(self, now_ns, entry));
         let is_asked = |proposal| is_right || self.proposals.proposer(proposal).is_some();
         let is_told = entry.entry_type == EntryType::ConfChange && self.is_leader();
         let before = is_told.then(|| self.applier.cluster().clone());
-        let applied = self.applier.apply_for(entry, &is_asked);
+        let applied = judged.unwrap_or_else(|| self.applier.apply_for(entry, &is_asked));
         let applied = applied.map_err(|error| Fatal { reason: error.to_string() })?;
         let revision = self.applier.store().revision();
         let change = before.and_then(|before| self.member_change(&before, &applied));

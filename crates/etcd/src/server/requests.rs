@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 
+use super::auth::Signed;
 use super::proposals::Proposer;
 use super::reads::{Ask, Read};
 use super::running::{Held, LeaderLook, Running, unless_fatal};
@@ -14,6 +15,8 @@ use crate::request::{
     AlarmKind, HashKvReply, HashReply, LeaseGrant, LeasesReply, MemberListReply, Reply, Request,
     RequestError, RequestId, ResponseHeader, StatusReply, WatchRequest, WatchStreamId,
 };
+
+const NO_AUTH: &str = "the server has no Auth service: it needs auth-token=simple";
 
 type Answer = Result<Reply, RequestError>;
 
@@ -39,9 +42,26 @@ impl Running {
     fn serve(&mut self, now_ns: u64, id: RequestId, request: Request, effects: &mut Effects) {
         let served = if self.is_learner() && !request.is_for_learners() {
             Err(RequestError::NotSupportedForLearner)
+        } else if let Some(auth) = self.config.auth {
+            let (token, request) = if let Request::Signed(token, request) = request {
+                (token, *request)
+            } else {
+                (String::new(), request)
+            };
+            return (auth.admit)(self, Signed { id, token, request, since_ns: now_ns }, effects);
         } else {
             self.answer_or_propose(now_ns, id, request)
         };
+        self.served(id, served, effects);
+    }
+
+    /// Sends the answer, if there is one yet.
+    pub(super) fn served(
+        &self,
+        id: RequestId,
+        served: Result<Option<Reply>, RequestError>,
+        effects: &mut Effects,
+    ) {
         match served {
             Ok(None) => {}
             Ok(Some(reply)) => self.reply(id, Ok(reply), effects),
@@ -51,7 +71,7 @@ impl Running {
 
     /// Answers at once, or not yet (`None`). Of what may take room etcd asks whether there is any
     /// before it looks at the form.
-    fn answer_or_propose(
+    pub(super) fn answer_or_propose(
         &mut self,
         now_ns: u64,
         id: RequestId,
@@ -73,6 +93,8 @@ impl Running {
                 self.serve_read(now_ns, id, txn.is_serializable(), Ask::Txn(txn));
                 return Ok(None);
             }
+            Request::Signed(_, request) => return self.answer_or_propose(now_ns, id, *request),
+            Request::Auth(_) => return Err(RequestError::Auth(NO_AUTH.to_owned())),
             Request::MemberList => return Ok(Some(self.member_list())),
             Request::Status => return Ok(Some(Reply::Status(self.status()))),
             Request::HashKv { revision } => return self.hash_kv(revision).map(Some),
@@ -156,6 +178,7 @@ impl Running {
             Some(error) if request != WatchRequest::Close => {
                 effects.watch_ended.push((stream, error));
             }
+            _ if self.config.auth.is_some() => self.auth.watches.push((stream, request, now_ns)),
             _ => self.applier.watch(now_ns, stream, request),
         }
     }
@@ -241,7 +264,11 @@ impl Running {
         for Read { client, ask, .. } in reads {
             match ask {
                 Ask::Corruption => self.check_failed(now_ns),
-                Ask::Range(_) | Ask::Txn(_) | Ask::KeepAlive { .. } | Ask::TimeToLive(_) => {
+                Ask::Range(_)
+                | Ask::Txn(_)
+                | Ask::KeepAlive { .. }
+                | Ask::TimeToLive(_)
+                | Ask::Signed(_) => {
                     effects.replies.push((client, Err(error.clone())));
                 }
             }
@@ -266,6 +293,10 @@ impl Running {
                     continue;
                 }
                 Ask::TimeToLive(asked) => self.time_to_live(now_ns, &asked),
+                Ask::Signed(signed) => {
+                    self.auth.caught_up.push(*signed);
+                    continue;
+                }
                 Ask::Corruption => {
                     self.judge(now_ns, effects);
                     continue;

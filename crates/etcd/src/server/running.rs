@@ -7,6 +7,7 @@ use bytes::Bytes;
 use disk::{Disk, DiskError, Ticket};
 use raft::{Entry, MemoryStorage, Message, RawNode, Role, Silent, SoftState};
 
+use super::auth::AuthState;
 use super::autocompact::AutoCompaction;
 use super::batches::Batches;
 use super::compactions::Compactions;
@@ -85,6 +86,7 @@ pub(super) struct Running {
     pub(super) auto_compaction: AutoCompaction,
     pub(super) next_version_look_ns: u64,
     pub(super) delays: Delays,
+    pub(super) auth: AuthState,
 }
 
 /// A request that came before the server serves clients.
@@ -165,6 +167,7 @@ impl Running {
             auto_compaction: AutoCompaction::at_start(now_ns, config.auto_compaction, revision),
             next_version_look_ns: 0,
             delays: Delays::default(),
+            auth: AuthState::default(),
         }
     }
 
@@ -253,6 +256,9 @@ impl Running {
         self.give_snapshots(disk, effects)?;
         self.close_due_batch(now_ns, disk)?;
         self.answer_reads(now_ns, effects);
+        if self.config.auth.is_some_and(|auth| (auth.resume)(self, now_ns, effects)) {
+            return self.pump(now_ns, disk, effects);
+        }
         self.answer_late(now_ns, effects);
         self.answer_moving(now_ns, effects);
         self.tell_watchers(effects);

@@ -195,6 +195,7 @@ impl Watches {
                 }
                 self.revive_victims(store);
             }
+            WatchRequest::Refused(reason) => self.refuse(store.revision(), stream, reason),
             WatchRequest::Close => self.close(stream),
         }
     }
@@ -220,13 +221,20 @@ impl Watches {
         let response = WatchResponse { header, created: true, ..WatchResponse::default() };
         match self.add(store, stream, create) {
             Ok(watch_id) => self.control(stream, WatchResponse { watch_id, ..response }),
-            Err(reason) => {
-                let cancel_reason = reason.to_owned();
-                let watch_id = WHOLE_STREAM;
-                let refused = WatchResponse { watch_id, canceled: true, cancel_reason, ..response };
-                self.control(stream, refused);
-            }
+            Err(reason) => self.refuse(store.revision(), stream, reason.to_owned()),
         }
+    }
+
+    fn refuse(&mut self, revision: i64, stream: WatchStreamId, cancel_reason: String) {
+        let response = WatchResponse {
+            header: batch::at(revision),
+            watch_id: WHOLE_STREAM,
+            created: true,
+            canceled: true,
+            cancel_reason,
+            ..WatchResponse::default()
+        };
+        self.control(stream, response);
     }
 
     fn add<B: Backend>(

@@ -13,8 +13,8 @@ use prost::Message as _;
 use sim::scenario::Node;
 
 use super::messages::{
-    AlarmResponse, DeleteRangeResponse, Event, HashKvResponse, HashResponse, HeaderResponse,
-    LeaseGrantResponse, LeaseKeepAliveResponse, LeaseLeasesResponse, LeaseStatus,
+    AlarmResponse, AuthResponse, DeleteRangeResponse, Event, HashKvResponse, HashResponse,
+    HeaderResponse, LeaseGrantResponse, LeaseKeepAliveResponse, LeaseLeasesResponse, LeaseStatus,
     LeaseTimeToLiveResponse, Member, MemberAddResponse, MembersResponse, PutResponse,
     RangeResponse, Response, ResponseHeader, ResponseOp, SnapshotResponse, StatusResponse,
     TxnResponse, WatchResponse,
@@ -87,6 +87,9 @@ pub(crate) fn message(reply: Reply, addresses: &Addresses) -> Bytes {
             compact_revision: reply.hash_kv.compact_revision,
         }
         .encode_to_vec(),
+        Reply::Auth { header, items } => {
+            AuthResponse { header: Some(header.into()), items }.encode_to_vec()
+        }
         // These have no header before 3.5.
         Reply::Defragment | Reply::MoveLeader | Reply::Log { .. } => Vec::new(),
         Reply::Snapshot(reply) => reply.blob.to_vec(),

@@ -267,3 +267,12 @@ pub(crate) struct HealthResponse {
     #[prost(int32, tag = "1")]
     pub(crate) status: i32,
 }
+
+/// Of every method of `Auth`: a token, names and permissions are all bytes on the wire.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub(crate) struct AuthResponse {
+    #[prost(message, optional, tag = "1")]
+    pub(crate) header: Option<ResponseHeader>,
+    #[prost(bytes = "bytes", repeated, tag = "2")]
+    pub(crate) items: Vec<Bytes>,
+}

@@ -2,10 +2,8 @@
 //!
 //! A call becomes a request of the simulated cluster with the client's own bytes, and its reply a message again. What
 //! servers do not know by themselves is made here, as in real servers: locks and elections, of requests for keys.
-//! There are no users and roles yet: authentication is off.
 
 mod answer;
-mod auth;
 mod election;
 mod lock;
 mod messages;
@@ -91,14 +89,13 @@ async fn unary(
         Status::new(Code::Unimplemented, words)
     };
     match (service.strip_prefix("etcdserverpb."), service) {
-        (Some("Auth"), _) => auth::answer(client, method).await,
         (_, "v3lockpb.Lock") => {
             in_time(context, lock::answer(client, method, message)).await?.ok_or_else(unknown)?
         }
         (_, "v3electionpb.Election") => in_time(context, election::answer(client, method, message))
             .await?
             .ok_or_else(unknown)?,
-        (Some(own @ ("KV" | "Lease" | "Cluster" | "Maintenance")), _) => {
+        (Some(own @ ("KV" | "Lease" | "Cluster" | "Maintenance" | "Auth")), _) => {
             let call = Call::new(&format!("{own}/{method}"), message, context.requires_leader);
             let call = call.map_err(|error| refused(error, service, method));
             let reply = ask(client, context.timeout_ns, call?).await?;
@@ -147,7 +144,7 @@ pub(crate) async fn ask(
     timeout_ns: Option<u64>,
     call: Call,
 ) -> Result<Reply, Status> {
-    let command = readable::command(call, client.common.context).into();
+    let command = readable::command(call.signed(&client.token), client.common.context).into();
     let asked = client.common.host.ask(client.number, client.node, timeout_ns, command);
     let ended = asked.await.map_err(|error| Status::new(Code::Unavailable, error.to_string()))?;
     match &ended.answer.body {

@@ -180,7 +180,7 @@ impl<'a> Watch<'a> {
         let host = &client.common.host;
         let number = host.new_client();
         let heard = host.listen(number, super::watch::UNREAD_MAX);
-        host.say(number, client.node, Command::Call(call).into());
+        host.say(number, client.node, Command::Call(call.signed(&client.token)).into());
         Watch { client, number, heard }
     }
 

@@ -27,7 +27,7 @@ pub(crate) fn command(call: Call, context: Context) -> Command {
 
 fn typed(call: &Call) -> Option<Command> {
     let Asked::Request(request) = call.asked() else { return None };
-    if call.requires_leader() || call.message().len() > BYTES_MAX {
+    if call.requires_leader() || !call.token().is_empty() || call.message().len() > BYTES_MAX {
         return None;
     }
     let command = of(request)?;

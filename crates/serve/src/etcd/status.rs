@@ -20,6 +20,12 @@ const CODES: &[(Code, &[&str])] = &[
             "invalid sort option",
             "given member URLs are invalid",
             "request is too large",
+            "user name is empty",
+            "role name is empty",
+            "authentication failed, invalid user ID or password",
+            "permission not given",
+            "invalid auth management",
+            "revision of auth store is old",
         ],
     ),
     (
@@ -47,6 +53,11 @@ const CODES: &[(Code, &[&str])] = &[
             "root user does not exist",
             "user name not found",
             "role name not found",
+            "root user does not have root role",
+            "user name already exists",
+            "role name already exists",
+            "role is not granted to the user",
+            "permission is not granted to the role",
         ],
     ),
     (
@@ -62,6 +73,8 @@ const CODES: &[(Code, &[&str])] = &[
             "rpc not supported for learner",
         ],
     ),
+    (Code::PermissionDenied, &["permission denied"]),
+    (Code::Unauthenticated, &["invalid auth token"]),
     (Code::DataLoss, &["corrupt cluster"]),
 ];
 

@@ -75,7 +75,7 @@ impl Stream<'_> {
     fn say(&self, message: bytes::Bytes) -> Result<(), Status> {
         match Call::new("Watch/Watch", message, self.context.requires_leader) {
             Ok(call) => {
-                let command = Command::Call(call).into();
+                let command = Command::Call(call.signed(&self.client.token)).into();
                 self.client.common.host.say(self.number, self.client.node, command);
                 Ok(())
             }

@@ -2,7 +2,7 @@
 //!
 //! A body becomes the messages of a gRPC call, which is served and recorded as any other. Bytes are base64, integers of
 //! 64 bits are text, zeros are left out and unknown fields ignored. A stream is a line `{"result":…}` for each message.
-//! The whole body is read before the call begins, and there are no WebSockets.
+//! The whole body is read before the call begins, and no connection is upgraded to a web socket.
 
 mod routes;
 mod schema;
@@ -127,6 +127,8 @@ fn http_status(code: Code) -> StatusCode {
         Code::Cancelled => StatusCode::REQUEST_TIMEOUT,
         Code::InvalidArgument | Code::OutOfRange => StatusCode::BAD_REQUEST,
         Code::DeadlineExceeded => StatusCode::GATEWAY_TIMEOUT,
+        Code::PermissionDenied => StatusCode::FORBIDDEN,
+        Code::Unauthenticated => StatusCode::UNAUTHORIZED,
         Code::NotFound => StatusCode::NOT_FOUND,
         Code::ResourceExhausted => StatusCode::TOO_MANY_REQUESTS,
         Code::FailedPrecondition => StatusCode::PRECONDITION_FAILED,

@@ -103,7 +103,7 @@ impl Connection<'_> {
         asked: &mpsc::Sender<Outstanding>,
     ) -> io::Result<()> {
         asked.send((Instant::now(), room)).await.map_err(|_| ErrorKind::BrokenPipe)?;
-        let Client { number, node, common } = self.client;
+        let Client { number, node, common, .. } = self.client;
         self.traffic.lock().received(*number);
         let command = Command { client: None, ask: Ask::Call(Arc::new(call)) };
         common.host.say(*number, *node, command.into());

@@ -277,13 +277,14 @@ engines! {
     Etcd = etcd,
 }
 
-/// Engines that this program was built without: another one has them.
-const LEFT_OUT: &[&str] = if cfg!(feature = "zookeeper") { &[] } else { &["zookeeper"] };
+/// Engines and settings that this program was built without: another one has them.
+const LEFT_OUT: &[&str] =
+    if cfg!(feature = "zookeeper") { &[] } else { &["zookeeper", "auth-token=simple"] };
 
 /// Whether a scenario begins with one of those.
 pub fn is_left_out(scenario: &str) -> bool {
     let is_said = |line: &&str| !line.is_empty() && !line.starts_with('#');
     let first = scenario.lines().map(str::trim).find(is_said).unwrap_or_default();
     let mut words = first.split_whitespace();
-    words.next() == Some("cluster") && words.next().is_some_and(|name| LEFT_OUT.contains(&name))
+    words.next() == Some("cluster") && words.any(|word| LEFT_OUT.contains(&word))
 }

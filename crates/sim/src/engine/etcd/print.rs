@@ -53,6 +53,11 @@ pub(crate) fn print(command: &Command, node: Node, reply: &Reply) -> Result<Stri
         Reply::Alarm(reply) => lines(reply.alarms.iter().map(ToString::to_string)),
         Reply::Defragment => format!("Finished defragmenting etcd member[{node}:2379]"),
         Reply::Snapshot(reply) => return snapshot(reply),
+        Reply::Auth { items, .. } if items.is_empty() => "OK".to_owned(),
+        Reply::Auth { items, .. } => {
+            let lines: Vec<String> = items.iter().map(|item| crate::view::excerpt(item)).collect();
+            lines.join("\n")
+        }
         Reply::Log { index } if *command == Command::Maintenance(Maintenance::SnapshotTake) => {
             format!("{node} saved a snapshot at index {index}")
         }

@@ -134,7 +134,8 @@ impl Server {
             Input::SyncFailed(ticket, error) => EtcdInput::SyncFailed(ticket, error),
             Input::Request { id, command, .. } => {
                 let request = request::of(command.etcd(), |node| self.id_of(node));
-                let request = request.expect("a watch is no request");
+                let request =
+                    request::signed(request.expect("a watch is no request"), command.etcd());
                 EtcdInput::Request { id: RequestId(id), request }
             }
             Input::GaveUp(request) => EtcdInput::GaveUp(RequestId(request)),

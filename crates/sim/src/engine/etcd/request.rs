@@ -44,6 +44,16 @@ pub(super) fn of(command: &Command, id_of: impl Fn(Node) -> u64) -> Option<Reque
     })
 }
 
+/// The call with the token that a program sent.
+pub(super) fn signed(request: Request, command: &Command) -> Request {
+    if let Command::Call(call) = command
+        && !call.token().is_empty()
+    {
+        return Request::Signed(call.token().to_owned(), Box::new(request));
+    }
+    request
+}
+
 /// Where the other members reach the server of a machine.
 pub(super) fn peer_url(node: Node) -> String {
     format!("http://{node}:2380")

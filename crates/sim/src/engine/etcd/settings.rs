@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use ::etcd::server::{Retention, UnknownVersion, Version};
+use ::etcd::server::{Auth, Retention, UnknownVersion, Version};
 
 use crate::engine::Flags;
 use crate::rng::{Consumer, Stream};
@@ -95,6 +95,8 @@ pub struct Settings {
     /// How much history a leader leaves when it compacts by itself (`--auto-compaction-mode` and
     /// `--auto-compaction-retention`); `None` if it does not.
     pub auto_compaction: Option<Retention>,
+    /// Whether the servers have the Auth service: `auth-token=simple`.
+    pub has_auth: bool,
 }
 
 impl Default for Settings {
@@ -113,6 +115,7 @@ impl Default for Settings {
             watch_progress_ns: ::etcd::watch::PROGRESS_NS,
             lease_checkpoint_ns: None,
             auto_compaction: None,
+            has_auth: false,
         }
     }
 }
@@ -139,13 +142,19 @@ pub(super) const KEYS: &[&str] = &[
     "watch-progress",
     "lease-checkpoint",
     "auto-compaction",
+    "auth-token",
 ];
 
 pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [tick=T] \
                                 [election=TICKS] [pre-vote=true|false|mixed|any] [latency=T..T] [sync=T..T] [segment=SIZE] \
                                 [version=3.4.N] [snapshot-count=N] [catch-up=N] \
                                 [batch-interval=T] [compaction-batch=N] [quota=SIZE] \
-                                [initial-corrupt-check=true|false] [corrupt-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS]";
+                                [initial-corrupt-check=true|false] [corrupt-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS] \
+                                [auth-token=simple]";
+
+/// Like the second engine, the Auth service is no part of a page's first visit.
+pub(super) const AUTH: Option<Auth> =
+    if cfg!(feature = "zookeeper") { Some(Auth::SIMPLE_TOKENS) } else { None };
 
 impl Settings {
     /// Whether each start of a server is to ask before it campaigns; `None` for a draw of its own.
@@ -185,6 +194,8 @@ impl Flags for Settings {
                 self.corrupt_check_ns = Some(value.time_from(CORRUPT_CHECK_NS_MIN)?);
             }
             "auto-compaction" => self.auto_compaction = Some(retention(value)?),
+            "auth-token" if value.text == "simple" && AUTH.is_some() => self.has_auth = true,
+            "auth-token" => return Err(value.problem("no such tokens:", "`auth-token=simple`")),
             "watch-progress" => self.watch_progress_ns = value.time_from(INTERVAL_NS_MIN)?,
             "lease-checkpoint" => {
                 self.lease_checkpoint_ns = Some(value.time_from(INTERVAL_NS_MIN)?);
@@ -212,6 +223,7 @@ impl Flags for Settings {
             ("watch-progress", print_time(self.watch_progress_ns)),
             ("lease-checkpoint", time(self.lease_checkpoint_ns)),
             ("auto-compaction", self.auto_compaction.map(print_retention).unwrap_or_default()),
+            ("auth-token", if self.has_auth { "simple" } else { "" }.to_owned()),
         ]
     }
 

@@ -10,19 +10,19 @@ use super::{Command, client};
 use crate::scenario::arguments::{Arguments, flag};
 use crate::scenario::error::Problem;
 use crate::scenario::verb::{Group, Verb};
-use crate::scenario::word::Words;
+use crate::scenario::word::{Words, quoted};
 
 pub(super) const VERBS: &[Verb] = &[Verb {
     name: "call",
     group: Group::Client,
-    usage: "call METHOD MESSAGE [--hasleader]",
+    usage: "call METHOD MESSAGE [--hasleader] [--token=TOKEN]",
     help: "sends a message of gRPC, in base64, as a program did",
     example: "call KV/Put CgFhEgEx",
     parse: |words, _| client(words, call),
 }];
 
 fn call(words: &mut Words) -> Result<Command, Problem> {
-    let arguments = Arguments::read(words, &["--hasleader"], &[])?;
+    let arguments = Arguments::read(words, &["--hasleader"], &["--token"])?;
     arguments.at_most(2)?;
     let method = arguments.required(0, "a method such as `KV/Put`")?;
     let message = arguments.required(1, "a message in base64; an empty one is ''")?;
@@ -33,7 +33,8 @@ fn call(words: &mut Words) -> Result<Command, Problem> {
         return Err(problem.suggest(&method.text, Call::methods()));
     }
     let call = Call::new(&method.text, bytes.into(), arguments.has("--hasleader"));
-    call.map(Command::Call).map_err(|error| {
+    let token = arguments.value("--token").map_or("", |word| &word.text);
+    call.map(|call| Command::Call(call.signed(token))).map_err(|error| {
         message.problem("servers refuse", &format!("a message that they take ({error})"))
     })
 }
@@ -42,6 +43,9 @@ pub(super) fn print(call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let message = STANDARD.encode(call.message());
     let message = if message.is_empty() { "''" } else { &message };
     write!(f, "call {} {message}", call.method())?;
+    if !call.token().is_empty() {
+        write!(f, " --token={}", quoted(call.token()))?;
+    }
     flag(f, "--hasleader", call.requires_leader())
 }
 
@@ -58,7 +62,9 @@ pub(super) fn is_read(request: &Request) -> bool {
     match request {
         Request::Txn(txn) => txn.is_read_only(),
         Request::Alarm(change) => change.action == AlarmAction::Get,
+        Request::Signed(_, request) => is_read(request),
         Request::Put(_)
+        | Request::Auth(_)
         | Request::DeleteRange(_)
         | Request::Compact(_)
         | Request::LeaseGrant(_)

@@ -18,23 +18,28 @@ const BYTES_MAX: usize = 72;
 
 /// A password as an entry gives it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct ClearText {
-    pub(super) password: Bytes,
+pub(crate) struct ClearText {
+    pub(crate) password: Bytes,
     /// The id of the request: no other has it.
-    pub(super) request: u64,
+    pub(crate) request: u64,
 }
 
 impl ClearText {
     /// The hash that the backend keeps. Its salt is no secret, and that of this request and user alone.
-    pub(super) fn hashed(&self, user: &[u8]) -> Bytes {
+    pub(crate) fn hashed(&self, user: &[u8]) -> Bytes {
+        self.hashed_at(COST, user)
+    }
+
+    /// The same with another `--bcrypt-cost`.
+    pub(crate) fn hashed_at(&self, cost: u32, user: &[u8]) -> Bytes {
         let digest = Sha256::new().chain_update(self.request.to_be_bytes()).chain_update(user);
         let salt = digest.finalize()[..16].try_into().expect("half of 32 bytes");
-        self.with(COST, salt).into()
+        self.with(cost, salt).into()
     }
 
     /// Whether a hash is that of this password, by the cost and the salt that stand in it; nothing if it costs
     /// more than [`COST_MAX`].
-    pub(super) fn is_hashed_as(&self, hash: &[u8]) -> Option<bool> {
+    pub(crate) fn is_hashed_as(&self, hash: &[u8]) -> Option<bool> {
         let parts = || {
             let (cost, salt) =
                 std::str::from_utf8(hash).ok()?.strip_prefix("$2a$")?.split_once('$')?;

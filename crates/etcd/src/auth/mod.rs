@@ -1,0 +1,74 @@
+//! Users, roles and permissions, as the backend keeps them and entries of the log change them.
+//!
+//! A server judges an entry when it applies it: its header names the user, and the backend says what that user may do.
+//! An entry that is refused changes nothing. Running servers (`server::auth`) and the reader of data directories share
+//! these rules.
+//! Source: etcd release-3.4, `auth/store.go`, `auth/range_perm_cache.go`, `etcdserver/apply_auth.go`.
+
+mod password;
+mod rights;
+mod store;
+mod tokens;
+
+pub(crate) use password::ClearText;
+pub(crate) use store::{AuthStore, Changed};
+pub(crate) use tokens::Tokens;
+
+use crate::request::RequestError;
+
+/// The user, and the role, that may do everything.
+pub(crate) const ROOT: &str = "root";
+
+/// Why a request is refused, in etcd's words.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum AuthError {
+    #[error("etcdserver: root user does not exist")]
+    NoRootUser,
+    #[error("etcdserver: root user does not have root role")]
+    NoRootRole,
+    #[error("etcdserver: user name is empty")]
+    UserEmpty,
+    #[error("etcdserver: user name already exists")]
+    UserExists,
+    #[error("etcdserver: user name not found")]
+    UserNotFound,
+    #[error("etcdserver: role name is empty")]
+    RoleEmpty,
+    #[error("etcdserver: role name already exists")]
+    RoleExists,
+    #[error("etcdserver: role name not found")]
+    RoleNotFound,
+    #[error("etcdserver: role is not granted to the user")]
+    RoleNotGranted,
+    #[error("etcdserver: permission not given")]
+    PermissionNotGiven,
+    #[error("etcdserver: permission is not granted to the role")]
+    PermissionNotGranted,
+    #[error("etcdserver: permission denied")]
+    Denied,
+    #[error("etcdserver: authentication is not enabled")]
+    NotEnabled,
+    #[error("etcdserver: authentication failed, invalid user ID or password")]
+    Failed,
+    #[error("etcdserver: invalid auth token")]
+    InvalidToken,
+    #[error("etcdserver: invalid auth management")]
+    InvalidManagement,
+    #[error("etcdserver: revision of auth store is old")]
+    OldRevision,
+    #[error("auth: authentication failed, password was given for no password user")]
+    NoPassword,
+}
+
+impl AuthError {
+    /// Fails with this error unless something holds.
+    pub(crate) fn unless(self, holds: bool) -> Result<(), AuthError> {
+        if holds { Ok(()) } else { Err(self) }
+    }
+}
+
+impl From<AuthError> for RequestError {
+    fn from(error: AuthError) -> RequestError {
+        RequestError::Auth(error.to_string())
+    }
+}

@@ -1,0 +1,174 @@
+//! Which keys a user may read and write.
+//!
+//! Transactions within transactions are not looked into: 3.4.23 does not either.
+
+use bytes::Bytes;
+
+use super::store::has_role;
+use super::{AuthError, AuthStore, ROOT};
+use crate::lease::Lessor;
+use crate::mvcc::Backend;
+use crate::proto::authpb::{PermissionType, Role};
+use crate::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
+use crate::proto::rpc::{DeleteRangeRequest, PutRequest, TxnRequest, request_op};
+
+impl<B: Backend> AuthStore<'_, B> {
+    /// Whether the author may read a key or a range.
+    pub(crate) fn check_read(
+        &self,
+        author: &RequestHeader,
+        key: &[u8],
+        range_end: &[u8],
+    ) -> Result<(), AuthError> {
+        self.check(author, &|rights| covers(&rights.reads, &interval(key, range_end)))
+    }
+
+    /// Whether the author may do with keys what a request does.
+    pub(crate) fn check_keys(
+        &self,
+        author: &RequestHeader,
+        request: &InternalRaftRequest,
+    ) -> Result<(), AuthError> {
+        self.check(author, &|rights| {
+            let may_use = |lease: i64| rights.may_change_keys_of(self.0.lessor(), lease);
+            if let Some(put) = &request.put {
+                rights.may_put(put) && may_use(put.lease)
+            } else if let Some(delete) = &request.delete_range {
+                rights.may_delete(delete)
+            } else if let Some(txn) = &request.txn {
+                rights.may_do(txn)
+            } else {
+                request.lease_revoke.is_none_or(|revoke| may_use(revoke.id))
+            }
+        })
+    }
+
+    /// What touches no key needs no user.
+    fn check(
+        &self,
+        author: &RequestHeader,
+        suffice: &dyn Fn(&Rights) -> bool,
+    ) -> Result<(), AuthError> {
+        if !self.is_on() || suffice(&Rights::default()) {
+            return Ok(());
+        }
+        AuthError::UserEmpty.unless(author.auth_revision != 0)?;
+        AuthError::OldRevision.unless(author.auth_revision >= self.revision())?;
+        let user = self.user(&author.username).map_err(|_| AuthError::Denied)?;
+        let roles = user.roles.iter().filter_map(|name| self.role(name.as_bytes()).ok());
+        AuthError::Denied.unless(has_role(&user, ROOT) || suffice(&Rights::of(roles)))
+    }
+}
+
+/// Keys from one on, up to but without another; without an end all of them.
+type Interval = (Bytes, Option<Bytes>);
+
+/// What a user may do by all of its roles, each in the order of the first keys.
+#[derive(Default)]
+struct Rights {
+    reads: Vec<Interval>,
+    writes: Vec<Interval>,
+}
+
+impl Rights {
+    fn of(roles: impl Iterator<Item = Role>) -> Rights {
+        let mut rights = Rights::default();
+        for permission in roles.flat_map(|role| role.key_permission) {
+            let kind = permission.perm_type();
+            let interval = interval(&permission.key, &permission.range_end);
+            if kind != PermissionType::Write {
+                rights.reads.push(interval.clone());
+            }
+            if kind != PermissionType::Read {
+                rights.writes.push(interval);
+            }
+        }
+        ordered::sort_by(&mut rights.reads, Ord::cmp);
+        ordered::sort_by(&mut rights.writes, Ord::cmp);
+        rights
+    }
+
+    fn may_put(&self, put: &PutRequest) -> bool {
+        let own = interval(&put.key, &[]);
+        covers(&self.writes, &own) && (!put.prev_kv || covers(&self.reads, &own))
+    }
+
+    fn may_delete(&self, delete: &DeleteRangeRequest) -> bool {
+        let all = interval(&delete.key, &delete.range_end);
+        covers(&self.writes, &all) && (!delete.prev_kv || covers(&self.reads, &all))
+    }
+
+    /// Both lists of operations are looked at, whichever is carried out.
+    fn may_do(&self, txn: &TxnRequest) -> bool {
+        let may_read = |key: &Bytes, end: &Bytes| covers(&self.reads, &interval(key, end));
+        let operations = txn.success.iter().chain(&txn.failure);
+        txn.compare.iter().all(|compare| may_read(&compare.key, &compare.range_end))
+            && operations.filter_map(|operation| operation.request.as_ref()).all(|one| match one {
+                request_op::Request::RequestRange(range) => may_read(&range.key, &range.range_end),
+                request_op::Request::RequestPut(put) => {
+                    covers(&self.writes, &interval(&put.key, &[]))
+                }
+                request_op::Request::RequestDeleteRange(delete) => self.may_delete(delete),
+                request_op::Request::RequestTxn(_) => true,
+            })
+    }
+
+    /// Who gives a lease another key, or ends it, decides about all keys that it has.
+    fn may_change_keys_of(&self, lessor: &Lessor, lease: i64) -> bool {
+        let lease = lessor.lease(lease);
+        let mut keys = lease.into_iter().flat_map(|lease| lease.keys.iter());
+        keys.all(|key| covers(&self.writes, &interval(key, &[])))
+    }
+}
+
+/// The keys that a key and a range's end stand for, as in requests.
+fn interval(key: &[u8], range_end: &[u8]) -> Interval {
+    let end = match range_end {
+        [] => Some([key, &[0]].concat().into()),
+        [0] => None,
+        end => Some(Bytes::copy_from_slice(end)),
+    };
+    (Bytes::copy_from_slice(key), end)
+}
+
+/// Whether granted intervals, which are in order, hold all of another one together.
+fn covers(granted: &[Interval], (from, end): &Interval) -> bool {
+    let mut reached = from;
+    for (first, behind) in granted {
+        if first > reached {
+            return false;
+        }
+        match behind {
+            None => return true,
+            Some(behind) => reached = reached.max(behind),
+        }
+        if end.as_ref().is_some_and(|end| reached >= end) {
+            return true;
+        }
+    }
+    false
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn granted(intervals: &[(&str, &str)]) -> Vec<Interval> {
+        let mut all: Vec<Interval> =
+            intervals.iter().map(|(key, end)| interval(key.as_bytes(), end.as_bytes())).collect();
+        ordered::sort_by(&mut all, Ord::cmp);
+        all
+    }
+
+    #[test]
+    fn rights_hold_a_range_together() {
+        let may = |all: &[(&str, &str)], key: &str, end: &str| {
+            covers(&granted(all), &interval(key.as_bytes(), end.as_bytes()))
+        };
+        assert!(may(&[("a", "")], "a", "") && !may(&[("a", "")], "a", "b") && !may(&[], "a", ""));
+        assert!(may(&[("a", "c"), ("c", "e")], "b", "d"), "one behind the other");
+        assert!(!may(&[("a", "c"), ("d", "e")], "b", "d"), "with a gap");
+        assert!(may(&[("a", "c"), ("b", "\0")], "a", "\0"), "to the end");
+        assert!(!may(&[("a", "z")], "a", "\0"), "not to the end");
+    }
+}

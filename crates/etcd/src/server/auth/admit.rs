@@ -1,0 +1,179 @@
+//! Requests and watches on their way in: whose they are, and whether that user may read or manage.
+
+#![expect(clippy::wildcard_enum_match_arm, reason = "anybody may ask for the rest")]
+
+use bytes::Bytes;
+use prost::Message as _;
+
+use super::{Signed, header};
+use crate::auth::{AuthError, AuthStore, Tokens};
+use crate::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
+use crate::request::{Reply, Request, RequestError, WatchCreate, WatchRequest, WatchStreamId};
+use crate::server::Effects;
+use crate::server::reads::{Ask, Read};
+use crate::server::running::Running;
+
+/// bbolt takes no longer key. A real server exits when it applies such a name.
+const NAME_BYTES_MAX: usize = 32_768;
+
+/// A linearizable read and a password are judged by the users that the leader has, and a token may be newer than this
+/// server's state. These wait as a linearizable read does.
+pub(super) fn request(server: &mut Running, signed: Signed, effects: &mut Effects) {
+    let is_linearizable = match &signed.request {
+        Request::Range(range) => !range.serializable,
+        Request::Txn(txn) => txn.is_read_only() && !txn.is_serializable(),
+        Request::Auth(message) => decode(message).authenticate.is_some(),
+        _ => false,
+    };
+    let (client, since_ns) = (signed.id, signed.since_ns);
+    if (is_linearizable || is_ahead(server, &signed.token)) && signed.request.check().is_ok() {
+        server.reads.push(Read { client, ask: Ask::Signed(Box::new(signed)), since_ns });
+    } else {
+        let answer = serve(server, since_ns, signed);
+        server.served(client, answer, effects);
+    }
+}
+
+pub(super) fn resume(server: &mut Running, now_ns: u64, effects: &mut Effects) -> bool {
+    let (requests, watches) = (server.auth.caught_up.len(), server.auth.watches.len());
+    for signed in std::mem::take(&mut server.auth.caught_up) {
+        let (client, answer) = (signed.id, serve(server, now_ns, signed));
+        server.served(client, answer, effects);
+    }
+    for (stream, request, since_ns) in std::mem::take(&mut server.auth.watches) {
+        let is_early = matches!(&request, WatchRequest::Create(create) if is_ahead(server, &create.token))
+            && now_ns < since_ns + server.config.request_timeout_ns();
+        // A stream keeps its order.
+        if is_early || server.auth.watches.iter().any(|(waiting, ..)| *waiting == stream) {
+            server.auth.watches.push((stream, request, since_ns));
+        } else {
+            watch(server, now_ns, stream, request);
+        }
+    }
+    requests > 0 || server.auth.watches.len() < watches
+}
+
+fn is_ahead(server: &Running, token: &str) -> bool {
+    Tokens::index_of(token) > server.applier.applied().index
+}
+
+/// A call has checked that the message can be read.
+fn decode(message: &Bytes) -> InternalRaftRequest {
+    InternalRaftRequest::decode(message.clone()).unwrap_or_default()
+}
+
+/// While authentication is off a token is ignored, as from 3.4.28 on.
+fn author(server: &mut Running, now_ns: u64, token: &str) -> Result<RequestHeader, AuthError> {
+    if token.is_empty() || !AuthStore(&mut server.applier).is_on() {
+        return Ok(RequestHeader::default());
+    }
+    let user = server.auth.tokens.user(now_ns, token).ok_or(AuthError::InvalidToken)?;
+    Ok(header(server, user))
+}
+
+fn serve(server: &mut Running, now_ns: u64, signed: Signed) -> Result<Option<Reply>, RequestError> {
+    let Signed { id, token, request, since_ns } = signed;
+    let author = author(server, now_ns, &token);
+    server.auth.user = author.as_ref().map(|author| author.username.clone()).unwrap_or_default();
+    let read = |server: &mut Running, ask| {
+        server.reads.push_known(Read { client: id, ask, since_ns }, 0);
+        Ok(None)
+    };
+    let answer = permit(server, author, &request).and_then(|()| match request {
+        Request::Range(range) => read(server, Ask::Range(range)),
+        Request::Txn(txn) if txn.is_read_only() => read(server, Ask::Txn(txn)),
+        Request::Auth(message) => {
+            let proposal = proposal(server, decode(&message))?;
+            server.propose(now_ns, id, proposal).map(|()| None)
+        }
+        request => server.answer_or_propose(now_ns, id, request),
+    });
+    server.auth.user.clear();
+    answer
+}
+
+/// What goes through the log needs no more than a valid token here, or none.
+fn permit(
+    server: &mut Running,
+    author: Result<RequestHeader, AuthError>,
+    request: &Request,
+) -> Result<(), RequestError> {
+    let store = AuthStore(&mut server.applier);
+    match request {
+        Request::Range(range) => {
+            request.check()?;
+            store.check_read(&author?, &range.key, &range.range_end)?;
+        }
+        Request::Txn(txn) if txn.is_read_only() => {
+            request.check()?;
+            let txn = Some(txn.clone().into());
+            store.check_keys(
+                &author?,
+                &InternalRaftRequest { txn, ..InternalRaftRequest::default() },
+            )?;
+        }
+        Request::Defragment
+        | Request::Snapshot
+        | Request::Hash
+        | Request::HashKv { .. }
+        | Request::MemberAdd(_)
+        | Request::MemberRemove { .. }
+        | Request::MemberUpdate(_)
+        | Request::MemberPromote { .. } => store.check_admin(&author?)?,
+        // A client with a stale token must be able to get a new one.
+        Request::Auth(message) if decode(message).authenticate.is_some() => {}
+        Request::Put(_)
+        | Request::DeleteRange(_)
+        | Request::Txn(_)
+        | Request::Compact(_)
+        | Request::LeaseGrant(_)
+        | Request::LeaseRevoke { .. }
+        | Request::Alarm(_)
+        | Request::Auth(_) => drop(author?),
+        _ => {}
+    }
+    Ok(())
+}
+
+/// What a request of the Auth service becomes in the log. Passwords that a client has hashed are a field of 3.5.
+fn proposal(
+    server: &mut Running,
+    mut request: InternalRaftRequest,
+) -> Result<InternalRaftRequest, RequestError> {
+    if let Some(login) = &mut request.authenticate {
+        AuthStore(&mut server.applier)
+            .check_password(&login.name, std::mem::take(&mut login.password))?;
+        login.simple_token = Tokens::prefix(server.proposals.next_id());
+    } else if let Some(add) = &mut request.auth_user_add {
+        add.hashed_password.clear();
+    } else if let Some(change) = &mut request.auth_user_change_password {
+        change.hashed_password.clear();
+    }
+    let user = request.auth_user_add.as_ref().map(|add| &add.name);
+    let name = user.or(request.auth_role_add.as_ref().map(|add| &add.name));
+    if name.is_some_and(|name| name.len() > NAME_BYTES_MAX) {
+        return Err(RequestError::TooLarge);
+    }
+    Ok(request)
+}
+
+fn watch(server: &mut Running, now_ns: u64, stream: WatchStreamId, mut request: WatchRequest) {
+    if let WatchRequest::Create(create) = &request
+        && let Err(error) = permit_watch(server, now_ns, create)
+    {
+        let code = match error {
+            AuthError::InvalidToken => "Unauthenticated",
+            AuthError::Denied => "PermissionDenied",
+            _ => "InvalidArgument",
+        };
+        request = WatchRequest::Refused(format!("rpc error: code = {code} desc = {error}"));
+    }
+    server.applier.watch(now_ns, stream, request);
+}
+
+fn permit_watch(server: &mut Running, now_ns: u64, create: &WatchCreate) -> Result<(), AuthError> {
+    let author = author(server, now_ns, &create.token)?;
+    // The least key that there can be.
+    let key: &[u8] = if create.key.is_empty() { &[0] } else { &create.key };
+    AuthStore(&mut server.applier).check_read(&author, key, &create.range_end)
+}
