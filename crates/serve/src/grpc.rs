@@ -18,7 +18,9 @@ use http_body_util::BodyExt as _;
 use hyper::body::{Body, Frame, Incoming, SizeHint};
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use hyper::{Response, StatusCode};
-use tokio::sync::{Semaphore, SemaphorePermit, mpsc};
+use tokio::sync::mpsc;
+
+use crate::room::{self, Room};
 
 /// The largest message that a server reads: 1.5 MiB for the request and 512 KiB around it.
 const MESSAGE_BYTES_MAX: usize = 2 << 20;
@@ -35,6 +37,7 @@ pub(crate) enum Code {
     InvalidArgument = 3,
     DeadlineExceeded = 4,
     NotFound = 5,
+    PermissionDenied = 7,
     ResourceExhausted = 8,
     FailedPrecondition = 9,
     OutOfRange = 11,
@@ -42,6 +45,7 @@ pub(crate) enum Code {
     Internal = 13,
     Unavailable = 14,
     DataLoss = 15,
+    Unauthenticated = 16,
 }
 
 /// How a call ended.
@@ -76,22 +80,25 @@ fn percent_encoded(text: &str) -> String {
     text.bytes().map(encoded).collect()
 }
 
-/// Room for long messages that are under way, of all clients together, in KiB.
-static ROOM: Semaphore = Semaphore::const_new(256 * 1024);
-/// Shorter messages need none.
-const SHORT_BYTES: usize = 16 * 1024;
-
 /// The messages of a call, as they arrive.
 pub(crate) struct Messages {
-    body: Incoming,
+    /// `None` if all messages are there.
+    body: Option<Incoming>,
     read: BytesMut,
     /// Taken for the last message, until the next one is asked for.
-    room: Option<SemaphorePermit<'static>>,
+    room: Option<Room>,
 }
 
 impl Messages {
     pub(crate) fn new(body: Incoming) -> Messages {
-        Messages { body, read: BytesMut::new(), room: None }
+        Messages { body: Some(body), read: BytesMut::new(), room: None }
+    }
+
+    /// Of a call that came another way.
+    pub(crate) fn of(messages: &[Bytes]) -> Messages {
+        let mut read = BytesMut::new();
+        read.extend(messages.iter().map(framed));
+        Messages { body: None, read, room: None }
     }
 
     /// The next message; `None` when the client has said all.
@@ -102,7 +109,8 @@ impl Messages {
             if let Some(message) = take_message(&mut self.read)? {
                 return Ok(Some(message));
             }
-            let Some(frame) = self.body.frame().await else { return self.end() };
+            let Some(body) = &mut self.body else { return self.end() };
+            let Some(frame) = body.frame().await else { return self.end() };
             let frame = frame.map_err(|_| Status::new(Code::Cancelled, "context canceled"))?;
             if let Ok(data) = frame.into_data() {
                 self.read.extend_from_slice(&data);
@@ -111,11 +119,10 @@ impl Messages {
     }
 
     fn take_room(&mut self) -> Result<(), Status> {
-        let bytes = announced(&self.read).map_or(0, |(_, bytes)| bytes);
-        if self.room.is_none() && (SHORT_BYTES..=MESSAGE_BYTES_MAX).contains(&bytes) {
-            let kib = u32::try_from(bytes.div_ceil(1024)).expect("a message has at most 2 MiB");
-            let full = |_| Status::new(Code::ResourceExhausted, "too many long messages at a time");
-            self.room = Some(ROOM.try_acquire_many(kib).map_err(full)?);
+        if let Some((_, bytes @ ..=MESSAGE_BYTES_MAX)) = announced(&self.read)
+            && self.room.is_none()
+        {
+            self.room = Some(room_for(bytes)?);
         }
         Ok(())
     }
@@ -126,6 +133,12 @@ impl Messages {
         }
         Err(Status::new(Code::Internal, "unexpected EOF"))
     }
+}
+
+/// Memory for a message, or the refusal.
+pub(crate) fn room_for(bytes: usize) -> Result<Room, Status> {
+    let full = || Status::new(Code::ResourceExhausted, "too many long messages at a time");
+    room::take(bytes).ok_or_else(full)
 }
 
 /// Whether the first message is compressed, and its length.
@@ -153,13 +166,33 @@ fn take_message(read: &mut BytesMut) -> Result<Option<Bytes>, Status> {
     Ok(Some(read.split_to(bytes).freeze()))
 }
 
+/// A message of an answer, or the status that ends it.
+pub(crate) type Part = Result<Bytes, Status>;
+
+/// The answer to a call, before it is written as gRPC or as JSON.
+pub(crate) enum Answer {
+    /// One message, or the refusal.
+    One(Part),
+    Many(mpsc::Receiver<Part>),
+}
+
+type WritePart = Box<dyn Fn(Part) -> Frame<Bytes> + Send + Sync>;
+
 /// The body of an answer: frames that are known, then those that come.
 pub(crate) struct Frames {
     known: VecDeque<Frame<Bytes>>,
-    coming: Option<mpsc::Receiver<Frame<Bytes>>>,
+    coming: Option<(mpsc::Receiver<Part>, WritePart)>,
 }
 
 impl Frames {
+    /// A body with a frame for each part of an answer.
+    pub(crate) fn coming(
+        parts: mpsc::Receiver<Part>,
+        write: impl Fn(Part) -> Frame<Bytes> + Send + Sync + 'static,
+    ) -> Frames {
+        Frames { known: VecDeque::new(), coming: Some((parts, Box::new(write))) }
+    }
+
     /// A body that is complete; an empty one ends with its headers.
     pub(crate) fn of(bytes: Bytes) -> Frames {
         let known = (!bytes.is_empty()).then(|| Frame::data(bytes));
@@ -178,8 +211,8 @@ impl Body for Frames {
         if let Some(frame) = self.known.pop_front() {
             return Poll::Ready(Some(Ok(frame)));
         }
-        let Some(coming) = &mut self.coming else { return Poll::Ready(None) };
-        Poll::Ready(ready!(coming.poll_recv(context)).map(Ok))
+        let Some((parts, write)) = &mut self.coming else { return Poll::Ready(None) };
+        Poll::Ready(ready!(parts.poll_recv(context)).map(write).map(Ok))
     }
 
     fn is_end_stream(&self) -> bool {
@@ -197,7 +230,7 @@ impl Body for Frames {
 }
 
 /// The end of an answer at which messages are put in.
-pub(crate) struct Sender(mpsc::Sender<Frame<Bytes>>);
+pub(crate) struct Sender(mpsc::Sender<Part>);
 
 /// The client no longer listens.
 #[derive(Debug)]
@@ -206,13 +239,13 @@ pub(crate) struct Gone;
 impl Sender {
     /// Sends a message, as soon as the client has read enough of what was sent before.
     pub(crate) async fn send(&self, message: &Bytes) -> Result<(), Gone> {
-        self.0.send(Frame::data(framed(message))).await.map_err(|_| Gone)
+        self.0.send(Ok(message.clone())).await.map_err(|_| Gone)
     }
 
     /// Ends the answer.
     pub(crate) async fn end(self, status: &Status) {
         // A client that is gone needs no status.
-        let _ = self.0.send(trailers(status)).await;
+        let _ = self.0.send(Err(status.clone())).await;
     }
 
     /// Waits until the client no longer listens.
@@ -242,25 +275,28 @@ fn response(body: Frames) -> Response<Frames> {
     response
 }
 
-/// The answer to a call with one message, or its refusal.
-pub(crate) fn unary(answer: Result<Bytes, Status>) -> Response<Frames> {
+/// The answer to a call, as gRPC carries it.
+pub(crate) fn respond(answer: Answer) -> Response<Frames> {
+    let frame =
+        |part: Part| part.map_or_else(|end| trailers(&end), |one| Frame::data(framed(&one)));
     match answer {
-        Ok(message) => {
-            let known = [Frame::data(framed(&message)), trailers(&Status::ok())].into();
+        Answer::One(Ok(message)) => {
+            let known = [Ok(message), Err(Status::ok())].map(frame).into();
             response(Frames { known, coming: None })
         }
-        Err(status) => {
+        Answer::One(Err(status)) => {
             let mut refusal = response(Frames::of(Bytes::new()));
             status.write(refusal.headers_mut());
             refusal
         }
+        Answer::Many(parts) => response(Frames::coming(parts, frame)),
     }
 }
 
 /// An answer of many messages.
-pub(crate) fn stream() -> (Sender, Response<Frames>) {
-    let (sender, coming) = mpsc::channel(FRAMES_MAX);
-    (Sender(sender), response(Frames { known: VecDeque::new(), coming: Some(coming) }))
+pub(crate) fn stream() -> (Sender, Answer) {
+    let (sender, parts) = mpsc::channel(FRAMES_MAX);
+    (Sender(sender), Answer::Many(parts))
 }
 
 /// How long a client waits: `grpc-timeout`, at most eight digits and a unit.

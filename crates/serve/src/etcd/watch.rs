@@ -3,23 +3,21 @@
 use std::sync::Arc;
 
 use etcd::request::{Call, CallError};
-use hyper::Response;
 use sim::engine::etcd::Command;
 use tokio::sync::mpsc;
 
 use super::{Context, answer, refused, status};
-use crate::grpc::{self, Code, Frames, Messages, Sender, Status};
+use crate::connection::Client;
+use crate::grpc::{self, Answer, Code, Messages, Sender, Status};
 use crate::host::Heard;
-use crate::ports::Client;
 
-pub(super) fn serve(
-    client: &Arc<Client>,
-    messages: Messages,
-    context: Context,
-) -> Response<Frames> {
+/// Messages that a client has not read. One that is further behind loses the stream.
+pub(super) const UNREAD_MAX: usize = 4096;
+
+pub(super) fn serve(client: &Arc<Client>, messages: Messages, context: Context) -> Answer {
     let (sender, response) = grpc::stream();
     let number = client.common.host.new_client();
-    let heard = client.common.host.listen(number);
+    let heard = client.common.host.listen(number, UNREAD_MAX);
     let client = Arc::clone(client);
     tokio::spawn(async move {
         let mut stream = Stream { client: &client, number, context, messages, heard };
@@ -77,7 +75,7 @@ impl Stream<'_> {
     fn say(&self, message: bytes::Bytes) -> Result<(), Status> {
         match Call::new("Watch/Watch", message, self.context.requires_leader) {
             Ok(call) => {
-                let command = Command::Call(call).into();
+                let command = Command::Call(call.signed(&self.client.token)).into();
                 self.client.common.host.say(self.number, self.client.node, command);
                 Ok(())
             }
