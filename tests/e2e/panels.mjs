@@ -1,7 +1,7 @@
 // What a new visitor tries first on the panels: each does what it promises, and none shows what is not so.
 
 import { check, same, until } from "./harness.mjs";
-import { picture } from "./looks.mjs";
+import { picture, show } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
 const allUp = async (visitor) => (await visitor.state()).nodes.every(({ up }) => up);

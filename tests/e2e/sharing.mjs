@@ -25,7 +25,7 @@ cluster etcd nodes=3 seed=2 latency=10ms
 /** The text that the share card offers under a name. */
 async function offered(page, name) {
   await page.locator(".share-card").getByRole("button", { name, exact: true }).click();
-  const box = page.locator(".share-card :is(input, textarea)");
+  const box = page.locator(".link-box :is(input, textarea)");
   await until(name, async () => (await box.inputValue()) !== "");
   return box.inputValue();
 }
@@ -102,7 +102,7 @@ export const sharing = [
         }
         const { event } = await visitor.state();
         await press(page.getByRole("button", { name: "Share" }));
-        const link = page.locator(".share-card input");
+        const link = page.locator(".link-box input");
         await link.waitFor();
         const address = await link.inputValue();
         const fingerprint = await visitor.call("fingerprint");
@@ -125,7 +125,7 @@ export const sharing = [
         await visitor.call("pause");
         const { event } = await visitor.state();
         await page.getByRole("button", { name: "Share" }).click();
-        await page.locator(".share-card input").waitFor();
+        await page.locator(".link-box input").waitFor();
         const link = await offered(page, "Link");
         check((await offered(page, "Markdown")).endsWith(`](${link})`), "the Markdown has the link");
         const issue = await offered(page, "Text for an issue");

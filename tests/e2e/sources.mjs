@@ -74,6 +74,7 @@ async function figures(visitor, screen) {
   await story(visitor, "figure-8", "6s");
   await reads(page, ".told", "calls the entry committed");
   await button(page, "Beside its fix").click();
+  await reads(page, ".beside", "Two runs at the same virtual time");
   await reads(page, ".beside .logs:nth-child(1)", /With the bug.*1 acknowledged.*Broken: .*R10/);
   await reads(page, ".beside .logs:nth-child(2)", /Without the bug.*0 acknowledged.*No promise is broken/);
   await page.locator(".beside .terms .applied.differs").first().waitFor();
@@ -101,7 +102,7 @@ async function samples(visitor, screen) {
   await button(page, "Boot this as a cluster").click();
   await button(page, "Stay here").click();
   same(await visitor.output("get -w /greeting").then((said) => said.trim()), "hello", "the repaired node");
-  await reads(page, ".stage .session", "watches /greeting");
+  await reads(page, ".stage .guest", "watches /greeting");
   await show(page, "Recovery");
   await button(page, "From the start").click();
   await reads(page, ".step", "the newest that can be read");

@@ -143,6 +143,19 @@ pub enum Command {
         /// Ties the reply.
         id: RequestId,
     },
+    /// Plays a cluster along that runs elsewhere; answered by [`Answer::Followed`].
+    Follow {
+        /// Ties the reply.
+        id: RequestId,
+        /// Its next actions, as a scenario whose `end` is the time up to which there are no others.
+        piece: String,
+        /// Whether the run on the stage begins to follow; otherwise it must do so already.
+        begins: bool,
+    },
+    /// That cluster is gone: the run goes on by itself.
+    Unfollow,
+    /// Gives the answer of that cluster to a line.
+    Forwarded(RequestId, Result<String, String>),
     /// Shows another run beside this one from now on, or none.
     Beside {
         /// Ties the reply.
@@ -528,6 +541,8 @@ pub enum Opening {
     },
     /// From a scenario, paused at its beginning, in memory.
     Scenario,
+    /// As the copy of a cluster that serves programs.
+    Live,
     /// From a file, in memory: every server boots from its own disk.
     File(Recovery),
     /// The same from data directories, paused.
@@ -650,6 +665,8 @@ pub enum Answer {
     Console(ConsoleAnswer),
     /// `#s1=…`
     Link(String),
+    /// The number of actions that are known of the followed cluster, and the lines to send to it.
+    Followed(usize, Vec<(RequestId, String)>),
     /// A record of a log, if it is still on the disk.
     Record(Option<Box<Piece>>),
     /// The session in short.
@@ -809,6 +826,8 @@ pub struct Span {
     pub newest: u64,
     /// … and its time.
     pub newest_ns: u64,
+    /// Whether the picture was taken on the way to another moment.
+    pub is_passing: bool,
     /// Whether the picture is of an earlier moment.
     pub is_earlier: bool,
 }

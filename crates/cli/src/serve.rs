@@ -20,7 +20,7 @@ use crate::output::Output;
 use crate::run::read_scenario;
 
 /// Arguments of `serve`.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, clap::Parser)]
 pub(crate) struct Arguments {
     /// The cluster, and what happens to it; without a file, three etcd servers
     #[arg(value_name = "FILE.scn")]
@@ -59,6 +59,14 @@ fn speed(text: &str) -> Result<f64, String> {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
+    run_with(arguments, |_| Ok(()))
+}
+
+/// Runs the cluster; `started` gets the way to it once its ports are open.
+pub(crate) fn run_with(
+    arguments: &Arguments,
+    started: impl FnOnce(Line) -> Result<(), Failure>,
+) -> Result<ExitCode, Failure> {
     let is_zookeeper = arguments.scene.map_or(arguments.zookeeper, |scene| scene.is_zookeeper);
     let scenario = match &arguments.file {
         Some(file) => read_scenario(file)?,
@@ -71,6 +79,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let (clients, record) = (arguments.clients.clone(), arguments.record.clone());
     let options = Options { scenario, address, port, clients, scene, speed, record };
     let cluster = Cluster::start(&options).map_err(|error| Failure::Usage(error.to_string()))?;
+    started(cluster.line())?;
     let mut output = Output::new();
     for Endpoint { client, node, address } in cluster.endpoints() {
         let client = client.as_ref().map_or_else(String::new, |name| format!(" {name}"));

@@ -24,6 +24,7 @@ mod guard;
 mod hand;
 mod host;
 mod http;
+mod live;
 mod peers;
 mod ports;
 mod presence;

@@ -8,7 +8,7 @@ use crate::bridge::{Bridge, Word};
 use crate::page::actions::files::use_drop;
 use crate::page::actions::reader::importer;
 use crate::page::actions::table::Possible;
-use crate::page::actions::{Actions, browser, keyboard};
+use crate::page::actions::{Actions, browser, keyboard, live};
 use crate::page::model::page::{Page, PageEvent, Worker};
 use crate::page::model::promises::Tally;
 use crate::page::model::scene::Scene;
@@ -79,6 +79,7 @@ fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -> Actions {
         match bridge {
             Ok(bridge) => {
                 let actions = Actions::new(&page, Some(bridge.clone()));
+                live::start(&actions);
                 browser::offer_api(&bridge, importer(actions.reader()));
                 actions
             }

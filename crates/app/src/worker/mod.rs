@@ -12,6 +12,7 @@
 
 pub mod journal;
 pub mod keeper;
+mod live;
 pub mod playhead;
 pub mod revive;
 pub mod run;

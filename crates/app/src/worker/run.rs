@@ -7,12 +7,13 @@ use files::report::Piece;
 use sim::console::{self, Entered};
 use sim::engine::Engine;
 use sim::link::Link;
-use sim::scenario::{Group, Node, find_verb, read_command, verbs};
+use sim::scenario::{Group, Node, Scenario, find_verb, read_command, verbs};
 use sim::timeline::{Beside, MAIN, Mark, Timeline, Wanted};
 use sim::view::{Condition, NarrationView, Query, Role, Trail, View, Viewer, Window, contents};
 use sim::world::{Guess, Performed, World};
 
 use super::journal::Journal;
+use super::live::Live;
 use super::playhead::Playhead;
 use crate::protocol::{
     Answer, BranchAct, BranchView, Caption, ConsoleAnswer, Event, Frame, NodeState, Other,
@@ -35,6 +36,9 @@ const QUIET_NS: u64 = 60_000_000_000;
 /// On the way to a stop, time in which nothing can be seen passes so many times faster.
 const QUIET_PACE: u32 = 10;
 
+/// A run that follows a cluster at its pace or faster is at most so far behind it.
+const LAG_NS: u64 = 300_000_000;
+
 /// Characters of a branch's name.
 const BRANCH_NAME_MAX: usize = 60;
 
@@ -49,6 +53,8 @@ pub struct Run {
     timeline: Timeline,
     /// The run that is shown beside this one.
     beside: Option<Beside>,
+    /// Set while the run follows a cluster elsewhere.
+    live: Option<Live>,
     viewer: Viewer,
     query: Query,
     playhead: Playhead,
@@ -112,6 +118,7 @@ impl Run {
             playhead: Playhead::at(world.now_ns(), Speed::DEFAULT),
             timeline: Timeline::new(world),
             beside: None,
+            live: None,
             viewer: Viewer::new(),
             query: Query::default(),
             playing,
@@ -347,6 +354,9 @@ impl Run {
         drive: bool,
     ) -> Option<Reply> {
         let line = addressed(self.engine(), at, line);
+        if self.forwards(id, &line) {
+            return None;
+        }
         match self.act(|world| console::enter(world, &line)) {
             Err(error) => Some((id, Err(syntax(&error)))),
             Ok(Entered::Answered(answer)) => Some((id, Ok(said(answer)))),
@@ -360,6 +370,43 @@ impl Run {
                 None
             }
         }
+    }
+
+    /// Takes the next actions of a cluster that runs elsewhere. A run that does not follow one is left alone.
+    pub fn follow(&mut self, piece: &str, begins: bool) -> Result<Answer, Refusal> {
+        if begins {
+            self.live = Some(Live::default());
+            self.play(Some(Speed { num: 1, den: 1 }));
+        }
+        let Some(live) = &mut self.live else { return Ok(Answer::Done) };
+        let answer = live.take(
+            self.timeline.newest_mut(),
+            Scenario::parse(piece).map_err(|error| syntax(&error))?,
+        );
+        let (near_ns, Speed { num, den }) =
+            (live.until_ns.saturating_sub(LAG_NS), self.playhead.speed());
+        if self.playing
+            && num >= den
+            && !self.timeline.is_earlier()
+            && self.playhead.now_ns() < near_ns
+        {
+            self.playhead.move_to(near_ns);
+        }
+        answer
+    }
+
+    /// Pauses, and follows that cluster no longer. Lines that were not sent are refused.
+    pub fn unfollow(&mut self) -> Vec<Reply> {
+        let Some(live) = self.live.take() else { return Vec::new() };
+        self.pause();
+        let refusal =
+            Refusal::NotPossible { message: "the cluster is not followed any more".to_owned() };
+        live.outbox.into_iter().map(|(id, _)| (id, Err(refusal.clone()))).collect()
+    }
+
+    /// Queues a line for the cluster that is followed; returns whether there is one.
+    pub fn forwards(&mut self, id: RequestId, line: &str) -> bool {
+        self.live.as_mut().map(|live| live.outbox.push((id, line.to_owned()))).is_some()
     }
 
     /// Records an action.
@@ -483,7 +530,12 @@ impl Run {
     /// Moves the playhead, at most to where time stops.
     fn advance(&mut self, elapsed_ns: u64) {
         let next_ns = self.shown().next_stop_ns(self.clock_ns()).filter(|_| self.to_stop);
-        let end_ns = self.question_ns().into_iter().chain(next_ns).min();
+        let end_ns = self
+            .question_ns()
+            .into_iter()
+            .chain(next_ns)
+            .chain(self.live.as_ref().map(|live| live.until_ns))
+            .min();
         self.is_quick = self.to_stop && self.shown().is_quiet();
         for _ in 0..if self.is_quick { QUIET_PACE } else { 1 } {
             self.playhead.advance(elapsed_ns);
@@ -559,6 +611,11 @@ impl Run {
     }
 
     fn is_next_due(&self) -> bool {
+        if self.live.as_ref().is_some_and(|live| self.shown().next_event_ns() > Some(live.until_ns))
+            && !self.timeline.is_earlier()
+        {
+            return false;
+        }
         match &self.goal {
             Some(goal) => self.is_ahead(goal) && self.question_before(goal).is_none(),
             None if self.playing => {
@@ -604,6 +661,7 @@ impl Run {
             first_ns: self.timeline.branch().first().now_ns(),
             newest: self.world().event(),
             newest_ns: self.world().now_ns(),
+            is_passing: self.goal.is_some(),
             is_earlier: self.timeline.is_earlier(),
         };
         Playback { playing: self.playing, speed, stalled, behind: self.behind, replaying_to, span }

@@ -8,7 +8,8 @@ use sim::timeline::Wanted;
 
 use super::run::{Reply, Run, captioned};
 use crate::protocol::{
-    Answer, Command, ConsoleLine, Event, MemoryReason, Refusal, RequestId, StorageStatus,
+    Answer, Command, ConsoleAnswer, ConsoleLine, Event, MemoryReason, Opening, Refusal, RequestId,
+    StorageStatus,
 };
 use crate::store::{Note, Slice, StoreError};
 
@@ -186,13 +187,12 @@ impl Session {
         self.is_stale = true;
         match command {
             Command::Console { id, at, line, drive } => {
-                let typed = ConsoleLine { id, at, line: line.clone(), at_ns: 0, answer: None };
-                let (reply, at_ns) = self.act(|run| run.console(id, at, line, drive));
-                if !drive {
-                    self.run.journal.typed(self.run.branch(), ConsoleLine { at_ns, ..typed });
-                }
-                self.answer(reply.into_iter().collect());
+                self.console(ConsoleLine { id, at, line, at_ns: 0, answer: None }, drive);
             }
+            Command::Follow { id, piece, begins } => self.follow(id, &piece, begins),
+            Command::Unfollow => self.unfollow(),
+            Command::Forwarded(id, answer) => self.answer(vec![(id, forwarded(answer))]),
+            Command::Perform { id, line } if self.run.forwards(id, &line) => {}
             Command::Perform { id, line } => {
                 let (reply, _) = self.act(|run| run.perform(id, &line));
                 self.answer(vec![reply]);
@@ -278,6 +278,28 @@ impl Session {
             | Command::TakeOver) => return Some(other),
         }
         None
+    }
+
+    fn console(&mut self, typed: ConsoleLine, drive: bool) {
+        let (reply, at_ns) =
+            self.act(|run| run.console(typed.id, typed.at, typed.line.clone(), drive));
+        if !drive {
+            self.run.journal.typed(self.run.branch(), ConsoleLine { at_ns, ..typed });
+        }
+        self.answer(reply.into_iter().collect());
+    }
+
+    fn follow(&mut self, id: RequestId, piece: &str, begins: bool) {
+        if begins {
+            self.say(Event::Opened(Opening::Live));
+        }
+        let followed = self.run.follow(piece, begins);
+        self.reply((id, followed));
+    }
+
+    fn unfollow(&mut self) {
+        let refused = self.run.unfollow();
+        self.answer(refused);
     }
 
     /// Does something at the moment on the stage; gives the virtual time at which it takes place.
@@ -377,6 +399,7 @@ impl Session {
 
     /// The session leaves the stage: nobody who waits is left without an answer.
     pub fn leave(&mut self) {
+        self.unfollow();
         let replies = self.run.abandon("another run was opened");
         self.reply_all(replies);
     }
@@ -461,6 +484,7 @@ impl Session {
 
     /// A session in memory is kept from now on.
     pub fn keep_from_now_on(&mut self, keeper: Keeper) {
+        self.unfollow();
         self.attempt += 1;
         self.failures = 0;
         self.keeping = Keeping::Store(Box::new(keeper));
@@ -525,4 +549,10 @@ impl Session {
         self.is_stale = true;
         self.tell_status();
     }
+}
+
+/// Turns the answer of a cluster elsewhere into that of a line.
+fn forwarded(answer: Result<String, String>) -> Result<Answer, Refusal> {
+    let output = answer.map_err(|message| Refusal::NotPossible { message })?;
+    Ok(Answer::Console(ConsoleAnswer { ok: true, output, ..ConsoleAnswer::default() }))
 }

@@ -228,6 +228,7 @@ impl Shell {
             | Command::Marks { id }
             | Command::Text { id }
             | Command::Link { id }
+            | Command::Follow { id, .. }
             | Command::Caption { id, .. }
             | Command::Record { id }
             | Command::Beside { id, .. }
@@ -258,6 +259,8 @@ impl Shell {
             | Command::Pause
             | Command::SeekTime { .. }
             | Command::NextMark
+            | Command::Forwarded(..)
+            | Command::Unfollow
             | Command::NextTurn(_)
             | Command::Newest
             | Command::Select(_) => {}

@@ -3,6 +3,7 @@
 //! A browser keeps a session under the address of the page. So the port is the same at each start
 //! unless another is asked for, and `localhost` is sent on to the one address.
 
+mod live;
 mod site;
 
 use std::net::{Ipv4Addr, SocketAddr};
@@ -10,6 +11,8 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::thread;
 
+use ::serve::Line;
+use clap::Parser as _;
 use tiny_http::{Header, Method, Request, Response, Server, StatusCode};
 
 use crate::failure::Failure;
@@ -32,27 +35,43 @@ pub(crate) struct Arguments {
     /// Serves this archive of the site instead of the page that is built in
     #[arg(long, value_name = "ARCHIVE")]
     site: Option<PathBuf>,
+    /// Also runs a cluster for your own programs, as `serve` does, and shows it in the page
+    #[arg(long)]
+    clients: bool,
+    /// Arguments of `serve` for that cluster
+    #[arg(last = true, requires = "clients", value_name = "SERVE")]
+    serve: Vec<String>,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let site = arguments.site.as_deref().map_or_else(Site::built_in, Site::read)?;
     let server = listen(arguments.port)?;
     let address = format!("http://{}/", server.server_addr());
+    if !arguments.clients {
+        announce(arguments, &address)?;
+        serve(&server, &site, &address, None);
+        return Ok(ExitCode::SUCCESS);
+    }
+    let words =
+        std::iter::once("quorarium serve").chain(arguments.serve.iter().map(String::as_str));
+    crate::serve::run_with(&crate::serve::Arguments::parse_from(words), |cluster| {
+        announce(arguments, &format!("{address}?live=1"))?;
+        thread::spawn(move || serve(&server, &site, &address, Some(&cluster)));
+        Ok(())
+    })
+}
+
+fn announce(arguments: &Arguments, address: &str) -> Result<(), Failure> {
     let mut output = Output::new();
     output.line(&format!("Quorarium {} is on {address}", env!("CARGO_PKG_VERSION")))?;
     output.line("Ctrl+C ends it; the browser keeps your session.")?;
     output.finish()?;
     if arguments.open
-        && let Err(error) = open::that_detached(&address)
+        && let Err(error) = open::that_detached(address)
     {
         eprintln!("quorarium: no browser could be started ({error}): open {address} yourself");
     }
-    thread::scope(|scope| {
-        for _ in 0..THREADS {
-            scope.spawn(|| serve(&server, &site, &address));
-        }
-    });
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 fn listen(port: u16) -> Result<Server, Failure> {
@@ -62,12 +81,29 @@ fn listen(port: u16) -> Result<Server, Failure> {
     })
 }
 
-fn serve(server: &Server, site: &Site, address: &str) {
-    for request in server.incoming_requests() {
-        let response = answer(&request, site, address);
-        // A browser that closed the connection needs no answer.
-        let _ = request.respond(response);
-    }
+fn serve(server: &Server, site: &Site, address: &str, cluster: Option<&Line>) {
+    let work = || {
+        for mut request in server.incoming_requests() {
+            let response = match cluster {
+                Some(cluster) if *request.method() == Method::Post => {
+                    let (status, text) = live::answer(&mut request, cluster, address);
+                    Response::from_string(text).with_status_code(status)
+                }
+                // In a frame, another page could lead its visitor to click on the cluster.
+                Some(_) => {
+                    answer(&request, site, address).with_header(header("X-Frame-Options", "DENY"))
+                }
+                None => answer(&request, site, address),
+            };
+            // A browser that closed the connection needs no answer.
+            let _ = request.respond(response);
+        }
+    };
+    thread::scope(|scope| {
+        for _ in 0..THREADS {
+            scope.spawn(work);
+        }
+    });
 }
 
 fn answer(request: &Request, site: &Site, address: &str) -> Response<std::io::Cursor<Vec<u8>>> {

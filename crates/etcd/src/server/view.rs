@@ -7,6 +7,7 @@ use raft::{BasicStatus, Entry, EntryId, Role, Status};
 use super::log_work::Dropped;
 use super::running::Running;
 use super::{Server, ServerConfig, State, Turn};
+use crate::lease::Lessor;
 use crate::membership::Cluster;
 use crate::mvcc::{DiskBackend, Store};
 use crate::wal::Wal;
@@ -181,6 +182,11 @@ impl<'a> View<'a> {
     /// The key-value store.
     pub fn store(self) -> Option<&'a Store<DiskBackend>> {
         self.running().map(|running| running.applier.store())
+    }
+
+    /// The leases.
+    pub fn lessor(self) -> Option<&'a Lessor> {
+        self.running().map(|running| running.applier.lessor())
     }
 
     /// The members as far as applied.

@@ -467,6 +467,15 @@ impl Clients {
         self.workloads.first_of(client).unwrap_or(CONSOLE)
     }
 
+    /// The connections on which a program has sent something, each as client and server; and whether it is a stream.
+    pub(crate) fn programs(&self) -> impl Iterator<Item = (u32, Node, bool)> {
+        let connections = self
+            .connection_free_ns
+            .keys()
+            .filter(|(client, _)| *client >= crate::scenario::PROGRAMS_MAX);
+        connections.map(|(client, node)| (*client, *node, self.streams.contains_key(client)))
+    }
+
     /// How all operations so far ended.
     pub fn operations(&self) -> Operations {
         self.operations

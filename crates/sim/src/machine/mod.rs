@@ -26,7 +26,7 @@ pub use self::clock::Rate;
 pub use self::excuse::Excuse;
 pub use self::milestone::Milestone;
 pub use self::process::{
-    Blame, Compactions, Effects, Fatal, Input, Process, Proposed, WatchSaid, Word,
+    Blame, Compactions, Effects, Fatal, Input, Leased, Process, Proposed, WatchSaid, Word,
 };
 pub use self::status::{Role, ServerStatus, Timer};
 pub use self::survivors::Survivors;

@@ -53,6 +53,11 @@ pub trait Process {
         0
     }
 
+    /// The first of the leases whose time it keeps.
+    fn leases(&self, _most: usize) -> Vec<Leased> {
+        Vec::new()
+    }
+
     /// How far its compactions have come.
     fn compactions(&self) -> Compactions {
         Compactions::default()
@@ -130,6 +135,19 @@ pub enum WatchSaid {
     Taken(usize),
     /// It listens no more.
     Close,
+}
+
+/// A lease, at the server that keeps its time.
+#[derive(Clone, Debug)]
+pub struct Leased {
+    /// Its id.
+    pub id: i64,
+    /// Its time to live in seconds.
+    pub ttl_s: u64,
+    /// When it ends, by that server's clock.
+    pub expires_ns: u64,
+    /// The first of its keys, and their number.
+    pub keys: (Vec<u8>, u64),
 }
 
 /// A proposal that became an entry.

@@ -6,7 +6,7 @@ use super::cluster::{
     ClientsView, ClusterView, Condition, Endpoint, ExpectationView, LoadView, LossView,
     MessageClass, MessageView, NodeView, OperationView, PromiseView, WatcherView,
 };
-use super::{LogView, Query, SideView, View, Window, inside, text};
+use super::{LogView, Query, SideView, View, Window, guests, inside, text};
 use crate::check::{Promise, State};
 use crate::client::{Clients, Ended, Operation, Stage, Watcher};
 use crate::engine::{Caches, RecordPlace};
@@ -219,7 +219,11 @@ fn held_until(world: &World, flight: &Flight) -> u64 {
 const CLIENT_MESSAGES: u64 = 1 << 62;
 
 fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {
-    let client = Endpoint::Client(clients.shown_as(operation.client));
+    let place = (0..).zip(clients.programs()).find(|(_, (client, ..))| *client == operation.client);
+    let client = place
+        .map_or(Endpoint::Client(clients.shown_as(operation.client)), |(place, _)| {
+            Endpoint::Program(place)
+        });
     let server = Endpoint::Node(operation.node);
     let id = CLIENT_MESSAGES + operation.request * 2;
     let message = |id, from, to, class, sent_ns, arrives_ns| MessageView {
@@ -268,6 +272,8 @@ fn clients(world: &World) -> ClientsView {
         acknowledged: operations.acknowledged,
         failed: operations.failed,
         unknown: operations.unknown,
+        programs: guests::programs(world),
+        leases: guests::leases(world),
         loads: loads(clients),
         watchers,
     }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::guests::{LeaseView, ProgramView};
 use crate::check::{State, Violation};
 use crate::client::Outcome;
 use crate::engine::Tone;
@@ -171,6 +172,8 @@ pub enum Endpoint {
     Node(Node),
     /// A client: 0 is the console, loads count from 1.
     Client(u32),
+    /// A connection of a program, by its place in [`ClientsView::programs`].
+    Program(u32),
 }
 
 /// What a message is about, for its colour and shape.
@@ -255,6 +258,10 @@ pub struct ClientsView {
     pub failed: u64,
     /// Operations that may have happened.
     pub unknown: u64,
+    /// The first connections of programs.
+    pub programs: Vec<ProgramView>,
+    /// The first leases.
+    pub leases: Vec<LeaseView>,
     /// Loads that run.
     pub loads: Vec<LoadView>,
     /// Watches of the console and of loads, oldest first; at most 64.

@@ -8,6 +8,7 @@
 mod build;
 mod cluster;
 mod directory;
+mod guests;
 mod history;
 mod inside;
 mod logs;
@@ -36,6 +37,7 @@ pub use cluster::{
 };
 pub use directory::{DirectoryView, PageUse, PagesView, SnapshotMark, TickKind, TickView};
 pub(crate) use files::report::{excerpt, whole};
+pub use guests::{LeaseView, ProgramView};
 pub use history::{
     ChangeView, CompactionStage, CompactionView, Fate, HistoryView, KeyHistory, RoomView,
 };

@@ -88,6 +88,7 @@ pub enum SessionClient {
     Console,
     /// The load of this number.
     Load(u32),
+
     /// The client with this name after `as`.
     Named(String),
 }

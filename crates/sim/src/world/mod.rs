@@ -179,6 +179,11 @@ impl World {
         self.give(Given { event: self.event, at_ns, action })
     }
 
+    /// Does something at the time at which another world did it; earlier moments do it again on their way.
+    pub fn perform_at(&mut self, at_ns: u64, action: Action) {
+        self.give(Given { event: self.event, at_ns, action });
+    }
+
     fn give(&mut self, given: Given) -> Performed {
         let at_ns = given.at_ns;
         let action = self.schedule(at_ns, given.action.clone(), 0);

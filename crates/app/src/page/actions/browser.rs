@@ -25,7 +25,7 @@ const DRAFT_KEY: &str = "quorarium-scenario";
 /// Element of the console that has the prompt.
 pub(crate) const PROMPT: &str = "prompt";
 
-fn window() -> Window {
+pub(super) fn window() -> Window {
     web_sys::window().expect("the page runs in a window")
 }
 
@@ -45,8 +45,13 @@ pub(crate) fn link() -> Option<String> {
 
 /// Returns whether the page is a part of another one (`?embed=1`): then it shows the run alone and stores nothing.
 pub(crate) fn is_embedded() -> bool {
+    has_parameter("embed=1")
+}
+
+/// Returns whether the address has this among its parameters.
+pub(super) fn has_parameter(wanted: &str) -> bool {
     let search = window().location().search().unwrap_or_default();
-    search.trim_start_matches('?').split('&').any(|parameter| parameter == "embed=1")
+    search.trim_start_matches('?').split('&').any(|parameter| parameter == wanted)
 }
 
 /// Returns the address of the same run in a page of its own.
@@ -60,7 +65,8 @@ pub(crate) fn full_address() -> String {
 pub(crate) fn address_of(hash: &str) -> String {
     let address = window().location().href().unwrap_or_default();
     let before = address.split('#').next().unwrap_or_default();
-    format!("{before}{hash}")
+    // A link leads to a run of its own, not to the cluster that this page may follow.
+    format!("{}{hash}", before.trim_end_matches("?live=1"))
 }
 
 /// Puts a text into the clipboard; returns whether that worked.

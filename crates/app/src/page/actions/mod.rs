@@ -6,6 +6,7 @@
 pub(crate) mod browser;
 pub(crate) mod files;
 pub(crate) mod keyboard;
+pub(crate) mod live;
 pub(crate) mod reader;
 pub(crate) mod scenarios;
 pub(crate) mod searcher;

@@ -28,11 +28,17 @@ pub(crate) fn go(actions: &Actions, place: usize, is_playing: bool) {
     actions.dispatch(PageEvent::Led(place, event));
     actions.dispatch(PageEvent::Walking(is_playing));
     show(actions, passed);
-    let (actions, there) = (actions.clone(), actions.request(|id| Command::Seek { id, event }));
+    // Stages can share an event, and to go there again would replay the way to it.
+    let is_there = actions.page().scene.as_ref().is_some_and(|scene| scene.stands_at(event));
+    let going = (!is_there).then(|| actions.request(|id| Command::Seek { id, event }));
+    let actions = actions.clone();
     spawn_local(async move {
-        if there.await.is_ok()
-            && let Ok(Answer::Record(record)) = actions.request(|id| Command::Record { id }).await
+        if let Some(going) = going
+            && going.await.is_err()
         {
+            return;
+        }
+        if let Ok(Answer::Record(record)) = actions.request(|id| Command::Record { id }).await {
             actions.dispatch(PageEvent::Record(record));
         }
     });

@@ -470,6 +470,8 @@ impl Page {
             self.inspected = Inspected::new(self.inspected.tab);
             self.said_event = 0;
             self.walk = Walk::default();
+            // The tour would tell a visitor to break what programs depend on, and that acts begin branches.
+            self.seen.enough |= opening == Opening::Live;
             self.violations_read = 0;
             // The curve is drawn over a run that has gone.
             self.search = None;
@@ -512,9 +514,7 @@ impl Page {
         if self.inspected.is_led && runs(&scene) && !self.scene.as_ref().is_some_and(runs) {
             self.inspected.release();
         }
-        if let Some(before) = &self.scene {
-            self.walk.follow(before, &scene);
-        }
+        self.walk.follow(&scene);
         self.say(&scene);
         self.learn_names(&scene);
         self.follow_story(&scene);
@@ -575,6 +575,7 @@ impl Page {
     /// Walks to a stage. Its caption takes the place of the notice about how the session began.
     fn led(&mut self, place: usize, event: u64) {
         (self.inspected.is_led, self.walk.chosen) = (true, Some((place, event)));
+        self.walk.has_arrived = false;
         self.opening.take_if(|opening| *opening != Opening::Fresh);
     }
 

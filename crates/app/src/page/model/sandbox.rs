@@ -124,6 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
+
     fn calls_end_as_those_of_the_go_type() {
         use Returned::{Error, Nil};
         let panic = |message: &str| Error(StorageError::Broken(message.to_owned()));

@@ -122,6 +122,11 @@ impl Scene {
         self.nodes.iter().find(|view| view.node == node)
     }
 
+    /// Returns whether time stands at an event.
+    pub(crate) fn stands_at(&self, event: u64) -> bool {
+        self.event == event && !self.playback.playing && !self.playback.span.is_passing
+    }
+
     /// Returns whether all servers hear each other, without loss and delay.
     pub(crate) fn is_whole(&self) -> bool {
         self.groups.len() < 2 && self.rules.is_empty()

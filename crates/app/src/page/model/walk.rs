@@ -12,6 +12,8 @@ use super::trail::{Passed, Stage, beside, looked_at, stages_at};
 pub(crate) struct Walk {
     /// The stage, by its place, and its event.
     pub(crate) chosen: Option<(usize, u64)>,
+    /// Whether that event has been shown.
+    pub(crate) has_arrived: bool,
     /// Whether the walk goes on by itself.
     pub(crate) is_playing: bool,
     /// The request's record in the log, once the worker has found it.
@@ -49,11 +51,10 @@ impl Walk {
     }
 
     /// Ends the walk when the visitor leaves its moment in another way.
-    pub(crate) fn follow(&mut self, before: &Scene, now: &Scene) {
-        let is_there = |scene: &Scene| {
-            !scene.playback.playing && self.chosen.is_some_and(|(_, event)| event == scene.event)
-        };
-        if is_there(before) && !is_there(now) {
+    pub(crate) fn follow(&mut self, scene: &Scene) {
+        if self.chosen.is_some_and(|(_, event)| scene.stands_at(event)) {
+            self.has_arrived = true;
+        } else if self.has_arrived && !scene.playback.span.is_passing {
             *self = Walk::default();
         }
     }

@@ -96,11 +96,12 @@ fn opening(actions: &Actions, opening: &Opening, visiting: bool) -> Html {
         Opening::Fresh
         | Opening::Link { .. }
         | Opening::Scenario
+        | Opening::Live
         | Opening::Directories(_)
         | Opening::Waiting => "plain",
     };
     let acts = html! {
-        if visiting {
+        if visiting && *opening != Opening::Live {
             { act(actions, words::BACK_TO_MINE, false, |actions| { actions.ask(|id| Command::Return { id }); }) }
             { act(actions, words::KEEP_IT, false, keep) }
             if matches!(opening, Opening::Directories(booted) if booted.is_short) {

@@ -12,7 +12,7 @@ pub(crate) const PUT_DOWN: &str = "Let it go on";
 pub(crate) fn way(from: Endpoint, to: Endpoint, term: u64) -> String {
     let name = |end| match end {
         Endpoint::Node(node) => node.to_string(),
-        Endpoint::Client(_) => "client".to_owned(),
+        Endpoint::Client(_) | Endpoint::Program(_) => "client".to_owned(),
     };
     let term = if term == 0 { String::new() } else { format!(", term {term}") };
     format!(" {} → {}{term} ", name(from), name(to))

@@ -4,6 +4,7 @@
 mod actions;
 mod directory;
 mod engine;
+mod guests;
 mod logs;
 mod message;
 mod pictures;
@@ -32,6 +33,7 @@ use crate::protocol::{BranchView, MemoryReason, Opening, Recovery, StorageStatus
 pub(crate) use actions::*;
 pub(crate) use directory::*;
 pub(crate) use engine::EngineText;
+pub(crate) use guests::*;
 pub(crate) use logs::*;
 pub(crate) use message::*;
 pub(crate) use pictures::*;
@@ -391,7 +393,8 @@ pub(crate) fn opening(opening: &Opening) -> Option<String> {
         Opening::Link { differs: true, .. } => Some(
             "A shared run, but another version of the engine made it: this replay differs from what was shared.".into(),
         ),
-        Opening::Scenario => {
+        Opening::Live => Some(LIVE.into()),
+Opening::Scenario => {
             Some("This is a scenario. Your own session is not changed.".into())
         }
         Opening::LinkRefused { message } => Some(format!("The link cannot be opened: {message}")),
@@ -603,6 +606,7 @@ pub(crate) fn session_client(client: &SessionClient) -> String {
     match client {
         SessionClient::Console => CONSOLE_TAG.to_owned(),
         SessionClient::Load(number) => load(*number),
+
         SessionClient::Named(name) => name.clone(),
     }
 }

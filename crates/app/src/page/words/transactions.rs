@@ -1,6 +1,6 @@
 //! What is said beside the pictures of ZooKeeper's transactions, files, tree and sessions, with the names of its source.
 
-use sim::view::{QueueView, RebuiltTree, SegmentView, SessionView};
+use sim::view::{QueueView, RebuiltTree, SegmentView};
 
 use super::quantity::{count, size};
 
@@ -48,23 +48,4 @@ pub(crate) fn tree_facts(tree: &RebuiltTree) -> [(&'static str, String); 4] {
         ("nodes", count(tree.nodes)),
         ("sessions", count(tree.sessions)),
     ]
-}
-
-/// Says in short lines what ends with a session.
-pub(crate) fn session_holds(session: &SessionView) -> Vec<String> {
-    let line = |verb: &str, path: &str, total: u64| {
-        let more = if total > 1 { format!(" +{}", total - 1) } else { String::new() };
-        format!("{verb} {}{more}", shortened(path, 12))
-    };
-    let owns = session.ephemerals.first().map(|path| line("owns", path, session.ephemerals_total));
-    let watches =
-        session.watches.first().map(|(path, _)| line("watches", path, session.watches_total));
-    owns.into_iter().chain(watches).collect()
-}
-
-/// Cuts a text to a number of characters.
-pub(crate) fn shortened(text: &str, most: usize) -> String {
-    text.char_indices()
-        .nth(most)
-        .map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
 }

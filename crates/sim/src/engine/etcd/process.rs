@@ -25,7 +25,7 @@ use crate::bugs::Toggle;
 use crate::client::CONSOLE;
 use crate::engine::{self, AnswerBody, ServerEvent, Site};
 use crate::machine::{
-    Answer, Blame, Certainty, Compactions, Effects, Fatal, Input, Process, Proposed, Role,
+    Answer, Blame, Certainty, Compactions, Effects, Fatal, Input, Leased, Process, Proposed, Role,
     ServerStatus, Start, Timer, WatchSaid, Word,
 };
 use crate::rng::Stream;
@@ -329,6 +329,23 @@ impl Process for Server {
     fn turns(&self) -> u64 {
         let view = self.etcd.view();
         view.turns().last().map_or(0, |turn| 2 * turn.number - u64::from(view.is_syncing()))
+    }
+
+    fn leases(&self, most: usize) -> Vec<Leased> {
+        let Some(lessor) = self.etcd.view().lessor() else { return Vec::new() };
+        let leases = lessor.leases().take(most).filter_map(|(id, lease)| {
+            let keys = (
+                lease.keys.iter().next().map(|key| key.to_vec()).unwrap_or_default(),
+                lease.keys.len() as u64,
+            );
+            Some(Leased {
+                id,
+                ttl_s: lease.ttl.unsigned_abs(),
+                expires_ns: lessor.expires_ns(id)?,
+                keys,
+            })
+        });
+        leases.collect()
     }
 
     fn compactions(&self) -> Compactions {

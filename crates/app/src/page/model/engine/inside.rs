@@ -94,10 +94,10 @@ impl Inside {
     }
 
     /// Returns the sessions of its clients, where an engine has such.
-    pub(crate) fn sessions(&self) -> &[SessionView] {
+    pub(crate) fn sessions(&self) -> Option<&[SessionView]> {
         match self {
-            Inside::Etcd(_) => &[],
-            Inside::Zookeeper(zookeeper) => &zookeeper.sessions.shown,
+            Inside::Etcd(_) => None,
+            Inside::Zookeeper(zookeeper) => Some(&zookeeper.sessions.shown),
         }
     }
 
@@ -124,7 +124,7 @@ impl Inside {
 
     /// Finds a client with a name whose session owns something that ends with it.
     pub(crate) fn ephemeral_owner(&self) -> Option<&str> {
-        self.sessions().iter().find_map(|session| match &session.client {
+        self.sessions()?.iter().find_map(|session| match &session.client {
             Some(SessionClient::Named(name)) if session.is_connected => {
                 Some(name.as_str()).filter(|_| session.ephemerals_total > 0)
             }

@@ -113,12 +113,12 @@ fn Shared(props: &Props) -> Html {
     };
     html! {
         <>
-            { caption(&actions, &link) }
             <div class="sides" role="group" aria-label={words::SHARE_TITLE}>{ for Form::ALL.into_iter().map(choice) }</div>
             <div class="link-box">
                 { shown(*form, text) }
                 <button class="strong" onclick={copy}>{ if is_copied { words::COPIED } else { words::COPY } }</button>
             </div>
+            { caption(&actions, &link) }
             if props.copied == Some(false) { <p role="status">{ words::SHARE_BY_HAND }</p> }
         </>
     }

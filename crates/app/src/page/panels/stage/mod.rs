@@ -4,6 +4,7 @@ mod acts;
 mod beside;
 mod clients;
 mod extent;
+mod guests;
 mod hint;
 mod links;
 mod message;
@@ -12,7 +13,6 @@ mod moving;
 mod narration;
 mod node;
 mod ring;
-mod sessions;
 mod walk;
 mod welcome;
 
@@ -88,7 +88,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let servers = props.scene.nodes.len();
     let ring = use_memo((servers, extent), |(servers, extent)| Ring::new(*servers, *extent));
     let selected = props.selected.and_then(|node| props.scene.node(node)).cloned();
-    let sessions = props.scene.server.as_ref().map_or(&[][..], |depth| depth.inside.sessions());
+
     html! {
         <section class="stage" aria-label={words::STAGE}>
             { said(&actions, engine, props) }
@@ -96,7 +96,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
             <svg ref={place} onclick={picking(&actions)} viewBox={format!("0 0 {} {}", extent.width, extent.height)} class={classes!((servers > MANY).then_some("many"))} aria-hidden={(servers == 0).then_some("true")}>
                 <Links ring={ring.clone()} groups={props.scene.groups.clone()} />
                 <Clients ring={ring.clone()} clients={props.scene.clients.clone()} />
-                { sessions::sessions(&ring, extent, sessions) }
+                { guests::guests(&ring, &props.scene) }
                 if props.is_first_look { { welcome::labels(&ring, &props.scene.nodes) } }
                 <Moving ring={ring.clone()} motion={props.motion.clone()}
                     nodes={props.scene.nodes.clone()} tick_ns={props.scene.tick_ns}>

@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use ordered::Map;
-use sim::scenario::Node;
+
 use sim::view::{Endpoint, NodeView, Timer};
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
@@ -235,22 +235,29 @@ impl Easel {
 fn way(ring: &Ring, from: Endpoint, to: Endpoint) -> Option<(Point, Point)> {
     match (from, to) {
         (Endpoint::Node(from), Endpoint::Node(to)) => ring.lane(from.index(), to.index()),
-        (Endpoint::Client(client), Endpoint::Node(Node(_))) => {
-            let to = server(to)?;
-            Some((ring.client(client), ring.rim(to, ring.client(client))?))
+        (client, Endpoint::Node(node)) => {
+            let tag = tag(ring, client)?;
+            Some((tag, ring.rim(node.index(), tag)?))
         }
-        (Endpoint::Node(Node(_)), Endpoint::Client(client)) => {
-            let from = server(from)?;
-            Some((ring.rim(from, ring.client(client))?, ring.client(client)))
+        (_, client) => {
+            let tag = tag(ring, client)?;
+            Some((ring.rim(server(from)?, tag)?, tag))
         }
-        (Endpoint::Client(_), Endpoint::Client(_)) => None,
+    }
+}
+
+fn tag(ring: &Ring, endpoint: Endpoint) -> Option<Point> {
+    match endpoint {
+        Endpoint::Client(client) => Some(ring.client(client)),
+        Endpoint::Program(row) => Some(ring.guest(row)),
+        Endpoint::Node(_) => None,
     }
 }
 
 fn server(endpoint: Endpoint) -> Option<usize> {
     match endpoint {
         Endpoint::Node(node) => Some(node.index()),
-        Endpoint::Client(_) => None,
+        Endpoint::Client(_) | Endpoint::Program(_) => None,
     }
 }
 

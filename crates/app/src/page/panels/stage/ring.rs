@@ -127,6 +127,9 @@ const HALO: f64 = 12.0;
 /// The extent of a client's tag.
 const TAG: Extent = Extent { width: 60.0, height: 22.0 };
 
+/// The same with two lines below it.
+pub(super) const GUEST: Extent = Extent { width: 100.0, height: 56.0 };
+
 impl Ring {
     /// Places `servers` servers: as much of each as can be read, on discs as large as that allows.
     pub(crate) fn new(servers: usize, stage: Extent) -> Ring {
@@ -207,6 +210,23 @@ impl Ring {
                 }
             }
         }
+    }
+
+    /// Where the guest of a row stands: below the console, and on top of each other where the stage ends.
+    pub(crate) fn guest(&self, row: u32) -> Point {
+        let console = self.client(0);
+        Point {
+            y: (console.y + GUEST.height * f64::from(row + 1)).min(self.stage.height),
+            ..console
+        }
+    }
+
+    /// Whether a guest's tag and the lines below it are on the stage, and clear of all servers.
+    pub(crate) fn has_room(&self, at: Point) -> bool {
+        let inwards = (self.stage.width / 2.0 - at.x).signum() * (GUEST.width - TAG.width) / 2.0;
+        let middle = Point { x: at.x + inwards, y: at.y + (GUEST.height - TAG.height) / 2.0 };
+        middle.y + GUEST.height / 2.0 <= self.stage.height
+            && self.is_clear_of(Area::new(middle, GUEST))
     }
 
     /// The place on a server's rim that faces a point.

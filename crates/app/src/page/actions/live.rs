@@ -1,0 +1,73 @@
+//! `?live=1`: the page follows the cluster of `quorarium lab --clients`. It carries that cluster's actions to the
+//! worker, and the visitor's lines back.
+
+use std::time::Duration;
+
+use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+use web_sys::{RequestInit, Response};
+
+use crate::page::model::page::PageEvent;
+use crate::page::words;
+use crate::protocol::{Answer, Command, Refusal};
+
+use super::{Actions, browser};
+
+/// Time between two requests for actions.
+const EVERY: Duration = Duration::from_millis(80);
+
+/// Begins to follow, if the address says so.
+pub(crate) fn start(actions: &Actions) {
+    if !browser::has_parameter("live=1") {
+        return;
+    }
+    let actions = actions.clone();
+    spawn_local(async move {
+        if let Err(why) = follow(&actions).await {
+            actions.send(Command::Unfollow);
+            actions.dispatch(PageEvent::OpeningRead);
+            actions.dispatch(PageEvent::Refused(words::not_followed(&why)));
+        }
+    });
+}
+
+/// Follows until another run is on the stage.
+async fn follow(actions: &Actions) -> Result<(), String> {
+    let refused = |refusal: Refusal| refusal.to_string();
+    let (mut piece, mut begins) = (post("live", "0").await?, true);
+    // The lines of the cluster are those without a time.
+    let text = piece
+        .split_inclusive('\n')
+        .take_while(|line| line.starts_with(char::is_alphabetic))
+        .collect();
+    actions.request(|id| Command::Load { id, text }).await.map_err(refused)?;
+    while let Answer::Followed(known, lines) =
+        actions.request(|id| Command::Follow { id, piece, begins }).await.map_err(refused)?
+    {
+        for (id, line) in lines {
+            let actions = actions.clone();
+            spawn_local(
+                async move { actions.send(Command::Forwarded(id, post("do", &line).await)) },
+            );
+        }
+        yew::platform::time::sleep(EVERY).await;
+        (piece, begins) = (post("live", &known.to_string()).await?, false);
+    }
+    Ok(())
+}
+
+async fn post(path: &str, body: &str) -> Result<String, String> {
+    let request = RequestInit::new();
+    request.set_method("POST");
+    request.set_body(&body.into());
+    let answer = async {
+        let response = browser::window().fetch_with_str_and_init(path, &request);
+        let response: Response = JsFuture::from(response).await?.dyn_into()?;
+        Ok::<_, JsValue>((response.status(), JsFuture::from(response.text()?).await?.as_string()))
+    };
+    match answer.await {
+        Ok((200, Some(text))) => Ok(text),
+        Ok((400 | 403 | 409, Some(why))) => Err(why),
+        Ok(_) | Err(_) => Err(words::NO_LAB.to_owned()),
+    }
+}

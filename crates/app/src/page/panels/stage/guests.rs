@@ -1,0 +1,97 @@
+//! Sessions, connections of programs and leases on the stage: a tag with the time that is left, a line to its server,
+//! and what it holds. As many are drawn as there is room for.
+
+use sim::scenario::Node;
+use sim::view::{LeaseView, ProgramView, SessionClient, SessionView};
+use yew::prelude::*;
+
+use crate::page::model::scene::Scene;
+use crate::page::words;
+
+use super::ring::{GUEST, Point, Ring};
+use super::welcome::lines;
+
+#[derive(Default)]
+struct Guest {
+    name: String,
+    holds: Vec<String>,
+    server: Option<Node>,
+    /// The time that is left, and all of it.
+    time: (u64, u64),
+    is_gone: bool,
+}
+
+/// Draws clients below the console, and leases below the loads. Where clients have sessions, these stand for their
+/// connections.
+pub(super) fn guests(ring: &Ring, scene: &Scene) -> Html {
+    let (mut all, mut rows) = (Vec::new(), (0..).map(|row| ring.guest(row)));
+    if let Some((depth, sessions)) =
+        scene.server.as_ref().and_then(|depth| Some((depth, depth.inside.sessions()?)))
+    {
+        for one in sessions.iter().filter(|one| !matches!(one.client, Some(SessionClient::Load(_))))
+        {
+            let at = if one.client == Some(SessionClient::Console) {
+                Some(ring.client(0))
+            } else {
+                rows.next()
+            };
+            all.extend(at.map(|at| (at, session(one, depth.node))));
+        }
+    } else {
+        all.extend(rows.zip(scene.clients.programs.iter().map(program)));
+    }
+    let first =
+        ring.client(scene.clients.loads.iter().map(|load| load.client).max().unwrap_or(0) + 1);
+    let rows = (0..).map(|row| Point { y: first.y + GUEST.height * f64::from(row), ..first });
+    all.extend(rows.zip(scene.clients.leases.iter().map(lease)));
+    all.iter()
+        .filter(|(at, _)| ring.has_room(*at))
+        .map(|(at, guest)| tag(ring, *at, guest))
+        .collect()
+}
+
+fn session(session: &SessionView, server: Node) -> Guest {
+    Guest {
+        name: session
+            .client
+            .as_ref()
+            .map_or_else(|| words::id_end(session.id), words::session_client),
+        holds: words::session_holds(session),
+        server: Some(server),
+        time: (session.left_ms, session.timeout_ms),
+        is_gone: !session.is_connected,
+    }
+}
+
+fn program(program: &ProgramView) -> Guest {
+    Guest {
+        name: words::program(program.number),
+        holds: words::program_does(program),
+        server: Some(program.node),
+        ..Guest::default()
+    }
+}
+
+fn lease(lease: &LeaseView) -> Guest {
+    Guest {
+        name: words::id_end(lease.id),
+        holds: words::lease_holds(lease),
+        time: (lease.left_ms, lease.ttl_ms),
+        ..Guest::default()
+    }
+}
+
+fn tag(ring: &Ring, at: Point, guest: &Guest) -> Html {
+    let (left, whole) = guest.time;
+    let server = guest.server.and_then(|node| ring.rim(node.index(), at));
+    let (class, x) = if server.is_some() { ("label", -30.0) } else { ("label end", 30.0) };
+    html! {
+        <g class={if guest.is_gone { "client guest gone" } else { "client guest" }} transform={format!("translate({:.1} {:.1})", at.x, at.y)}>
+            <path class="line" d={server.map(|server| format!("M30 0L{:.1} {:.1}", server.x - at.x, server.y - at.y))} />
+            <rect x="-30" y="-11" width="60" height="22" rx="4" />
+            <path class="left" d={format!("M-28 9h{}", 56 * left.min(whole) / whole.max(1))} />
+            <text>{ words::shortened(&guest.name, 10) }</text>
+            { lines(class, Point { x, y: 22.0 }, &guest.holds) }
+        </g>
+    }
+}

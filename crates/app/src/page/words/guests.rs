@@ -1,0 +1,57 @@
+//! Words of a cluster that serves programs, and of the tags of connections, sessions and leases on the stage.
+
+use sim::view::{LeaseView, ProgramView, SessionView};
+
+pub(crate) const LIVE: &str = "This is the cluster on your ports. What you do to it happens there, now. Pausing and going back only change what you see.";
+pub(crate) const NO_LAB: &str = "no quorarium lab --clients answers at this address";
+
+/// Says why the page has stopped following.
+pub(crate) fn not_followed(why: &str) -> String {
+    format!(
+        "The page does not follow the cluster: {why}. What you do from here on happens in this tab alone."
+    )
+}
+
+/// Names a connection as the recording does.
+pub(crate) fn program(number: u32) -> String {
+    format!("client {number}")
+}
+
+/// Says what a connection is used for.
+pub(crate) fn program_does(program: &ProgramView) -> Vec<String> {
+    let request = program.request.as_deref().or(program.is_stream.then_some("watches"));
+    request.map(|request| shortened(request, 20)).into_iter().collect()
+}
+
+/// Names a session or a lease by the end of its id.
+pub(crate) fn id_end(id: i64) -> String {
+    format!("…{:04x}", id & 0xffff)
+}
+
+/// Says how long a lease lasts, and what ends with it.
+pub(crate) fn lease_holds(
+    LeaseView { left_ms, keys: (key, total), .. }: &LeaseView,
+) -> Vec<String> {
+    let left = format!("lease, {} s left", left_ms.div_ceil(1_000));
+    [left].into_iter().chain((*total > 0).then(|| holds("owns", key, *total))).collect()
+}
+
+/// Says what ends with a session.
+pub(crate) fn session_holds(session: &SessionView) -> Vec<String> {
+    let owns = session.ephemerals.first().map(|path| holds("owns", path, session.ephemerals_total));
+    let watches =
+        session.watches.first().map(|(path, _)| holds("watches", path, session.watches_total));
+    owns.into_iter().chain(watches).collect()
+}
+
+fn holds(verb: &str, first: &str, total: u64) -> String {
+    let more = if total > 1 { format!(" +{}", total - 1) } else { String::new() };
+    format!("{verb} {}{more}", shortened(first, 12))
+}
+
+/// Cuts a text to a number of characters.
+pub(crate) fn shortened(text: &str, most: usize) -> String {
+    text.char_indices()
+        .nth(most)
+        .map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+}
