@@ -22,6 +22,11 @@ impl Clients {
         (stream, arrives_ns)
     }
 
+    /// When the last thing that a client has sent to a server arrives there.
+    pub(crate) fn last_arrival_ns(&self, client: u32, node: Node) -> u64 {
+        self.connection_free_ns.get(&(client, node)).copied().unwrap_or(0)
+    }
+
     /// The client of a stream, and the server.
     pub(crate) fn stream_owner(&self, stream: u64) -> Option<(u32, Node)> {
         let found = self.streams.iter().find(|(_, (one, _))| *one == stream);

@@ -133,7 +133,9 @@ impl World {
         }
         if let Some((stream, node)) = self.clients.close_stream(client) {
             let said = WatchSaid::Close;
-            self.queue.push(self.now_ns + 1, Due::WatchArrival { stream, node, said });
+            // The end of a connection does not overtake what was sent on it.
+            let last_ns = self.clients.last_arrival_ns(client, node).max(self.now_ns);
+            self.queue.push(last_ns + 1, Due::WatchArrival { stream, node, said });
         }
         self.clients.forget_connections(client);
     }
