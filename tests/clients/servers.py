@@ -15,7 +15,7 @@ def real(engine):
     if engine == "etcd":
         return running(engine, ["etcd"], "")
     main = "org.apache.zookeeper.server.ZooKeeperServerMain"
-    settings = "dataDir=. clientPortAddress=127.0.0.1 clientPort=2181 tickTime=2000"
+    settings = "dataDir=data clientPortAddress=127.0.0.1 clientPort=2181 tickTime=2000"
     settings += " admin.enableServer=false 4lw.commands.whitelist=*"
     command = ["java", "-cp", "/usr/share/java/zookeeper.jar", main, "settings"]
     return running(engine, command, settings.replace(" ", "\n"))

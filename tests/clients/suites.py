@@ -37,9 +37,13 @@ SUITES = {
         "TestClientConstructor TestSSLClient TestReconfig TestReadOnlyMode update_host_list request_queuing",
     ),
     "aiozk": Suite(
-        "zookeeper", "0.32.0", "pytest-asyncio", "--asyncio-mode=auto aiozk/test", "test_connection.py test_session.py"
+        "zookeeper",
+        "0.32.0",
+        "pytest-asyncio",
+        "-o addopts= --asyncio-mode=auto aiozk/test",
+        "test_connection.py test_session.py",
     ),
-    "etcd3": Suite("etcd", "0.12.0", "protobuf<3.21 tenacity<8.1 hypothesis mock", "tests", "serializable"),
+    "etcd3": Suite("etcd", "0.12.0", "protobuf<3.21 tenacity<7 hypothesis<6 mock", "tests", "serializable"),
     "aetcd": Suite("etcd", "1.0.0", "pytest-asyncio pytest-cov pytest-mock", "tests/integration", "serializable"),
     "etcd3gw": Suite("etcd", "2.8.0", "oslotest", "etcd3gw/tests/test_etcd3gw.py"),
 }
@@ -67,6 +71,8 @@ def run(source, suite, side, server):
     variables = {"PATH": os.environ["PATH"], "PYTHONPATH": HERE, "ZK_HOST": "127.0.0.1", "TEST_ETCD_VERSION": "v3.4.23"}
     with server, open(source / f"{side}.log", "w") as log:
         subprocess.call(pytest + suite.arguments.split(), cwd=source, env=variables, stdout=log, stderr=log)
+    if not report.exists():
+        sys.exit(f"pytest did not start: see {log.name}")
     cases = [case for case in ElementTree.parse(report).iter("testcase") if case.find("skipped") is None]
     return {f"{case.get('classname')}.{case.get('name')}": len(case) == 0 for case in cases}
 

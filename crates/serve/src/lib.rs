@@ -273,7 +273,12 @@ fn begun(scenario: &Scenario) -> World {
 
 /// Serves the hand, a connection after the other in tasks of their own.
 async fn take_lines(listener: TcpListener, host: Host, doors: Doors) {
-    while let Ok((stream, _)) = listener.accept().await {
+    loop {
+        let Ok((stream, _)) = listener.accept().await else {
+            // Clients may have taken all file descriptors for a while.
+            tokio::time::sleep(ports::RETRY).await;
+            continue;
+        };
         let (host, doors) = (host.clone(), doors.clone());
         let service = service_fn(move |request| {
             let (host, doors) = (host.clone(), doors.clone());

@@ -26,7 +26,7 @@ use crate::zookeeper::Traffic;
 pub(crate) const CONNECTIONS_MAX: usize = 1000;
 const BACKLOG: u32 = 1024;
 /// A port that another program took while its server was down is tried again after so long.
-const RETRY: Duration = Duration::from_millis(200);
+pub(crate) const RETRY: Duration = Duration::from_millis(200);
 
 /// What is spoken on the ports.
 #[derive(Clone)]

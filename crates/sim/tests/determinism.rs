@@ -53,6 +53,12 @@ cluster etcd nodes=5 seed=18446744073709551615 tick=50ms latency=500us..7ms sync
 expect leader within 5s
 ";
 
+/// What `quorarium serve` recorded of real clients, each with a crash in the middle.
+const RECORDINGS: [(&str, &str); 2] = [
+    ("zkcli", include_str!("recordings/zkcli.scn")),
+    ("etcdctl-auth", include_str!("recordings/etcdctl-auth.scn")),
+];
+
 /// Names and texts.
 type Texts = Vec<(String, String)>;
 
@@ -125,6 +131,7 @@ fn shown(name: &str, scenario: &Scenario) -> Shown {
 static RUNS: LazyLock<Vec<Shown>> = LazyLock::new(|| {
     let mut texts = offered();
     texts.push(("everything".to_owned(), EVERYTHING.to_owned()));
+    texts.extend(RECORDINGS.map(|(name, text)| (name.to_owned(), text.to_owned())));
     let mut runs = each(texts, |name, text| shown(name, &parsed(text)));
     runs.sort_by(|one, other| one.name.cmp(&other.name));
     runs

@@ -41,7 +41,7 @@ pub(crate) struct Play {
     deed_bytes: usize,
     mark: Option<Moment>,
     /// The line of the first step, once it is entered.
-    pending: Option<Pending>,
+    pending: Option<(String, Pending)>,
     tries: u32,
     resumes_ns: u64,
     failure: Option<String>,
@@ -102,11 +102,11 @@ impl Play {
     /// Gives whether the step is done.
     fn take(&mut self, step: &Step, world: &mut World) -> bool {
         match step {
-            Step::Enter(line) => return self.enter(&line(world), world),
+            Step::Enter(line) => return self.enter(line, world),
             Step::Until(is_so) => return is_so(world),
             Step::Wait(ns) => self.resumes_ns = world.now_ns() + ns,
             Step::Require(is_so) if !is_so(world) => {
-                self.enter("heal", world);
+                self.enter(&|_| "heal".to_owned(), world);
                 *self = Play::new(self.scene);
             }
             Step::Say(words) => eprintln!("scene: {words}"),
@@ -116,10 +116,16 @@ impl Play {
         true
     }
 
-    fn enter(&mut self, line: &str, world: &mut World) -> bool {
-        let pending = self.pending.get_or_insert_with(|| Pending::enter(line, world));
-        let Some(answer) = pending.answer(world) else { return false };
-        self.pending = None;
+    fn enter(&mut self, line: &dyn Fn(&World) -> String, world: &mut World) -> bool {
+        let (line, pending) = self.pending.take().unwrap_or_else(|| {
+            let line = line(world);
+            let pending = Pending::enter(&line, world);
+            (line, pending)
+        });
+        let Some(answer) = pending.answer(world) else {
+            self.pending = Some((line, pending));
+            return false;
+        };
         match answer.error {
             None => eprintln!("scene: {line}"),
             Some(_) if self.tries < TRIES => {

@@ -6,12 +6,19 @@ use std::time::Duration;
 
 use crate::{cluster, enter, server};
 
-/// What a server answers on a connection within half a second.
-fn asked(stream: &mut TcpStream) -> Result<String, ErrorKind> {
-    stream.set_read_timeout(Some(Duration::from_millis(500))).unwrap();
+/// For an answer that must come, however slow the machine is.
+const PATIENCE: Duration = Duration::from_mins(1);
+/// For one that must not.
+const MOMENT: Duration = Duration::from_millis(300);
+
+/// What a server answers on a connection within a time.
+fn asked(stream: &mut TcpStream, time: Duration) -> Result<String, ErrorKind> {
+    stream.set_read_timeout(Some(time)).unwrap();
     let request = b"GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n";
     stream.write_all(request).map_err(|error| error.kind())?;
-    read(stream)
+    let answer = read(stream);
+    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    answer
 }
 
 fn read(stream: &mut TcpStream) -> Result<String, ErrorKind> {
@@ -25,7 +32,7 @@ fn connected(server: SocketAddr) -> TcpStream {
 }
 
 fn is_answered(stream: &mut TcpStream) -> bool {
-    asked(stream).is_ok_and(|answer| answer.contains("\"etcdserver\":\"3.4."))
+    asked(stream, PATIENCE).is_ok_and(|answer| answer.contains("\"etcdserver\":\"3.4."))
 }
 
 #[test]
@@ -50,9 +57,9 @@ fn a_machine_without_power_is_silent_and_resets_connections_when_it_is_back() {
     assert!(is_answered(&mut old), "it serves");
     enter(&cluster, "crash n2");
     let is_silent = |answer| matches!(answer, Err(ErrorKind::WouldBlock | ErrorKind::TimedOut));
-    assert!(is_silent(asked(&mut old)), "no answer");
+    assert!(is_silent(asked(&mut old, MOMENT)), "no answer");
     let mut new = connected(server);
-    assert!(is_silent(asked(&mut new)), "nor to a new one");
+    assert!(is_silent(asked(&mut new, MOMENT)), "nor to a new one");
     enter(&cluster, "restart n2");
     assert_eq!(read(&mut old), Err(ErrorKind::ConnectionReset), "the machine knows nothing of it");
     assert!(read(&mut new).unwrap().contains("etcdserver"), "as if it had come now");
@@ -64,7 +71,7 @@ fn a_paused_server_answers_when_it_goes_on() {
     let mut stream = connected(server(&cluster, 3));
     assert!(is_answered(&mut stream), "it serves");
     enter(&cluster, "pause n3");
-    assert!(asked(&mut stream).is_err(), "it stands still");
+    assert!(asked(&mut stream, MOMENT).is_err(), "it stands still");
     enter(&cluster, "resume n3");
     assert!(read(&mut stream).unwrap().contains("etcdserver"), "the answer to the same request");
 }

@@ -15,10 +15,21 @@ fn post(
     path: &str,
     body: &str,
 ) -> (String, impl Iterator<Item = Value> + use<>) {
+    post_with(server, "", path, body)
+}
+
+pub(crate) fn post_with(
+    server: SocketAddr,
+    headers: &str,
+    path: &str,
+    body: &str,
+) -> (String, impl Iterator<Item = Value> + use<>) {
     let mut stream = TcpStream::connect(server).unwrap();
     stream.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
-    let request =
-        format!("POST /v3/{path} HTTP/1.0\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+    let request = format!(
+        "POST /v3/{path} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}",
+        body.len()
+    );
     stream.write_all(request.as_bytes()).unwrap();
     let mut lines = BufReader::new(stream).lines().map(Result::unwrap);
     let status = lines.next().unwrap().split(' ').nth(1).unwrap().to_owned();

@@ -4,6 +4,7 @@
     reason = "a test stops where it cannot go on; the comparison is the claim"
 )]
 
+mod auth;
 mod client;
 mod doors;
 mod gateway;

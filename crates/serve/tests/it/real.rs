@@ -26,7 +26,7 @@ impl Etcd {
         let ip = reference::own_address();
         let (client, peer) = (format!("http://{ip}:2379"), format!("http://{ip}:2380"));
         let process = Command::new("etcd")
-            .args(["--name=n1", "--data-dir"])
+            .args(["--name=n1", "--bcrypt-cost=4", "--data-dir"])
             .arg(&folder)
             .args(["--listen-client-urls", &client, "--advertise-client-urls", &client])
             .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])

@@ -156,3 +156,12 @@ fn a_client_that_is_cut_off_hears_nothing_until_that_heals_and_others_do() {
     enter(&cluster, "heal");
     assert_eq!(again.session(), session);
 }
+
+#[test]
+fn a_request_is_done_although_its_client_hangs_up_at_once() {
+    let cluster = cluster();
+    let (mut watcher, _) = Connection::in_new_session(server(&cluster, 1));
+    watcher.send(Writer::default().int(1).int(3).string("/a").bool(true)).header();
+    Connection::in_new_session(server(&cluster, 1)).0.create("/a", 0);
+    assert_eq!(watcher.header(), (-1, -1, 0), "an event");
+}

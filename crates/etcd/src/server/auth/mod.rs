@@ -5,7 +5,7 @@
 //! [`Auth::SIMPLE_TOKENS`], such as the page's first worker, contains none of it, bcrypt included. Without the service a
 //! server ignores tokens and skips entries about users.
 //!
-//! Unlike in etcd, every member checks the reads of a transaction too, not only the member that was asked.
+//! Whatever the release, every member checks the reads of a transaction too, not only the member that was asked.
 //! Source: etcd release-3.4, `etcdserver/v3_server.go`, `api/v3rpc/{maintenance,watch}.go`.
 
 mod admit;
