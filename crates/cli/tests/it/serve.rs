@@ -119,7 +119,8 @@ fn a_program_s_run_with_a_crash_in_the_middle_replays_event_for_event() {
     assert!(kept.contains("attached keys([held])"), "{kept}");
     let again = serving.end_and_replay(&recording);
     let answers = again["answers"].as_array().unwrap();
-    let read = answers.iter().find(|answer| answer["command"] == "get greeting").unwrap();
+    // etcdctl asks again if the leader changed meanwhile.
+    let read = answers.iter().rfind(|answer| answer["command"] == "get greeting").unwrap();
     assert_eq!(read["output"], "greeting\nhello");
 }
 
