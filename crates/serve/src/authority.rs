@@ -23,6 +23,8 @@ use hyper::http::uri::Authority;
 use loona_hpack::Decoder;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
+use crate::hpack::{put_text, without_huffman};
+
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const FRAME_HEAD_BYTES: usize = 9;
 /// What the server allows, as by default.
@@ -200,7 +202,9 @@ impl Filter {
     /// The same fields, but for the authority.
     fn rewritten(&mut self, fields: &[u8]) -> io::Result<Bytes> {
         let mut written = BytesMut::new();
-        let decoded = self.decoder.decode_with_cb(fields, |name, value| {
+        let fields =
+            without_huffman(fields).ok_or_else(|| io::Error::other("malformed header fields"))?;
+        let decoded = self.decoder.decode_with_cb(&fields, |name, value| {
             if written.len() <= FIELDS_BYTES_MAX {
                 let is_authority = *name == *b":authority";
                 let value = if is_authority { authority(&value) } else { &value };
@@ -248,24 +252,6 @@ fn without_padding(flags: u8, mut payload: Bytes) -> io::Result<Bytes> {
 /// The authority itself, or one that leads here as well.
 fn authority(value: &[u8]) -> &[u8] {
     if Authority::try_from(value).is_ok() { value } else { b"localhost" }
-}
-
-/// A length in seven bits and more, then the text as it is.
-fn put_text(written: &mut BytesMut, text: &[u8]) {
-    const MANY: usize = 0x7f;
-    let length = |bytes: usize| u8::try_from(bytes).expect("at most seven bits");
-    if text.len() < MANY {
-        written.put_u8(length(text.len()));
-    } else {
-        written.put_u8(length(MANY));
-        let mut left = text.len() - MANY;
-        while left > MANY {
-            written.put_u8(length(left & MANY) | 0x80);
-            left >>= 7;
-        }
-        written.put_u8(length(left));
-    }
-    written.put_slice(text);
 }
 
 #[cfg(test)]

@@ -23,6 +23,7 @@ mod grpc;
 mod guard;
 mod hand;
 mod host;
+mod hpack;
 mod http;
 mod peers;
 mod ports;
