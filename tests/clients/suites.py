@@ -74,7 +74,7 @@ def run(source, suite, side, server):
     if not report.exists():
         sys.exit(f"pytest did not start: see {log.name}")
     cases = [case for case in ElementTree.parse(report).iter("testcase") if case.find("skipped") is None]
-    return {f"{case.get('classname')}.{case.get('name')}": len(case) == 0 for case in cases}
+    return {f"{case.get('classname')}.{case.get('name')}": not {"failure", "error"} & {part.tag for part in case} for case in cases}
 
 
 def compare(name, quorarium):

@@ -69,7 +69,9 @@ impl RealClient {
         let Said::Request { request: read, .. } = call.said() else { panic!("{call:?}") };
         let mut again = Writer::default();
         wire::write(read, again.int(self.xid));
-        assert_eq!(again.as_bytes(), call.payload(), "{request:?}");
+        // As in Java, these are written as surrogates and read as replacement characters.
+        let is_lossy = format!("{request:?}").contains(|one| one > '\u{ffff}');
+        assert!(is_lossy || again.as_bytes() == call.payload(), "{request:?}: {read:?}");
         let mut events = Vec::new();
         loop {
             let answer = self.receive();
