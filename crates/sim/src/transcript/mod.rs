@@ -12,7 +12,7 @@
 //! prints it. `quorarium run` and the tests that keep the text of each scenario's run share it.
 //!
 //! The text stays short however long the run is. Routine work of servers and operations of loads are left out. A fault,
-//! compaction or snapshot that comes again and again is printed [`SHOWN`] times, and then counted.
+//! compaction or snapshot that comes again and again is printed three times, and then counted.
 
 mod text;
 
