@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use super::export::snapshot_bytes;
 use super::survey::{self, LogSummary, Run, SnapshotSummary};
+use super::verify::membership;
 use super::{DataDir, StateError, purge};
 use crate::database::{Database, Files, Restored};
 use crate::{FileKind, Owner, Zxid};
@@ -45,6 +46,9 @@ pub struct Inspection {
     /// The number of the server in its ensemble (`myid`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub server_id: Option<i64>,
+    /// The transaction with which the ensemble removed the server.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub removed_zxid: Option<Zxid>,
     /// The epoch in which the server last took part.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub current_epoch: Option<i64>,
@@ -123,6 +127,7 @@ pub(super) fn inspect(directory: &DataDir) -> Inspection {
         snapshot_bytes: restored.map(|restored| snapshot_bytes(&restored.database)),
         sessions: restored.map(|restored| sessions(&restored.database)),
         server_id: directory.number_in("myid"),
+        removed_zxid: restored.and_then(|one| Some(membership::removed(directory, one)?.since)),
         current_epoch: epoch("currentEpoch"),
         accepted_epoch: epoch("acceptedEpoch"),
         logs,

@@ -4,12 +4,14 @@ use files::report::{Fact, Overview, fact};
 
 use super::inspect::{FileSummary, Inspection, NodeCounts, SessionSummary};
 use super::survey::{LogSummary, Run, SnapshotSummary};
+use super::verify::membership::Removed;
 
 impl Inspection {
     /// The summary in words.
     pub fn overview(&self) -> Overview {
         let summary = [Some(restorable(self)), Some(transactions(&self.transactions))];
-        let warnings = [self.snapshot_bytes.map(room), purge_breaks(&self.purge_breaks)];
+        let warnings =
+            [self.snapshot_bytes.map(room), purge_breaks(&self.purge_breaks), removed(self)];
         let topics = vec![
             ("Tree", tree(self)),
             ("Member of an ensemble", member(self)),
@@ -77,6 +79,11 @@ fn purge_breaks(files: &[String]) -> Option<String> {
             files.join(", ")
         )
     })
+}
+
+fn removed(inspection: &Inspection) -> Option<String> {
+    let removed = Removed { id: inspection.server_id?, since: inspection.removed_zxid? };
+    Some(format!("WARNING: {}", removed.warning()))
 }
 
 fn tree(inspection: &Inspection) -> Vec<Fact> {

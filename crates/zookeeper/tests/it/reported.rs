@@ -67,7 +67,7 @@ fn nodes_that_a_damaged_snapshot_calls_ephemeral_are_lost_at_the_start() {
             detail.starts_with("/brokers/topics and 20 nodes below it are deleted"),
             "{detail}"
         );
-        assert!(cure(&found).contains("`repair` leaves the damaged snapshot out"));
+        assert!(cure(&found).contains("`repair` restores the flipped bit"));
         let (result, _) = repair(&directory, release);
         assert_eq!(nodes(&result), 62);
         assert_eq!(verify(&result, release).lost, []);
@@ -276,7 +276,28 @@ fn a_member_that_the_ensemble_removed_does_not_start() {
     assert_eq!(found.reason, "java.lang.RuntimeException: My id 1 not in the peer list");
     let cause = &found.advice.as_ref().unwrap().cause;
     assert!(cause.contains("removed member 1 with transaction 0x100000003"), "{cause}");
-    assert!(directory.repair(None).is_ok(), "its files are intact");
+    let warnings = directory.repair(None).expect("its files are intact").warnings.concat();
+    assert!(warnings.contains(cause) && warnings.contains(cure(&found)), "{warnings}");
+    let inspection = directory.inspect();
+    assert_eq!(inspection.removed_zxid.map(|zxid| zxid.0), Some(0x1_0000_0003));
+    assert!(inspection.overview().to_string().contains(cause));
+    assert_eq!(report("members-equal-n1").unwrap().inspect().removed_zxid, None);
+}
+
+#[test]
+fn an_empty_newest_log_has_a_next_step_in_every_release() {
+    let Some(directory) = report("empty-newest-log-nothing-can-be-read") else { return };
+    assert_eq!(cure(&verify(&directory, "3.8.4")), "delete version-2/log.b2");
+    assert!(cure(&verify(&directory, "3.9.5")).starts_with("start the server, which deletes"));
+}
+
+#[test]
+fn damage_with_which_a_server_starts_has_a_next_step() {
+    let Some(directory) = report("newest-three-snapshots-rotten-delete-the-good-ones") else {
+        return;
+    };
+    let found = directory.verify(None);
+    assert!(found.verdict == Verdict::Boots && cure(&found).starts_with("`repair`"), "{found:#?}");
 }
 
 #[test]

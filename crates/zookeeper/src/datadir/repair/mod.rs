@@ -17,6 +17,7 @@ use files::report::{DamageAt, DamageKind, Served, Verdict, Verification};
 use files::{DataFile, NewFiles, ReadError};
 
 use self::attempt::{Attempt, Intact};
+use super::verify::membership::{self, Removed};
 use super::{DataDir, Release, StateError, flipped_bits};
 use crate::jute::LENGTH_MAX;
 use crate::{FileKind, Zxid};
@@ -139,6 +140,7 @@ impl Attempt {
         let dropped = dropped.map(|one| format!("{}: {}", one.title(), one.detail));
         self.given_up.extend(dropped);
         self.warnings.extend(found.warnings);
+        self.warnings.extend(membership::removed(damaged, &restored).map(Removed::warning));
         let Attempt { files, done, given_up, warnings } = self;
         let files = files.into_iter().map(|(path, file)| file.at(path)).collect();
         Ok(Repaired { files, served: last, done, given_up, warnings })

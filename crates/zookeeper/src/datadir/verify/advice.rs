@@ -1,11 +1,10 @@
 //! Causes and cures of a refusal or a silent loss, as ZooKeeper's maintainers and operators give them.
 
-use files::report::{Advice, Lost, LostKind};
+use files::report::{Advice, DamageKind, LostKind, Verification};
 
 use super::super::state::is_unwritten;
 use super::super::{DataDir, Records, flipped_bits};
 use super::Refusal;
-use super::membership::Removed;
 use crate::database::RestoreError;
 use crate::txnlog::{End, EndKind, Entries, FRAME_BYTES};
 
@@ -35,14 +34,7 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
              full disk, or after a copy of some of the files",
             "`repair` writes epochs that fit the log",
         ),
-        Refusal::Removed(Removed { id, since }) => advice(
-            &format!(
-                "the ensemble removed member {id} with transaction {since}: /zookeeper/config no longer lists it"
-            ),
-            &format!(
-                "add it again with `reconfig -add server.{id}=…` on another member, and give it a configuration that lists it"
-            ),
-        ),
+        Refusal::Removed(removed) => Advice { cause: removed.cause(), cure: removed.cure() },
         Refusal::Restore(RestoreError::NoSnapshot) if directory.database.snapshots.is_empty() => {
             without_snapshot(directory)
         }
@@ -58,18 +50,44 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
 }
 
 /// What to do before a server starts that would drop something.
-pub(super) fn of_losses(directory: &DataDir, lost: &[Lost]) -> Option<Advice> {
+pub(super) fn of_losses(directory: &DataDir, found: &Verification) -> Option<Advice> {
+    let Verification { lost, damage, .. } = found;
     if let Some(nodes) = lost.iter().find(|lost| lost.what == LostKind::Nodes) {
+        let is_one_bit = damage.iter().any(|it| it.file == nodes.file && it.byte.is_some());
+        let repairs =
+            if is_one_bit { "restores the flipped bit" } else { "leaves the damaged snapshot out" };
         return Some(Advice {
             cause: format!("{} is damaged, and a server deletes nodes because of it", nodes.file),
-            cure: "do not start a server with this directory: `repair` leaves the damaged snapshot out, and every node \
-                   stays"
-                .into(),
+            cure: format!(
+                "do not start a server with this directory: `repair` {repairs}, and every node stays"
+            ),
         });
     }
     let newest = directory.database.snapshots.last()?;
     let is_skipped = lost.iter().any(|lost| lost.file == newest.file.path);
     if is_skipped { long_node(directory) } else { None }
+}
+
+/// What to do about damage with which a server starts.
+pub(super) fn of_damage(directory: &DataDir, found: &Verification) -> Option<Advice> {
+    let newest = directory.database.logs.last();
+    let empty = newest.filter(|log| log.file.is_empty()).map(|log| &log.file.path);
+    // `repair` keeps transactions in the order in which they are.
+    let mut damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::Order);
+    if let Some(first) = damage.find(|damage| Some(&damage.file) != empty) {
+        return Some(Advice {
+            cause: format!("{} is damaged, and the server starts despite it", first.file),
+            cure: if found.lost.is_empty() { REPAIR.into() } else { cure(directory) },
+        });
+    }
+    empty.filter(|_| found.lost.is_empty()).map(|path| Advice {
+        cause: never_written(path),
+        cure: format!("start the server, which deletes the file. For a release before 3.9.3, delete {path} first"),
+    })
+}
+
+fn never_written(path: &str) -> String {
+    format!("{path} was created and never written, as on a full disk; it has no transactions")
 }
 
 fn cure(directory: &DataDir) -> String {
@@ -144,10 +162,7 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
         return Advice { cause, cure: cure(directory) };
     };
     if is_unwritten(log) {
-        let cause = format!(
-            "{path} was created and never written, as on a full disk; it has no transactions"
-        );
-        return Advice { cause, cure: format!("delete {path}") };
+        return Advice { cause: never_written(path), cure: format!("delete {path}") };
     }
     let is_long = matches!(kind, EndKind::Length(_))
         && Entries::from(&log.file, *offset).with_length_max(i32::MAX).read().is_ok();

@@ -7,16 +7,39 @@ use crate::tree::CONFIG;
 
 /// A member that a reconfiguration has removed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Removed {
+pub(in super::super) struct Removed {
     /// Its number.
-    pub(super) id: i64,
+    pub(in super::super) id: i64,
     /// The transaction since which the configuration lacks it.
-    pub(super) since: Zxid,
+    pub(in super::super) since: Zxid,
+}
+
+impl Removed {
+    /// What happened.
+    pub(super) fn cause(self) -> String {
+        let Removed { id, since } = self;
+        format!(
+            "the ensemble removed member {id} with transaction {since}: /zookeeper/config no longer lists it"
+        )
+    }
+
+    /// What helps. No change of its files does.
+    pub(super) fn cure(self) -> String {
+        format!(
+            "add it again with `reconfig -add server.{}=…` on another member, and give it a configuration that lists it",
+            self.id
+        )
+    }
+
+    /// Both in one line.
+    pub(in super::super) fn warning(self) -> String {
+        format!("{}. The server refuses to start until you {}", self.cause(), self.cure())
+    }
 }
 
 /// Looks the server up in the configuration that the tree contains. Servers write it to their own configuration file,
 /// too. One that was never changed proves nothing: then each server has the file that its operator wrote.
-pub(super) fn removed(directory: &DataDir, restored: &Restored) -> Option<Removed> {
+pub(in super::super) fn removed(directory: &DataDir, restored: &Restored) -> Option<Removed> {
     let id = directory.number_in("myid")?;
     let config = restored.database.tree.node(CONFIG)?.data.as_deref()?;
     let config = std::str::from_utf8(config).ok()?;

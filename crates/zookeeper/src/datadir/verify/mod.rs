@@ -8,7 +8,7 @@ mod doomed;
 mod epochs;
 mod log_damage;
 mod lost;
-mod membership;
+pub(super) mod membership;
 mod release;
 mod snapshot_damage;
 mod warnings;
@@ -97,7 +97,8 @@ impl DataDir {
         } else if let Ok(restored) = &restored {
             found.served = Some(Served::Transaction(restored.database.last_processed));
             found.lost = lost::find(self, restored);
-            found.advice = advice::of_losses(self, &found.lost);
+            found.advice =
+                advice::of_losses(self, &found).or_else(|| advice::of_damage(self, &found));
             found.warnings = warnings::of(self, restored);
         }
         if release.is_unknown() {
