@@ -63,6 +63,7 @@ struct Written<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     zxid: Option<Zxid>,
     given_up: &'a [String],
+    warnings: &'a [String],
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
@@ -116,7 +117,7 @@ fn failure(source_name: String, error: &ExportError) -> Failure {
 
 /// Says what was written and what was not.
 fn report(exported: &NewFiles, is_json: bool) -> Result<(), Failure> {
-    let NewFiles { files, served, given_up, .. } = exported;
+    let NewFiles { files, served, given_up, warnings, .. } = exported;
     let mut output = Output::new();
     if is_json {
         let (revision, zxid) = match *served {
@@ -124,7 +125,8 @@ fn report(exported: &NewFiles, is_json: bool) -> Result<(), Failure> {
             Some(Served::Transaction(zxid)) => (None, Some(zxid)),
             None => (None, None),
         };
-        output.json(&Written { files: write_out::listed(files), revision, zxid, given_up })?;
+        let files = write_out::listed(files);
+        output.json(&Written { files, revision, zxid, given_up, warnings })?;
     } else {
         for file in files {
             output.line(&format!("{}  {} bytes", file.path, file.len()))?;

@@ -10,8 +10,9 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use etcd::datadir::{DataDir, Listing};
-use etcd::mvcc::prefix_end;
+use etcd::mvcc::{KeyRange, prefix_end};
 use etcd::request::{Range, RangeReply, ResponseHeader, SortOrder, SortTarget};
+use files::report::excerpt;
 use zookeeper::Zxid;
 use zookeeper::datadir::NodeSummary;
 
@@ -116,7 +117,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     if arguments.at.is_some() || arguments.stat || arguments.raw {
         return Err(Failure::Usage("--at, --stat and --raw are for ZooKeeper".to_owned()));
     }
-    source::warn_without_log(&directory);
+    source::warn_of_log(&directory);
     keys(&directory, arguments, form)?;
     source::check_log(&arguments.path, &directory)?;
     Ok(ExitCode::SUCCESS)
@@ -153,6 +154,9 @@ fn keys(directory: &DataDir, arguments: &Arguments, form: Form) -> Result<(), Fa
     };
     let first = next(&mut listing, 0).map_err(fails)?.unwrap_or_default();
     let (revision, count) = (first.header.revision, first.count);
+    if count == 0 {
+        warn_of_v2_keys(directory, &range);
+    }
     let header = match form {
         Form::Simple { .. } | Form::Json => ResponseHeader::default(),
         Form::Fields | Form::EtcdctlJson => directory.response_header(),
@@ -166,6 +170,22 @@ fn keys(directory: &DataDir, arguments: &Arguments, form: Form) -> Result<(), Fa
     }
     let is_count_only = arguments.count_only;
     answer.end(Foot { more: !is_count_only && printed < count, count, is_count_only })
+}
+
+/// Explains an empty answer where API 2 has what was asked for, as a key or as a directory.
+fn warn_of_v2_keys(directory: &DataDir, range: &Range) {
+    let asked = KeyRange::new(&range.key, &range.range_end);
+    let is_asked = |path: &[u8]| {
+        let rest = path.strip_prefix(&range.key[..]);
+        asked.contains(path) || rest.is_some_and(|rest| rest.starts_with(b"/"))
+    };
+    if let Some(path) = directory.v2_keys().iter().find(|path| is_asked(path.as_bytes())) {
+        eprintln!(
+            "quorarium: {} is a key of API 2, and `get` reads those of API 3. `inspect` lists such keys; etcd up to 3.5 \
+             serves them with --enable-v2",
+            excerpt(path.as_bytes())
+        );
+    }
 }
 
 /// One node of ZooKeeper.

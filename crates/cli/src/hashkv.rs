@@ -32,7 +32,7 @@ pub(crate) fn compacted(revision: i64) -> String {
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let source_name = || arguments.path.display().to_string();
     let directory = source::open_etcd(&arguments.path, INSTEAD)?;
-    source::warn_without_log(&directory);
+    source::warn_of_log(&directory);
     let state = directory.state().map_err(|error| Failure::keys(source_name(), &error))?;
     source::warn_of_uncommitted(state.uncommitted());
     let hash = state.hash_kv_as_written(&directory, arguments.rev);

@@ -263,8 +263,11 @@ pub(crate) fn warn_of_uncommitted(entries: Option<Uncommitted>) {
     }
 }
 
-/// Says that the newest writes may be missing, where a directory has no log.
-pub(crate) fn warn_without_log(directory: &etcd::datadir::DataDir) {
+/// Warns where the keys are not the right ones because the log is missing, or older than a restore.
+pub(crate) fn warn_of_log(directory: &etcd::datadir::DataDir) {
+    if let Some(warning) = directory.older_log_warning() {
+        eprintln!("quorarium: {warning}");
+    }
     if directory.kind() == Kind::Etcd && directory.segments().is_empty() {
         eprintln!(
             "quorarium: there is no log (member/wal): what was written after the database's last commit is \

@@ -161,6 +161,11 @@ fn the_key_that_takes_the_space_is_named() {
     let lines = text(&["inspect", &file]);
     let line = lines.lines().find(|line| line.contains("status/heartbeat")).unwrap();
     assert!(line.contains("older revisions"), "{line}");
+    assert_eq!(space["live_keys"], 21);
+    assert!(
+        lines.contains("live keys         21\n") && lines.contains(" in 1 revision\n"),
+        "{lines}"
+    );
     let below = json(&quorarium(&["inspect", &file, "--space", "status/", "--json"]));
     assert_eq!(below["keys"][0], *first, "{below}");
     assert!(below["revisions"].as_u64() < space["revisions"].as_u64(), "a part of all");
@@ -200,4 +205,45 @@ fn a_lost_password_of_root_keeps_nobody_out_of_an_export_without_users() {
     let (source, data) = (directory.to_str().unwrap(), folder.join("data"));
     export(source, &data, &[]);
     is_open(source, &data);
+}
+
+#[test]
+fn deleted_keys_are_not_counted_as_live() {
+    let Some(file) = reference::data("corpus/etcd/A1_single.tar.gz") else { return };
+    let [summary, keys] =
+        ["inspect", "get"].map(|verb| json(&quorarium(&[verb, file.to_str().unwrap(), "--json"])));
+    assert_eq!(summary["space"]["live_keys"], keys["count"]);
+    let with_deleted = summary["space"]["keys"].as_array().unwrap().len() as u64;
+    assert!(keys["count"].as_u64() < Some(with_deleted));
+}
+
+fn errors(arguments: &[&str]) -> String {
+    String::from_utf8(quorarium(arguments).stderr).unwrap()
+}
+
+#[test]
+fn keys_that_an_older_log_brings_back_come_with_a_warning() {
+    let Some(file) = report("restored-beside-old-log-called-clean.tar.gz") else { return };
+    let out = scratch("older-log").join("out");
+    let written = json(&quorarium(&["export", &file, "--out", out.to_str().unwrap(), "--json"]));
+    for warning in
+        [written["warnings"].to_string(), errors(&["get", &file]), errors(&["hashkv", &file])]
+    {
+        assert!(warning.contains("deleted keys may be back. `quorarium repair`"), "{warning}");
+    }
+}
+
+#[test]
+fn keys_of_api_2_are_named() {
+    let Some(file) = report("keys-of-api2-advice-in-a-circle.tar.gz") else { return };
+    assert_eq!(json(&quorarium(&["inspect", &file, "--json"]))["v2_keys"][0], "/app/color");
+    assert!(text(&["inspect", &file]).contains("Keys of API 2\n  /app/color"));
+    for key in ["/app/color", "/app"] {
+        assert_eq!(text(&["get", &file, key]), "", "as etcdctl");
+        assert!(errors(&["get", &file, key]).contains("/app/color is a key of API 2"));
+    }
+    assert_eq!(errors(&["get", &file, "/ap"]), "");
+    let file = report("etcd2-directory-called-damaged.tar.gz").unwrap();
+    assert!(text(&["inspect", &file]).contains("Keys of API 2\n"));
+    assert!(errors(&["get", &file]).contains("is a key of API 2"));
 }

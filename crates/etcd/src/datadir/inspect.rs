@@ -47,6 +47,7 @@ pub(super) fn inspect(directory: &DataDir) -> Inspection {
         damage: Vec::new(),
         not_read: Vec::new(),
         space: None,
+        v2_keys: Vec::new(),
     };
     if directory.kind == Kind::Etcd {
         inspect_etcd(directory, &mut inspection);
@@ -63,7 +64,12 @@ fn inspect_etcd(directory: &DataDir, inspection: &mut Inspection) {
         inspection.member_id = Some(metadata.node_id);
         inspection.cluster_id = Some(metadata.cluster_id);
     }
-    match log.members(directory) {
+    let members = log.members(directory);
+    // Listing them reads the log once more.
+    if members.as_ref().ok().is_none_or(|members| verify::api_2::may_have_keys(&members.raft)) {
+        inspection.v2_keys = directory.v2_keys();
+    }
+    match members {
         Ok(members) => {
             let listed = members.listed(verify::release_of(directory));
             let member = |member| summarise_member(member, &members.raft);
@@ -274,13 +280,19 @@ pub(super) fn entries_after(directory: &DataDir, from: &SnapshotMark) -> Option<
 /// Versions of the cluster and of servers that the log and the backend contain.
 pub(super) fn versions(directory: &DataDir) -> Vec<String> {
     let log = Contents::of(directory);
+    let mut versions = cluster_versions(directory, &log);
+    versions.extend(log.has_own_publish().then(|| FIRST_WITH_REQUESTS.to_owned()));
+    versions
+}
+
+/// Those of the cluster alone, which no server may be older than.
+pub(super) fn cluster_versions(directory: &DataDir, log: &Contents) -> Vec<String> {
     let members = log.members(directory).ok();
     let mut versions: Vec<String> =
         members.iter().filter_map(|members| members.raft.version()).map(String::from).collect();
     if let Ok(backend) = directory.backend() {
         versions.extend(backend::summary::versions(&backend).unwrap_or_default());
     }
-    versions.extend(log.has_own_publish().then(|| FIRST_WITH_REQUESTS.to_owned()));
     versions
 }
 

@@ -154,6 +154,16 @@ impl DataDir {
         self.segments.iter().find_map(problem)
     }
 
+    /// A warning for readers of the keys, if a snapshot was restored next to an older log.
+    pub fn older_log_warning(&self) -> Option<&'static str> {
+        whole_history::older_log(self).map(whole_history::OlderLog::warning)
+    }
+
+    /// The paths of the keys of API 2, sorted. They are no part of [`DataDir::state`].
+    pub fn v2_keys(&self) -> Vec<String> {
+        verify::api_2::keys(self).iter().cloned().collect()
+    }
+
     /// A summary of the whole directory.
     pub fn inspect(&self) -> Inspection {
         inspect::inspect(self)

@@ -19,6 +19,7 @@ impl Inspection {
             ("Damage", list(&self.damage, damage)),
             ("Directory", directory(self)),
             ("Keys", keys(self)),
+            ("Keys of API 2", self.v2_keys.iter().map(|path| v2_key(path)).collect()),
             ("Log", self.wal.as_ref().map(wal).unwrap_or_default()),
             ("Members", list(self.members.as_deref().unwrap_or_default(), member)),
             ("Snapshots", list(self.snapshots.as_deref().unwrap_or_default(), snapshot)),
@@ -40,8 +41,7 @@ impl Inspection {
 impl Space {
     /// What takes the space, in words.
     pub fn overview(&self) -> Overview {
-        let Space { revisions, bytes, .. } = self;
-        let kind = format!("{revisions} revisions take {bytes} bytes");
+        let kind = format!("{}, live keys: {}", taken(self.bytes, self.revisions), self.live_keys);
         Overview::new(&kind, Vec::new(), self.largest(usize::MAX))
     }
 
@@ -86,12 +86,17 @@ fn keys(inspection: &Inspection) -> Vec<Fact> {
     };
     let mut facts = Vec::new();
     facts.extend(inspection.revision.map(|revision| fact("revision", &revision)));
+    facts.extend(inspection.space.as_ref().map(|space| fact("live keys", &space.live_keys)));
     facts.extend(inspection.compact_revision.map(compacted));
     facts.extend(inspection.consistent_index.map(|index| fact("consistent index", &index)));
     facts.extend(later_entries(inspection));
     facts.extend(hash("hash", inspection.hash_kv));
     facts.extend(hash("snapshot hash", inspection.snapshot_hash));
     facts
+}
+
+fn v2_key(path: &str) -> Fact {
+    fact(&excerpt(path.as_bytes()), &"served with --enable-v2, up to etcd 3.5")
 }
 
 /// A backend lacks what its server had not committed to it yet.
@@ -175,7 +180,8 @@ fn lease_space(lease: &LeaseSpace) -> Fact {
 }
 
 fn taken(bytes: u64, revisions: u64) -> String {
-    format!("{bytes} bytes in {revisions} revisions")
+    let noun = if revisions == 1 { "revision" } else { "revisions" };
+    format!("{bytes} bytes in {revisions} {noun}")
 }
 
 fn alarm(alarm: &AlarmSummary) -> Fact {

@@ -3,19 +3,20 @@
 //! A database that is never compacted keeps every revision, and one key that is written often can fill it. Millions of
 //! keys are summed up in bounded memory: a table of names that, when it is full, forgets the half that takes the least.
 //! A second walk then counts the largest ones exactly. A name that takes less than a ten-thousandth of the whole may be
-//! missing from a list that is full.
+//! missing from a list that is full. Only the count of live keys takes memory for each of them: a digest of 16 bytes.
 
 use std::cmp::{Ordering, Reverse};
 
 use bytes::Bytes;
-use ordered::SharedMap;
+use ordered::{SharedMap, SharedSet};
 use prost::Message as _;
 use serde::Serialize;
+use sha2::{Digest as _, Sha256};
 
 use super::backend::contents;
 use super::summary::base64;
 use super::{BackendError, BackendFile};
-use crate::mvcc::Bucket;
+use crate::mvcc::{Bucket, Revision};
 use crate::proto::mvccpb::KeyValue;
 
 /// Names that are counted at a time.
@@ -32,6 +33,8 @@ pub struct Space {
     pub revisions: u64,
     /// Their bytes.
     pub bytes: u64,
+    /// Keys that exist at the last of these revisions.
+    pub live_keys: u64,
     /// Keys with their whole history, the largest first, at most 1,000.
     pub keys: Vec<NameSpace>,
     /// What keys have in common up to a `/`, two levels deep, the largest first, at most 1,000.
@@ -68,11 +71,12 @@ pub struct LeaseSpace {
 impl Space {
     pub(super) fn of(backend: &BackendFile, prefix: &[u8]) -> Result<Space, BackendError> {
         let mut count = Count::default();
-        count.walk(backend, prefix)?;
+        let mut live = SharedSet::new();
+        count.walk(backend, prefix, &mut |revision, key| track(&mut live, revision, key))?;
         if count.names().any(|names| names.missed > 0) {
             count.names().for_each(Names::keep_largest);
             (count.revisions, count.bytes) = (0, 0);
-            count.walk(backend, prefix)?;
+            count.walk(backend, prefix, &mut |_, _| {})?;
         }
         let Count { revisions, bytes, keys, subtrees, leases } = count;
         let lease = |NameSpace { name, revisions, bytes, .. }: NameSpace| {
@@ -81,7 +85,18 @@ impl Space {
         };
         let leases = leases.into_list().into_iter().map(lease).collect();
         let (keys, subtrees) = (keys.into_list(), subtrees.into_list());
-        Ok(Space { revisions, bytes, keys, subtrees, leases })
+        Ok(Space { revisions, bytes, live_keys: live.len() as u64, keys, subtrees, leases })
+    }
+}
+
+/// Adds the digest of a key that a revision puts, or removes that of one which it deletes.
+fn track(live: &mut SharedSet<u128>, revision: &[u8], key: &[u8]) {
+    let digest = *Sha256::digest(key).first_chunk().expect("a digest has 32 bytes");
+    let digest = u128::from_be_bytes(digest);
+    if Revision::from_bytes(revision).is_some_and(|stored| stored.tombstone) {
+        live.remove(&digest);
+    } else {
+        live.insert(digest);
     }
 }
 
@@ -99,10 +114,17 @@ impl Count {
         [&mut self.keys, &mut self.subtrees, &mut self.leases].into_iter()
     }
 
-    fn walk(&mut self, backend: &BackendFile, prefix: &[u8]) -> Result<(), BackendError> {
+    /// Counts the revisions below a prefix, and visits each with its key.
+    fn walk(
+        &mut self,
+        backend: &BackendFile,
+        prefix: &[u8],
+        visit: &mut dyn FnMut(&[u8], &[u8]),
+    ) -> Result<(), BackendError> {
         contents::each(backend, Bucket::Key.name(), &mut |item| {
             let kv = KeyValue::decode(item.value.clone()).map_err(|error| error.to_string())?;
             if kv.key.starts_with(prefix) {
+                visit(&item.key, &kv.key);
                 self.take(&kv, prefix, (item.key.len() + item.value.len()) as u64);
             }
             Ok(())

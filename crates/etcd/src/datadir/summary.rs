@@ -65,6 +65,9 @@ pub struct Inspection {
     /// What takes the space of the backend, unless it has no revisions or is damaged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub space: Option<Space>,
+    /// The paths of the keys of API 2, which are in the `.snap` file and the log instead of the backend.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub v2_keys: Vec<String>,
 }
 
 /// One file.

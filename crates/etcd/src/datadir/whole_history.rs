@@ -40,6 +40,22 @@ pub(super) enum OlderLog {
     Applied,
 }
 
+impl OlderLog {
+    /// What it means for the keys.
+    pub(super) fn warning(self) -> &'static str {
+        match self {
+            OlderLog::ToBeApplied => {
+                "a snapshot was restored next to the log of before, and these keys mix the two as a server would: deleted \
+                 keys may be back. `quorarium repair` of the source writes a directory without that mix"
+            }
+            OlderLog::Applied => {
+                "a snapshot was restored here, and the log of before was then applied to it: keys that had been deleted \
+                 may be back"
+            }
+        }
+    }
+}
+
 /// Whether a snapshot was restored next to an older log: one that has neither its vote nor its mark.
 pub(super) fn older_log(directory: &DataDir) -> Option<OlderLog> {
     let restored = restored_index(directory)?;

@@ -517,4 +517,8 @@ fn an_export_lists_what_a_server_would_lose_or_read_wrongly() {
     let told = given_up("E29_wal_midfile_zero_hole");
     assert!(told.contains("burst/"), "{told}");
     assert_eq!(given_up("A3_smallseg"), "", "nothing");
+    for (case, is_damaged) in [("E16_db_silent_value_bitflip", true), ("A3_smallseg", false)] {
+        let exported = corpus::open(&folder, case).export(ExportAs::Directory, Vec::new()).unwrap();
+        assert_eq!(exported.warnings.concat().contains("`quorarium repair`"), is_damaged, "{case}");
+    }
 }

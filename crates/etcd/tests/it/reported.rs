@@ -178,3 +178,14 @@ fn a_removal_after_the_snapshot_stops_3_5_0_alone() {
         assert_eq!(verify(&directory, other).verdict, Verdict::Boots, "{other}");
     }
 }
+
+#[test]
+fn a_release_that_is_too_old_or_skips_one_is_reported() {
+    let Some(directory) = reported("snapshots-deleted-advice-is-37") else { return };
+    let found = verify(&directory, "3.4.23");
+    assert!(cure(&found).ends_with("repair without --as, and start etcd 3.5.33"), "{found:#?}");
+    assert!(!cure(&verify(&directory, "3.5.30")).contains("--as"));
+    assert!(verify(&repaired(&directory).1, "3.5.33").is_clean(), "the advice can be followed");
+    assert!(verify(&directory, "3.7.1").warnings.concat().contains("3.7.1 skips 3.6"));
+    assert_eq!(verify(&directory, "3.6.5").warnings, [""; 0]);
+}

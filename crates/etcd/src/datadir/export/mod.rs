@@ -31,6 +31,7 @@ use super::backend::contents::REVISION_END;
 use super::inspect::Contents;
 use super::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use super::listing::Pages;
+use super::verify::is_harmful;
 use super::{
     BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, State, StateError, members,
 };
@@ -47,6 +48,10 @@ const SEGMENT_BYTES: u64 = 64_000_000;
 
 /// Keys in memory at a time.
 const PAGE_KEYS: i64 = 256;
+
+/// New files have right checksums and no log, so nothing in them shows the damage any more.
+const DAMAGED: &str = "the source is damaged, and the new files contain what a server reads from it, wrong values included. \
+                       Run `quorarium repair` on the source, and export its result";
 
 /// What is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -86,13 +91,15 @@ pub struct Exported {
     pub revision: i64,
     /// What the source holds and they do not.
     pub given_up: Vec<String>,
+    /// What must be known before a server starts with them.
+    pub warnings: Vec<String>,
 }
 
 impl From<Exported> for NewFiles {
-    fn from(Exported { files, revision, given_up }: Exported) -> NewFiles {
+    fn from(Exported { files, revision, given_up, warnings }: Exported) -> NewFiles {
         let served = Some(Served::Revision(revision));
         let is_snapshot = is_snapshot(&files);
-        NewFiles { files, is_snapshot, served, given_up, ..NewFiles::default() }
+        NewFiles { files, is_snapshot, served, given_up, warnings, ..NewFiles::default() }
     }
 }
 
@@ -158,12 +165,19 @@ pub(super) fn export(
     let is_lost = |lost: &&Lost| lost.last_index.is_none_or(|last| last > state.applied_index());
     let lost = found.lost.iter().filter(is_lost);
     exported.given_up.extend(lost.map(|lost| format!("{}: {}", lost.file, lost.detail)));
-    let kept = found.damage.iter().filter(|damage| damage.kind != DamageKind::MissingFile);
-    let words = |damage: &DamageAt| {
-        format!("{}: {}: {} (kept as a server reads it)", damage.file, damage.record, damage.detail)
-    };
-    exported.given_up.extend(kept.map(words));
+    let damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::MissingFile);
+    exported.given_up.extend(damage.map(lost_to));
+    exported.warnings.extend(directory.older_log_warning().map(String::from));
+    if exported.warnings.is_empty() && found.damage.iter().any(|damage| is_harmful(damage.kind)) {
+        exported.warnings.push(DAMAGED.into());
+    }
     Ok(exported)
+}
+
+/// What the new files lack because of damage.
+fn lost_to(DamageAt { file, record, detail, kind, .. }: &DamageAt) -> String {
+    let what = if is_harmful(*kind) { "the undamaged state of " } else { "" };
+    format!("{what}{file}: {record}: {detail}")
 }
 
 /// The same of a state that was made of the directory.
@@ -186,7 +200,8 @@ pub(super) fn export_state(
     given_up.extend(without_auth.then(|| users_left_out(state)).flatten());
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: !without_auth };
     let exported = write(state, history, &identity, form, range, store)?;
-    Ok(Exported { files: exported, revision: range.bumped.unwrap_or(last), given_up })
+    let revision = range.bumped.unwrap_or(last);
+    Ok(Exported { files: exported, revision, given_up, warnings: Vec::new() })
 }
 
 /// The revision to which a bump raises the last one; nothing for a bump by 0.

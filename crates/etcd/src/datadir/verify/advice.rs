@@ -4,7 +4,7 @@ use files::report::{Advice, DamageKind, Verdict, Verification};
 
 use super::boot::{Boot, Note, boot};
 use super::{Release, Rule, api_2, release_of};
-use crate::datadir::inspect::{Contents, whole_log};
+use crate::datadir::inspect::{Contents, cluster_versions, whole_log};
 use crate::datadir::whole_history::{OlderLog, older_log};
 use crate::datadir::{DataDir, Kind, etcd_2, members};
 use crate::membership::Cluster;
@@ -50,29 +50,51 @@ pub(super) fn on_member(
     boot: &Boot,
     found: &Verification,
 ) -> Option<Advice> {
-    if found.verdict != Verdict::Refuses {
-        return on_start(directory, boot, found);
+    let mut advice = match found.verdict {
+        Verdict::Refuses => on_refusal(directory, release, boot, found),
+        Verdict::Boots | Verdict::Repairs => on_start(directory, boot, found)?,
+    };
+    if advice.cure.contains("`quorarium repair`") {
+        advice.cure.extend(no_downgrade(directory, release));
     }
+    Some(advice)
+}
+
+/// One more sentence where damage hides that the release is too old for the cluster: no repair changes that.
+fn no_downgrade(directory: &DataDir, release: Release) -> Option<String> {
+    let versions = cluster_versions(directory, &Contents::of(directory));
+    let version = versions.iter().find(|version| release.is_below_cluster(version))?;
+    Some(format!(
+        ". The cluster has version {version}, which etcd {release} refuses even then: repair without --as, and start {}",
+        server_of(version)
+    ))
+}
+
+/// The server for a cluster version.
+fn server_of(version: &str) -> String {
+    let newest = Release::newest_of(version);
+    newest.map_or_else(|| format!("a release of {version}"), |it| format!("etcd {it}"))
+}
+
+/// Advice for a server that does not start.
+fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verification) -> Advice {
     let cause = boot.died.as_ref().and_then(|dies| dies.cause.clone());
     let other = || other_release(directory, release);
     let other_or_cure = || other().unwrap_or_else(|| cure(directory));
-    Some(match cause {
+    match cause {
         Some(Cause::NothingStored) => {
             advice("nothing was ever stored here: the first start was interrupted", EMPTY_DIRECTORY)
         }
         Some(Cause::DatabaseBehind { database, snapshot }) => behind(directory, database, snapshot),
         Some(Cause::TooOld(version)) => {
-            let newest = Release::newest_of(&version);
             let back = if release.has(Rule::LogsByZapAlone) {
                 "A downgrade begins with `etcdctl downgrade enable`, from 3.6 on"
             } else {
                 "A downgrade from 3.5 needs 3.4.32 or later and --next-cluster-version-compatible"
             };
-            let with =
-                newest.map_or_else(|| format!("a release of {version}"), |it| format!("etcd {it}"));
             advice(
                 format!("the cluster has version {version}, and etcd {release} is older"),
-                format!("start it with {with}. {back}"),
+                format!("start it with {}. {back}", server_of(&version)),
             )
         }
         Some(Cause::NewerRequest) => advice(
@@ -106,7 +128,7 @@ pub(super) fn on_member(
             other_or_cure(),
         ),
         Some(Cause::LongRecord) | None => advice(first_damage(found), other_or_cure()),
-    })
+    }
 }
 
 /// Advice for a server that starts.
@@ -150,7 +172,7 @@ fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Ad
 
 /// Whether something is wrong with the data: not only with the names of files, or at the torn end of a log, which a
 /// server repairs.
-fn is_harmful(kind: DamageKind) -> bool {
+pub(in crate::datadir) fn is_harmful(kind: DamageKind) -> bool {
     !matches!(kind, DamageKind::MissingFile | DamageKind::StrayFile | DamageKind::Torn)
 }
 

@@ -23,7 +23,7 @@ const LISTED: usize = 200;
 
 /// Warns of keys that the next upgrades make inaccessible; `cluster` is that of snapshot and log.
 pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) -> Option<String> {
-    let may_have_keys = cluster.v2().has_keys() || cluster.v2().not_applied() > 0;
+    let may_have_keys = may_have_keys(cluster);
     if may_have_keys && etcd_2::is_version(cluster) {
         return Some(format!("{OF_ETCD_2}. {MIGRATE}"));
     }
@@ -35,6 +35,11 @@ pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) 
         "there are keys of API 2 ({keys}): only a server with --enable-v2 shows them, and 3.6 refuses to start with \
          them. Remove them before that upgrade"
     ))
+}
+
+/// Whether the snapshot has keys, or the log after it has requests for some.
+pub(in crate::datadir) fn may_have_keys(cluster: &Cluster) -> bool {
+    cluster.v2().has_keys() || cluster.v2().not_applied() > 0
 }
 
 /// Whether a release has no keys of API 2 any more.
@@ -77,7 +82,7 @@ pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
 }
 
 /// The paths of all keys: those in the newest snapshot, as the log has changed them.
-fn keys(directory: &DataDir) -> SharedSet<String> {
+pub(in crate::datadir) fn keys(directory: &DataDir) -> SharedSet<String> {
     let cluster = members::newest(directory).unwrap_or_default();
     let mut keys = SharedSet::new();
     if let Some(top) = cluster.v2().get(KEYS_PREFIX) {

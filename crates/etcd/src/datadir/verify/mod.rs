@@ -38,6 +38,7 @@ use super::request::v2_request;
 use super::whole_history::{OlderLog, older_log};
 use super::{DamageAt, DamageKind, DataDir, Kind, Served, Verification};
 
+pub(super) use advice::is_harmful;
 pub(super) use against_log::{Told, made};
 pub(super) use bucket_pair::Flaw;
 pub(super) use divergence::{Beside, Parting, is_a_bit_away, last_told};
@@ -102,9 +103,14 @@ impl Dies {
 /// Verifies a directory as a server of a release would meet it; without one, of the release that
 /// wrote it as far as the files tell.
 pub(super) fn verify(directory: &DataDir, release: Option<Release>) -> Verification {
-    let release = release.unwrap_or_else(|| release_of(directory));
+    let versions = super::inspect::versions(directory);
+    let release = release.unwrap_or_else(|| newest_among(&versions));
     match directory.kind() {
-        Kind::Etcd => member(directory, release),
+        Kind::Etcd => {
+            let mut found = member(directory, release);
+            found.warnings.extend(release.skipped_since(&versions));
+            found
+        }
         Kind::EtcdSnapshot | Kind::Bbolt => pages::file(directory, release),
     }
 }
@@ -151,9 +157,7 @@ fn log_warning(directory: &DataDir) -> Option<String> {
     if let Some(folder) = directory.log_folder() {
         return Some(format!("the log is in {folder}: start the server with --wal-dir"));
     }
-    let words = "a snapshot was restored here, and the log of before was then applied to it: keys that had been deleted \
-                 may be back";
-    (older_log(directory) == Some(OlderLog::Applied)).then(|| words.to_owned())
+    older_log(directory).filter(|log| *log == OlderLog::Applied).map(|log| log.warning().into())
 }
 
 /// Says that the first patches of 3.7 may panic on what 3.6 still translates. No such server was tried.
@@ -204,7 +208,10 @@ fn name_death(dies: &Dies, damage: &mut Vec<DamageAt>) {
 
 /// The release that wrote a directory, by its cluster's version.
 pub(super) fn release_of(directory: &DataDir) -> Release {
-    let versions = super::inspect::versions(directory);
+    newest_among(&super::inspect::versions(directory))
+}
+
+fn newest_among(versions: &[String]) -> Release {
     let known = versions.iter().filter_map(|version| Release::of_cluster_version(version));
     known.max().unwrap_or(Release::DEFAULT)
 }

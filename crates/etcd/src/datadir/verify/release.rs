@@ -169,6 +169,20 @@ impl Release {
         (own..=own + 1).filter_map(Release::newest).filter(is_known_to_follow)
     }
 
+    /// Warns if this release is more than one minor version after the newest of a directory's versions.
+    pub(super) fn skipped_since(self, versions: &[String]) -> Option<String> {
+        let newest = versions.iter().filter_map(|version| major_and_minor(version)).max()?;
+        // 3.0 proves nothing: every cluster has that version until its members have agreed on one.
+        let (3, minor @ 1..) = newest else { return None };
+        let next = minor.saturating_add(1);
+        (next < u64::from(self.0.minor)).then(|| {
+            format!(
+                "the data are of etcd 3.{minor}, and {self} skips 3.{next}: etcd supports upgrades by one minor version at \
+                 a time. Upgrade to the newest 3.{next} first"
+            )
+        })
+    }
+
     /// The newest known release of the line of a cluster version.
     pub(super) fn newest_of(version: &str) -> Option<Release> {
         let (major, minor) = major_and_minor(version)?;
