@@ -13,7 +13,7 @@ use crate::bump::Bump;
 use crate::failure::Failure;
 use crate::number;
 use crate::output::Output;
-use crate::source::{self, Source};
+use crate::source::{self, LogIn, Source};
 use crate::write_out::{self, FileWritten, Scratch};
 
 /// Arguments of `export`.
@@ -67,10 +67,11 @@ struct Written<'a> {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let exported: NewFiles = match source::open_beside(&arguments.path, &arguments.out)? {
-        Source::Etcd(directory) => of_etcd(&directory, arguments)?.into(),
-        Source::Zookeeper(directory) => of_zookeeper(&directory, arguments)?.into(),
-    };
+    let exported: NewFiles =
+        match source::open_beside(&arguments.path, &arguments.out, LogIn::Pieces)? {
+            Source::Etcd(directory) => of_etcd(&directory, arguments)?.into(),
+            Source::Zookeeper(directory) => of_zookeeper(&directory, arguments)?.into(),
+        };
     write_out::new_files(&arguments.out, &exported)?;
     report(&exported, arguments.json)?;
     Ok(ExitCode::SUCCESS)
@@ -88,6 +89,7 @@ fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Exported, Failu
     let without_auth = arguments.without_auth;
     let export = Export { form, revision, bump_revision, without_auth };
     let exported = directory.export(export, Scratch::beside(&arguments.out)?);
+    source::check_log(&arguments.path, directory)?;
     exported.map_err(|error| failure(arguments.path.display().to_string(), &error))
 }
 

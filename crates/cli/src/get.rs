@@ -110,7 +110,7 @@ enum Order {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let form = form(arguments)?;
-    let directory = match source::open_to_look(&arguments.path)? {
+    let directory = match source::open(&arguments.path)? {
         Source::Etcd(directory) => directory,
         Source::Zookeeper(directory) => return node(&directory, arguments),
     };

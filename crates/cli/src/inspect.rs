@@ -39,7 +39,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         source_name: arguments.path.display().to_string(),
         detail: detail.into(),
     };
-    match source::open_to_look(&arguments.path)? {
+    match source::open(&arguments.path)? {
         Source::Etcd(directory) => of_etcd(arguments, &directory),
         Source::Zookeeper(_) if arguments.space.is_some() => {
             Err(unsupported("a ZooKeeper data directory: `tree --size` shows what takes the space"))

@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let directory = match source::open_to_look(&arguments.path)? {
+    let directory = match source::open(&arguments.path)? {
         Source::Etcd(directory) => directory,
         Source::Zookeeper(directory) => return of_zookeeper(&directory, arguments),
     };

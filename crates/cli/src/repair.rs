@@ -11,7 +11,7 @@ use serde::Serialize;
 use crate::bump::Bump;
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::source::{self, Source};
+use crate::source::{self, LogIn, Source};
 use crate::verify;
 use crate::write_out::{self, FileWritten, Scratch};
 
@@ -47,7 +47,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let Arguments { path, out, release, bump, is_json } = arguments;
     let failure = |error: &dyn Display| Failure::state(path.display().to_string(), error);
     let release = release.as_deref();
-    let repaired: NewFiles = match source::open_beside(path, out)? {
+    let repaired: NewFiles = match source::open_beside(path, out, LogIn::Memory)? {
         Source::Etcd(directory) => directory
             .repair(verify::release(release)?, bump.revision()?, Scratch::beside(out)?)
             .map_err(|error| failure(&error))?

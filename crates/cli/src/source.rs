@@ -33,14 +33,9 @@ pub(crate) enum Source {
     Zookeeper(zookeeper::datadir::DataDir),
 }
 
-/// Opens the data directory at `path`; `-` is an archive on standard input.
+/// Opens the data directory at `path`; `-` is an archive on standard input. What is not in an archive is read piece by
+/// piece, so the command ends with [`check_log`].
 pub(crate) fn open(path: &Path) -> Result<Source, Failure> {
-    read(path, None, LogIn::Memory)
-}
-
-/// The same for a command that reads the log once or twice: what is not in an archive is read piece by piece. The
-/// command ends with [`check_log`].
-pub(crate) fn open_to_look(path: &Path) -> Result<Source, Failure> {
     let source = read(path, None, LogIn::Pieces)?;
     if let Source::Etcd(directory) = &source {
         check_log(path, directory)?;
@@ -55,13 +50,13 @@ pub(crate) fn check_log(path: &Path, directory: &etcd::datadir::DataDir) -> Resu
 }
 
 /// The same before something is written, which must not be to a folder that is read.
-pub(crate) fn open_beside(path: &Path, out: &Path) -> Result<Source, Failure> {
-    read(path, Some(Place::of(out)?), LogIn::Memory)
+pub(crate) fn open_beside(path: &Path, out: &Path, log: LogIn) -> Result<Source, Failure> {
+    read(path, Some(Place::of(out)?), log)
 }
 
 /// Opens one of etcd, for a command that only etcd has; `instead` names the one for ZooKeeper.
 pub(crate) fn open_etcd(path: &Path, instead: &str) -> Result<etcd::datadir::DataDir, Failure> {
-    match open_to_look(path)? {
+    match open(path)? {
         Source::Etcd(directory) => Ok(directory),
         Source::Zookeeper(_) => Err(Failure::Unsupported {
             source_name: path.display().to_string(),
@@ -123,10 +118,9 @@ impl Source {
     }
 }
 
-/// Where segments of etcd's log are while a command runs. `verify` and what it is a part of read them many times, and
-/// keep most of their entries.
+/// Where segments of etcd's log are while a command runs. `repair` changes them, and needs them in memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum LogIn {
+pub(crate) enum LogIn {
     Memory,
     Pieces,
 }

@@ -53,6 +53,7 @@ pub(crate) fn release<R: FromStr<Err: Display>>(named: Option<&str>) -> Result<O
 
 fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Verification, Failure> {
     let mut found = directory.verify(release(arguments.release.as_deref())?);
+    source::check_log(&arguments.path, directory)?;
     if directory.kind() == Kind::Etcd && arguments.path.is_dir() && !directory.folder().is_empty() {
         found.warnings.push(format!(
             "the data directory is {}: a server that is started with {} begins without data",

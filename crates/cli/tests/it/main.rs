@@ -10,6 +10,7 @@ mod acceptance_simulated;
 mod directories;
 mod hunts;
 mod lab;
+mod memory;
 mod real;
 mod reports;
 mod scenarios;

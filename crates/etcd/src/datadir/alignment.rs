@@ -16,6 +16,7 @@ use super::compacted::without_compactions;
 use super::request::v3_request;
 use super::salvage::Loss;
 use super::state::State;
+use super::unloaded::Unloaded;
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
 use crate::proto::leasepb::Lease;
 use crate::proto::mvccpb::KeyValue;
@@ -38,13 +39,25 @@ pub(super) fn join(
     applied: &[raft::Entry],
     rules: Rules,
 ) -> Option<State> {
+    join_unloaded(store, lost, applied, &Unloaded::default(), rules)
+}
+
+/// The same of entries whose writes are read when they are needed.
+pub(super) fn join_unloaded(
+    store: &Store<FileBackend>,
+    lost: &[Loss],
+    applied: &[raft::Entry],
+    unloaded: &Unloaded,
+    rules: Rules,
+) -> Option<State> {
     let applied = without_compactions(applied.to_vec());
     let is_whole = |after: i64| lost.iter().all(|loss| loss.is_behind(after));
-    let places = places(store, &applied).into_iter().filter(|(_, after)| is_whole(*after));
+    let places = places(store, unloaded.load_each(&applied));
+    let places = places.into_iter().filter(|(_, after)| is_whole(*after));
     let mut fitting = places.take(TRIED).filter_map(|(first, after)| {
-        let earlier = before(store.backend(), &applied[first..], after, !lost.is_empty());
+        let earlier = before(store.backend(), &applied[first..], unloaded, after, !lost.is_empty());
         let earlier = Store::restore(earlier, rules).ok()?;
-        made(store, earlier, &applied[first..])
+        made(store, earlier, &applied[first..], unloaded)
     });
     // The last entry that the store has applied made its last revision. Elsewhere the entries fit only if revisions
     // are missing, or if the log was cut.
@@ -58,11 +71,14 @@ pub(super) fn join(
 
 /// Entries that put what was put only once, by their position, and the revision before each. Before the last
 /// compaction nobody knows which keys there were.
-fn places(store: &Store<FileBackend>, entries: &[raft::Entry]) -> Vec<(usize, i64)> {
-    let put = |(position, entry)| Some((position, v3_request(entry)?.put?));
+fn places(
+    store: &Store<FileBackend>,
+    entries: impl Iterator<Item = raft::Entry>,
+) -> Vec<(usize, i64)> {
+    let put = |(position, entry)| Some((position, v3_request(&entry)?.put?));
     // What two entries put is none of them.
     let mut sought: Map<(Bytes, Bytes), (Option<usize>, Vec<i64>)> = Map::default();
-    for (position, put) in entries.iter().enumerate().filter_map(put) {
+    for (position, put) in entries.enumerate().filter_map(put) {
         let put = (put.key, put.value);
         if let Some((known, _)) = sought.get_mut(&put) {
             *known = None;
@@ -99,16 +115,17 @@ fn made(
     store: &Store<FileBackend>,
     earlier: Store<FileBackend>,
     entries: &[raft::Entry],
+    unloaded: &Unloaded,
 ) -> Option<State> {
     let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
     // Whether the first rows are the same is soon known.
     let few = &entries[..entries.len().min(SOUGHT)];
-    let begun = State::witnessed(earlier.clone(), few, &witness).ok();
+    let begun = State::witnessed(earlier.clone(), unloaded.load_each(few), &witness).ok();
     let begun = begun.filter(|begun| fits(store.backend(), begun))?;
     if few.len() == entries.len() {
         return Some(begun);
     }
-    let made = State::witnessed(earlier, entries, &witness).ok();
+    let made = State::witnessed(earlier, unloaded.load_each(entries), &witness).ok();
     made.filter(|made| fits(store.backend(), made))
 }
 
@@ -133,12 +150,13 @@ fn fits(backend: &FileBackend, made: &State) -> bool {
 fn before(
     backend: &FileBackend,
     entries: &[raft::Entry],
+    unloaded: &Unloaded,
     after: i64,
     are_lost: bool,
 ) -> FileBackend {
     let mut earlier = backend.clone();
     let mut leases: Vec<i64> =
-        entries.iter().filter_map(|entry| lease_of(entry, are_lost)).collect();
+        unloaded.load_each(entries).filter_map(|entry| lease_of(&entry, are_lost)).collect();
     backend.each(Bucket::Key, &mut |key, row| {
         if main_of(key) > after {
             earlier.delete(Bucket::Key, key);

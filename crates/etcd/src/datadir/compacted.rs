@@ -39,7 +39,7 @@ fn made_again(directory: &DataDir, state: &State, keys: &Range) -> Option<State>
     entries.truncate(until(&entries, state.applied_index()).len());
     let store = Store::restore(FileBackend::default(), Rules::CURRENT).ok()?;
     let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
-    let made = State::witnessed(store, &without_compactions(entries), &witness).ok()?;
+    let made = State::witnessed(store, without_compactions(entries).into_iter(), &witness).ok()?;
     let is_same = made.store().revision() == state.store().revision()
         && [0, state.store().compact_revision()].into_iter().all(|revision| {
             let keys = Range { revision, limit: 0, ..keys.clone() };

@@ -2,7 +2,7 @@
 //!
 //! 3.0 and 3.1 create the database when they start. Later servers do so only if there is no snapshot yet.
 
-use super::inspect::{Contents, whole_log};
+use super::inspect::{Contents, log_outline};
 use super::kind::SNAP_DIRECTORY;
 use super::request::v2_request;
 use super::{DataDir, DataDirError, DataFile, members};
@@ -13,7 +13,7 @@ use crate::mvcc::Bucket;
 /// Whether the cluster of a directory has a version of etcd 2, by its log as far as that can be read, or else by its
 /// newest snapshot.
 pub(super) fn is_one(directory: &DataDir) -> bool {
-    let log = whole_log(directory);
+    let log = log_outline(directory);
     let mut requests = log.iter().rev().filter_map(v2_request);
     match requests.find(|request| request.path == VERSION_PATH) {
         Some(request) => request.val.starts_with(b"2."),

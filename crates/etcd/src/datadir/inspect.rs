@@ -11,13 +11,14 @@ use super::summary::{
     End, FileSummary, HardStateSummary, Inspection, MemberSummary, NotRead, RaftRole, SnapshotId,
     SnapshotSummary, WalSummary,
 };
+use super::unloaded::{Unloaded, detach, is_write};
 use super::verify::{self, Rule};
 use super::{DataDir, DataFile, Kind, LogRecord, Release, backend, snap};
 use crate::membership::{Cluster, Member};
-use crate::proto::{etcdserverpb, raftpb, usual, walpb};
+use crate::proto::{etcdserverpb, raftpb, walpb};
 use crate::snap::SnapName;
 use crate::wal::{
-    Decoder, Held, ReadMode, RecordKind, Replay, SegmentName, SnapshotMark, WalError,
+    Decoder, Held, Position, ReadMode, RecordKind, Replay, SegmentName, SnapshotMark, WalError,
     replay_changed, select, valid_snapshots,
 };
 
@@ -129,6 +130,8 @@ impl Contents {
         let without_data = |entry: &mut raft::Entry| {
             if entry.index <= applied && is_write(entry) {
                 entry.data = Bytes::new();
+            } else {
+                detach(entry);
             }
         };
         let replay = boot(directory, &snapshot.clone().unwrap_or_default(), &without_data);
@@ -138,7 +141,7 @@ impl Contents {
         };
         let torn = replay.as_ref().and_then(|replay| replay.torn.as_ref());
         let end = damage.as_ref().or(torn).map(End::of);
-        let entries = log_of(directory, &|entry| entry.data = Bytes::new());
+        let entries = log_of(directory, &mut |entry, _| entry.data = Bytes::new());
         let torn = torn.is_some();
         Contents { entries, snapshot, replay, end, torn, is_without_snap_file }
     }
@@ -244,18 +247,6 @@ fn newest_usable(marks: Vec<SnapshotMark>, snapshots: &[SnapshotSummary]) -> Opt
     marks.into_iter().filter(is_usable).max_by_key(|mark| mark.index)
 }
 
-/// Whether an entry only puts or deletes keys, by the fields that a server writes first. A log may consist of little
-/// else.
-fn is_write(entry: &raft::Entry) -> bool {
-    const ID: u8 = 0x08;
-    const PUT: u8 = 0x22;
-    const DELETE_RANGE: u8 = 0x2a;
-    const TXN: u8 = 0x32;
-    let is_normal = entry.entry_type == raft::EntryType::Normal;
-    let after_id = usual::number(&entry.data, ID).filter(|_| is_normal);
-    after_id.is_some_and(|(_, rest)| matches!(rest.first(), Some(&(PUT | DELETE_RANGE | TXN))))
-}
-
 /// The log as a server reads it, or, when its end is torn, as it will after the repair.
 fn boot(
     directory: &DataDir,
@@ -272,9 +263,9 @@ fn boot(
     }
 }
 
-/// The entries after a snapshot as they should be read, with all that raft took back left out.
+/// The entries after a snapshot as they should be read, with all that raft took back left out; without their data.
 pub(super) fn entries_after(directory: &DataDir, from: &SnapshotMark) -> Option<Vec<raft::Entry>> {
-    boot(directory, from, &|_| {}).ok().map(|replay| replay.entries)
+    boot(directory, from, &|entry| entry.data = Bytes::new()).ok().map(|replay| replay.entries)
 }
 
 /// Versions of the cluster and of servers that the log and the backend contain.
@@ -298,11 +289,32 @@ pub(super) fn cluster_versions(directory: &DataDir, log: &Contents) -> Vec<Strin
 
 /// The entries that end the log, without a gap, as far back as the segments go.
 pub(super) fn whole_log(directory: &DataDir) -> Vec<raft::Entry> {
-    log_of(directory, &|_| {})
+    log_of(directory, &mut |_, _| {})
+}
+
+/// The same without the data of writes, and where those are.
+pub(super) fn unloaded_log(directory: &DataDir) -> (Vec<raft::Entry>, Unloaded) {
+    let mut unloaded = Unloaded::new(directory.segments());
+    let entries = log_of(directory, &mut |entry, position| {
+        if is_write(entry) {
+            unloaded.unload(entry, position);
+        } else {
+            unloaded.keep(entry);
+        }
+    });
+    (entries, unloaded)
+}
+
+/// The same for a caller that needs no writes.
+pub(super) fn log_outline(directory: &DataDir) -> Vec<raft::Entry> {
+    unloaded_log(directory).0
 }
 
 /// The same with entries changed before they are held.
-fn log_of(directory: &DataDir, change: &dyn Fn(&mut raft::Entry)) -> Vec<raft::Entry> {
+fn log_of(
+    directory: &DataDir,
+    change: &mut dyn FnMut(&mut raft::Entry, Position),
+) -> Vec<raft::Entry> {
     let mut held = Held::default();
     let mut decoder = Decoder::new(directory.segments());
     while let Ok(Some(record)) = decoder.next_record() {
@@ -311,7 +323,7 @@ fn log_of(directory: &DataDir, change: &dyn Fn(&mut raft::Entry)) -> Vec<raft::E
             RecordKind::Entry => {
                 let entry = raftpb::Entry::decode(data).map_err(|error| error.to_string());
                 let Ok(mut entry) = entry.and_then(raft::Entry::try_from) else { break };
-                change(&mut entry);
+                change(&mut entry, record.position);
                 held.take_entry(entry);
             }
             RecordKind::Snapshot => {

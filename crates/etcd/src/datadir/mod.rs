@@ -32,6 +32,7 @@ mod snap;
 mod space;
 mod state;
 mod summary;
+mod unloaded;
 mod users;
 mod verify;
 mod whole_history;

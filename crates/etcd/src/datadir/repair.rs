@@ -147,7 +147,7 @@ pub(super) fn repair(
 
 /// What the log had more, which nothing here shows: acknowledged writes, or the member's vote.
 fn missing_end(scan: &Scan) -> String {
-    let last = scan.records.iter().filter_map(|good| Some(good.entry.as_ref()?.index)).max();
+    let last = scan.records.iter().filter_map(|good| good.index).max();
     format!(
         "what followed entry {} in the log, if anything did: its file was cut, so that acknowledged writes may be \
          missing",
@@ -352,7 +352,7 @@ fn rebuilt(
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
-    let entries = held(scan);
+    let entries = held(directory, scan);
     let Base { store: base, applied: from, witness, mut done, mut given_up, not_checked } =
         base(directory, &entries, release)?;
     done.extend(base.compactions().last().map(|compaction| {
@@ -371,7 +371,7 @@ fn rebuilt(
     let state = match witness {
         Some(left) => {
             let witness = |key: &[u8]| left.get(Bucket::Key, key);
-            State::witnessed(base, committed, &witness)?.compacted()
+            State::witnessed(base, committed.iter().cloned(), &witness)?.compacted()
         }
         None => State::boot(base, committed)?,
     };
@@ -417,9 +417,9 @@ fn rebuilt(
 }
 
 /// What raft holds after all good records, later ones in place of earlier ones.
-fn held(scan: &Scan) -> BTreeMap<u64, raft::Entry> {
+fn held(directory: &DataDir, scan: &Scan) -> BTreeMap<u64, raft::Entry> {
     let mut held = BTreeMap::new();
-    for entry in scan.records.iter().filter_map(|good| good.entry.clone()) {
+    for entry in scan.records.iter().filter_map(|good| good.entry(directory.segments())) {
         let Ok(entry) = raft::Entry::try_from(entry) else { continue };
         held.split_off(&entry.index);
         held.insert(entry.index, entry);

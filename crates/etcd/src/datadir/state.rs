@@ -141,25 +141,35 @@ impl State {
         store: Store<FileBackend>,
         entries: &[raft::Entry],
     ) -> Result<State, StateError> {
-        State::replayed(store, entries, None)
+        State::before_entries(store).replayed(&mut entries.iter().cloned(), None)
     }
 
     /// The same as servers did it that had clients, and whose database is the witness.
     pub(super) fn witnessed(
         store: Store<FileBackend>,
-        entries: &[raft::Entry],
+        mut entries: impl Iterator<Item = raft::Entry>,
         witness: &Witness<'_>,
     ) -> Result<State, StateError> {
-        State::replayed(store, entries, Some(witness))
+        State::before_entries(store).replayed(&mut entries, Some(witness))
     }
 
-    fn replayed(
+    /// The same with each compaction done at once, so that the values which it removes do not pile up in memory.
+    pub(super) fn witnessed_compacting(
         store: Store<FileBackend>,
-        entries: &[raft::Entry],
-        witness: Option<&Witness<'_>>,
+        entries: impl Iterator<Item = raft::Entry>,
+        witness: &Witness<'_>,
     ) -> Result<State, StateError> {
+        let mut state = State::before_entries(store);
+        for entry in entries {
+            state.apply(&entry, Some(witness))?;
+            state = state.compacted();
+        }
+        Ok(state)
+    }
+
+    fn before_entries(store: Store<FileBackend>) -> State {
         let backend_index = store.consistent_index();
-        let mut state = State {
+        State {
             applier: Applier::of_log(store),
             path: String::new(),
             backend_index,
@@ -168,24 +178,40 @@ impl State {
             uncommitted: None,
             terms: Vec::new(),
             made: Vec::new(),
-        };
-        for entry in entries {
-            if state.terms.last().is_none_or(|last| last.0 < entry.term) {
-                state.terms.push((entry.term, state.store().revision()));
-            }
-            let before = state.store().revision();
-            let State { applier: log, passwords, .. } = &mut state;
-            if entry.index <= backend_index {
-                // Of what the backend has only the members change.
-                log.apply(entry)?;
-            } else {
-                replay::apply(log, passwords, entry, witness)?;
-            }
-            state.applied_index = state.applied_index.max(entry.index);
-            let revision = state.store().revision();
-            state.made.extend((revision > before).then_some((entry.index, revision)));
         }
-        Ok(state)
+    }
+
+    fn replayed(
+        mut self,
+        entries: &mut dyn Iterator<Item = raft::Entry>,
+        witness: Option<&Witness<'_>>,
+    ) -> Result<State, StateError> {
+        for entry in entries {
+            self.apply(&entry, witness)?;
+        }
+        Ok(self)
+    }
+
+    fn apply(
+        &mut self,
+        entry: &raft::Entry,
+        witness: Option<&Witness<'_>>,
+    ) -> Result<(), StateError> {
+        if self.terms.last().is_none_or(|last| last.0 < entry.term) {
+            self.terms.push((entry.term, self.store().revision()));
+        }
+        let before = self.store().revision();
+        let State { applier: log, passwords, backend_index, .. } = self;
+        if entry.index <= *backend_index {
+            // Of what the backend has only the members change.
+            log.apply(entry)?;
+        } else {
+            replay::apply(log, passwords, entry, witness)?;
+        }
+        self.applied_index = self.applied_index.max(entry.index);
+        let revision = self.store().revision();
+        self.made.extend((revision > before).then_some((entry.index, revision)));
+        Ok(())
     }
 
     /// The same, of a backend at this path, unless that could not be read to the end.

@@ -93,6 +93,24 @@ fn a_paged_database_says_what_the_same_bytes_in_memory_say() {
     }
 }
 
+#[test]
+fn a_paged_log_gets_the_verdict_of_the_same_bytes_in_memory() {
+    let Some(folder) = corpus::folder() else { return };
+    let in_pieces = |file: &DataFile| {
+        let bytes = file.range(0, file.len()).unwrap();
+        let source = Source { bytes, reads: 0, refuses_from: NEVER, changes_from: NEVER };
+        DataFile::paged(file.path.clone(), Paged::new(source))
+    };
+    for case in cases(&folder) {
+        let files = corpus::files(&folder, &case);
+        let paged = files
+            .iter()
+            .map(|file| if file.path.ends_with(".wal") { in_pieces(file) } else { file.clone() });
+        let paged = DataDir::from_files(paged).unwrap().verify(None);
+        assert_eq!(json!(DataDir::from_files(files).unwrap().verify(None)), json!(paged), "{case}");
+    }
+}
+
 /// Every file of an answer, byte by byte.
 fn bytes(files: &[DataFile]) -> Vec<(String, Bytes)> {
     let whole = |file: &DataFile| (file.path.clone(), file.range(0, file.len()).unwrap());

@@ -4,7 +4,7 @@ use files::report::{Advice, DamageKind, Verdict, Verification};
 
 use super::boot::{Boot, Note, boot};
 use super::{Release, Rule, api_2, release_of};
-use crate::datadir::inspect::{Contents, cluster_versions, whole_log};
+use crate::datadir::inspect::{Contents, cluster_versions, log_outline};
 use crate::datadir::whole_history::{OlderLog, older_log};
 use crate::datadir::{DataDir, Kind, etcd_2, members};
 use crate::membership::Cluster;
@@ -116,7 +116,7 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
             other().unwrap_or_else(|| REPAIR.into()),
         ),
         Some(Cause::NoSnapshot) => {
-            let first = whole_log(directory).first().map_or(0, |first| first.index);
+            let first = log_outline(directory).first().map_or(0, |first| first.index);
             let cause = format!(
                 "the log begins with entry {first}, and the snapshot before it is missing or damaged"
             );
@@ -211,7 +211,7 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
              adds an empty one, with which 3.4 and 3.5 start",
         );
     }
-    let first = whole_log(directory).first().map(|first| first.index);
+    let first = log_outline(directory).first().map(|first| first.index);
     let cause = if database == 0 {
         format!(
             "the database is missing or empty, and the server starts from the snapshot of entry {snapshot}"

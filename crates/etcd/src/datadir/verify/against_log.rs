@@ -18,11 +18,12 @@ use super::mapped::Pair;
 use super::pages::Contents;
 use super::revisions::excerpt;
 use super::{Dies, Release};
-use crate::datadir::alignment::{join, main_of};
-use crate::datadir::inspect::whole_log;
+use crate::datadir::alignment::{join_unloaded, main_of};
+use crate::datadir::inspect::unloaded_log;
 use crate::datadir::replay::Witness;
 use crate::datadir::request::v3_request;
 use crate::datadir::state::until;
+use crate::datadir::unloaded::Unloaded;
 use crate::datadir::whole_history::OlderLog;
 use crate::datadir::{BackendFile, DataDir, State, whole_history};
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
@@ -66,9 +67,14 @@ pub(super) fn check(
         found.push(DamageAt::new(path, (0, 0), DamageKind::OtherStore, "the database", detail));
         return Vec::new();
     }
-    let store =
-        StoreBeside { directory, path, contents, rules: release.rules(), opened: OnceCell::new() };
-    match store.log() {
+    let (log, unloaded) = unloaded_log(directory);
+    let (rules, opened) = (release.rules(), OnceCell::new());
+    let store = StoreBeside { directory, path, contents, unloaded, rules, opened };
+    let mut compared = store.log(&log);
+    if store.unloaded.has_failed() {
+        compared = Err(Unlike::Log("the log has changed while it was read".into()));
+    }
+    match compared {
         Ok(compared) => {
             // It may have been seen without the log.
             let is_known = found.iter().any(|damage| damage.kind == DamageKind::CompactRevision);
@@ -138,18 +144,19 @@ struct StoreBeside<'a> {
     directory: &'a DataDir,
     path: &'a str,
     contents: &'a Contents,
+    /// The writes of the log.
+    unloaded: Unloaded,
     rules: Rules,
     opened: OnceCell<Option<Store<FileBackend>>>,
 }
 
 impl StoreBeside<'_> {
     /// Compares with the entries of the log that the store has.
-    fn log(&self) -> Result<Compared, Unlike> {
+    fn log(&self, log: &[raft::Entry]) -> Result<Compared, Unlike> {
         let index = self.contents.value("meta", b"consistent_index").map_err(|dies| dies.reason)?;
         let index = index.and_then(|value| Some(u64::from_be_bytes(value[..].try_into().ok()?)));
         let index = index.unwrap_or(0);
-        let log = whole_log(self.directory);
-        let compared = self.entries(&log, index);
+        let compared = self.entries(log, index);
         let last = log.last().map_or(0, |last| last.index);
         if index >= last || compared.as_ref().is_ok_and(|compared| compared.ends_with(None)) {
             return compared;
@@ -162,10 +169,10 @@ impl StoreBeside<'_> {
             Ok(())
         });
         walk.map_err(|dies| dies.reason)?;
-        let Some(newest) = newest.filter(|newest| self.may_be_wrong(index, &log, newest)) else {
+        let Some(newest) = newest.filter(|newest| self.may_be_wrong(index, log, newest)) else {
             return compared;
         };
-        match self.entries(&log, last) {
+        match self.entries(log, last) {
             Ok(mut further) if further.ends_with(Some(main_of(&newest.key))) => {
                 let detail = format!(
                     "it is {index}, but the database has revisions of later entries: a server would apply \
@@ -192,7 +199,8 @@ impl StoreBeside<'_> {
             return true;
         }
         let is_a_bit_away = |entry: &raft::Entry| (entry.index ^ index).is_power_of_two();
-        let last_write = until(log, index).iter().rev().filter_map(v3_request).find(|request| {
+        let applied = self.unloaded.load_each(until(log, index));
+        let last_write = applied.rev().filter_map(|entry| v3_request(&entry)).find(|request| {
             request.put.is_some() || request.delete_range.is_some() || request.txn.is_some()
         });
         match last_write.and_then(|request| request.put) {
@@ -215,7 +223,12 @@ impl StoreBeside<'_> {
         let history = whole_history::check(self.directory, log.first().map(|first| first.index));
         let is_whole = history.is_ok();
         let mut made = match history {
-            Ok(()) => made_next_to(self.emptied(), applied, self.rules, &witness)?,
+            Ok(()) => made_next_to(
+                self.emptied(),
+                self.unloaded.load_each(applied),
+                self.rules,
+                &witness,
+            )?,
             Err(reason) => {
                 let joined = self.join(applied).ok_or_else(|| reason.clone())?;
                 let after = joined.begins_after();
@@ -256,7 +269,7 @@ impl StoreBeside<'_> {
     fn join(&self, applied: &[raft::Entry]) -> Option<State> {
         // Opening the store reads all of it.
         let store = if applied.is_empty() { None } else { self.store() };
-        join(store?, &[], applied, self.rules)
+        join_unloaded(store?, &[], applied, &self.unloaded, self.rules)
     }
 
     /// An empty database that reads from this one what both have.
@@ -306,7 +319,9 @@ impl StoreBeside<'_> {
         let compaction = Compaction::of(self.contents)?;
         let (stored, made) = (compaction.revision(), told.made.store().compact_revision().max(0));
         if told.is_all() {
-            let others = buckets::check(self.path, self.contents, &told.made, later, not_checked)?;
+            let loaded: Vec<raft::Entry> = self.unloaded.load_each(later).collect();
+            let others =
+                buckets::check(self.path, self.contents, &told.made, &loaded, not_checked)?;
             differences.extend(others);
             if !compaction.is_made(made, log, later) {
                 let detail = format!("compacted at revision {stored}; by the log it is {made}");
@@ -381,18 +396,18 @@ pub(in crate::datadir) fn made(
     rules: Rules,
     witness: &Witness<'_>,
 ) -> Result<State, String> {
-    made_next_to(FileBackend::default(), log, rules, witness)
+    made_next_to(FileBackend::default(), log.iter().cloned(), rules, witness)
 }
 
 /// The same in an empty database, which may read values from another one: see [`FileBackend::emptied`].
 fn made_next_to(
     empty: FileBackend,
-    log: &[raft::Entry],
+    log: impl Iterator<Item = raft::Entry>,
     rules: Rules,
     witness: &Witness<'_>,
 ) -> Result<State, String> {
     let store = Store::restore(empty, rules).map_err(|error| error.to_string())?;
-    State::witnessed(store, log, witness).map(State::compacted).map_err(|error| error.to_string())
+    State::witnessed_compacting(store, log, witness).map_err(|error| error.to_string())
 }
 
 /// A comparison revision by revision.

@@ -5,7 +5,7 @@ use files::report::{Advice, excerpt};
 use ordered::SharedSet;
 
 use super::{Release, Rule};
-use crate::datadir::inspect::whole_log;
+use crate::datadir::inspect::log_outline;
 use crate::datadir::request::v2_request;
 use crate::datadir::{DataDir, etcd_2, members};
 use crate::membership::Cluster;
@@ -88,7 +88,7 @@ pub(in crate::datadir) fn keys(directory: &DataDir) -> SharedSet<String> {
     if let Some(top) = cluster.v2().get(KEYS_PREFIX) {
         top.children().for_each(|(_, node)| add(node, &mut keys));
     }
-    for request in whole_log(directory).iter().filter_map(v2_request) {
+    for request in log_outline(directory).iter().filter_map(v2_request) {
         let path = String::from_utf8_lossy(&request.path);
         let Some(path) = path.strip_prefix(KEYS_PREFIX).filter(|path| path.starts_with('/')) else {
             continue;

@@ -293,7 +293,8 @@ impl Boot {
         })?;
         let mut segments = directory.segments()[names.len() - selected.len()..].to_vec();
         let limit = release.record_limit();
-        let first = reading::read_all(&segments, &self.snapshot, limit);
+        let applied = self.backend.as_ref().map_or(0, |backend| backend.0);
+        let first = reading::read_all(&segments, &self.snapshot, applied, limit);
         let unreadable = |stop: &Stop, segments: &[Segment]| death(READ, release, stop, segments);
         match first {
             Err(Stop::Error(error)) if error.is_torn() => {
@@ -303,7 +304,7 @@ impl Boot {
                 let last = segments.last_mut().expect("a log has a segment");
                 *last = last.until(len);
                 self.cut = Some(len);
-                reading::read_all(&segments, &self.snapshot, limit)
+                reading::read_all(&segments, &self.snapshot, applied, limit)
                     .map_err(|stop| unreadable(&stop, &segments))
             }
             other => other.map_err(|stop| unreadable(&stop, &segments)),

@@ -27,7 +27,7 @@ pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
     let db = format!("{SNAP_DIRECTORY}db");
     match directory.files().iter().find(|file| file.path == db) {
         // A member that was stopped during its first start has none yet.
-        None if scan.records.iter().all(|good| good.entry.is_none())
+        None if scan.records.iter().all(|good| good.index.is_none())
             && snap::files(directory).next().is_none() => {}
         None if etcd_2::is_one(directory) => {}
         None => {

@@ -11,11 +11,12 @@ use prost::Message as _;
 use super::bit::flipped_bit;
 use super::grammar::Grammar;
 use crate::datadir::kind::WAL_DIRECTORY;
+use crate::datadir::unloaded::entry_at;
 use crate::proto::strict;
 use crate::proto::{raftpb, walpb};
 use crate::wal::{
-    FRAME_HEADER_BYTES, Frame, RECORD_BYTES_MAX, RecordKind, RecordLimit, Segment, flipped_padding,
-    frame_after, frame_within, frames_but_for_a_bit,
+    FRAME_HEADER_BYTES, Frame, Position, RECORD_BYTES_MAX, RecordKind, RecordLimit, Segment,
+    flipped_padding, frame_after, frame_within, frames_but_for_a_bit,
 };
 
 /// A good record.
@@ -25,7 +26,15 @@ pub(in crate::datadir) struct Good {
     pub(super) segment: usize,
     pub(super) offset: u64,
     /// Entries alone have one.
-    pub(in crate::datadir) entry: Option<raftpb::Entry>,
+    pub(in crate::datadir) index: Option<u64>,
+}
+
+impl Good {
+    /// Reads its entry from the segments that were scanned.
+    pub(in crate::datadir) fn entry(&self, segments: &[Segment]) -> Option<raftpb::Entry> {
+        let Good { segment, offset, index } = *self;
+        index.and_then(|_| entry_at(segments, Position { segment, offset }))
+    }
 }
 
 /// What a scan found.
@@ -364,7 +373,7 @@ impl Scanner {
                 None
             }
         };
-        self.found.records.push(Good { segment, offset, entry });
+        self.found.records.push(Good { segment, offset, index: entry.map(|entry| entry.index) });
     }
 
     fn report(
@@ -405,7 +414,7 @@ impl Scanner {
         for (damage, place) in damage.iter_mut().zip(&self.places) {
             let Some(first) = records.get(*place) else { continue };
             let beyond = &records[*place..];
-            let mut indices = beyond.iter().filter_map(|good| Some(good.entry.as_ref()?.index));
+            let mut indices = beyond.iter().filter_map(|good| good.index);
             let first_index = indices.next();
             damage.follows = Some(Follows {
                 records: beyond.len() as u64,

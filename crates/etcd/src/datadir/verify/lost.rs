@@ -52,7 +52,7 @@ fn entries_behind(directory: &DataDir, boot: &Boot, scan: &Scan, found: &mut Vec
     let is_behind = |good: &&Good| (good.segment, good.offset) >= (segment, offset);
     let mut is_held = false;
     for good in scan.records.iter().filter(is_behind) {
-        let Some(entry) = &good.entry else { continue };
+        let Some(entry) = good.entry(directory.segments()) else { continue };
         if entry.index <= consistent {
             is_held = true;
             continue;
@@ -194,6 +194,7 @@ fn resurrected(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     };
     let is_ghost = |entry: &&raft::Entry| term_of(entry.index) != Some(entry.term);
     for entry in read.entries.iter().filter(is_ghost).take(SHOWN) {
+        let entry = read.unloaded.load(entry);
         let kind = EntryType::EntryNormal;
         let text =
             request_of(kind, &entry.data).map_or_else(|reason| reason, |request| request.text);

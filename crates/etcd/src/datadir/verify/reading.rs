@@ -5,6 +5,8 @@
 //! 22442), and a mark that is missing is no error. Source: `wal/wal.go` and `wal/repair.go` of
 //! 3.4.23 and 3.5.12, `etcdserver/storage.go`.
 
+use crate::datadir::request::v3_request;
+use crate::datadir::unloaded::{Unloaded, is_write};
 use crate::proto::strict::{self, Shape};
 use crate::proto::{raftpb, walpb};
 use crate::wal::{
@@ -16,7 +18,9 @@ use crate::wal::{
 pub(super) struct Read {
     pub(super) metadata: Option<bytes::Bytes>,
     pub(super) hard_state: raft::HardState,
+    /// Writes that the database has are without their data.
     pub(super) entries: Vec<raft::Entry>,
+    pub(super) unloaded: Unloaded,
     /// Where the log ends.
     pub(super) end: Position,
 }
@@ -66,16 +70,17 @@ pub(super) fn marks(segments: &[Segment], limit: RecordLimit) -> Result<Vec<Snap
     Ok(marks)
 }
 
-/// `ReadAll` of a log that is written to.
+/// `ReadAll` of a log that is written to; the database has the entries up to `applied`.
 pub(super) fn read_all(
     segments: &[Segment],
     from: &SnapshotMark,
+    applied: u64,
     limit: RecordLimit,
 ) -> Result<Read, Stop> {
     let mut decoder = Decoder::with_limit(segments, limit);
-    let mut read = Read::default();
+    let mut read = Read { unloaded: Unloaded::new(segments), ..Read::default() };
     while let Some(record) = decoder.next_record()? {
-        take(&mut read, segments, from, &record)?;
+        take(&mut read, segments, from, applied, &record)?;
     }
     read.end = decoder.end();
     Ok(read)
@@ -85,6 +90,7 @@ fn take(
     read: &mut Read,
     segments: &[Segment],
     from: &SnapshotMark,
+    applied: u64,
     record: &Record,
 ) -> Result<(), Stop> {
     let place = || {
@@ -105,8 +111,13 @@ fn take(
                 return Err(WalError::Hole { file, offset, index, last }.into());
             };
             read.entries.truncate(above);
-            let entry = raft::Entry::try_from(entry)
+            let mut entry = raft::Entry::try_from(entry)
                 .map_err(|words| Stop::Panic { words, position: record.position })?;
+            if index <= applied && is_skipped(&entry) {
+                read.unloaded.unload(&mut entry, record.position);
+            } else {
+                read.unloaded.keep(&mut entry);
+            }
             read.entries.push(entry);
         }
         RecordKind::State => {
@@ -131,6 +142,11 @@ fn take(
         RecordKind::Crc => {}
     }
     Ok(())
+}
+
+/// Whether a server does nothing with an entry that its database has. It panics even then on one that it cannot decode.
+fn is_skipped(entry: &raft::Entry) -> bool {
+    is_write(entry) && v3_request(entry).is_some_and(|request| request.v2.is_none())
 }
 
 /// `pbutil.MustUnmarshal`.
