@@ -294,7 +294,9 @@ pub(super) fn whole_log(directory: &DataDir) -> Vec<raft::Entry> {
 
 /// The same without the data of writes, and where those are.
 pub(super) fn unloaded_log(directory: &DataDir) -> (Vec<raft::Entry>, Unloaded) {
-    let mut unloaded = Unloaded::new(directory.segments());
+    let is_paged = |file: &DataFile| etcd_role(&file.path) == "wal" && file.kept().is_none();
+    let mut unloaded =
+        Unloaded::new(directory.segments()).copying(directory.files.iter().any(is_paged));
     let entries = log_of(directory, &mut |entry, position| {
         if is_write(entry) {
             unloaded.unload(entry, position);

@@ -19,12 +19,19 @@ pub(super) struct Unloaded {
     /// By index. As in the log, a later record replaces an earlier one.
     positions: SharedMap<u64, Position>,
     has_failed: Cell<bool>,
+    is_copying: bool,
 }
 
 impl Unloaded {
     /// For entries of these segments, each of which goes through `unload` or `keep` in the order of the log.
     pub(super) fn new(segments: &[Segment]) -> Unloaded {
         Unloaded { segments: segments.to_vec(), ..Unloaded::default() }
+    }
+
+    /// Sets whether loaded data are copied. That saves memory where the log is read piece by piece, since a key that is
+    /// kept would keep its whole piece, and wastes it where the log is in memory anyway.
+    pub(super) fn copying(self, is_copying: bool) -> Unloaded {
+        Unloaded { is_copying, ..self }
     }
 
     /// Takes the data from an entry.
@@ -44,10 +51,14 @@ impl Unloaded {
         let Some(position) = self.positions.get(&entry.index) else { return entry.clone() };
         let read =
             entry_at(&self.segments, *position).and_then(|read| raft::Entry::try_from(read).ok());
-        read.filter(|read| read.id() == entry.id()).unwrap_or_else(|| {
+        let Some(mut read) = read.filter(|read| read.id() == entry.id()) else {
             self.has_failed.set(true);
-            entry.clone()
-        })
+            return entry.clone();
+        };
+        if self.is_copying {
+            read.data = Bytes::copy_from_slice(&read.data);
+        }
+        read
     }
 
     /// The complete entries, one at a time.

@@ -420,7 +420,7 @@ impl Scanner {
                 records: beyond.len() as u64,
                 offset: first.offset,
                 first_index,
-                last_index: indices.last().or(first_index),
+                last_index: indices.next_back().or(first_index),
                 first_zxid: None,
                 last_zxid: None,
             });
