@@ -9,7 +9,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::thread;
 
-use ::serve::{Cluster, End, Line, Options};
+use ::serve::{Cluster, End, Endpoint, Line, Options, SCENES, Scene};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use sim::engine::{Settings, zookeeper};
 use sim::link::Link;
 use sim::scenario::{ClusterSpec, Scenario, Span};
 
@@ -23,7 +25,16 @@ pub(crate) struct Arguments {
     /// The cluster, and what happens to it; without a file, three etcd servers
     #[arg(value_name = "FILE.scn")]
     file: Option<PathBuf>,
-    /// The port of the first server, the others have the next ones; 0 takes free ones [default: 2379, 22379, 32379 …]
+    /// Runs one ZooKeeper server in place of three of etcd
+    #[arg(long)]
+    zookeeper: bool,
+    /// Plays a classic failure against the program that connects, and reports what that did
+    #[arg(long, value_name = "NAME", conflicts_with = "file", value_parser = scene())]
+    scene: Option<&'static Scene>,
+    /// Opens further ports for one program, so that `isolate client NAME` cuts off that one; may be repeated
+    #[arg(long = "client", value_name = "NAME")]
+    clients: Vec<String>,
+    /// The port of the first server, the others have the next ones; 0 takes free ones [default: 2379, 22379, 32379 …; ZooKeeper: 2181]
     #[arg(long, value_name = "P")]
     port: Option<u16>,
     /// Listens on this address; whoever reaches it can use and break the cluster
@@ -37,25 +48,39 @@ pub(crate) struct Arguments {
     record: Option<PathBuf>,
 }
 
+fn scene() -> impl TypedValueParser<Value = &'static Scene> {
+    let find = |name: String| SCENES.iter().find(|scene| scene.name == name).ok_or("no such scene");
+    PossibleValuesParser::new(SCENES.iter().map(|scene| scene.name)).try_map(find)
+}
+
 fn speed(text: &str) -> Result<f64, String> {
     let speed = text.parse().ok().filter(|speed| (0.01..=100.0).contains(speed));
     speed.ok_or_else(|| "a number from 0.01 to 100".to_owned())
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
+    let is_zookeeper = arguments.scene.map_or(arguments.zookeeper, |scene| scene.is_zookeeper);
     let scenario = match &arguments.file {
         Some(file) => read_scenario(file)?,
-        None => Scenario::new(usual_cluster()),
+        None => Scenario::new(usual_cluster(is_zookeeper)),
     };
-    let Arguments { address, port, speed, .. } = *arguments;
-    let options = Options { scenario, address, port, speed, record: arguments.record.clone() };
+    if arguments.zookeeper && !matches!(scenario.cluster.engine, Settings::Zookeeper(_)) {
+        return Err(Failure::Usage("--zookeeper: this file or scene is for etcd".to_owned()));
+    }
+    let Arguments { address, port, scene, speed, .. } = *arguments;
+    let (clients, record) = (arguments.clients.clone(), arguments.record.clone());
+    let options = Options { scenario, address, port, clients, scene, speed, record };
     let cluster = Cluster::start(&options).map_err(|error| Failure::Usage(error.to_string()))?;
     let mut output = Output::new();
-    for (node, address) in cluster.servers() {
-        output.line(&format!("{node} {address}"))?;
+    for Endpoint { client, node, address } in cluster.endpoints() {
+        let client = client.as_ref().map_or_else(String::new, |name| format!(" {name}"));
+        output.line(&format!("{node} {address}{client}"))?;
     }
     output.line("ready")?;
     output.finish()?;
+    if let Some(scene) = scene {
+        eprintln!("scene: waits until a program {}", scene.cue);
+    }
     let line = cluster.line();
     thread::spawn(move || take_lines(&line));
     let end = cluster.run_until(::serve::interrupted());
@@ -63,10 +88,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     end.map_or(Ok(ExitCode::FAILURE), finish)
 }
 
-/// Three servers on one machine: their messages take less time than those of a cluster in several places.
-fn usual_cluster() -> ClusterSpec {
+/// Servers on one machine: their messages take less time than those of a cluster in several places.
+fn usual_cluster(is_zookeeper: bool) -> ClusterSpec {
     let latency = Span { low_ns: 100_000, high_ns: 300_000 };
-    ClusterSpec { latency, ..ClusterSpec::default() }
+    let zookeeper = || ClusterSpec::of(Settings::Zookeeper(zookeeper::Settings::default()));
+    let usual = if is_zookeeper { zookeeper() } else { ClusterSpec::default() };
+    ClusterSpec { latency, ..usual }
 }
 
 fn take_lines(cluster: &Line) {
@@ -81,8 +108,11 @@ fn take_lines(cluster: &Line) {
 
 /// Prints the way back into the run.
 fn finish(end: End) -> Result<ExitCode, Failure> {
-    let End { scenario, event, fingerprint } = end;
+    let End { scenario, event, fingerprint, report } = end;
     let mut output = Output::new();
+    if let Some(report) = report {
+        output.line(&report)?;
+    }
     output.line(&format!("{event} events, fingerprint {fingerprint:016x}"))?;
     if let Some(scenario) = scenario {
         match Link::new(scenario, event, Some(fingerprint), String::new()).encode() {

@@ -11,8 +11,9 @@ use sim::view::Role;
 use sim::world::World;
 
 use super::boot::boot;
+use super::directory::Directory;
 use super::dropped::{self, Dropped};
-use super::protocol::{Bootable, Told};
+use super::protocol::{Bootable, Question, Told};
 use crate::store::{Stored, file};
 use crate::worker::revive::revive;
 
@@ -32,7 +33,7 @@ fn files_of(world: &World, nodes: &[u32]) -> Vec<DataFile> {
     nodes.iter().flat_map(files).collect()
 }
 
-fn lived(text: &str) -> World {
+pub(super) fn lived(text: &str) -> World {
     let scenario = Scenario::parse(text).expect("well-formed");
     let mut world = World::of_scenario(&scenario);
     world.run_until(8 * SECOND_NS);
@@ -47,7 +48,7 @@ fn session(files: &[DataFile]) -> Bootable {
 }
 
 /// The world as the stage has it, after a few seconds.
-fn revived(session: &Bootable) -> World {
+pub(super) fn revived(session: &Bootable) -> World {
     let records = file::unpack(&session.file).expect("our own file");
     let stored = Stored::from_records(&records).expect("it is whole").expect("it is there");
     let revived = revive(stored).expect("it goes on");
@@ -56,7 +57,7 @@ fn revived(session: &Bootable) -> World {
     world
 }
 
-fn act(world: &mut World, line: &str) {
+pub(super) fn act(world: &mut World, line: &str) {
     let action = parse_command(line, world.spec().context()).expect("well-formed");
     world.perform(action);
 }
@@ -186,4 +187,29 @@ fn servers_on_the_stage_boot_what_real_ones_boot() {
         }
     }
     assert!(different.is_empty(), "{}", different.join("\n"));
+}
+
+#[test]
+fn real_directories_of_zookeeper_boot_take_a_write_and_break_no_promise() {
+    let Some(corpus) = reference::data("corpus/zookeeper") else { return };
+    let inside = |folder: PathBuf| {
+        std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path())
+    };
+    let mut booted = 0;
+    for path in
+        inside(corpus).flat_map(inside).filter(|path| path.extension().is_some_and(|it| it == "gz"))
+    {
+        let dropped = vec![Dropped::new("archive", std::fs::read(&path).unwrap())];
+        let Ok(mut directory) = Directory::open("archive", dropped, "") else { continue };
+        let Told::Bootable(session) = directory.answer(&Question::Boot) else {
+            panic!("{}", path.display())
+        };
+        let mut world = revived(&session);
+        act(&mut world, "create /booted yes");
+        world.run_until(60 * SECOND_NS);
+        assert_eq!(world.checks().found().violations(), [], "{}", path.display());
+        assert_eq!(world.operations().acknowledged, 1, "{}", path.display());
+        booted += 1;
+    }
+    assert!(booted > 5, "{booted}");
 }

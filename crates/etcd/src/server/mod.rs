@@ -36,6 +36,7 @@
 //! Source: etcd release-3.4, `etcdserver/{server,raft,v3_server,apply}.go`.
 
 mod alone;
+mod auth;
 mod autocompact;
 mod batches;
 mod boot;
@@ -63,12 +64,14 @@ mod snapshot;
 mod starting;
 mod stopping;
 mod transfer;
+mod turns;
 mod view;
 mod warnings;
 
 #[cfg(test)]
 mod tests;
 
+pub use auth::Auth;
 pub use autocompact::Retention;
 pub use config::{Peer, QUOTA_BACKEND_BYTES, ServerConfig, UnknownVersion, Version};
 pub use corruption::{HashMessage, HashSays};
@@ -80,6 +83,7 @@ pub use past::{FOUNDATION, write_past};
 pub use recovery::BootStep;
 pub use stopping::TERMINATED;
 pub use transfer::{SnapshotMessage, SnapshotStatus};
+pub use turns::Turn;
 pub use view::{LogView, Phase, Ticks, View};
 pub use warnings::Warning;
 

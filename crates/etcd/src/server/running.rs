@@ -7,6 +7,7 @@ use bytes::Bytes;
 use disk::{Disk, DiskError, Ticket};
 use raft::{Entry, MemoryStorage, Message, RawNode, Role, Silent, SoftState};
 
+use super::auth::AuthState;
 use super::autocompact::AutoCompaction;
 use super::batches::Batches;
 use super::compactions::Compactions;
@@ -25,6 +26,7 @@ use super::snapshot::Snapshots;
 use super::starting::Starting;
 use super::stopping::Stopping;
 use super::transfer::Transfers;
+use super::turns::Turns;
 use super::warnings::Delays;
 use super::{Effects, Fatal, Input, ServerConfig};
 use crate::apply::Applier;
@@ -76,6 +78,7 @@ pub(super) struct Running {
     pub(super) log_work: Vec<(RequestId, LogWork)>,
     /// What the raft log lost last, for pictures of it.
     pub(super) dropped: Option<Dropped>,
+    pub(super) turns: Turns,
     pub(super) transfers: Transfers,
     pub(super) purge: Purge,
     pub(super) corruption: Corruption,
@@ -85,6 +88,7 @@ pub(super) struct Running {
     pub(super) auto_compaction: AutoCompaction,
     pub(super) next_version_look_ns: u64,
     pub(super) delays: Delays,
+    pub(super) auth: AuthState,
 }
 
 /// A request that came before the server serves clients.
@@ -156,6 +160,7 @@ impl Running {
             snapshots: Snapshots::after(snapshot),
             log_work: Vec::new(),
             dropped: None,
+            turns: Turns::default(),
             transfers: Transfers::default(),
             purge: Purge::default(),
             corruption: Corruption::at_start(now_ns, config.corrupt_check_ns),
@@ -165,6 +170,7 @@ impl Running {
             auto_compaction: AutoCompaction::at_start(now_ns, config.auto_compaction, revision),
             next_version_look_ns: 0,
             delays: Delays::default(),
+            auth: AuthState::default(),
         }
     }
 
@@ -253,6 +259,9 @@ impl Running {
         self.give_snapshots(disk, effects)?;
         self.close_due_batch(now_ns, disk)?;
         self.answer_reads(now_ns, effects);
+        if self.config.auth.is_some_and(|auth| (auth.resume)(self, now_ns, effects)) {
+            return self.pump(now_ns, disk, effects);
+        }
         self.answer_late(now_ns, effects);
         self.answer_moving(now_ns, effects);
         self.tell_watchers(effects);

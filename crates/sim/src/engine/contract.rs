@@ -126,6 +126,11 @@ pub trait Subscription: fmt::Display {
         false
     }
 
+    /// The name of its client, if that has one.
+    fn client_name(&self) -> Option<&str> {
+        None
+    }
+
     /// Whether another one is of the same client, where one number stands for several.
     fn is_of_client(&self, _other: &Watch) -> bool {
         true
@@ -154,6 +159,11 @@ pub trait Telling {
 
     /// What the client prints of it, or its error line. Nothing, if it only confirms the watch.
     fn print(&self) -> Result<String, String>;
+
+    /// The request that it answers, in a few words, where programs send requests on the stream too.
+    fn request(&self) -> Option<String> {
+        None
+    }
 
     /// The changes that it tells of, in their order.
     fn events(&self) -> Vec<WatchEvent>;
@@ -215,6 +225,11 @@ pub trait Packet {
 
     /// Its name, its term (0 for none) and a few words.
     fn words(&self) -> (String, u64, String);
+
+    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    fn source(&self) -> &'static str {
+        ""
+    }
 }
 
 /// Part of a message in a request. Who asked waits for the end and notices when either is lost.
@@ -246,6 +261,9 @@ pub trait Event {
 
     /// What people want to read of it.
     fn words(&self) -> Option<(Tone, String)>;
+
+    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    fn source(&self) -> &'static str;
 
     /// Whether people want to go back to it; then there are words for it too.
     fn mark(&self) -> Option<MarkKind>;

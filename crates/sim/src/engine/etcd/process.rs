@@ -134,7 +134,8 @@ impl Server {
             Input::SyncFailed(ticket, error) => EtcdInput::SyncFailed(ticket, error),
             Input::Request { id, command, .. } => {
                 let request = request::of(command.etcd(), |node| self.id_of(node));
-                let request = request.expect("a watch is no request");
+                let request =
+                    request::signed(request.expect("a watch is no request"), command.etcd());
                 EtcdInput::Request { id: RequestId(id), request }
             }
             Input::GaveUp(request) => EtcdInput::GaveUp(RequestId(request)),
@@ -323,6 +324,11 @@ impl Process for Server {
             Some(Proposed { proposal, index: entry.index, term: entry.term })
         };
         self.etcd.view().entries(entries).iter().filter_map(carried).collect()
+    }
+
+    fn turns(&self) -> u64 {
+        let view = self.etcd.view();
+        view.turns().last().map_or(0, |turn| 2 * turn.number - u64::from(view.is_syncing()))
     }
 
     fn compactions(&self) -> Compactions {
