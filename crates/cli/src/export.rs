@@ -13,7 +13,7 @@ use crate::bump::Bump;
 use crate::failure::Failure;
 use crate::number;
 use crate::output::Output;
-use crate::source::{self, Source};
+use crate::source::{self, LogIn, Source};
 use crate::write_out::{self, FileWritten, Scratch};
 
 /// Arguments of `export`.
@@ -63,13 +63,15 @@ struct Written<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     zxid: Option<Zxid>,
     given_up: &'a [String],
+    warnings: &'a [String],
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let exported: NewFiles = match source::open_beside(&arguments.path, &arguments.out)? {
-        Source::Etcd(directory) => of_etcd(&directory, arguments)?.into(),
-        Source::Zookeeper(directory) => of_zookeeper(&directory, arguments)?.into(),
-    };
+    let exported: NewFiles =
+        match source::open_beside(&arguments.path, &arguments.out, LogIn::Pieces)? {
+            Source::Etcd(directory) => of_etcd(&directory, arguments)?.into(),
+            Source::Zookeeper(directory) => of_zookeeper(&directory, arguments)?.into(),
+        };
     write_out::new_files(&arguments.out, &exported)?;
     report(&exported, arguments.json)?;
     Ok(ExitCode::SUCCESS)
@@ -87,6 +89,7 @@ fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Exported, Failu
     let without_auth = arguments.without_auth;
     let export = Export { form, revision, bump_revision, without_auth };
     let exported = directory.export(export, Scratch::beside(&arguments.out)?);
+    source::check_log(&arguments.path, directory)?;
     exported.map_err(|error| failure(arguments.path.display().to_string(), &error))
 }
 
@@ -116,7 +119,7 @@ fn failure(source_name: String, error: &ExportError) -> Failure {
 
 /// Says what was written and what was not.
 fn report(exported: &NewFiles, is_json: bool) -> Result<(), Failure> {
-    let NewFiles { files, served, given_up, .. } = exported;
+    let NewFiles { files, served, given_up, warnings, .. } = exported;
     let mut output = Output::new();
     if is_json {
         let (revision, zxid) = match *served {
@@ -124,7 +127,8 @@ fn report(exported: &NewFiles, is_json: bool) -> Result<(), Failure> {
             Some(Served::Transaction(zxid)) => (None, Some(zxid)),
             None => (None, None),
         };
-        output.json(&Written { files: write_out::listed(files), revision, zxid, given_up })?;
+        let files = write_out::listed(files);
+        output.json(&Written { files, revision, zxid, given_up, warnings })?;
     } else {
         for file in files {
             output.line(&format!("{}  {} bytes", file.path, file.len()))?;

@@ -5,7 +5,7 @@ use files::report::{Advice, excerpt};
 use ordered::SharedSet;
 
 use super::{Release, Rule};
-use crate::datadir::inspect::whole_log;
+use crate::datadir::inspect::log_outline;
 use crate::datadir::request::v2_request;
 use crate::datadir::{DataDir, etcd_2, members};
 use crate::membership::Cluster;
@@ -23,7 +23,7 @@ const LISTED: usize = 200;
 
 /// Warns of keys that the next upgrades make inaccessible; `cluster` is that of snapshot and log.
 pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) -> Option<String> {
-    let may_have_keys = cluster.v2().has_keys() || cluster.v2().not_applied() > 0;
+    let may_have_keys = may_have_keys(cluster);
     if may_have_keys && etcd_2::is_version(cluster) {
         return Some(format!("{OF_ETCD_2}. {MIGRATE}"));
     }
@@ -35,6 +35,11 @@ pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) 
         "there are keys of API 2 ({keys}): only a server with --enable-v2 shows them, and 3.6 refuses to start with \
          them. Remove them before that upgrade"
     ))
+}
+
+/// Whether the snapshot has keys, or the log after it has requests for some.
+pub(in crate::datadir) fn may_have_keys(cluster: &Cluster) -> bool {
+    cluster.v2().has_keys() || cluster.v2().not_applied() > 0
 }
 
 /// Whether a release has no keys of API 2 any more.
@@ -77,13 +82,13 @@ pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
 }
 
 /// The paths of all keys: those in the newest snapshot, as the log has changed them.
-fn keys(directory: &DataDir) -> SharedSet<String> {
+pub(in crate::datadir) fn keys(directory: &DataDir) -> SharedSet<String> {
     let cluster = members::newest(directory).unwrap_or_default();
     let mut keys = SharedSet::new();
     if let Some(top) = cluster.v2().get(KEYS_PREFIX) {
         top.children().for_each(|(_, node)| add(node, &mut keys));
     }
-    for request in whole_log(directory).iter().filter_map(v2_request) {
+    for request in log_outline(directory).iter().filter_map(v2_request) {
         let path = String::from_utf8_lossy(&request.path);
         let Some(path) = path.strip_prefix(KEYS_PREFIX).filter(|path| path.starts_with('/')) else {
             continue;
