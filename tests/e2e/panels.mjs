@@ -22,6 +22,7 @@ export const panels = [
       visit(place, async (visitor) => {
         const { page } = visitor;
         await visitor.hurry();
+        await show(page, "Raft");
         await visitor.output("load put key=user/{0..99} value=16B rate=50/s");
         for (const [commit, height] of [[60n, 860], [120n, 600], [180n, 1100]]) {
           await page.setViewportSize({ width: 1366, height });
@@ -47,6 +48,7 @@ export const panels = [
         await visitor.hurry();
         await visitor.output("put greeting hello");
         await visitor.call("pause");
+        await show(visitor.page, "Raft");
         const colours = await visitor.page.locator(".strip .entry").last().evaluate(async (cell) => {
           const colour = () => [getComputedStyle(cell).backgroundColor, getComputedStyle(cell).opacity].join();
           const before = colour();

@@ -381,8 +381,8 @@ export const reading = [
         };
         await open("latin.scn", Buffer.from("# caf\u00e9\ncluster etcd nodes=5\n", "latin1"));
         await page.getByText("not UTF-8").waitFor();
-        await open("endless.scn", Buffer.alloc(3_000_000, "#"));
-        await page.getByText("the file has 3000000 bytes").waitFor();
+        await open("endless.scn", Buffer.alloc(34_000_000, "#"));
+        await page.getByText("the file has 34000000 bytes").waitFor();
         await open("mine.scn", Buffer.from(text, "utf16le"));
         await page.locator(".cluster", { hasText: "5 servers" }).waitFor();
         await page.locator("#server-n5", { hasText: "not started" }).waitFor();

@@ -155,7 +155,7 @@ export const sharing = [
         const open = found.getByRole("button", { name: "Open it" });
         await until("the end of the search", async () => {
           // It may end by itself first.
-          if (!(await open.count())) await found.getByRole("button", { name: "Stop" }).click({ timeout: 2_000 }).catch(() => {});
+          await found.getByRole("button", { name: "Stop" }).evaluateAll((buttons) => buttons[0]?.click());
           return open.count();
         });
         await open.click();

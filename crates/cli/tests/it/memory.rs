@@ -7,9 +7,9 @@ use std::{fs, thread};
 
 use crate::directories::{quorarium, scratch};
 
-/// A log of 160 MB.
+/// A log of 160 MB, nearly all of it new keys.
 const SCENARIO: &str = "cluster etcd nodes=1 seed=1
-2s load put key=k/{0..99} value=40000B rate=400/s count=4000
+2s load put key=k/{0..99999} value=40000B rate=400/s count=4000
 14s end
 ";
 const BOUND_KIB: u64 = 100 << 10;

@@ -343,6 +343,13 @@ impl<B: Backend> Applier<B> {
         {
             request.txn.iter_mut().for_each(txn::leave_out_ranges);
         }
+        if let LoggedRequest::V3(request) = &mut request
+            && self.is_unasked
+        {
+            // The index keeps each new key, and a slice would keep the whole entry in memory with it.
+            request.put.iter_mut().for_each(|put| put.key = put.key.to_vec().into());
+            request.txn.iter_mut().for_each(txn::copy_keys);
+        }
         match request {
             LoggedRequest::Empty => Ok(Applied::Empty),
             LoggedRequest::V2(request) => self.apply_v2(index, &request),

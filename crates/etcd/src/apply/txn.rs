@@ -43,6 +43,17 @@ pub(crate) fn leave_out_ranges(request: &mut TxnRequest) {
     request.failure.retain(is_kept);
 }
 
+/// Gives the keys of all puts bytes of their own.
+pub(crate) fn copy_keys(request: &mut TxnRequest) {
+    for operation in request.success.iter_mut().chain(&mut request.failure) {
+        match &mut operation.request {
+            Some(Operation::RequestPut(put)) => put.key = put.key.to_vec().into(),
+            Some(Operation::RequestTxn(inner)) => copy_keys(inner),
+            Some(Operation::RequestRange(_) | Operation::RequestDeleteRange(_)) | None => {}
+        }
+    }
+}
+
 /// Whether a transaction, or one in it, reads a certain revision.
 pub(crate) fn reads_the_past(request: &TxnRequest) -> bool {
     let operations = request.success.iter().chain(&request.failure);

@@ -61,7 +61,7 @@ impl Stream<'_> {
                     Some(Heard::Answer(heard)) => {
                         sender.send(&answer::watch(heard.etcd())).await.ok()?;
                     }
-                    Some(Heard::End(why)) => return Some(end(why)),
+                    Some(Heard::End(why)) => return Some(end(why).await),
                     None => {
                         // A client that can go on does so at this code.
                         let words = "the client does not read its events";
@@ -85,7 +85,11 @@ impl Stream<'_> {
     }
 }
 
-fn end(why: Option<String>) -> Status {
-    let gone = || Status::new(Code::Unavailable, "transport is closing");
-    why.map_or_else(gone, |why| status::of(&why))
+async fn end(why: Option<String>) -> Status {
+    if let Some(why) = why {
+        return status::of(&why);
+    }
+    // A process that is gone sends no status: the end of its connection comes first.
+    tokio::time::sleep(std::time::Duration::from_secs(5)).await;
+    Status::new(Code::Unavailable, "transport is closing")
 }
