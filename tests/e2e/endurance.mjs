@@ -40,7 +40,7 @@ await page.evaluate(watch);
 if (scenario) await visitor.call("load", readFileSync(scenario, "utf8"));
 else await visitor.output("load put key=user/{0..999} value=100B rate=200/s");
 await visitor.call("play", speed);
-const panels = ["Raft", "WAL", "Keys", "Recovery"];
+const panels = ["Logs", "Raft", "WAL", "Keys", "Recovery"];
 for (let minute = 0; minute < Number(minutes); minute += 1) {
   const panel = panels[minute % panels.length];
   await page.getByRole("tab", { name: panel, exact: true }).click();

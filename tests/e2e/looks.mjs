@@ -109,6 +109,7 @@ async function settled(visitor) {
 
 async function mainStates(visitor, screen, context, address) {
   const { page } = visitor;
+  await page.locator(".welcome").waitFor();
   await picture(visitor, screen, "1-first");
   const leader = await settled(visitor);
   for (const line of ["put greeting hello", "put colour green", "put greeting again", "get greeting"]) {

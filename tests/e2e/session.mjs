@@ -199,8 +199,11 @@ export const session = [
         await page.getByRole("tab", { name: "WAL", exact: true }).click();
         const offsets = page.locator(".wal-table td.offset");
         await until("the newest records", async () => Number(await offsets.last().innerText()) > 100_000);
-        await page.locator(".wal-list").evaluate((list) => (list.scrollTop = 0));
-        await until("the first record", async () => (await offsets.first().innerText()) === "0");
+        await until("the first record", async () => {
+          // As a wheel does: one scroll is lost if the list changes its height in the same frame.
+          await page.locator(".wal-list").evaluate((list) => (list.scrollTop = 0));
+          return (await offsets.first().innerText()) === "0";
+        });
         await visitor.output("load stop");
         await visitor.output("flip n3 wal 1200");
         await visitor.output("crash n3");

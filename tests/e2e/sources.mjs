@@ -26,6 +26,7 @@ async function toTheSource(visitor, screen) {
   const { page } = visitor;
   await reads(page, ".welcome", "An etcd cluster runs in this tab");
   await visitor.hurry();
+  await visitor.output("put first write");
   await visitor.output("put greeting hello");
   await show(page, "Write");
   await page.locator(".steps button", { hasText: "Raft entry" }).click();

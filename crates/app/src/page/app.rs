@@ -92,11 +92,11 @@ fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -> Actions {
     (*actions).clone()
 }
 
-/// Asks the worker for what the panels show, whenever that changes.
+/// Asks the worker for what the panels show, whenever that changes, and for each run: it may be in another worker.
 #[hook]
 fn use_selection(page: &Page, actions: &Actions) {
     let actions = actions.clone();
-    use_effect_with(page.selection(), move |selection| {
+    use_effect_with((page.selection(), page.runs), move |(selection, _)| {
         if selection.node.is_some() {
             actions.send(crate::protocol::Command::Select(selection.clone()));
         }

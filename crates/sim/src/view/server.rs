@@ -28,7 +28,7 @@ pub struct ServerView {
 
 /// What only servers of one engine have: a variant for each.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(
+#[allow(
     clippy::large_enum_variant,
     reason = "there is one in a picture, and it is moved a few times"
 )]

@@ -100,6 +100,8 @@ pub(crate) struct Page {
     pub(crate) engine: &'static Engine,
     /// Their release, where there is a choice.
     pub(crate) version: Option<Rc<str>>,
+    /// Number of runs that were opened.
+    pub(crate) runs: u32,
     /// The newest picture.
     pub(crate) scene: Option<Scene>,
     /// The run and its branches.
@@ -162,6 +164,7 @@ impl Default for Page {
             worker: Worker::Starting,
             engine: &ENGINES[0],
             version: None,
+            runs: 0,
             scene: None,
             timeline: Rc::default(),
             search: None,
@@ -469,6 +472,7 @@ impl Page {
             self.selected = None;
             self.inspected = Inspected::new(self.inspected.tab);
             self.said_event = 0;
+            self.runs += 1;
             self.walk = Walk::default();
             // The tour would tell a visitor to break what programs depend on, and that acts begin branches.
             self.seen.enough |= opening == Opening::Live;
