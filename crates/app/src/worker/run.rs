@@ -52,7 +52,7 @@ pub struct Run {
     pub journal: Journal,
     timeline: Timeline,
     /// The run that is shown beside this one.
-    beside: Option<Beside>,
+    beside: Option<Box<Beside>>,
     /// Set while the run follows a cluster elsewhere.
     live: Option<Live>,
     viewer: Viewer,
@@ -765,8 +765,9 @@ impl Run {
             Other::WithoutBugs => Beside::without_bugs(&self.timeline)
                 .ok_or("this run cannot be played again from its beginning"),
         });
-        self.beside =
+        let beside =
             beside.transpose().map_err(|why| Refusal::NotPossible { message: why.to_owned() })?;
+        self.beside = beside.map(Box::new);
         Ok(Answer::Done)
     }
 
