@@ -94,3 +94,16 @@ fn a_command_without_the_page_says_how_to_get_it() {
     assert_eq!(refused.status.code(), Some(2), "{said}");
     assert!(said.contains("cargo xtask dist") && said.contains("--site ARCHIVE"), "{said}");
 }
+
+#[test]
+fn connections_that_come_at_once_and_stay_open_are_all_answered() {
+    let lab = Lab::start("lab-burst");
+    let mut streams = [(); 12].map(|()| TcpStream::connect(&lab.address).unwrap());
+    for stream in &mut streams {
+        stream.set_read_timeout(Some(std::time::Duration::from_secs(30))).unwrap();
+        write!(stream, "GET / HTTP/1.1\r\nHost: {}\r\n\r\n", lab.address).unwrap();
+        let mut status = [0; 12];
+        stream.read_exact(&mut status).unwrap();
+        assert_eq!(&status, b"HTTP/1.1 200");
+    }
+}
