@@ -109,6 +109,7 @@ async function samples(visitor, screen) {
   await reads(page, ".step", "the newest that can be read");
   await looked(visitor, screen, "zookeeper-recovery");
   await show(page, "Log");
+  await reads(page, ".wal-table .segment", "log.1f");
   await page.locator(".wal-table button", { hasText: "header" }).last().click();
   await reads(page, ".fields", /magic.*ZKLG.*version2.*dbid0/);
   await looked(visitor, screen, "zookeeper-header");
