@@ -13,7 +13,8 @@ use super::node::{Context, Node};
 use super::word::Words;
 
 /// Panels of the page that a remark can be about.
-const PANELS: [&str; 7] = ["logs", "raft", "loop", "wal", "keys", "recovery", "sessions"];
+const PANELS: [&str; 8] =
+    ["logs", "raft", "loop", "wal", "keys", "recovery", "sessions", "ensemble"];
 
 /// See the module's head.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
