@@ -39,6 +39,10 @@ codes! {
     Unimplemented = -6 "Unimplemented",
     /// An argument that cannot be.
     BadArguments = -8 "BadArguments",
+    /// No quorum of the new configuration follows the leader.
+    NewConfigNoQuorum = -13 "NewConfigNoQuorum",
+    /// Another reconfiguration is not committed yet.
+    ReconfigInProgress = -14 "ReconfigInProgress",
     /// The node, or its parent, does not exist.
     NoNode = -101 "NoNode",
     /// The client lacks the permission.

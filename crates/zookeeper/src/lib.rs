@@ -14,13 +14,14 @@
 //! | [`datadir`] | data directories from any source: what is in them, damaged or lost, and new ones |
 //! | [`request`] | what clients ask and are answered, and by whom they are known |
 //! | [`session`] | sessions: their numbers, passwords and ends |
-//! | [`server`] | the server that joins them |
+//! | [`server`] | the server that joins them: alone, or a member of an ensemble |
 //! | [`wire`] | the client protocol as bytes |
 
 mod acl;
 mod code;
 pub mod database;
 pub mod datadir;
+mod epoch_files;
 mod file_name;
 pub mod jute;
 mod on_disk;

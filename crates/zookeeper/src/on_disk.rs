@@ -5,8 +5,17 @@ use files::DataFile;
 
 /// The files of a directory, by name. Zeros at their ends, such as the unused rest of a log, take no memory.
 pub(crate) fn files(disk: &Disk, directory: &str) -> Result<Vec<DataFile>, DiskError> {
-    let entries = disk.list(directory)?;
-    let of_files = entries.into_iter().filter(|entry| entry.kind == EntryKind::File);
+    files_named(disk, directory, &|_| true)
+}
+
+/// The same of those whose names are wanted.
+pub(crate) fn files_named(
+    disk: &Disk,
+    directory: &str,
+    is_wanted: &dyn Fn(&str) -> bool,
+) -> Result<Vec<DataFile>, DiskError> {
+    let entries = disk.list(directory)?.into_iter();
+    let of_files = entries.filter(|entry| entry.kind == EntryKind::File && is_wanted(&entry.name));
     let read = |entry: disk::DirEntry| {
         let bytes = disk.read_range(entry.file, 0..disk.data_end(entry.file))?;
         Ok(DataFile::new(format!("{directory}/{}", entry.name), bytes, entry.len))

@@ -27,6 +27,11 @@ impl Request {
                 Request::Auth { scheme, credentials } => {
                     INT + string(scheme) + INT + credentials.len()
                 }
+                Request::Reconfig(reconfig) => {
+                    let lists = [&reconfig.joining, &reconfig.leaving, &reconfig.members];
+                    let lists = lists.map(|list| string(list.as_deref().unwrap_or_default()));
+                    lists.iter().sum::<usize>() + 2 * INT
+                }
                 Request::Read(_) | Request::CloseSession => 0,
             }
     }

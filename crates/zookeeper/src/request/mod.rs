@@ -11,7 +11,7 @@
 //! | `length` | how long a request may be |
 //! | `path` | which paths a node may have |
 //!
-//! Left out: `reconfig`, which a server alone refuses, and SASL.
+//! Left out: SASL.
 
 mod identity;
 mod length;
@@ -56,6 +56,21 @@ pub enum Request {
     },
     /// Ends the session.
     CloseSession,
+    /// Changes the servers of an ensemble. The answer is the new `/zookeeper/config`.
+    Reconfig(Box<Reconfig>),
+}
+
+/// Another configuration: the servers that join and leave, or all of them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Reconfig {
+    /// Lines `server.N=ADDRESS` with commas between them. A server that is listed already is replaced.
+    pub joining: Option<String>,
+    /// Numbers of servers with commas between them.
+    pub leaving: Option<String>,
+    /// The whole new list, in the form of `joining`.
+    pub members: Option<String>,
+    /// The version that the configuration must have; -1 for any.
+    pub from_version: i64,
 }
 
 /// A write, alone or in a [`Request::Multi`].

@@ -43,7 +43,7 @@ impl Running {
         effects.messages.push((id, Message::Answer { xid, zxid, result }));
     }
 
-    fn apply(&mut self, caller: &Caller, logged: &Logged, effects: &mut Effects) {
+    pub(super) fn apply(&mut self, caller: &Caller, logged: &Logged, effects: &mut Effects) {
         let Logged { header, txn, digest } = logged;
         let watches = &mut self.watches;
         let outbox =
@@ -52,7 +52,10 @@ impl Running {
             watches.changed(change, path, outbox);
         });
         let (zxid, now) = (header.zxid, self.database.tree.digest());
-        debug_assert!(digest.is_none_or(|digest| digest == now), "{zxid}: not what was prepared");
+        if digest.is_some_and(|digest| digest != now) {
+            debug_assert!(self.handover.is_some(), "{zxid}: not what was prepared");
+            effects.trace.push(ServerEvent::DigestMismatch { zxid });
+        }
         self.digest = Some(ZxidDigest { zxid, digest: now });
         effects.trace.push(ServerEvent::Applied { zxid });
         let connection = caller.connection.filter(|id| self.connections.contains_key(id));
@@ -94,6 +97,9 @@ fn reply(txn: &Txn, applied: Applied) -> Result<Reply, Code> {
         return Err(Code::from_number(error).unwrap_or(Code::MarshallingError));
     }
     let stat = applied.outcome.stat.unwrap_or_default();
+    if let Txn::SetData { data, is_reconfig: true, .. } = txn {
+        return Ok(Reply::Data { data: data.clone(), stat });
+    }
     Ok(match operation_result(txn, stat) {
         OperationResult::Created { path, stat } => Reply::Created { path, stat },
         OperationResult::DataSet(stat) => Reply::Stat(stat),

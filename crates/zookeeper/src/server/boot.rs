@@ -41,19 +41,11 @@ pub(super) fn begin(
     effects: &mut Effects,
     observer: &mut dyn FnMut(&Restored),
 ) -> Result<Box<Booting>, Fatal> {
-    let mut files = files(config, disk)?;
-    remove_empty_logs(&mut files, disk, effects).map_err(|error| unusable(&error))?;
-    let restored = files.restore_with(config.forgets_acls, observer);
-    let restored = restored
-        .map_err(|error| Fatal { reason: error.message(""), cause: Cause::Files(error) })?;
-    report(&restored, effects);
-    let Restored { mut database, digest, replayed, .. } = restored;
+    let (_, restored) = restore(config, disk, effects, observer)?;
+    let (digest, mut database) = (digest(&restored), restored.database);
     let zxid = database.last_processed;
-    // A digest is known of the last transaction that was applied, unless the snapshot is waited for.
-    let known = replayed > 0 && digest.is_none();
-    let digest = known.then(|| ZxidDigest { zxid, digest: database.tree.digest() });
     end_dead_sessions(&mut database);
-    let mut saving = Saving::begin(config, &database, zxid, disk)?;
+    let mut saving = Saving::begin(config, &database, zxid, config.syncs_snapshots, disk)?;
     while saving.is_writing() {
         saving.advance(&database, digest, disk)?;
     }
@@ -63,6 +55,57 @@ pub(super) fn begin(
     }
     let config = Arc::clone(config);
     Ok(Box::new(Booting { config, seed, database, digest, saving, names }))
+}
+
+/// Reads snapshot and log.
+pub(super) fn restore(
+    config: &ServerConfig,
+    disk: &mut Disk,
+    effects: &mut Effects,
+    observer: &mut dyn FnMut(&Restored),
+) -> Result<(Files, Restored), Fatal> {
+    let mut files = files(config, disk)?;
+    remove_empty_logs(&mut files, disk, effects).map_err(|error| unusable(&error))?;
+    let restored = files.restore_with(config.forgets_acls, observer);
+    let restored = restored
+        .map_err(|error| Fatal { reason: error.message(""), cause: Cause::Files(error) })?;
+    report(&restored, effects);
+    Ok((files, restored))
+}
+
+/// A digest is known of the last transaction that was applied, unless the snapshot is waited for.
+pub(super) fn digest(Restored { database, replayed, digest, .. }: &Restored) -> Option<ZxidDigest> {
+    let is_known = *replayed > 0 && digest.is_none();
+    is_known.then(|| ZxidDigest { zxid: database.last_processed, digest: database.tree.digest() })
+}
+
+/// Asks for what a killed process has left in the machine's cache to become durable: a member votes with it.
+pub(super) fn sync_what_was_read(
+    config: &ServerConfig,
+    files: &Files,
+    disk: &mut Disk,
+) -> Result<Vec<Ticket>, Fatal> {
+    let mut sync = || {
+        let mut tickets = Vec::new();
+        for (place, log) in files.logs.iter().enumerate() {
+            let file = disk.open(&log.file.path)?;
+            // The newest one may have been cut.
+            if place + 1 == files.logs.len() || !disk.is_durable(file, 0..disk.data_end(file)) {
+                tickets.push(disk.sync_file(file)?);
+            }
+        }
+        let mut directories =
+            vec![config.data_dir.clone(), config.snapshot_dir(), config.log_dir()];
+        directories.dedup();
+        for directory in &directories {
+            tickets.push(disk.sync_dir(directory)?);
+        }
+        for directory in &directories[1..] {
+            tickets.extend(sync_names(directory, disk)?);
+        }
+        Ok(tickets)
+    };
+    sync().map_err(|error| unusable(&error))
 }
 
 impl Booting {
@@ -83,7 +126,7 @@ impl Booting {
     }
 }
 
-fn unusable(error: &DiskError) -> Fatal {
+pub(super) fn unusable(error: &DiskError) -> Fatal {
     Fatal { reason: format!("java.io.IOException: {error}"), cause: Cause::Disk(error.clone()) }
 }
 
@@ -94,7 +137,7 @@ fn sync_names(directory: &str, disk: &mut Disk) -> Result<Vec<Ticket>, DiskError
     parents.filter(|_| is_new).map(|parent| disk.sync_dir(parent)).collect()
 }
 
-fn files(config: &ServerConfig, disk: &mut Disk) -> Result<Files, Fatal> {
+pub(super) fn files(config: &ServerConfig, disk: &mut Disk) -> Result<Files, Fatal> {
     let (snapshot_dir, log_dir) = (config.snapshot_dir(), config.log_dir());
     let mut read = |directory: &str| {
         disk.create_dir_all(directory)?;
@@ -150,7 +193,7 @@ fn report(restored: &Restored, effects: &mut Effects) {
 }
 
 /// Deletes the nodes of sessions that the database does not contain. No transaction says so: every life does it again.
-fn end_dead_sessions(database: &mut Database) {
+pub(super) fn end_dead_sessions(database: &mut Database) {
     for session in database.tree.owners() {
         if !database.sessions.contains_key(&session) {
             let header = Header { session, zxid: database.last_processed, ..Header::default() };

@@ -100,6 +100,14 @@ impl Prepared {
         Ok(Txn::Check { path: path.to_owned(), version })
     }
 
+    /// Sets the members of the ensemble, which the leader has found right.
+    pub(super) fn configure(&self, members: String, client: Client<'_>) -> Result<Txn, Code> {
+        let node = self.tree.node(CONFIG).ok_or(Code::NoNode)?;
+        check_acl(&self.tree, node, Acl::WRITE, client)?;
+        let (path, data) = (CONFIG.to_owned(), Some(members.into()));
+        Ok(Txn::SetData { path, data, version: -1, is_reconfig: true })
+    }
+
     /// Hard limits refuse a write, the others are only reported.
     fn check_quota(
         &self,
@@ -171,7 +179,7 @@ pub(super) fn check_acl(
     perms: i32,
     client: Client<'_>,
 ) -> Result<(), Code> {
-    if node.acl == AclId::OPEN {
+    if node.acl == AclId::OPEN || client.config.skips_acl {
         return Ok(());
     }
     // A list that is in no table cannot be read. The original fails then too.

@@ -1,5 +1,6 @@
 //! What a server is told at its start: the settings of `zoo.cfg` and the system properties that matter here.
 
+use super::quorum::EnsembleConfig;
 use crate::txnlog::PREALLOCATION_BYTES;
 
 /// The settings of a server. [`ServerConfig::default`] has the original's, with two exceptions.
@@ -10,8 +11,12 @@ pub struct ServerConfig {
     pub data_dir: String,
     /// `dataLogDir`: the same for the log, if it is another one.
     pub data_log_dir: Option<String>,
-    /// The upper byte of session numbers.
+    /// `myid`, and the upper byte of session numbers.
     pub server_id: u8,
+    /// What a member of an ensemble is told; nothing for a server alone.
+    pub ensemble: Option<EnsembleConfig>,
+    /// `skipACL`: whether everybody may do everything.
+    pub skips_acl: bool,
     /// `tickTime` in milliseconds. Sessions end with a tick.
     pub tick_ms: i32,
     /// `minSessionTimeout` in milliseconds; two ticks unless it is set.
@@ -60,6 +65,8 @@ impl Default for ServerConfig {
             data_dir: "/var/lib/zookeeper".into(),
             data_log_dir: None,
             server_id: 1,
+            ensemble: None,
+            skips_acl: false,
             tick_ms: 3000,
             session_timeout_min_ms: None,
             session_timeout_max_ms: None,

@@ -7,7 +7,9 @@ use std::sync::Arc;
 
 use ordered::Map;
 
+use super::handover::Submitted;
 use super::prepare::{Caller, Change};
+use super::quorum::QuorumEvent;
 use super::running::Running;
 use super::sync::Work;
 use super::{Connect, ConnectionId, Effects, Message, Said, ServerEvent};
@@ -15,6 +17,7 @@ use crate::Zxid;
 use crate::code::Code;
 use crate::request::{Identity, LENGTH_MAX, Reply, Request, authenticate};
 use crate::session::password;
+use crate::txn::Logged;
 
 /// All connections.
 pub(super) type Connections = Map<ConnectionId, Connection>;
@@ -55,13 +58,13 @@ impl Running {
             (said, Some(held)) => held.push(said),
             (Said::Ping, None) => {
                 if let Some(caller) = self.touch(id, 0) {
-                    self.syncing.queue(caller, Work::Ping);
+                    self.ask(caller, Work::Ping);
                 }
             }
             (Said::Request { xid, request }, None) => self.request(id, xid, request, effects),
             (Said::Invalid { xid, code, is_write }, None) => match self.touch(id, xid) {
                 Some(caller) if is_write => self.write(caller, Change::Invalid(code), effects),
-                Some(caller) => self.syncing.queue(caller, Work::Invalid(code)),
+                Some(caller) => self.ask(caller, Work::Invalid(code)),
                 None => {}
             },
             (Said::Unknown { xid }, None) => {
@@ -73,7 +76,11 @@ impl Running {
     }
 
     fn connect(&mut self, id: ConnectionId, connect: Connect, effects: &mut Effects) {
-        if connect.last_zxid_seen > self.database.last_processed {
+        let (seen, last) = (connect.last_zxid_seen, self.database.last_processed);
+        if !self.is_serving() || seen > last {
+            if self.is_serving() && self.handover.is_some() {
+                effects.trace.push(ServerEvent::Quorum(QuorumEvent::ClientAhead { seen, last }));
+            }
             effects.messages.push((id, Message::Closed));
             return;
         }
@@ -81,6 +88,7 @@ impl Running {
         let now_ms = self.now_ms();
         let identities = Arc::from([Identity::ip(&connect.address)]);
         let (session, is_new) = match connect.session {
+            0 if self.handover.is_some() => (self.sessions.next_id(), true),
             0 => (self.sessions.create(timeout_ms, now_ms), true),
             session => (session, false),
         };
@@ -91,13 +99,24 @@ impl Running {
         let connection =
             Connection { address: connect.address, session, timeout_ms, identities, held };
         self.connections.insert(id, connection);
+        let caller = Caller { connection: Some(id), session, xid: 0, identities: Arc::default() };
         if is_new {
-            let caller =
-                Caller { connection: Some(id), session, xid: 0, identities: Arc::default() };
             self.write(caller, Change::CreateSession { timeout_ms }, effects);
-        } else if password::is_right(session, &connect.password)
-            && self.sessions.touch(session, timeout_ms, now_ms)
-        {
+        } else if !password::is_right(session, &connect.password) {
+            self.revalidated(session, false, effects);
+        } else if let Some(handover) = &mut self.handover {
+            handover.submit(caller, Submitted::Revalidate { timeout_ms });
+        } else {
+            let is_valid = self.sessions.touch(session, timeout_ms, now_ms);
+            self.revalidated(session, is_valid, effects);
+        }
+    }
+
+    /// Answers the client that waits to return to a session.
+    pub(super) fn revalidated(&mut self, session: i64, is_valid: bool, effects: &mut Effects) {
+        let waits = |one: &Connection| one.session == session && one.held.is_some();
+        let Some((&id, _)) = self.connections.iter().find(|(_, one)| waits(one)) else { return };
+        if is_valid {
             self.connected(id, effects);
         } else {
             effects.messages.push((id, Message::SessionExpired));
@@ -144,10 +163,11 @@ impl Running {
         }
         let Some(caller) = self.touch(id, xid) else { return };
         let change = match request {
-            Request::Read(read) => return self.syncing.queue(caller, Work::Read(read)),
+            Request::Read(read) => return self.ask(caller, Work::Read(read)),
             Request::Write(write) => Change::One(write),
             Request::Multi(writes) => Change::Multi(writes),
             Request::SetAcl { path, acl, version } => Change::SetAcl { path, acl, version },
+            Request::Reconfig(reconfig) => Change::Reconfig(reconfig),
             Request::CloseSession | Request::Auth { .. } => Change::CloseSession,
         };
         self.write(caller, change, effects);
@@ -157,22 +177,45 @@ impl Running {
     fn touch(&mut self, id: ConnectionId, xid: i32) -> Option<Caller> {
         let now_ms = self.now_ms();
         let Connection { session, timeout_ms, identities, .. } = self.connections.get(&id)?;
-        let is_alive = self.sessions.touch(*session, *timeout_ms, now_ms);
-        let identities = Arc::clone(identities);
-        is_alive.then_some(Caller { connection: Some(id), session: *session, xid, identities })
+        let (session, timeout_ms, identities) = (*session, *timeout_ms, Arc::clone(identities));
+        self.note_touch(session, timeout_ms);
+        let is_alive = !self.keeps_time() || self.sessions.touch(session, timeout_ms, now_ms);
+        is_alive.then_some(Caller { connection: Some(id), session, xid, identities })
     }
 
-    /// Prepares a write, and sends it on its way.
+    /// Sends on its way what needs no transaction.
+    fn ask(&mut self, caller: Caller, work: Work) {
+        match &mut self.handover {
+            Some(handover) => handover.submit(caller, Submitted::Work(work)),
+            None => self.syncing.queue(caller, work),
+        }
+    }
+
+    /// Sends a write on its way.
     pub(super) fn write(&mut self, caller: Caller, change: Change, effects: &mut Effects) {
+        if let Some(handover) = &mut self.handover {
+            return handover.submit(caller, Submitted::Change(change));
+        }
+        let logged = self.prepare(&caller, change, effects);
+        self.syncing.queue(caller, Work::Write(Arc::new(logged)));
+    }
+
+    /// Makes the next transaction of a write.
+    pub(super) fn prepare(
+        &mut self,
+        caller: &Caller,
+        change: Change,
+        effects: &mut Effects,
+    ) -> Logged {
         if change == Change::CloseSession {
             self.sessions.set_closing(caller.session);
         }
         let time = self.config.wall_ms(self.now_ns);
-        let logged = self.prepared.prepare(&caller, change, time, &self.config);
-        let Caller { connection, xid, .. } = caller;
+        let logged = self.prepared.prepare(caller, change, time, &self.config);
+        let Caller { connection, xid, .. } = *caller;
         let zxid = logged.header.zxid;
         effects.trace.push(ServerEvent::Prepared { zxid, connection, xid });
-        self.syncing.queue(caller, Work::Write(Box::new(logged)));
+        logged
     }
 
     /// Ends a session for the server's own reasons.

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::ConnectionId;
+use super::quorum::QuorumEvent;
 use crate::Zxid;
 
 /// Something that happened inside a server, in the order in which it happened.
@@ -34,7 +35,7 @@ pub enum ServerEvent {
         /// The last transaction.
         last: Zxid,
     },
-    /// The server serves clients from now on.
+    /// A server alone serves clients from now on.
     Ready,
     /// A request has become a transaction, or an error that is logged as one.
     Prepared {
@@ -115,4 +116,6 @@ pub enum ServerEvent {
         /// Its bytes.
         length: usize,
     },
+    /// What only happens in a member of an ensemble.
+    Quorum(QuorumEvent),
 }

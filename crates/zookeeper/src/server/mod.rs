@@ -1,4 +1,4 @@
-//! A server alone, as a process without an operating system: inputs in, effects out.
+//! A server as a process without an operating system: inputs in, effects out.
 //!
 //! # Contract
 //!
@@ -12,7 +12,9 @@
 //! was not synced may be lost; the next life is a new `Server` on the same disk. A server that is asked to stop does
 //! nothing more than one that is killed.
 //!
-//! # The way of a request
+//! With [`ServerConfig::ensemble`] it is a member of an ensemble: see [`quorum`].
+//!
+//! # The way of a request on a server alone
 //!
 //! ```text
 //! client ─ prepare ─ queue ─ append ─┬ sync ticket … Synced ─ apply ─ watch events, answer
@@ -27,11 +29,12 @@
 //! | `saving` | `FileSnap`: the snapshot, written while transactions go on |
 //! | `apply`, `read`, `watches` | `FinalRequestProcessor`, `DataTree` |
 //! | `containers` | `ContainerManager` |
+//! | `handover` | `QuorumZooKeeperServer`: where that way leads into an ensemble's, and back |
 //!
 //! One request comes after the other in each of them, so answers to a client are in the order of its requests, those
 //! to `auth` excepted, and a watch event reaches its client before any answer that shows the change.
 //!
-//! Left out: ensembles, throttling, purging of old files, TLS and SASL.
+//! Left out: throttling, purging of old files, TLS and SASL.
 //! Source: release-3.8.
 
 mod apply;
@@ -41,8 +44,10 @@ mod config;
 mod connections;
 mod containers;
 mod event;
+mod handover;
 mod message;
 mod prepare;
+pub mod quorum;
 mod read;
 mod recovery;
 mod running;
@@ -64,8 +69,9 @@ use std::sync::Arc;
 
 use disk::{Disk, DiskError, Ticket};
 
-use crate::database::RestoreError;
+use crate::database::{RestoreError, Restored};
 use boot::Booting;
+use quorum::{Io, Peer, Segment, ServerId};
 use running::Running;
 
 /// What comes to a server from outside.
@@ -86,6 +92,13 @@ pub enum Input {
         /// What.
         said: Said,
     },
+    /// Something comes from another server of the ensemble.
+    Peer {
+        /// Its number.
+        from: ServerId,
+        /// What.
+        segment: Segment,
+    },
 }
 
 /// What a step asks the outside to do, in order.
@@ -93,6 +106,8 @@ pub enum Input {
 pub struct Effects {
     /// What is sent to clients. Messages on one connection arrive in this order.
     pub messages: Vec<(ConnectionId, Message)>,
+    /// What is sent to other servers of the ensemble.
+    pub segments: Vec<(ServerId, Segment)>,
     /// What happened, for the trace.
     pub trace: Vec<ServerEvent>,
 }
@@ -100,7 +115,7 @@ pub struct Effects {
 impl Effects {
     /// Whether there is nothing.
     pub fn is_empty(&self) -> bool {
-        self.messages.is_empty() && self.trace.is_empty()
+        self.messages.is_empty() && self.segments.is_empty() && self.trace.is_empty()
     }
 }
 
@@ -121,8 +136,14 @@ pub enum Cause {
     Disk(DiskError),
     /// Nothing can be restored from its files.
     Files(RestoreError),
-    /// They lie where the settings do not say.
+    /// They lie where the settings do not say, or its configuration cannot be read.
     Settings,
+    /// Its epoch files contain no number, or contradict each other or its last transaction.
+    Epochs,
+    /// Its configuration does not list it.
+    Removed,
+    /// Its leader has committed another transaction than the next one.
+    Protocol,
 }
 
 /// One server. Cloning it is cheap.
@@ -138,6 +159,7 @@ enum State {
     Off,
     Booting(Box<Booting>),
     Running(Box<Running>),
+    Member(Box<Peer>),
 }
 
 impl Server {
@@ -155,6 +177,7 @@ impl Server {
     pub fn due_ns(&self) -> Option<u64> {
         match &self.state {
             State::Running(running) => Some(running.due_ns()),
+            State::Member(peer) => Some(peer.due_ns()),
             State::Off | State::Booting(_) => None,
         }
     }
@@ -171,13 +194,15 @@ impl Server {
     ) -> Result<(), Fatal> {
         self.state = match (std::mem::replace(&mut self.state, State::Off), input) {
             (State::Running(mut running), input) => {
-                running.step(now_ns, input, disk, effects)?;
+                running.take(now_ns, input, disk, effects)?;
+                running.work(disk, effects)?;
                 State::Running(running)
             }
-            (State::Off, Input::Boot) => {
-                boot::begin(&self.config, self.seed, disk, effects, &mut |_| {})?
-                    .next(now_ns, effects)
+            (State::Member(mut peer), input) => {
+                peer.step(now_ns, input, &mut Io { disk, effects })?;
+                State::Member(peer)
             }
+            (State::Off, Input::Boot) => self.boot(now_ns, disk, effects, &mut |_| {})?,
             (State::Booting(mut booting), Input::Synced(ticket)) => {
                 booting.synced(ticket, disk)?;
                 booting.next(now_ns, effects)
@@ -187,8 +212,24 @@ impl Server {
                 effects.messages.push((connection, Message::Closed));
                 state
             }
-            (state, Input::Boot | Input::Timer | Input::Synced(_) | Input::SyncFailed(..)) => state,
+            (state, _) => state,
         };
         Ok(())
+    }
+
+    /// Reads the disk. `observer` sees how the database is restored.
+    fn boot(
+        &self,
+        now_ns: u64,
+        disk: &mut Disk,
+        effects: &mut Effects,
+        observer: &mut dyn FnMut(&Restored),
+    ) -> Result<State, Fatal> {
+        let Server { config, seed, .. } = self;
+        let Some(ensemble) = &config.ensemble else {
+            return Ok(boot::begin(config, *seed, disk, effects, observer)?.next(now_ns, effects));
+        };
+        let (ensemble, io) = (Arc::new(ensemble.clone()), &mut Io { disk, effects });
+        Peer::boot(config, &ensemble, (*seed, now_ns), io, observer).map(State::Member)
     }
 }

@@ -16,7 +16,7 @@ use crate::Zxid;
 use crate::acl::Acl;
 use crate::code::Code;
 use crate::database::Database;
-use crate::request::{CreateNode, Identity, Write};
+use crate::request::{CreateNode, Identity, Reconfig, Write};
 use crate::tree::Tree;
 use crate::txn::{Header, Logged, Txn};
 
@@ -42,11 +42,62 @@ impl Caller {
 pub(super) enum Change {
     One(Write),
     Multi(Vec<Write>),
-    SetAcl { path: String, acl: Vec<Acl>, version: i32 },
-    CreateSession { timeout_ms: i32 },
+    SetAcl {
+        path: String,
+        acl: Vec<Acl>,
+        version: i32,
+    },
+    CreateSession {
+        timeout_ms: i32,
+    },
     CloseSession,
-    DeleteContainer { path: String },
+    DeleteContainer {
+        path: String,
+    },
+    /// What a client asks of the leader …
+    Reconfig(Box<Reconfig>),
+    /// … and the configuration that the leader makes of it.
+    Configure(String),
     Invalid(Code),
+}
+
+impl Change {
+    /// The name of its type of request.
+    pub(super) fn name(&self) -> &'static str {
+        match self {
+            Change::One(Write::Create { .. }) => "create",
+            Change::One(Write::Delete { .. }) => "delete",
+            Change::One(Write::SetData { .. }) => "setData",
+            Change::One(Write::Check { .. }) => "check",
+            Change::Multi(_) => "multi",
+            Change::SetAcl { .. } => "setACL",
+            Change::CreateSession { .. } => "createSession",
+            Change::CloseSession => "closeSession",
+            Change::DeleteContainer { .. } => "deleteContainer",
+            Change::Reconfig(_) | Change::Configure(_) => "reconfig",
+            Change::Invalid(_) => "error",
+        }
+    }
+
+    /// The node that it is about, if there is one.
+    pub(super) fn path(&self) -> Option<&str> {
+        match self {
+            Change::One(
+                Write::Create { node: CreateNode { path, .. }, .. }
+                | Write::Delete { path, .. }
+                | Write::SetData { path, .. }
+                | Write::Check { path, .. },
+            )
+            | Change::SetAcl { path, .. }
+            | Change::DeleteContainer { path } => Some(path),
+            Change::Multi(_)
+            | Change::CreateSession { .. }
+            | Change::CloseSession
+            | Change::Reconfig(_)
+            | Change::Configure(_)
+            | Change::Invalid(_) => None,
+        }
+    }
 }
 
 /// The state to which everything on its way will lead.
@@ -92,6 +143,8 @@ impl Prepared {
                 Txn::CloseSession { paths: Some(paths) }
             }
             Change::DeleteContainer { path } => self.delete_container(path)?,
+            Change::Configure(members) => self.configure(members, client)?,
+            Change::Reconfig(_) => return Err(Code::ReconfigDisabled),
             Change::Invalid(code) => return Err(code),
         };
         self.apply(header, &txn);

@@ -38,7 +38,12 @@ impl Server {
         let (mut disk, mut effects, mut read) = (disk.clone(), Effects::default(), Vec::new());
         disk.disarm_crash();
         let mut observer = |restored: &Restored| read.extend(step(restored));
-        let booted = boot::begin(&self.config, self.seed, &mut disk, &mut effects, &mut observer);
+        let is_member = self.config.ensemble.is_some();
+        let booted = if is_member {
+            self.boot(0, &mut disk, &mut effects, &mut observer).map(drop)
+        } else {
+            boot::begin(&self.config, self.seed, &mut disk, &mut effects, &mut observer).map(drop)
+        };
         // Files are put aside before anything is read; the other events sum up what was read.
         let (before, after): (Vec<_>, Vec<_>) = effects.trace.into_iter().partition(|event| {
             matches!(
@@ -49,7 +54,10 @@ impl Server {
         let mut steps: Vec<BootStep> = before.into_iter().map(BootStep::Told).collect();
         steps.extend(read);
         steps.extend(after.into_iter().map(BootStep::Told));
-        steps.push(booted.map_or_else(BootStep::Refused, |_| BootStep::Saved));
+        // A member takes no snapshot before its first election.
+        steps.extend(
+            booted.err().map(BootStep::Refused).or((!is_member).then_some(BootStep::Saved)),
+        );
         steps
     }
 }

@@ -6,6 +6,7 @@ use disk::{Disk, Ticket};
 
 use super::config::{NANOS_PER_MILLI, elapsed_ms};
 use super::connections::Connections;
+use super::handover::Handover;
 use super::prepare::Prepared;
 use super::saving::{self, Saving};
 use super::sync::{SnapshotRule, Syncing};
@@ -22,7 +23,7 @@ const SNAPSHOT_PIECE_NS: u64 = NANOS_PER_MILLI;
 
 /// All that a server has in memory.
 ///
-/// Invariant: `prepared` is what `database` will be once everything in `syncing` is applied.
+/// Invariant: on a server that makes transactions, `prepared` is what `database` will be once all of them are applied.
 #[derive(Debug, Clone)]
 pub(super) struct Running {
     pub(super) config: Arc<ServerConfig>,
@@ -39,6 +40,8 @@ pub(super) struct Running {
     pub(super) syncing: Syncing,
     pub(super) snapshot_rule: SnapshotRule,
     pub(super) saving: Option<Saving>,
+    /// Nothing on a server alone.
+    pub(super) handover: Option<Handover>,
     next_piece_ns: u64,
     next_container_check_ns: u64,
 }
@@ -68,6 +71,7 @@ impl Running {
             syncing: Syncing::default(),
             snapshot_rule: SnapshotRule::new(&config, seed),
             saving: None,
+            handover: None,
             next_piece_ns: 0,
             next_container_check_ns: now_ns + config.container_check_ms * NANOS_PER_MILLI,
             database,
@@ -75,8 +79,8 @@ impl Running {
         }
     }
 
-    /// Takes one input, after everything that is due by the clock.
-    pub(super) fn step(
+    /// Takes one input, after everything that is due by the clock. What it queues for the log waits for `work`.
+    pub(super) fn take(
         &mut self,
         now_ns: u64,
         input: Input,
@@ -86,7 +90,9 @@ impl Running {
         self.now_ns = now_ns;
         self.expire_sessions(effects);
         if now_ns >= self.next_container_check_ns {
-            self.delete_containers(effects);
+            if self.keeps_time() {
+                self.delete_containers(effects);
+            }
             let interval_ns = self.config.container_check_ms.max(1) * NANOS_PER_MILLI;
             self.next_container_check_ns = now_ns + interval_ns;
         }
@@ -94,7 +100,7 @@ impl Running {
             self.write_snapshot(disk, effects)?;
         }
         match input {
-            Input::Boot | Input::Timer => {}
+            Input::Boot | Input::Timer | Input::Peer { .. } => {}
             Input::Synced(ticket) => self.synced(ticket, disk, effects)?,
             Input::SyncFailed(ticket, error) if self.syncing.waits_for(ticket) => {
                 return Err(super::sync::failed(&error));
@@ -102,7 +108,7 @@ impl Running {
             Input::SyncFailed(_, error) => return Err(saving::failed(&error)),
             Input::Client { connection, said } => self.hear(connection, said, effects),
         }
-        self.work(disk, effects)
+        Ok(())
     }
 
     /// When something is due by the clock.
@@ -150,6 +156,7 @@ impl Running {
     pub(super) fn begin_snapshot(
         &mut self,
         zxid: Zxid,
+        is_synced: bool,
         disk: &mut Disk,
         effects: &mut Effects,
     ) -> Result<(), Fatal> {
@@ -157,10 +164,24 @@ impl Running {
             effects.trace.push(ServerEvent::SnapshotSkipped);
             return Ok(());
         }
-        let saving = Saving::begin(&self.config, &self.database, zxid, disk)?;
+        let saving = Saving::begin(&self.config, &self.database, zxid, is_synced, disk)?;
         effects.trace.push(ServerEvent::SnapshotBegun { zxid: saving.zxid });
         self.saving = Some(saving);
         self.next_piece_ns = self.now_ns + SNAPSHOT_PIECE_NS;
+        Ok(())
+    }
+
+    /// Writes all of a snapshot at once; its syncs are still to be waited for.
+    pub(super) fn take_snapshot(
+        &mut self,
+        is_synced: bool,
+        disk: &mut Disk,
+        effects: &mut Effects,
+    ) -> Result<(), Fatal> {
+        self.begin_snapshot(self.database.last_processed, is_synced, disk, effects)?;
+        while self.saving.as_ref().is_some_and(Saving::is_writing) {
+            self.write_snapshot(disk, effects)?;
+        }
         Ok(())
     }
 

@@ -50,11 +50,12 @@ impl Saving {
         config: &ServerConfig,
         database: &Database,
         zxid: Zxid,
+        is_synced: bool,
         disk: &mut Disk,
     ) -> Result<Saving, Fatal> {
         let directory = config.snapshot_dir();
         let (writer, bytes) = SnapshotWriter::begin(&database.sessions, &database.tree);
-        let (is_synced, step) = (config.syncs_snapshots, Step::Writing(writer));
+        let step = Step::Writing(writer);
         let mut saving = Saving { zxid, directory, file: FileId(0), bytes: 0, is_synced, step };
         let path = if is_synced { saving.temporary_path() } else { saving.path() };
         saving.file = on_disk::create(disk, &path).map_err(|error| failed(&error))?;

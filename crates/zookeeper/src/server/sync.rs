@@ -8,6 +8,7 @@
 //! Source: release-3.8, `SyncRequestProcessor.java`.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use disk::{Disk, DiskError, Ticket};
 
@@ -27,7 +28,7 @@ pub(super) enum Work {
     Ping,
     Read(Read),
     Invalid(Code),
-    Write(Box<Logged>),
+    Write(Arc<Logged>),
 }
 
 /// Requests on their way to being applied.
@@ -57,6 +58,11 @@ impl Syncing {
     /// Whether a batch is being synced.
     pub(super) fn is_under_way(&self) -> bool {
         !self.tickets.is_empty()
+    }
+
+    /// How many requests it has not looked at yet.
+    pub(super) fn queued(&self) -> usize {
+        self.queued.len()
     }
 
     /// How many requests are not answered yet.
@@ -116,7 +122,12 @@ impl Running {
                 Some((caller, work)) if batch == 0 => self.finish(&caller, work, effects),
                 Some(read) => self.syncing.batch.push(read),
             }
-            if self.syncing.batch.len() >= self.config.batch_max {
+            // A power cut may keep a new file and lose the end of the old one. A member would vote with that.
+            let has_rolled = self.handover.is_some() && self.log.file().is_none();
+            let is_full = self.syncing.batch.len() >= self.config.batch_max;
+            if is_full
+                || has_rolled && !self.syncing.batch.is_empty() && !self.syncing.is_under_way()
+            {
                 self.flush(disk, effects)?;
             }
         }
@@ -148,7 +159,7 @@ impl Running {
         self.log.forget_bytes();
         effects.trace.push(ServerEvent::LogRolled);
         let contained = self.contained(logged);
-        self.begin_snapshot(contained, disk, effects)
+        self.begin_snapshot(contained, self.config.syncs_snapshots, disk, effects)
     }
 
     /// The last transaction that a snapshot certainly contains which begins now, after this one was appended.
@@ -203,7 +214,10 @@ impl Running {
 
     fn finish_batch(&mut self, effects: &mut Effects) {
         for (caller, work) in std::mem::take(&mut self.syncing.batch) {
-            self.finish(&caller, work, effects);
+            match (&mut self.handover, work) {
+                (Some(handover), Work::Write(logged)) => handover.made_durable(logged.header.zxid),
+                (_, work) => self.finish(&caller, work, effects),
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 //! What panels may look at: the server's state, read only, at no cost until it is asked for.
 
 use super::connections::Connection;
+use super::quorum::PeerView;
 use super::running::Running;
 use super::{ConnectionId, Server, ServerConfig, State};
 use crate::Zxid;
@@ -13,13 +14,15 @@ use crate::session::Session;
 pub enum Phase {
     /// Not started.
     Off,
-    /// It takes the snapshot with which it starts.
+    /// It makes durable what it has read: a server alone by a snapshot.
     Booting,
+    /// A member of an ensemble that has no leader, or is not synchronised with it.
+    Joining,
     /// It serves clients.
     Serving,
 }
 
-/// A server's state. Before it serves, everything is as on a server that is off.
+/// A server's state. While a server alone boots, everything is as on one that is off.
 #[derive(Debug, Clone, Copy)]
 pub struct View<'a> {
     server: &'a Server,
@@ -78,6 +81,7 @@ impl<'a> View<'a> {
     fn running(self) -> Option<&'a Running> {
         match &self.server.state {
             State::Running(running) => Some(running),
+            State::Member(peer) => Some(&peer.running),
             State::Off | State::Booting(_) => None,
         }
     }
@@ -92,8 +96,15 @@ impl<'a> View<'a> {
         match &self.server.state {
             State::Off => Phase::Off,
             State::Booting(_) => Phase::Booting,
-            State::Running(_) => Phase::Serving,
+            State::Member(peer) if peer.is_booting() => Phase::Booting,
+            State::Member(peer) if !peer.running.is_serving() => Phase::Joining,
+            State::Running(_) | State::Member(_) => Phase::Serving,
         }
+    }
+
+    /// What only a member of an ensemble has.
+    pub fn peer(self) -> Option<PeerView<'a>> {
+        if let State::Member(peer) = &self.server.state { Some(PeerView(peer)) } else { None }
     }
 
     /// Tree and sessions, as far as transactions are applied.
@@ -101,9 +112,10 @@ impl<'a> View<'a> {
         self.running().map(|running| &running.database)
     }
 
-    /// The last transaction that was prepared: those after the last applied one are on their way to the disk.
+    /// The last transaction that was prepared or proposed: those after the last applied one are on their way.
     pub fn last_prepared(self) -> Zxid {
-        self.running().map_or(Zxid::ZERO, |running| running.prepared.zxid)
+        let alone = || self.running().map_or(Zxid::ZERO, |running| running.prepared.zxid);
+        self.peer().map_or_else(alone, PeerView::last_logged)
     }
 
     /// Whether a batch of the log is on its way to the disk.
@@ -127,7 +139,7 @@ impl<'a> View<'a> {
         Some(SnapshotProgress { zxid: saving.zxid, bytes: saving.bytes })
     }
 
-    /// The sessions with their ends, as `dump` shows them, by number.
+    /// The sessions with their ends, as `dump` shows them, by number. In an ensemble only the leader has any.
     pub fn sessions(self) -> impl Iterator<Item = (i64, Session)> {
         self.running().into_iter().flat_map(|running| running.sessions.iter())
     }
@@ -160,7 +172,9 @@ impl<'a> View<'a> {
             ephemerals_count: ephemerals.sum(),
             approximate_data_size: root + sizes.sum::<usize>(),
             num_alive_connections: running.connections.len(),
-            outstanding_requests: running.syncing.len(),
+            outstanding_requests: self
+                .peer()
+                .map_or(running.syncing.len(), |peer| peer.0.outstanding_requests()),
             global_sessions: running.database.sessions.len(),
             fsync_threshold_exceed_count: running.syncing.slow,
         }

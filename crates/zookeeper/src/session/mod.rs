@@ -9,8 +9,9 @@
 //! cannot be touched any more; it is removed when its transaction is applied. What the database knows of it is only its
 //! timeout, so after a restart every session has the full timeout again.
 //!
-//! Left out: owners. A request that comes by way of another server than the session's is refused there; a server alone
-//! has only one way. Local sessions, which no log contains, are off by default.
+//! In an ensemble each server makes the numbers for its own clients, and only the leader tracks sessions.
+//!
+//! Left out: local sessions, which no log contains; they are off by default.
 //! Source: release-3.8, `SessionTrackerImpl.java`, `ExpiryQueue.java`, `ZooKeeperServer.java`.
 
 pub(crate) mod password;
@@ -62,13 +63,26 @@ impl Sessions {
 
     /// Begins a session and returns its number.
     pub fn create(&mut self, timeout_ms: i32, now_ms: i64) -> i64 {
-        let id = self.next_id;
-        self.next_id = id.wrapping_add(1);
+        let id = self.next_id();
         self.track(id, timeout_ms, now_ms);
         id
     }
 
-    fn track(&mut self, id: i64, timeout_ms: i32, now_ms: i64) {
+    /// A number that no session has had.
+    pub(crate) fn next_id(&mut self) -> i64 {
+        let id = self.next_id;
+        self.next_id = id.wrapping_add(1);
+        id
+    }
+
+    /// Forgets all sessions.
+    pub(crate) fn clear(&mut self) {
+        self.by_id.clear();
+        self.expiries.clear();
+    }
+
+    /// Counts the time of a session from now on.
+    pub(crate) fn track(&mut self, id: i64, timeout_ms: i32, now_ms: i64) {
         self.remove(id);
         let expires_ms = next_tick(self.tick_ms, now_ms.saturating_add(timeout_ms.into()));
         self.by_id.insert(id, Session { timeout_ms, expires_ms, is_closing: false });

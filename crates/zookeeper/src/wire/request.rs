@@ -8,7 +8,7 @@ use crate::acl::Acl;
 use crate::code::Code;
 use crate::jute::Error;
 use crate::request::{
-    CreateMode, CreateNode, Read, ReadOperation, Request, SetWatches, WatcherKind, Write,
+    CreateMode, CreateNode, Read, ReadOperation, Reconfig, Request, SetWatches, WatcherKind, Write,
 };
 
 /// The TTL of a request that has none. No node can have it.
@@ -26,7 +26,12 @@ pub(super) fn decode(opcode: OpCode, source: &mut Source<'_>) -> Result<Request,
             Request::Auth { scheme, credentials: source.buffer()?.unwrap_or_default() }
         }
         OpCode::CloseSession => Request::CloseSession,
-        OpCode::Reconfig => return Err(Code::ReconfigDisabled),
+        OpCode::Reconfig => Request::Reconfig(Box::new(Reconfig {
+            joining: source.nullable_string()?,
+            leaving: source.nullable_string()?,
+            members: source.nullable_string()?,
+            from_version: source.long()?,
+        })),
         OpCode::DeleteContainer => return Err(Code::BadArguments),
         // Outside a `multi` a real 3.8.0 never answers it, and logs a record that it cannot read again.
         OpCode::Check => return Err(Code::Unimplemented),

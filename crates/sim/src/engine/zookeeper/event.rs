@@ -156,7 +156,8 @@ pub(super) fn source(event: &ServerEvent) -> &'static str {
         | ServerEvent::Appended { .. }
         | ServerEvent::Synced { .. }
         | ServerEvent::Applied { .. }
-        | ServerEvent::Answered { .. } => "",
+        | ServerEvent::Answered { .. }
+        | ServerEvent::Quorum(_) => "",
     }
 }
 
@@ -205,6 +206,7 @@ pub(super) fn words(event: &ServerEvent) -> Option<(Tone, String)> {
         | ServerEvent::Appended { .. }
         | ServerEvent::Synced { .. }
         | ServerEvent::Applied { .. }
-        | ServerEvent::Answered { .. } => return None,
+        | ServerEvent::Answered { .. }
+        | ServerEvent::Quorum(_) => return None,
     })
 }

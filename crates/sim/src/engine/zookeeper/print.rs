@@ -126,6 +126,8 @@ fn failed(ask: &Ask, code: Code) -> String {
         | Code::SessionExpired
         | Code::SessionMoved
         | Code::ReconfigDisabled
+        | Code::NewConfigNoQuorum
+        | Code::ReconfigInProgress
         | Code::Unimplemented => return code.to_string(),
     };
     format!("{words}{path}")

@@ -358,7 +358,12 @@ fn blames(cause: &Cause, disk: &Disk) -> Blame {
             | EndKind::Undecodable { .. }
             | EndKind::Unreadable(_) => Blame::Nothing,
         },
-        Cause::Disk(_) | Cause::Files(RestoreError::NoSnapshot) | Cause::Settings => Blame::Nothing,
+        Cause::Removed => Blame::Removed,
+        Cause::Disk(_)
+        | Cause::Files(RestoreError::NoSnapshot)
+        | Cause::Settings
+        | Cause::Epochs
+        | Cause::Protocol => Blame::Nothing,
     }
 }
 

@@ -1,0 +1,144 @@
+//! Where the way of a request leads from a server into its ensemble, and back.
+//!
+//! In a member, what clients send is only collected here, and so is what the log has made durable: [`quorum`](super::quorum)
+//! takes both, and decides what is logged and applied.
+//! Source: release-3.8, `QuorumZooKeeperServer.java`, `LearnerSessionTracker.java`.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use ordered::Map;
+
+use super::prepare::{Caller, Change, Prepared};
+use super::running::Running;
+use super::sync::Work;
+use super::{ConnectionId, Effects};
+use crate::Zxid;
+use crate::database::Database;
+use crate::snapshot::ZxidDigest;
+use crate::txn::Logged;
+use crate::txnlog::TxnLog;
+
+/// What a client has sent, or the server wants of its own.
+#[derive(Debug, Clone)]
+pub(super) enum Submitted {
+    Work(Work),
+    Change(Change),
+    /// The client returns to its session.
+    Revalidate {
+        timeout_ms: i32,
+    },
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Service {
+    #[default]
+    None,
+    AsLearner,
+    AsLeader,
+}
+
+/// What waits for the ensemble's side.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Handover {
+    service: Service,
+    requests: VecDeque<(Caller, Submitted)>,
+    durable: VecDeque<Zxid>,
+    /// Sessions that a learner has heard from since its last `PING`, with their timeouts.
+    touched: Map<i64, i32>,
+}
+
+impl Handover {
+    pub(super) fn submit(&mut self, caller: Caller, submitted: Submitted) {
+        self.requests.push_back((caller, submitted));
+    }
+
+    pub(super) fn made_durable(&mut self, zxid: Zxid) {
+        self.durable.push_back(zxid);
+    }
+}
+
+impl Running {
+    /// Whether it takes connections of clients.
+    pub(super) fn is_serving(&self) -> bool {
+        self.handover.as_ref().is_none_or(|handover| handover.service != Service::None)
+    }
+
+    /// Whether sessions and containers end by its clock.
+    pub(super) fn keeps_time(&self) -> bool {
+        self.handover.as_ref().is_none_or(|handover| handover.service == Service::AsLeader)
+    }
+
+    /// Every session has its full timeout again, so none ends because a leader has.
+    pub(super) fn serve_as_leader(&mut self) {
+        self.prepared = Prepared::new(&self.database);
+        let now_ms = self.now_ms();
+        for (session, timeout_ms) in &self.database.sessions {
+            self.sessions.track(*session, *timeout_ms, now_ms);
+        }
+        self.handover.get_or_insert_default().service = Service::AsLeader;
+    }
+
+    pub(super) fn serve_as_learner(&mut self) {
+        self.handover.get_or_insert_default().service = Service::AsLearner;
+    }
+
+    /// Closes the connections of all clients, and takes no more.
+    pub(super) fn stop_serving(&mut self, effects: &mut Effects) {
+        let connections: Vec<ConnectionId> = self.connections.keys().copied().collect();
+        for id in connections {
+            self.close_connection(id, effects);
+        }
+        self.sessions.clear();
+        self.handover = Some(Handover::default());
+    }
+
+    pub(super) fn take_submitted(&mut self) -> Option<(Caller, Submitted)> {
+        self.handover.as_mut()?.requests.pop_front()
+    }
+
+    pub(super) fn take_durable(&mut self) -> Option<Zxid> {
+        self.handover.as_mut()?.durable.pop_front()
+    }
+
+    /// Notes for the leader that a session lives, if this is a learner.
+    pub(super) fn note_touch(&mut self, session: i64, timeout_ms: i32) {
+        let learner = self.handover.as_mut().filter(|one| one.service == Service::AsLearner);
+        if let Some(handover) = learner {
+            handover.touched.insert(session, timeout_ms);
+        }
+    }
+
+    pub(super) fn take_touched(&mut self) -> Vec<(i64, i32)> {
+        let touched = self.handover.as_mut().map(|one| std::mem::take(&mut one.touched));
+        touched.iter().flatten().map(|(session, timeout_ms)| (*session, *timeout_ms)).collect()
+    }
+
+    /// Queues a transaction for the log.
+    pub(super) fn log(&mut self, logged: Arc<Logged>) {
+        self.syncing.queue(Caller::server(logged.header.session), Work::Write(logged));
+    }
+
+    /// Whether the log or a snapshot is on its way to the disk.
+    pub(super) fn is_writing(&self) -> bool {
+        self.syncing.len() > 0 || self.saving.is_some()
+    }
+
+    /// Applies a transaction that nobody watches or waits for.
+    pub(super) fn apply_silently(&mut self, logged: &Logged) {
+        self.database.apply(logged, &mut |_, _| {});
+        self.note_digest();
+    }
+
+    /// Takes another tree. The next transaction begins a new file of the log.
+    pub(super) fn replace(&mut self, database: Database) {
+        self.database = database;
+        self.note_digest();
+        self.log = TxnLog::new(self.config.log_dir(), self.config.preallocation_bytes);
+    }
+
+    fn note_digest(&mut self) {
+        let Database { tree, last_processed: zxid, .. } = &self.database;
+        self.digest = Some(ZxidDigest { zxid: *zxid, digest: tree.digest() });
+    }
+}

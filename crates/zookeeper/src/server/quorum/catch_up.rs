@@ -1,0 +1,234 @@
+//! A learner gets the leader's history: from `DIFF`, `TRUNC` or `SNAP` to `UPTODATE`.
+//!
+//! All that comes is kept in memory until `NEWLEADER`. Then the order is what makes it safe:
+//!
+//! ```text
+//! the committed transactions, or the snapshot, on disk ─ currentEpoch ─ ACK
+//! ```
+//!
+//! `currentEpoch` wins elections, so it must not claim a history that the disk lacks; and the leader commits its whole
+//! history on a quorum of these acknowledgements. What is not committed yet, and all that comes after `NEWLEADER`,
+//! waits for `UPTODATE` and is then taken as any packet of the broadcast.
+//! Source: release-3.9.4, `Learner.syncWithLeader`.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use files::DataFile;
+
+use super::chores::Chore;
+use super::epochs::Epoch;
+use super::leader::unexpected;
+use super::learner::{Stage, Stop};
+use super::roles::Between;
+use super::{
+    Bug, Io, Members, Packet, Parting, Peer, Proposal, QuorumEvent, SyncKind, epoch_start,
+};
+use crate::database::{Database, Restored};
+use crate::server::Fatal;
+use crate::snapshot::SnapshotFile;
+use crate::{FileKind, Zxid, jute};
+
+/// What a learner does at `NEWLEADER`; each when the one before it is durable.
+#[derive(Debug, Clone, Copy)]
+enum Step {
+    Save,
+    Drain,
+    WriteEpoch,
+    Acknowledge,
+}
+
+/// A synchronisation under way.
+#[derive(Debug, Clone)]
+pub(super) struct CatchUp {
+    kind: SyncKind,
+    /// The tree of a `SNAP`.
+    database: Option<Database>,
+    /// The last transaction that it has, or was sent.
+    last: Zxid,
+    committed: Vec<Proposal>,
+    /// Proposals that came before `NEWLEADER` without their commit.
+    pending: VecDeque<Proposal>,
+    /// The configuration of `NEWLEADER`, once that has come.
+    members: Option<Arc<Members>>,
+    steps: VecDeque<Step>,
+    /// What has come after it.
+    later: Vec<Packet>,
+}
+
+impl CatchUp {
+    pub(super) fn has_new_leader(&self) -> bool {
+        self.members.is_some()
+    }
+}
+
+impl Peer {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "a synchronisation begins in three ways")]
+    pub(super) fn begin_catch_up(&mut self, packet: Packet, io: &mut Io<'_>) -> Result<(), Stop> {
+        let (kind, database) = match packet {
+            Packet::Diff(zxid) if zxid >= self.last_applied() => {
+                if self.has(Bug::DiffMovesLastZxid) {
+                    self.running.database.last_processed = zxid;
+                }
+                (SyncKind::Diff, None)
+            }
+            Packet::Trunc(zxid) => {
+                self.truncate(zxid, io)?;
+                (SyncKind::Trunc, None)
+            }
+            Packet::Snap { zxid, snapshot } => (SyncKind::Snap, Some(read(zxid, snapshot)?)),
+            packet => return Err(unexpected(&packet).into()),
+        };
+        if let Some(database) = database.clone().filter(|_| self.has(Bug::SnapNotSaved)) {
+            self.install(database, io);
+        }
+        let last = database.as_ref().unwrap_or(&self.running.database).last_processed;
+        self.learner().stage = Stage::CatchingUp(Box::new(CatchUp {
+            kind,
+            database,
+            last,
+            committed: Vec::new(),
+            pending: VecDeque::new(),
+            members: None,
+            steps: VecDeque::new(),
+            later: Vec::new(),
+        }));
+        Ok(())
+    }
+
+    fn catching_up(&mut self) -> &mut CatchUp {
+        let Stage::CatchingUp(catch_up) = &mut self.learner().stage else {
+            unreachable!("it is being synchronised")
+        };
+        catch_up
+    }
+
+    pub(super) fn catch_up(&mut self, packet: Packet, io: &mut Io<'_>) -> Result<(), Stop> {
+        let start = epoch_start(self.learner().epoch);
+        let (steps, fails_on_commit) = (self.steps(), self.has(Bug::CommitBeforeUpToDate));
+        let catch_up = self.catching_up();
+        let next = catch_up.pending.front().map(Proposal::zxid);
+        match (packet, catch_up.members.clone()) {
+            (Packet::Ping(_), _) => {}
+            (Packet::Proposal(proposal), None) => {
+                let last = std::mem::replace(&mut catch_up.last, proposal.zxid());
+                self.check_proposal(last, &proposal)?;
+                self.catching_up().pending.push_back(proposal);
+            }
+            (Packet::Commit(zxid), None) if next == Some(zxid) => {
+                catch_up.committed.extend(catch_up.pending.pop_front());
+            }
+            (Packet::NewLeader { zxid, members }, None) if zxid == start => {
+                (catch_up.members, catch_up.steps) = (Some(Arc::clone(&members)), steps);
+                self.see_members(&members);
+            }
+            (Packet::Commit(zxid), Some(_)) if fails_on_commit && next == Some(zxid) => {
+                return Err(Parting::Protocol("java.lang.NullPointerException".to_owned()).into());
+            }
+            (Packet::UpToDate, Some(members)) => self.serve(&members, io),
+            (packet, Some(_)) => catch_up.later.push(packet),
+            (packet, None) => return Err(unexpected(&packet).into()),
+        }
+        Ok(())
+    }
+
+    fn steps(&self) -> VecDeque<Step> {
+        use Step::{Acknowledge, Drain, Save, WriteEpoch};
+        if self.has(Bug::AckBeforeTransactions) {
+            [WriteEpoch, Save, Acknowledge].into()
+        } else if self.has(Bug::EpochBeforeTransactions) {
+            [WriteEpoch, Save, Drain, Acknowledge].into()
+        } else {
+            [Save, Drain, WriteEpoch, Acknowledge].into()
+        }
+    }
+
+    /// Takes the next step after `NEWLEADER`; false if there is none.
+    pub(super) fn advance_catch_up(&mut self, io: &mut Io<'_>) -> Result<bool, Fatal> {
+        let epoch = self.learner().epoch;
+        let Stage::CatchingUp(catch_up) = &mut self.learner().stage else { return Ok(false) };
+        let (Some(step), kind) = (catch_up.steps.pop_front(), catch_up.kind) else {
+            return Ok(false);
+        };
+        match step {
+            Step::Save => self.save(io)?,
+            Step::Drain => self.chores.push(Chore::Drain),
+            Step::WriteEpoch => self.write_epoch(Epoch::Current(epoch)),
+            Step::Acknowledge => {
+                self.last_sync = Some(kind);
+                self.report(QuorumEvent::Synchronized { kind, last: self.last_applied() }, io);
+                self.tell_leader(Packet::Ack(epoch_start(epoch)), io);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Gives the history to the tree and to the disk.
+    fn save(&mut self, io: &mut Io<'_>) -> Result<(), Fatal> {
+        let catch_up = self.catching_up();
+        let (kind, committed) = (catch_up.kind, catch_up.committed.clone());
+        if let Some(database) = catch_up.database.take() {
+            self.install(database, io);
+        }
+        for proposal in committed {
+            if kind != SyncKind::Snap {
+                self.running.log(Arc::clone(&proposal.0));
+            }
+            self.apply_silently(proposal);
+        }
+        match kind {
+            SyncKind::Diff => {}
+            SyncKind::Trunc => {
+                self.chores
+                    .push(Chore::Snapshot { is_synced: self.running.config.syncs_snapshots });
+            }
+            SyncKind::Snap => self.save_snap(io)?,
+        }
+        Ok(())
+    }
+
+    fn install(&mut self, database: Database, io: &mut Io<'_>) {
+        self.report(QuorumEvent::SnapshotInstalled(database.last_processed), io);
+        self.running.replace(database);
+        self.recent.clear();
+    }
+
+    /// `UPTODATE`.
+    fn serve(&mut self, members: &Arc<Members>, io: &mut Io<'_>) {
+        let learner = self.learner();
+        let (epoch, was_observer) = (learner.epoch, learner.is_observer);
+        let Stage::CatchingUp(catch_up) = std::mem::replace(&mut learner.stage, Stage::Serving)
+        else {
+            unreachable!("it was being synchronised")
+        };
+        self.elected.vote.epoch = epoch;
+        self.tell_leader(Packet::Ack(epoch_start(epoch)), io);
+        if catch_up.kind != SyncKind::Snap && !was_observer {
+            for proposal in &catch_up.committed {
+                self.tell_leader(Packet::Ack(proposal.zxid()), io);
+            }
+        }
+        if self.members.is_observer(self.id) != members.is_observer(self.id)
+            && self.activate(members, io)
+        {
+            self.leave_for(Between::Leaving { is_designated: true }, Parting::Reconfigured, io);
+            return;
+        }
+        self.report(QuorumEvent::UpToDate { leader: self.elected.vote.leader, epoch }, io);
+        self.activate(members, io);
+        self.publish_members();
+        self.running.serve_as_learner();
+        // Each may have to wait for the disk, so they go back to where packets come from.
+        let kept = catch_up.pending.into_iter().map(Packet::Proposal).chain(catch_up.later);
+        self.read_again(kept.collect());
+    }
+}
+
+fn read(zxid: Zxid, bytes: Bytes) -> Result<Database, Parting> {
+    let length = bytes.len() as u64;
+    let file = DataFile::new(FileKind::Snapshot.name(zxid), bytes, length);
+    let snapshot = SnapshotFile { zxid, file }.read(jute::LENGTH_MAX);
+    let snapshot = snapshot.map_err(|error| Parting::Protocol(error.message()))?;
+    Ok(Restored::from(zxid, snapshot).database)
+}

@@ -1,0 +1,452 @@
+//! The leader, from its election until it serves, and its connection to each learner.
+//!
+//! ```text
+//! leader     snapshot ─ FOLLOWERINFO of a quorum ─ acceptedEpoch ─ ACKEPOCH of a quorum ─ currentEpoch ─ ACK of a quorum ─ serves
+//! handler    FOLLOWERINFO ─ LEADERINFO ─ ACKEPOCH ─ DIFF, TRUNC or SNAP ─ NEWLEADER ─ ACK ─ UPTODATE
+//! ```
+//!
+//! Each step of a handler waits until the leader has come as far, so a learner that comes late takes them all at once.
+//! Source: release-3.8, `Leader.lead`, `LearnerHandler.run`.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use ordered::Map;
+
+use super::broadcast::Outstanding;
+use super::chores::Chore;
+use super::epochs::Epoch;
+use super::{
+    Body, Bug, Io, Link, Members, Packet, Parting, Peer, Port, QuorumEvent, Role, Segment,
+    ServerId, SyncKind, ZabState, epoch_start,
+};
+use crate::Zxid;
+use crate::server::{Fatal, boot};
+
+/// An epoch has 31 bits of a zxid.
+pub(super) const EPOCH_MAX: i64 = (1 << 31) - 1;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    /// It waits for `FOLLOWERINFO`.
+    Connecting,
+    /// It waits for `ACKEPOCH`.
+    Proposing,
+    /// It waits for the `ACK` of `NEWLEADER`.
+    Synchronizing,
+    Serving,
+}
+
+/// A server that leads.
+#[derive(Debug, Clone)]
+pub(super) struct Leader {
+    stage: Stage,
+    /// The highest accepted epoch that it knows of, until it proposes the next one.
+    epoch: i64,
+    /// Who has answered in this stage.
+    supporters: Vec<ServerId>,
+    /// When the stage fails, or the next `PING` is due; nothing while it writes what the stage begins with.
+    deadline_ms: Option<i64>,
+    /// Pings come twice a tick; with every other one it counts its followers.
+    skips_count: bool,
+    pub(super) handlers: Map<Link, Handler>,
+    pub(super) outstanding: VecDeque<Outstanding>,
+    /// Learners that wait for the commit of a transaction to be told `SYNC`.
+    pub(super) syncs: VecDeque<(Zxid, Link)>,
+    /// The server at which each session is.
+    pub(super) owners: Map<i64, ServerId>,
+}
+
+/// What a handler has last heard or said.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum HandlerStage {
+    Connected,
+    LearnerInfo,
+    LeaderInfo,
+    AckEpoch,
+    /// From here on the learner gets every proposal.
+    NewLeader,
+    Ack,
+    UpToDate,
+}
+
+/// The leader's end of the connection to one learner.
+#[derive(Debug, Clone)]
+pub(super) struct Handler {
+    pub(super) id: ServerId,
+    pub(super) is_observer: bool,
+    pub(super) stage: HandlerStage,
+    pub(super) sync: Option<SyncKind>,
+    /// Its last transaction by `ACKEPOCH`, later by `ACK`.
+    pub(super) acknowledged: Zxid,
+    /// When the read times out.
+    deadline_ms: i64,
+    /// Proposals that it owes an `ACK`, each with when that is too late: the oldest, and the newest after that.
+    pub(super) owed: VecDeque<(Zxid, i64)>,
+}
+
+impl HandlerStage {
+    pub(super) fn zab_state(self) -> ZabState {
+        match self {
+            HandlerStage::Connected
+            | HandlerStage::LearnerInfo
+            | HandlerStage::LeaderInfo
+            | HandlerStage::AckEpoch => ZabState::Discovery,
+            HandlerStage::NewLeader | HandlerStage::Ack => ZabState::Synchronization,
+            HandlerStage::UpToDate => ZabState::Broadcast,
+        }
+    }
+}
+
+impl Leader {
+    pub(super) fn zab_state(&self) -> ZabState {
+        match self.stage {
+            Stage::Connecting | Stage::Proposing => ZabState::Discovery,
+            Stage::Synchronizing => ZabState::Synchronization,
+            Stage::Serving => ZabState::Broadcast,
+        }
+    }
+
+    pub(super) fn due_ms(&self) -> i64 {
+        let reads = self.handlers.values().map(|handler| handler.deadline_ms);
+        reads.chain(self.deadline_ms).min().unwrap_or(i64::MAX)
+    }
+
+    fn support(&mut self, id: ServerId) {
+        if !self.supporters.contains(&id) {
+            self.supporters.push(id);
+        }
+    }
+
+    fn enter(&mut self, stage: Stage, own: ServerId) {
+        (self.stage, self.supporters, self.deadline_ms) = (stage, vec![own], None);
+    }
+
+    /// A handler that can take its next step.
+    fn ready(&self) -> Option<(Link, HandlerStage)> {
+        let is_ready = |stage| match stage {
+            HandlerStage::LearnerInfo => self.stage >= Stage::Proposing,
+            HandlerStage::AckEpoch => self.stage >= Stage::Synchronizing,
+            HandlerStage::Ack => self.stage == Stage::Serving,
+            HandlerStage::Connected
+            | HandlerStage::LeaderInfo
+            | HandlerStage::NewLeader
+            | HandlerStage::UpToDate => false,
+        };
+        let mut stages = self.handlers.iter().map(|(link, handler)| (*link, handler.stage));
+        stages.find(|(_, stage)| is_ready(*stage))
+    }
+}
+
+impl Peer {
+    pub(super) fn lead(&mut self) {
+        self.role = Role::Leading(Box::new(Leader {
+            stage: Stage::Connecting,
+            epoch: self.epochs.accepted,
+            supporters: vec![self.id],
+            deadline_ms: None,
+            skips_count: false,
+            handlers: Map::new(),
+            outstanding: VecDeque::new(),
+            syncs: VecDeque::new(),
+            owners: Map::new(),
+        }));
+        self.last_sync = None;
+        boot::end_dead_sessions(&mut self.running.database);
+        self.chores.push(Chore::Snapshot { is_synced: self.running.config.syncs_snapshots });
+    }
+
+    pub(super) fn leader(&mut self) -> &mut Leader {
+        let Role::Leading(leader) = &mut self.role else { unreachable!("it leads") };
+        leader
+    }
+
+    fn handler(&mut self, link: Link) -> &mut Handler {
+        self.leader().handlers.get_mut(&link).expect("the connection is there")
+    }
+
+    pub(super) fn advance_leader(&mut self, io: &mut Io<'_>) -> Result<bool, Fatal> {
+        if self.leader().deadline_ms.is_none() {
+            self.leader().deadline_ms = Some(self.init_deadline_ms());
+        }
+        if let Some((link, stage)) = self.leader().ready() {
+            self.advance_handler(link, stage, io)?;
+            return Ok(true);
+        }
+        let stage = self.leader().stage;
+        if stage == Stage::Serving {
+            return Ok(self.commit_next(io));
+        }
+        let (own, supporters) = (self.id, self.leader().supporters.clone());
+        let supports = |id| supporters.contains(&id);
+        match stage {
+            Stage::Connecting if self.members.is_quorum(&supports) => self.propose_epoch(io),
+            Stage::Proposing if self.members.is_quorum(&supports) => {
+                let epoch = self.leader().epoch;
+                self.write_epoch(Epoch::Current(epoch));
+                if self.last_seen.version == Zxid::ZERO {
+                    let version = epoch_start(epoch);
+                    self.see_members(&Arc::new(Members { version, ..(*self.members).clone() }));
+                }
+                self.leader().enter(Stage::Synchronizing, own);
+            }
+            Stage::Synchronizing if self.has_all_quorums(&supports) => self.establish(io),
+            Stage::Connecting | Stage::Proposing | Stage::Synchronizing | Stage::Serving => {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    fn propose_epoch(&mut self, io: &mut Io<'_>) {
+        let (own, leader) = (self.id, self.leader());
+        leader.enter(Stage::Proposing, own);
+        if leader.epoch >= EPOCH_MAX {
+            return self.leave(Parting::Rollover, io);
+        }
+        leader.epoch += 1;
+        let epoch = leader.epoch;
+        self.write_epoch(Epoch::Accepted(epoch));
+    }
+
+    /// A quorum has its history.
+    fn establish(&mut self, io: &mut Io<'_>) {
+        let next_ping_ms = self.next_ping_ms();
+        let (last, leader) = (self.last_applied(), self.leader());
+        (leader.stage, leader.deadline_ms) = (Stage::Serving, Some(next_ping_ms));
+        leader.skips_count = true;
+        let (epoch, mut supporters) = (leader.epoch, std::mem::take(&mut leader.supporters));
+        ordered::sort_by_key(&mut supporters, |id| *id);
+        self.running.database.last_processed = epoch_start(epoch);
+        self.elected.vote.epoch = epoch;
+        self.report(QuorumEvent::Established { epoch, last, supporters }, io);
+        let inherited = Arc::clone(&self.last_seen);
+        self.activate(&inherited, io);
+        if !self.members.is_voter(self.id) {
+            return self.leave(Parting::Reconfigured, io);
+        }
+        self.publish_members();
+        self.running.serve_as_leader();
+    }
+
+    fn advance_handler(
+        &mut self,
+        link: Link,
+        stage: HandlerStage,
+        io: &mut Io<'_>,
+    ) -> Result<(), Fatal> {
+        let epoch = self.leader().epoch;
+        let (next, deadline_ms) = if stage == HandlerStage::LearnerInfo {
+            self.tell_learner(link, Packet::LeaderInfo { epoch }, io);
+            (HandlerStage::LeaderInfo, self.init_deadline_ms())
+        } else if stage == HandlerStage::AckEpoch {
+            self.synchronize(link, io)?;
+            (HandlerStage::NewLeader, self.init_deadline_ms())
+        } else {
+            self.tell_learner(link, Packet::UpToDate, io);
+            (HandlerStage::UpToDate, self.sync_deadline_ms())
+        };
+        let handler = self.handler(link);
+        (handler.stage, handler.deadline_ms) = (next, deadline_ms);
+        Ok(())
+    }
+
+    /// Sends a learner its history, the proposals in flight, and `NEWLEADER`.
+    fn synchronize(&mut self, link: Link, io: &mut Io<'_>) -> Result<(), Fatal> {
+        let Handler { id: learner, acknowledged: last, is_observer, .. } = *self.handler(link);
+        let plan = self.plan(last, io.disk)?;
+        let (reason, transactions) = (plan.reason, plan.committed.len());
+        self.handler(link).sync = Some(reason.kind());
+        self.report(QuorumEvent::Synchronizing { learner, last, reason, transactions }, io);
+        self.tell_learner(link, plan.first, io);
+        for proposal in plan.committed {
+            let zxid = proposal.zxid();
+            self.tell_learner(link, Packet::Proposal(proposal), io);
+            self.tell_learner(link, Packet::Commit(zxid), io);
+        }
+        // It is about to cut off what it has acknowledged on an earlier connection.
+        for outstanding in &mut self.leader().outstanding {
+            outstanding.acks.retain(|id| *id != learner);
+        }
+        for proposal in self.uncommitted.clone().into_iter().filter(|_| !is_observer) {
+            self.tell_learner(link, Packet::Proposal(proposal), io);
+        }
+        // `UPTODATE` puts this configuration in force, so it must not be one that waits for its commit.
+        let is_serving = self.leader().stage == Stage::Serving;
+        let members =
+            Arc::clone(self.next_members().filter(|_| !is_serving).unwrap_or(&self.members));
+        let zxid = epoch_start(self.leader().epoch);
+        self.tell_learner(link, Packet::NewLeader { zxid, members }, io);
+        Ok(())
+    }
+
+    pub(super) fn tell_learner(&mut self, link: Link, packet: Packet, io: &mut Io<'_>) {
+        if let Some(to) = self.leader().handlers.get(&link).map(|handler| handler.id) {
+            self.send(to, Segment { link, port: Port::Quorum, body: Body::Packet(packet) }, io);
+        }
+    }
+
+    pub(super) fn on_handler(&mut self, from: ServerId, segment: Segment, io: &mut Io<'_>) {
+        let link = segment.link;
+        let known = self.leader().handlers.get(&link).map(|handler| handler.id);
+        match (segment.body, known) {
+            (Body::Connect, None) => self.accept(from, link, io),
+            (Body::Packet(packet), Some(id)) if id == from => {
+                if let Err(reason) = self.on_learner_packet(link, packet, io) {
+                    self.drop_learner(link, reason, io);
+                }
+            }
+            (Body::Close | Body::Reset, Some(_)) => self.forget(link, Parting::ConnectionEnded, io),
+            (body, _) => self.reject(from, &Segment { body, ..segment }, io),
+        }
+    }
+
+    fn accept(&mut self, id: ServerId, link: Link, io: &mut Io<'_>) {
+        let earlier = self.leader().handlers.iter().find(|(_, handler)| handler.id == id);
+        if let Some(earlier) = earlier.map(|(link, _)| *link) {
+            self.drop_learner(earlier, Parting::ConnectionEnded, io);
+        }
+        let handler = Handler {
+            id,
+            is_observer: false,
+            stage: HandlerStage::Connected,
+            sync: None,
+            acknowledged: Zxid::ZERO,
+            deadline_ms: self.init_deadline_ms(),
+            owed: VecDeque::new(),
+        };
+        self.leader().handlers.insert(link, handler);
+        self.send(id, Segment { link, port: Port::Quorum, body: Body::Accept }, io);
+    }
+
+    fn on_learner_packet(
+        &mut self,
+        link: Link,
+        packet: Packet,
+        io: &mut Io<'_>,
+    ) -> Result<(), Parting> {
+        let Handler { id, stage, .. } = *self.handler(link);
+        if stage == HandlerStage::UpToDate {
+            self.handler(link).deadline_ms = self.sync_deadline_ms();
+            return self.on_broadcast(link, id, packet, io);
+        }
+        let (start, own_stage) = (epoch_start(self.leader().epoch), self.leader().stage);
+        let (next, supports) = match (stage, packet) {
+            (
+                HandlerStage::Connected,
+                Packet::LearnerInfo { is_observer, accepted_epoch, config_version },
+            ) => {
+                if config_version > self.members.version {
+                    return Err(Parting::LearnerAhead);
+                }
+                self.handler(link).is_observer = is_observer;
+                if own_stage == Stage::Connecting {
+                    self.leader().epoch = self.leader().epoch.max(accepted_epoch);
+                }
+                (HandlerStage::LearnerInfo, own_stage == Stage::Connecting)
+            }
+            (HandlerStage::LeaderInfo, Packet::AckEpoch { current_epoch, last }) => {
+                let counts = own_stage == Stage::Proposing && current_epoch != -1;
+                if counts && self.is_behind(current_epoch, last) {
+                    return Err(Parting::LearnerAhead);
+                }
+                self.handler(link).acknowledged = last;
+                (HandlerStage::AckEpoch, counts)
+            }
+            (HandlerStage::NewLeader, Packet::Ack(zxid)) if zxid == start => {
+                (HandlerStage::Ack, own_stage == Stage::Synchronizing)
+            }
+            (_, packet) => return Err(unexpected(&packet)),
+        };
+        let deadline_ms = self.init_deadline_ms();
+        let handler = self.handler(link);
+        (handler.stage, handler.deadline_ms) = (next, deadline_ms);
+        if supports {
+            self.leader().support(id);
+        }
+        Ok(())
+    }
+
+    fn is_behind(&self, current_epoch: i64, last: Zxid) -> bool {
+        if self.has(Bug::VotesIgnoreEpoch) {
+            return last > self.last_applied();
+        }
+        (current_epoch, last) > (self.epochs.current, self.last_applied())
+    }
+
+    fn drop_learner(&mut self, link: Link, reason: Parting, io: &mut Io<'_>) {
+        let to = self.handler(link).id;
+        self.send(to, Segment { link, port: Port::Quorum, body: Body::Close }, io);
+        self.forget(link, reason, io);
+    }
+
+    fn forget(&mut self, link: Link, reason: Parting, io: &mut Io<'_>) {
+        if let Some(Handler { id: learner, .. }) = self.leader().handlers.remove(&link) {
+            self.report(QuorumEvent::Goodbye { learner, reason }, io);
+        }
+    }
+
+    pub(super) fn hang_up_on_learners(&mut self, leader: &Leader, io: &mut Io<'_>) {
+        for (link, handler) in &leader.handlers {
+            self.send(
+                handler.id,
+                Segment { link: *link, port: Port::Quorum, body: Body::Close },
+                io,
+            );
+        }
+    }
+
+    pub(super) fn leader_timed_out(&mut self, io: &mut Io<'_>) {
+        let now_ms = self.now_ms();
+        let silent = self.leader().handlers.iter().find(|(_, one)| one.deadline_ms <= now_ms);
+        if let Some(link) = silent.map(|(link, _)| *link) {
+            return self.drop_learner(link, Parting::ReadTimedOut, io);
+        }
+        let awaited = match self.leader().stage {
+            Stage::Connecting => "FOLLOWERINFO",
+            Stage::Proposing => "LEADERINFO",
+            Stage::Synchronizing => "NEWLEADER",
+            Stage::Serving => return self.ping(io),
+        };
+        self.leave(Parting::NoQuorumFor(awaited), io);
+    }
+
+    fn next_ping_ms(&self) -> i64 {
+        self.now_ms() + (self.tick_ms() / 2).max(1)
+    }
+
+    fn ping(&mut self, io: &mut Io<'_>) {
+        let (now_ms, next_ping_ms, own) = (self.now_ms(), self.next_ping_ms(), self.id);
+        let (last, leader) = (self.last_logged(), self.leader());
+        leader.deadline_ms = Some(next_ping_ms);
+        let counts = !leader.skips_count;
+        leader.skips_count = counts;
+        let known = leader.handlers.values().filter(|one| one.stage > HandlerStage::Connected);
+        let mut heard: Vec<ServerId> = known.map(|handler| handler.id).chain([own]).collect();
+        if counts && !self.has_all_quorums(&|id| heard.contains(&id)) {
+            heard.retain(|id| self.members.is_voter(*id));
+            ordered::sort_by_key(&mut heard, |id| *id);
+            return self.leave(Parting::QuorumLost(heard), io);
+        }
+        for link in self.recipients(|_| true) {
+            if self.handler(link).owed.front().is_some_and(|(_, late_ms)| *late_ms < now_ms) {
+                self.drop_learner(link, Parting::AckTimedOut, io);
+            } else {
+                self.tell_learner(link, Packet::Ping(last), io);
+            }
+        }
+    }
+
+    /// The connections that get what the leader broadcasts.
+    pub(super) fn recipients(&mut self, is_meant: fn(&Handler) -> bool) -> Vec<Link> {
+        let handlers = self.leader().handlers.iter();
+        let meant =
+            handlers.filter(|(_, one)| one.stage >= HandlerStage::NewLeader && is_meant(one));
+        meant.map(|(link, _)| *link).collect()
+    }
+}
+
+/// The exception for a packet that has no place where it comes.
+pub(super) fn unexpected(packet: &Packet) -> Parting {
+    Parting::Protocol(format!("Got unexpected packet: {} {}", packet.name(), packet.zxid()))
+}

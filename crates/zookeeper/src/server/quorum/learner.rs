@@ -1,0 +1,299 @@
+//! A follower or observer: its one connection to the leader, discovery, and broadcast.
+//!
+//! ```text
+//! dial ─ FOLLOWERINFO ─ LEADERINFO ─ acceptedEpoch ─ ACKEPOCH ─ (catch_up) ─ PROPOSAL ─ log ─ ACK ─ COMMIT ─ apply
+//! ```
+//!
+//! A follower applies on `COMMIT`, whether its own log has the transaction by then or not.
+//! Source: release-3.8, `Learner.java`, `Follower.java`, `Observer.java`.
+
+use super::catch_up::CatchUp;
+use super::epochs::Epoch;
+use super::leader::{EPOCH_MAX, unexpected};
+use super::{
+    Body, Bug, Io, Link, Packet, Parting, Peer, Port, Proposal, Role, Segment, ServerId, ZabState,
+    broadcast,
+};
+use crate::Zxid;
+use crate::server::{Cause, Fatal};
+
+/// The leader opens its port only when it has won, so a learner dials so often …
+const DIALS_MAX: u32 = 5;
+/// … with such pauses.
+const REDIAL_MS: i64 = 100;
+
+#[derive(Debug, Clone)]
+pub(super) enum Stage {
+    Dialling {
+        dials: u32,
+        /// When it dials again, after a refusal.
+        again_ms: Option<i64>,
+    },
+    /// It waits for `LEADERINFO`.
+    Introduced,
+    /// It waits for `DIFF`, `TRUNC` or `SNAP`.
+    Accepted,
+    CatchingUp(Box<CatchUp>),
+    Serving,
+}
+
+/// A server that follows or observes.
+#[derive(Debug, Clone)]
+pub(super) struct Learner {
+    pub(super) is_observer: bool,
+    pub(super) link: Option<Link>,
+    leader: ServerId,
+    pub(super) stage: Stage,
+    /// The leader's epoch, from `LEADERINFO` on.
+    pub(super) epoch: i64,
+    /// When the dial or the read times out.
+    pub(super) deadline_ms: i64,
+    /// It has taken a packet; the next read begins when that is dealt with.
+    has_read: bool,
+}
+
+/// Why a learner does not go on.
+pub(super) enum Stop {
+    Leave(Parting),
+    Exit(Fatal),
+}
+
+impl From<Parting> for Stop {
+    fn from(reason: Parting) -> Stop {
+        Stop::Leave(reason)
+    }
+}
+
+impl From<Fatal> for Stop {
+    fn from(fatal: Fatal) -> Stop {
+        Stop::Exit(fatal)
+    }
+}
+
+impl Learner {
+    pub(super) fn zab_state(&self) -> ZabState {
+        match self.stage {
+            Stage::Dialling { .. } | Stage::Introduced => ZabState::Discovery,
+            Stage::Accepted | Stage::CatchingUp(_) => ZabState::Synchronization,
+            Stage::Serving => ZabState::Broadcast,
+        }
+    }
+
+    pub(super) fn due_ms(&self) -> i64 {
+        if let Stage::Dialling { again_ms: Some(again_ms), .. } = self.stage {
+            return again_ms.min(self.deadline_ms);
+        }
+        self.deadline_ms
+    }
+}
+
+impl Peer {
+    pub(super) fn follow(&mut self, is_observer: bool, io: &mut Io<'_>) {
+        let leader = self.elected.vote.leader;
+        self.role = Role::Learning(Box::new(Learner {
+            is_observer,
+            link: Some(self.dial(leader, Port::Quorum, io)),
+            leader,
+            stage: Stage::Dialling { dials: 1, again_ms: None },
+            epoch: 0,
+            deadline_ms: self.init_deadline_ms(),
+            has_read: false,
+        }));
+    }
+
+    pub(super) fn learner(&mut self) -> &mut Learner {
+        let Role::Learning(learner) = &mut self.role else { unreachable!("it follows") };
+        learner
+    }
+
+    pub(super) fn tell_leader(&mut self, packet: Packet, io: &mut Io<'_>) {
+        if let Learner { link: Some(link), leader, .. } = *self.learner() {
+            self.send(leader, Segment { link, port: Port::Quorum, body: Body::Packet(packet) }, io);
+        }
+    }
+
+    /// Lets these packets of the leader be the next ones that it reads.
+    pub(super) fn read_again(&mut self, packets: Vec<Packet>) {
+        let Learner { link: Some(link), leader, .. } = *self.learner() else { return };
+        for body in packets.into_iter().rev().map(Body::Packet) {
+            self.inbox.push_front((leader, Segment { link, port: Port::Quorum, body }));
+        }
+    }
+
+    pub(super) fn hang_up_on_leader(&mut self, learner: &Learner, io: &mut Io<'_>) {
+        if let Some(link) = learner.link {
+            self.send(learner.leader, Segment { link, port: Port::Quorum, body: Body::Close }, io);
+        }
+    }
+
+    pub(super) fn advance_learner(&mut self, io: &mut Io<'_>) -> Result<bool, Fatal> {
+        if self.advance_catch_up(io)? {
+            return Ok(true);
+        }
+        if std::mem::take(&mut self.learner().has_read) {
+            let is_synchronized = match &self.learner().stage {
+                Stage::Dialling { .. } | Stage::Introduced | Stage::Accepted => false,
+                Stage::CatchingUp(catch_up) => catch_up.has_new_leader(),
+                Stage::Serving => true,
+            };
+            let limit =
+                if is_synchronized { Peer::sync_deadline_ms } else { Peer::init_deadline_ms };
+            self.learner().deadline_ms = limit(self);
+        }
+        Ok(false)
+    }
+
+    pub(super) fn learner_timed_out(&mut self, io: &mut Io<'_>) {
+        let now_ms = self.now_ms();
+        let Learner { leader, deadline_ms, .. } = *self.learner();
+        match self.learner().stage {
+            Stage::Dialling { dials, .. } if now_ms < deadline_ms => {
+                self.learner().link = Some(self.dial(leader, Port::Quorum, io));
+                self.learner().stage = Stage::Dialling { dials: dials + 1, again_ms: None };
+            }
+            Stage::Dialling { .. } => self.leave(Parting::LeaderUnreachable, io),
+            Stage::Introduced | Stage::Accepted | Stage::CatchingUp(_) | Stage::Serving => {
+                self.leave(Parting::ReadTimedOut, io);
+            }
+        }
+    }
+
+    /// Takes a segment of its connection to the leader.
+    pub(super) fn on_learner(&mut self, body: Body, io: &mut Io<'_>) -> Result<(), Fatal> {
+        let again_ms = Some(self.now_ms() + REDIAL_MS);
+        let learner = self.learner();
+        let taken = match (body, &learner.stage) {
+            (Body::Accept, Stage::Dialling { .. }) => {
+                self.introduce(io);
+                Ok(())
+            }
+            (Body::Packet(packet), _) => self.on_leader_packet(packet, io),
+            (_, &Stage::Dialling { dials, .. }) => {
+                (learner.link, learner.stage) = (None, Stage::Dialling { dials, again_ms });
+                if dials < DIALS_MAX { Ok(()) } else { Err(Parting::LeaderUnreachable.into()) }
+            }
+            (body, _) => {
+                learner.link.take_if(|_| body == Body::Reset);
+                Err(Parting::ConnectionEnded.into())
+            }
+        };
+        match taken {
+            Ok(()) => {}
+            Err(Stop::Leave(reason)) => self.leave(reason, io),
+            Err(Stop::Exit(fatal)) => return Err(fatal),
+        }
+        Ok(())
+    }
+
+    fn introduce(&mut self, io: &mut Io<'_>) {
+        let learner = self.learner();
+        (learner.stage, learner.has_read) = (Stage::Introduced, true);
+        let is_observer = learner.is_observer;
+        let (accepted_epoch, config_version) = (self.epochs.accepted, self.members.version);
+        self.tell_leader(Packet::LearnerInfo { is_observer, accepted_epoch, config_version }, io);
+    }
+
+    fn on_leader_packet(&mut self, packet: Packet, io: &mut Io<'_>) -> Result<(), Stop> {
+        self.learner().has_read = true;
+        match (&self.learner().stage, packet) {
+            (Stage::Introduced, Packet::LeaderInfo { epoch }) if epoch <= EPOCH_MAX => {
+                self.accept_epoch(epoch, io)
+            }
+            (Stage::Accepted, packet) => self.begin_catch_up(packet, io),
+            (Stage::CatchingUp(_), packet) => self.catch_up(packet, io),
+            (Stage::Serving, packet) => self.follow_packet(packet, io),
+            (Stage::Dialling { .. } | Stage::Introduced, packet) => Err(unexpected(&packet).into()),
+        }
+    }
+
+    fn accept_epoch(&mut self, epoch: i64, io: &mut Io<'_>) -> Result<(), Stop> {
+        if epoch < self.epochs.accepted {
+            return Err(Parting::EpochTooLow.into());
+        }
+        // Only a promise that it makes for the first time counts, so no two leaders get a quorum for one epoch.
+        let is_new = epoch > self.epochs.accepted;
+        let current_epoch = if is_new { self.epochs.current } else { -1 };
+        if is_new {
+            self.write_epoch(Epoch::Accepted(epoch));
+        }
+        let wants_snapshot = self.wants_snapshot_in == Some(epoch);
+        let last = if wants_snapshot { Zxid::ZERO } else { self.last_applied() };
+        self.tell_leader(Packet::AckEpoch { current_epoch, last }, io);
+        let learner = self.learner();
+        (learner.stage, learner.epoch) = (Stage::Accepted, epoch);
+        Ok(())
+    }
+
+    /// Takes a packet of the broadcast.
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "the others come earlier, or go the other way"
+    )]
+    fn follow_packet(&mut self, packet: Packet, io: &mut Io<'_>) -> Result<(), Stop> {
+        match packet {
+            Packet::Ping(zxid) => {
+                let sessions = self.running.take_touched();
+                self.tell_leader(Packet::Pong { zxid, sessions }, io);
+            }
+            Packet::Proposal(proposal) => self.take_proposal(proposal)?,
+            Packet::Commit(zxid) => self.take_commit(zxid, None, io)?,
+            Packet::CommitAndActivate { zxid, leader } => {
+                self.take_commit(zxid, Some(leader), io)?
+            }
+            Packet::Inform(proposal) => {
+                self.take_proposal(proposal.clone())?;
+                self.take_commit(proposal.zxid(), None, io)?;
+            }
+            Packet::InformAndActivate { proposal, leader } => {
+                // The file of the new configuration is written in between.
+                let zxid = proposal.zxid();
+                let commit = Packet::CommitAndActivate { zxid, leader };
+                self.read_again(vec![Packet::Proposal(proposal), commit]);
+            }
+            Packet::Revalidated { session, is_valid } => {
+                self.running.revalidated(session, is_valid, io.effects);
+            }
+            Packet::Sync => self.sync_done(io),
+            packet => return Err(unexpected(&packet).into()),
+        }
+        Ok(())
+    }
+
+    fn take_proposal(&mut self, proposal: Proposal) -> Result<(), Parting> {
+        self.check_proposal(self.last_logged(), &proposal)?;
+        self.log(proposal);
+        Ok(())
+    }
+
+    /// A proposal must be readable, and since 3.9.4 the one that follows `last`.
+    pub(super) fn check_proposal(&self, last: Zxid, proposal: &Proposal) -> Result<(), Parting> {
+        if let Some(exception) = broadcast::unreadable(&proposal.0) {
+            return Err(Parting::Protocol(exception));
+        }
+        let zxid = proposal.zxid();
+        let is_old_release = self.has(Bug::DiffMovesLastZxid) || self.has(Bug::DiffAcrossGap);
+        if is_old_release || zxid.counter() != 0 && last.is_followed_by(zxid) {
+            return Ok(());
+        }
+        Err(Parting::Protocol(format!("Got zxid {zxid} expected {}", last.next())))
+    }
+
+    fn take_commit(
+        &mut self,
+        zxid: Zxid,
+        designated: Option<ServerId>,
+        io: &mut Io<'_>,
+    ) -> Result<(), Fatal> {
+        // A real follower only warns of a commit when nothing is pending.
+        let Some(pending) = self.uncommitted.front() else { return Ok(()) };
+        if pending.zxid() != zxid {
+            let reason = format!("Committing zxid {zxid} but next pending txn {}", pending.zxid());
+            return Err(Fatal { reason, cause: Cause::Protocol });
+        }
+        match designated.zip(self.members_in(pending)) {
+            Some((leader, members)) => self.commit_members(&members, leader, io),
+            None => self.commit(io),
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,104 @@
+//! From one role to the next.
+//! Source: release-3.8, `QuorumPeer.run`, `ZooKeeperServer.shutdown`, `ZKDatabase.fastForwardDataBase`.
+
+use super::chores::Chore;
+use super::commit::Waiting;
+use super::{Bug, Io, Parting, Peer, PeerState, QuorumEvent, Role};
+
+/// `observer.election.DelayMs`: observers wait up to so long, so that voters elect undisturbed.
+const OBSERVER_DELAY_MS: u64 = 200;
+
+/// A server without a role.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Between {
+    /// It has read its files.
+    Booting,
+    /// It has left a role, and goes on when its log is durable.
+    Leaving {
+        /// Whether it knows the next leader without an election.
+        is_designated: bool,
+    },
+    /// It begins an election at this time.
+    Pausing { until_ms: i64 },
+}
+
+impl Between {
+    pub(super) fn due_ms(self) -> i64 {
+        if let Between::Pausing { until_ms } = self { until_ms } else { i64::MAX }
+    }
+}
+
+impl Peer {
+    /// Ends its role.
+    pub(super) fn leave(&mut self, reason: Parting, io: &mut Io<'_>) {
+        self.leave_for(Between::Leaving { is_designated: false }, reason, io);
+    }
+
+    pub(super) fn leave_for(&mut self, next: Between, reason: Parting, io: &mut Io<'_>) {
+        let state = self.state();
+        match std::mem::replace(&mut self.role, Role::Between(next)) {
+            Role::Leading(leader) => self.hang_up_on_learners(&leader, io),
+            Role::Learning(learner) => self.hang_up_on_leader(&learner, io),
+            Role::Between(_) | Role::Looking(_) => {}
+        }
+        self.report(QuorumEvent::Left { state, reason }, io);
+        self.running.stop_serving(io.effects);
+        self.waiting = Waiting::default();
+        if self.has(Bug::LeavesWhileLogging) {
+            let unwritten = self.running.syncing.queued();
+            self.uncommitted.truncate(self.uncommitted.len().saturating_sub(unwritten));
+        } else {
+            self.chores.push(Chore::Drain);
+        }
+    }
+
+    pub(super) fn advance_between(&mut self, between: Between, io: &mut Io<'_>) -> bool {
+        match between {
+            Between::Pausing { .. } => return false,
+            Between::Booting => {
+                self.publish_members();
+                self.look(io);
+            }
+            Between::Leaving { is_designated } => {
+                self.fast_forward(io);
+                if is_designated {
+                    self.take_role(None, io);
+                } else if self.members.is_observer(self.id) {
+                    let pause_ms = self.random.below(OBSERVER_DELAY_MS).cast_signed();
+                    let until_ms = self.now_ms() + pause_ms;
+                    self.role = Role::Between(Between::Pausing { until_ms });
+                } else {
+                    self.look(io);
+                }
+            }
+        }
+        true
+    }
+
+    /// Brings the tree to the end of the log. The next leader decides what of that stays.
+    fn fast_forward(&mut self, io: &mut Io<'_>) {
+        let transactions = self.uncommitted.len();
+        while let Some(proposal) = self.uncommitted.pop_front() {
+            self.apply_silently(proposal);
+        }
+        if transactions > 0 {
+            self.report(QuorumEvent::FastForwarded { transactions, last: self.last_applied() }, io);
+        }
+    }
+
+    /// Leads, follows or observes, as `elected` says.
+    pub(super) fn take_role(&mut self, took_ms: Option<i64>, io: &mut Io<'_>) {
+        let leader = self.elected.vote.leader;
+        let state = match (leader == self.id, self.members.is_observer(self.id)) {
+            (true, _) => PeerState::Leading,
+            (false, false) => PeerState::Following,
+            (false, true) => PeerState::Observing,
+        };
+        self.report(QuorumEvent::Elected { state, leader, took_ms }, io);
+        if state == PeerState::Leading {
+            self.lead();
+        } else {
+            self.follow(state == PeerState::Observing, io);
+        }
+    }
+}
