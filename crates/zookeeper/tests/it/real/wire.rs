@@ -28,6 +28,7 @@ pub(super) fn write(request: &Request, writer: &mut Writer) {
         Request::CloseSession => {
             writer.int(-11);
         }
+        Request::Reconfig(_) => unreachable!("the real server is alone"),
     }
 }
 
@@ -182,6 +183,7 @@ pub(super) fn reply(request: &Request, reader: &mut Source<'_>) -> Reply {
         Request::SetAcl { .. } => Reply::Stat(stat(reader)),
         Request::Read(read) => read_reply(read, reader),
         Request::Auth { .. } | Request::CloseSession => Reply::Done,
+        Request::Reconfig(_) => unreachable!("the real server is alone"),
     }
 }
 
