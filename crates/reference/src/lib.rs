@@ -6,6 +6,7 @@
 use std::env;
 use std::io::Write as _;
 use std::net::Ipv4Addr;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{self, Command};
 use std::sync::atomic::{AtomicU8, Ordering};
@@ -42,6 +43,18 @@ pub fn found(is_there: bool, what: &str) -> bool {
         let _ = writeln!(std::io::stderr(), "SKIPPED: {what} is missing");
     }
     is_there
+}
+
+/// The range `FROM..TO` of an environment variable, for a long campaign; `portion` without it.
+///
+/// # Panics
+/// If the variable is no such range.
+#[must_use]
+pub fn range(variable: &str, portion: Range<u64>) -> Range<u64> {
+    let Ok(text) = env::var(variable) else { return portion };
+    let range =
+        text.split_once("..").and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
+    range.unwrap_or_else(|| panic!("{variable}={text}: expected FROM..TO"))
 }
 
 /// An address of this machine that nobody else listens on, for one server: it can use its usual ports. A port that was

@@ -1,0 +1,294 @@
+//! Several machines and the connections between them. The test decides what happens next.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use disk::{Disk, Ticket, Unsynced};
+
+use crate::Zxid;
+use crate::code::Code;
+use crate::request::{Reply, Request};
+use crate::server::quorum::{
+    Body, EnsembleConfig, Link, Members, PeerState, QuorumEvent, Segment, ServerId,
+};
+use crate::server::{
+    Connect, ConnectionId, Effects, Fatal, Input, Message, Phase, Said, Server, ServerConfig,
+    ServerEvent, View,
+};
+use crate::session::password_of;
+
+const MILLI: u64 = 1_000_000;
+pub(super) const TICK_MS: u64 = 100;
+
+pub(super) struct Machine {
+    pub(super) config: ServerConfig,
+    pub(super) disk: Disk,
+    pub(super) server: Option<Server>,
+    pub(super) died_of: Option<Fatal>,
+    pub(super) syncs: VecDeque<Ticket>,
+}
+
+pub(super) struct Lab {
+    now_ns: u64,
+    pub(super) machines: BTreeMap<ServerId, Machine>,
+    /// What is on its way, by sender, receiver and connection.
+    pub(super) wires: BTreeMap<(ServerId, ServerId, Link), VecDeque<Segment>>,
+    /// Servers that hear nobody, and that nobody hears.
+    pub(super) isolated: Vec<ServerId>,
+    pub(super) messages: Vec<(ConnectionId, Message)>,
+    pub(super) events: Vec<(ServerId, QuorumEvent)>,
+    /// Counts lives, connections and requests.
+    counter: u32,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Client {
+    pub(super) server: ServerId,
+    pub(super) connection: ConnectionId,
+    pub(super) session: i64,
+}
+
+pub(super) fn line(id: ServerId) -> String {
+    format!("server.{id}=n{id}:2888:3888;2181")
+}
+
+impl Lab {
+    /// An ensemble that has not started. A machine beyond the voters has those and itself in its list.
+    pub(super) fn of(voters: i64, machines: u8, change: fn(&mut ServerConfig)) -> Lab {
+        let machine = |id: u8| {
+            let lines: Vec<String> = (1..=voters).chain([id.into()]).map(line).collect();
+            let members: Members = lines.join("\n").parse().expect("a list");
+            let ensemble =
+                EnsembleConfig { is_reconfig_enabled: true, ..EnsembleConfig::new(members) };
+            let mut config = ServerConfig {
+                server_id: id,
+                ensemble: Some(ensemble),
+                tick_ms: TICK_MS.try_into().expect("a small number"),
+                preallocation_bytes: 4096,
+                skips_acl: true,
+                ..ServerConfig::default()
+            };
+            change(&mut config);
+            let (disk, syncs) = (Disk::new(1 << 30), VecDeque::new());
+            (id.into(), Machine { config, disk, server: None, died_of: None, syncs })
+        };
+        Lab {
+            now_ns: 1000 * MILLI,
+            machines: (1..=machines).map(machine).collect(),
+            wires: BTreeMap::new(),
+            isolated: Vec::new(),
+            messages: Vec::new(),
+            events: Vec::new(),
+            counter: 0,
+        }
+    }
+
+    /// Three servers that serve; the third leads.
+    pub(super) fn new() -> Lab {
+        Lab::of(3, 3, |_| {}).started()
+    }
+
+    pub(super) fn started(mut self) -> Lab {
+        self.ids().into_iter().for_each(|id| self.boot(id));
+        self.pass_ms(1000);
+        self
+    }
+
+    pub(super) fn ids(&self) -> Vec<ServerId> {
+        self.machines.keys().copied().collect()
+    }
+
+    pub(super) fn machine(&mut self, id: ServerId) -> &mut Machine {
+        self.machines.get_mut(&id).expect("a machine")
+    }
+
+    fn count(&mut self) -> u32 {
+        self.counter += 1;
+        self.counter
+    }
+
+    pub(super) fn boot(&mut self, id: ServerId) {
+        let seed = self.count().into();
+        let machine = self.machine(id);
+        (machine.server, machine.died_of) = (Some(Server::new(machine.config.clone(), seed)), None);
+        self.step(id, Input::Boot);
+    }
+
+    /// Ends the process. What it wrote stays in the machine's cache.
+    pub(super) fn kill(&mut self, id: ServerId) {
+        let machine = self.machine(id);
+        machine.server = None;
+        machine.syncs.clear();
+        machine.disk.take_issued();
+        self.wires.retain(|(from, ..), _| *from != id);
+    }
+
+    pub(super) fn power_cut(&mut self, id: ServerId, survives: &mut dyn FnMut(Unsynced) -> bool) {
+        self.kill(id);
+        let _report = self.machine(id).disk.crash(survives);
+    }
+
+    pub(super) fn step(&mut self, id: ServerId, input: Input) {
+        let now_ns = self.now_ns;
+        let machine = self.machine(id);
+        let Some(server) = &mut machine.server else { return };
+        let mut effects = Effects::default();
+        if let Err(fatal) = server.step(now_ns, input, &mut machine.disk, &mut effects) {
+            machine.died_of = Some(fatal);
+            return self.kill(id);
+        }
+        assert!(
+            server.due_ns().is_none_or(|due_ns| due_ns > now_ns),
+            "{id} has done all that is due"
+        );
+        machine.syncs.extend(machine.disk.take_issued());
+        for (to, segment) in effects.segments {
+            self.wires.entry((id, to, segment.link)).or_default().push_back(segment);
+        }
+        self.messages.extend(effects.messages);
+        for event in effects.trace {
+            assert!(!matches!(event, ServerEvent::DigestMismatch { .. }), "{id}: {event:?}");
+            if let ServerEvent::Quorum(event) = event {
+                self.events.push((id, event));
+            }
+        }
+    }
+
+    /// Completes a machine's oldest sync.
+    pub(super) fn sync(&mut self, id: ServerId) -> bool {
+        let Some(ticket) = self.machine(id).syncs.pop_front() else { return false };
+        self.machine(id).disk.complete(ticket);
+        self.step(id, Input::Synced(ticket));
+        true
+    }
+
+    /// The connections on which something can arrive.
+    pub(super) fn busy(&self) -> Vec<(ServerId, ServerId, Link)> {
+        let is_heard = |id: &ServerId| !self.isolated.contains(id);
+        self.wires.keys().filter(|(from, to, _)| is_heard(from) && is_heard(to)).copied().collect()
+    }
+
+    /// Lets the oldest segment of a connection arrive.
+    pub(super) fn deliver(&mut self, wire: (ServerId, ServerId, Link)) {
+        let (from, to, link) = wire;
+        let Some(segment) = self.wires.get_mut(&wire).and_then(VecDeque::pop_front) else { return };
+        self.wires.retain(|_, segments| !segments.is_empty());
+        if self.machines.get(&to).is_some_and(|machine| machine.server.is_some()) {
+            self.step(to, Input::Peer { from, segment });
+        } else if let Some(rejection) = segment.rejection() {
+            self.wires.entry((to, from, link)).or_default().push_back(rejection);
+        }
+    }
+
+    /// Breaks a connection: what is on it is lost, and both ends are told.
+    pub(super) fn reset(&mut self, (from, to, link): (ServerId, ServerId, Link)) {
+        let Some(port) = self.wires[&(from, to, link)].front().map(|one| one.port) else { return };
+        for wire in [(from, to, link), (to, from, link)] {
+            self.wires.insert(wire, [Segment { link, port, body: Body::Reset }].into());
+        }
+    }
+
+    /// Everything that needs no time.
+    pub(super) fn settle(&mut self) {
+        loop {
+            let (busy, mut has_synced) = (self.busy(), false);
+            busy.iter().for_each(|wire| self.deliver(*wire));
+            for id in self.ids() {
+                has_synced |= self.sync(id);
+            }
+            if busy.is_empty() && !has_synced {
+                return;
+            }
+        }
+    }
+
+    /// Moves the clock, and nothing else.
+    pub(super) fn tick_ms(&mut self, ms: u64) {
+        self.now_ns += ms * MILLI;
+        self.ids().into_iter().for_each(|id| self.step(id, Input::Timer));
+    }
+
+    pub(super) fn pass_ms(&mut self, ms: u64) {
+        for _ in 0..ms / 10 {
+            self.settle();
+            self.tick_ms(10);
+        }
+        self.settle();
+    }
+
+    pub(super) fn view(&self, id: ServerId) -> View<'_> {
+        let Machine { server, died_of, .. } = &self.machines[&id];
+        server.as_ref().unwrap_or_else(|| panic!("{id} has died: {died_of:?}")).view()
+    }
+
+    pub(super) fn serving(&self) -> Vec<ServerId> {
+        let serves = |id: &ServerId| {
+            self.machines[id]
+                .server
+                .as_ref()
+                .is_some_and(|one| one.view().phase() == Phase::Serving)
+        };
+        self.ids().into_iter().filter(serves).collect()
+    }
+
+    pub(super) fn leader(&self) -> Option<ServerId> {
+        let leads = |id: &ServerId| {
+            self.view(*id).peer().is_some_and(|peer| peer.state() == PeerState::Leading)
+        };
+        self.serving().into_iter().find(leads)
+    }
+
+    /// The paths of a server's tree but its own.
+    pub(super) fn paths(&self, id: ServerId) -> Vec<String> {
+        let nodes = self.view(id).database().expect("it runs").tree.nodes();
+        let paths = nodes.map(|(path, _)| path.to_owned());
+        paths.filter(|path| !path.is_empty() && !path.starts_with("/zookeeper")).collect()
+    }
+
+    /// Connects without waiting; `session` is 0 for a new one.
+    pub(super) fn dial(&mut self, server: ServerId, session: i64, seen: Zxid) -> Client {
+        let connection = ConnectionId(self.count().into());
+        let (password, timeout_ms) = (password_of(session), 2000);
+        let connect =
+            Connect { session, password, timeout_ms, last_zxid_seen: seen, ..Connect::default() };
+        self.step(server, Input::Client { connection, said: Said::Connect(connect) });
+        Client { server, connection, session }
+    }
+
+    pub(super) fn connect(&mut self, server: ServerId) -> Client {
+        let client = self.dial(server, 0, Zxid::ZERO);
+        self.settle();
+        let Some(Message::Connected { session, .. }) = self.heard(client).pop() else {
+            panic!("{server} gives a session");
+        };
+        Client { session, ..client }
+    }
+
+    pub(super) fn heard(&self, client: Client) -> Vec<Message> {
+        let own = self.messages.iter().filter(|(to, _)| *to == client.connection);
+        own.map(|(_, message)| message.clone()).collect()
+    }
+
+    /// Asks without waiting.
+    pub(super) fn ask(
+        &mut self,
+        Client { server, connection, .. }: Client,
+        request: Request,
+    ) -> i32 {
+        let xid = self.count().cast_signed();
+        self.step(server, Input::Client { connection, said: Said::Request { xid, request } });
+        xid
+    }
+
+    pub(super) fn answer(&self, xid: i32) -> Option<Result<Reply, Code>> {
+        self.messages.iter().rev().find_map(|(_, message)| {
+            let Message::Answer { xid: of, result, .. } = message else { return None };
+            (*of == xid).then(|| result.clone())
+        })
+    }
+
+    pub(super) fn call(&mut self, client: Client, request: Request) -> Option<Result<Reply, Code>> {
+        let xid = self.ask(client, request);
+        self.settle();
+        self.answer(xid)
+    }
+}
