@@ -10,7 +10,7 @@ pub(crate) const CURRENT: &str = "currentEpoch";
 /// The file with the epoch that it last accepted.
 pub(crate) const ACCEPTED: &str = "acceptedEpoch";
 /// The former, before it is renamed.
-const CURRENT_TMP: &str = "currentEpoch.tmp";
+pub(crate) const CURRENT_TMP: &str = "currentEpoch.tmp";
 /// All that a start reads.
 pub(crate) const NAMES: [&str; 3] = [ACCEPTED, CURRENT, CURRENT_TMP];
 

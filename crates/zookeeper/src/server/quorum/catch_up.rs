@@ -9,6 +9,9 @@
 //! `currentEpoch` wins elections, so it must not claim a history that the disk lacks; and the leader commits its whole
 //! history on a quorum of these acknowledgements. What is not committed yet, and all that comes after `NEWLEADER`,
 //! waits for `UPTODATE` and is then taken as any packet of the broadcast.
+//!
+//! A crash between the first two leaves transactions of a later epoch than `currentEpoch`. As with the original, the
+//! server then refuses to start.
 //! Source: release-3.9.4, `Learner.syncWithLeader`.
 
 use std::collections::VecDeque;

@@ -60,6 +60,9 @@ impl Epochs {
                 chores.extend(epoch.chores(config));
             }
         }
+        // A later start could take it for the epoch of a history that has changed since.
+        let path = format!("{}/{}", config.snapshot_dir(), epoch_files::CURRENT_TMP);
+        chores.push(Chore::Remove { path });
         Ok((Epochs { accepted, current }, chores))
     }
 

@@ -88,7 +88,7 @@ impl Run {
         self.lab.pass_ms(40 * TICK_MS);
         let deaths = self.lab.machines.values().filter_map(|machine| machine.died_of.as_ref());
         let is_real = |reason: &str| {
-            ["is older than the last zxid", "CRC check failed"]
+            ["is older than the last zxid", "currentEpoch.tmp", "CRC check failed"]
                 .iter()
                 .any(|one| reason.contains(one))
         };
