@@ -12,6 +12,7 @@ mod log_on_disk;
 mod ours;
 mod promises;
 mod real;
+mod recordings;
 mod repaired;
 mod reported;
 mod restored;

@@ -58,7 +58,7 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
     paths
 }
 
-fn unpack(archive: &Path) -> Vec<DataFile> {
+pub(crate) fn unpack(archive: &Path) -> Vec<DataFile> {
     let name = archive.display().to_string();
     let mut collector = Collector::within(&name, Limits::default());
     collector.file(BufReader::new(File::open(archive).unwrap()), &name).unwrap();

@@ -1,0 +1,180 @@
+//! `story.txt`: what was done to the servers, what clients asked, and what they were answered.
+//!
+//! The story says what happened, and the wire when: a JVM takes seconds to start, and concurrent writes are ordered
+//! by whichever thread is first. So a server starts when the real one sent its first vote, and a write is sent when
+//! the real leader proposed it.
+
+use std::collections::BTreeMap;
+
+use zookeeper::Acl;
+use zookeeper::request::{CreateMode, CreateNode, Read, Reconfig, Request, Write};
+use zookeeper::server::quorum::ServerId;
+
+use super::wire::{Sent, Sessions, field, next_leader, rest_of_connection, timed};
+
+/// One thing that is done from outside.
+#[derive(Clone, Debug)]
+pub(super) enum Act {
+    Start(ServerId),
+    Kill(ServerId),
+    /// `SIGSTOP`.
+    Pause(ServerId),
+    /// Cuts these servers off from the others; none to end the split.
+    Split(Vec<ServerId>),
+    /// A client does something at a server.
+    Client(String, ServerId, Does),
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Does {
+    Connect { timeout_ms: i32 },
+    Ask { xid: i32, request: Request },
+    Drop,
+}
+
+/// What each client heard, in its order.
+pub(super) type Heard = BTreeMap<String, Vec<String>>;
+
+pub(super) struct Story {
+    /// By time.
+    pub(super) acts: Vec<(u64, Act)>,
+    pub(super) heard: Heard,
+}
+
+impl Story {
+    /// Whether a server was not killed, or has been started again since.
+    pub(super) fn runs(&self, id: ServerId, at_ns: u64) -> bool {
+        let before = self.acts.iter().take_while(|(act_ns, _)| *act_ns <= at_ns);
+        let own =
+            before.filter(|(_, act)| matches!(act, Act::Start(of) | Act::Kill(of) if *of == id));
+        !matches!(own.last(), Some((_, Act::Kill(_))))
+    }
+}
+
+struct Reader<'a> {
+    wire: &'a [Sent],
+    sessions: &'a mut Sessions,
+    /// The name of each client's session.
+    clients: BTreeMap<String, String>,
+    story: Story,
+}
+
+pub(super) fn read(story: &str, wire: &[Sent], sessions: &mut Sessions) -> Story {
+    let empty = Story { acts: Vec::new(), heard: Heard::new() };
+    let mut reader = Reader { wire, sessions, clients: BTreeMap::new(), story: empty };
+    for line in story.lines() {
+        let (at_ns, rest) = timed(line);
+        reader.line(at_ns, rest);
+    }
+    reader.story.acts.sort_by_key(|(at_ns, _)| *at_ns);
+    reader.story
+}
+
+impl Reader<'_> {
+    fn line(&mut self, at_ns: u64, line: &str) {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let number = |word: &str| word.trim_matches(['[', ']', ',']).parse::<ServerId>().unwrap();
+        let act = match words[..] {
+            ["==", "server", id, "is", "started"] => return self.starts(at_ns, number(id)),
+            ["==", "server", id, "gets", "SIGKILL"] => Act::Kill(number(id)),
+            ["==", "server", id, "gets", "SIGSTOP"] => Act::Pause(number(id)),
+            ["==", "split:", ref sides @ ..] => {
+                Act::Split(sides.iter().take_while(|it| **it != "|").map(|it| number(it)).collect())
+            }
+            ["==", "the", "split", "ends"] => Act::Split(Vec::new()),
+            [client, "drops", .., id] => Act::Client(client.to_owned(), number(id), Does::Drop),
+            [client, "->", id, ref said @ ..] => return self.says(at_ns, client, number(id), said),
+            [client, "<-", _, ref heard @ ..] => return self.hears(client, heard),
+            ["==" | "--", ..] | [_, _, "not", "sent:", ..] => return,
+            _ => panic!("unknown: {line}"),
+        };
+        self.story.acts.push((at_ns, act));
+    }
+
+    /// Not before its leader: the others would elect without that one, and sooner than real ones do.
+    fn starts(&mut self, at_ns: u64, id: ServerId) {
+        let later = &self.wire[self.wire.partition_point(|sent| sent.at_ns <= at_ns)..];
+        let leader = next_leader(later, id).unwrap();
+        let first_ns = |id| later.iter().find(|sent| sent.from == id).unwrap().at_ns;
+        self.story.acts.push((first_ns(id).max(first_ns(leader)), Act::Start(id)));
+    }
+
+    fn says(&mut self, at_ns: u64, client: &str, server: ServerId, said: &[&str]) {
+        let does = match said {
+            ["connect:", "gave", "up", ..] => return,
+            ["connect", .., timeout] => {
+                Does::Connect { timeout_ms: field(timeout, "timeout").unwrap().parse().unwrap() }
+            }
+            [xid, asked @ ..] => {
+                Does::Ask { xid: xid[1..].parse().unwrap(), request: request(asked) }
+            }
+            [] => panic!("{client} says nothing"),
+        };
+        let proposed_ns = match &does {
+            Does::Ask { xid, .. } => self.proposed_ns(client, *xid),
+            Does::Connect { .. } | Does::Drop => None,
+        };
+        let act = Act::Client(client.to_owned(), server, does);
+        self.story.acts.push((proposed_ns.unwrap_or(at_ns), act));
+    }
+
+    fn hears(&mut self, client: &str, heard: &[&str]) {
+        let text = match heard {
+            ["connected", session, timeout, ..] => {
+                self.connected(client, field(session, "session").unwrap());
+                format!("connected {timeout}")
+            }
+            ["connection", "closed", ..] | [_, "NO", "ANSWER", ..] => return,
+            [head, first, second, ..] => format!("{head} {first} {second}"),
+            _ => panic!("unknown: {heard:?}"),
+        };
+        self.story.heard.entry(client.to_owned()).or_default().push(text);
+    }
+
+    /// The story has a request for a new session at the time of its answer, right before it.
+    fn connected(&mut self, client: &str, session: &str) {
+        if !self.clients.contains_key(client) {
+            self.clients.insert(client.to_owned(), self.sessions.name(session));
+            let proposed_ns = self.proposed_ns(client, 0).unwrap();
+            self.story.acts.last_mut().unwrap().0 = proposed_ns;
+        }
+    }
+
+    fn proposed_ns(&self, client: &str, xid: i32) -> Option<u64> {
+        let request = format!(" session={} cxid={xid} ", self.clients[client]);
+        let is_it = |sent: &Sent| sent.text.starts_with("PROPOSAL") && sent.text.contains(&request);
+        let from_it_on = &self.wire[self.wire.iter().position(is_it)?..];
+        // A leader without followers logs a write that is on the wire only in a later DIFF.
+        let is_of_diff = rest_of_connection(from_it_on).any(|sent| sent.name() == "NEWLEADER");
+        (!is_of_diff).then_some(from_it_on[0].at_ns)
+    }
+}
+
+fn request(words: &[&str]) -> Request {
+    let line = words.join(" ");
+    let (path, watch) = (words[1].to_owned(), words.contains(&"watch"));
+    let data = Some("x".into());
+    let number = |key| field(&line, key).map_or(-1, |number| number.parse::<i32>().unwrap());
+    let list = |key| field(&line, key).filter(|list| *list != "None").map(str::to_owned);
+    match words[0] {
+        "create" => {
+            let is_ephemeral = words.contains(&"ephemeral");
+            let mode = if is_ephemeral { CreateMode::Ephemeral } else { CreateMode::Persistent };
+            let node = CreateNode { path, data, acl: vec![Acl::world(Acl::ALL)], mode };
+            Request::Write(Write::Create { node, with_stat: false })
+        }
+        "set" => Request::Write(Write::SetData { path, data, version: number("version") }),
+        "get" => Request::Read(Read::GetData { path, watch }),
+        "exists" => Request::Read(Read::Exists { path, watch }),
+        "ls" => Request::Read(Read::GetChildren { path, watch, with_stat: false }),
+        "sync" => Request::Read(Read::Sync { path }),
+        "close" => Request::CloseSession,
+        "reconfig" => Request::Reconfig(Box::new(Reconfig {
+            joining: list("joining"),
+            leaving: list("leaving"),
+            members: list("members"),
+            from_version: number("fromConfig").into(),
+        })),
+        _ => panic!("unknown: {line}"),
+    }
+}
