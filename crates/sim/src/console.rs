@@ -7,7 +7,7 @@
 //! scenario's line without a server keeps its own rule (the first server that is up), since links rest
 //! on it.
 
-use crate::client::{Ended, Outcome};
+use crate::client::{CONSOLE, Ended, Outcome};
 use crate::engine::Command;
 use crate::scenario::{
     Action, ClientAction, ClusterSpec, Group, Node, ParseError, Target, Verb, find_verb,
@@ -59,6 +59,7 @@ pub fn enter(world: &mut World, line: &str) -> Result<Entered, ParseError> {
     let mut action = read_command(line, world.spec().context())?;
     if let Action::Client(ClientAction { on: on @ None, command }) = &mut action
         && !command.ends_watches()
+        && world.session_for(CONSOLE, command).is_none()
     {
         *on = Some(Target::Node(world.contact(command)));
     }

@@ -22,7 +22,7 @@ pub(crate) enum Due {
     Boot { node: Node, start: Start },
     /// A server's clock ticks.
     Tick(Node),
-    /// Between two ticks that are far apart a server looks at its other timers.
+    /// Between two ticks a server looks at its other timers.
     Timers(Node),
     /// A sync completes; it was issued in this boot.
     Synced { node: Node, ticket: Ticket, boot: u32 },
@@ -46,6 +46,8 @@ pub(crate) enum Due {
     WatchArrival { stream: u64, node: Node, said: WatchSaid },
     /// What a server says on a watch stream arrives at the client.
     WatchResponse { stream: u64, answer: Arc<WatchAnswer> },
+    /// A client looks whether it has to ping, or to give its server up.
+    SessionTimer { watcher: u64 },
     /// An expectation's time is over.
     Deadline { expectation: usize },
 }
@@ -125,6 +127,7 @@ impl Queue {
             | Due::WatchConnect { .. }
             | Due::WatchArrival { .. }
             | Due::WatchResponse { .. }
+            | Due::SessionTimer { .. }
             | Due::Deadline { .. } => true,
         });
     }

@@ -7,6 +7,7 @@
 
 mod cuts;
 mod keeper;
+mod session;
 mod stream;
 mod watch;
 
@@ -17,8 +18,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 pub use cuts::{ClientCuts, Who};
+pub(crate) use session::Duty;
+pub(crate) use watch::{RECONNECT_NS, compacted, digest};
 pub use watch::{WATCHERS_MAX, Watcher};
-pub(crate) use watch::{compacted, digest};
 
 use keeper::Keepers;
 use stream::Streams;
@@ -58,11 +60,18 @@ pub struct Operation {
     /// Where it is.
     pub stage: Stage,
     pub(crate) timeout: Option<Key>,
+    /// The watcher that is its session, if that can move.
+    pub(crate) session: Option<u64>,
 }
 
 /// How far an operation has come.
 #[derive(Clone, Debug)]
 pub enum Stage {
+    /// In its client, until its session has a connection.
+    Waiting {
+        /// Whether that must be one to its own server.
+        is_named: bool,
+    },
     /// On its way to the server.
     Asking {
         /// When it arrives.
@@ -239,10 +248,20 @@ impl Clients {
         node: Node,
         command: Arc<Command>,
     ) -> &mut Operation {
+        let arrives_ns = self.connection_arrival(now_ns, client, node);
+        self.enter(now_ns, (client, action), node, command, Stage::Asking { arrives_ns })
+    }
+
+    fn enter(
+        &mut self,
+        now_ns: u64,
+        (client, action): (u32, u64),
+        node: Node,
+        command: Arc<Command>,
+        stage: Stage,
+    ) -> &mut Operation {
         let request = self.next_request;
         self.next_request += 1;
-        let arrives_ns = self.connection_arrival(now_ns, client, node);
-        let stage = Stage::Asking { arrives_ns };
         let operation = Operation {
             request,
             client,
@@ -252,6 +271,7 @@ impl Clients {
             started_ns: now_ns,
             stage,
             timeout: None,
+            session: None,
         };
         self.pending.get_or_insert_with(request, || operation)
     }
@@ -355,6 +375,7 @@ impl Clients {
         message: &str,
     ) -> Option<Arc<Ended>> {
         let operation = self.pending.get(&request)?;
+        let certainty = if operation.is_waiting() { Certainty::NotDone } else { certainty };
         let outcome = outcome(certainty, operation.command.is_read());
         let body = AnswerBody::Unavailable(message.to_owned());
         let answer = Answer { certainty, revision: None, body };
@@ -392,7 +413,7 @@ impl Clients {
         let held = |operation: &&Operation| {
             operation.node == node
                 && match operation.stage {
-                    Stage::Asking { .. } => false,
+                    Stage::Waiting { .. } | Stage::Asking { .. } => false,
                     Stage::AtServer => true,
                     Stage::Answering { .. } => operation.command.session().is_some(),
                 }
@@ -487,7 +508,7 @@ impl Operation {
     pub(crate) fn arrives_ns(&self) -> u64 {
         match self.stage {
             Stage::Asking { arrives_ns } => arrives_ns,
-            Stage::AtServer | Stage::Answering { .. } => self.started_ns,
+            Stage::Waiting { .. } | Stage::AtServer | Stage::Answering { .. } => self.started_ns,
         }
     }
 }

@@ -10,6 +10,7 @@ use std::collections::VecDeque;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+use super::session::Timing;
 use super::{CONSOLE, Clients, Operation};
 use crate::engine::{Heard, Watch, WatchAnswer, WatchEvent};
 use crate::scenario::{MILLISECOND_NS, Node, Received, SECOND_NS, Span};
@@ -21,7 +22,7 @@ const EVENTS_KEPT: usize = 64;
 /// Events of the console's watches that can still be expected.
 const RECEIVED_KEPT: usize = 100_000;
 /// How long a client waits before it connects again.
-const RECONNECT_NS: u64 = 100 * MILLISECOND_NS;
+pub(crate) const RECONNECT_NS: u64 = 100 * MILLISECOND_NS;
 /// How long a slow client is busy with what it heard before it hears more: less comes through than
 /// a busy cluster has to tell …
 const BUSY: Span = Span::milliseconds(100, 900);
@@ -57,6 +58,7 @@ pub struct Watcher {
     pub ended: Option<String>,
     /// Its client is slow now and then.
     is_slow: bool,
+    pub(super) timing: Timing,
 }
 
 /// What of it goes into the head.
@@ -109,6 +111,7 @@ impl Watcher {
             latest: VecDeque::new(),
             ended: head.ended,
             is_slow: head.is_slow,
+            timing: Timing::default(),
         }
     }
 
@@ -120,7 +123,7 @@ impl Watcher {
     }
 
     /// Whether it goes on, and is of this client, or of that one of its sessions.
-    fn is_in(&self, client: u32, session: Option<&Watch>) -> bool {
+    pub(super) fn is_in(&self, client: u32, session: Option<&Watch>) -> bool {
         self.client == client
             && self.ended.is_none()
             && session.is_none_or(|session| self.watch.is_of_client(session))
@@ -188,6 +191,7 @@ impl Clients {
             latest: VecDeque::new(),
             ended: None,
             is_slow: false,
+            timing: Timing::default(),
         };
         self.watchers.insert(watcher, one);
         Some(watcher)
@@ -202,6 +206,7 @@ impl Clients {
             return None;
         }
         one.stream = Some(stream);
+        one.timing = Timing::new(now_ns);
         self.next_stream += 1;
         Some((stream, arrives_ns))
     }
@@ -314,6 +319,9 @@ impl Clients {
 
     /// The connection on which an operation is answered that is asked in a session.
     pub(super) fn stream_of(&self, operation: &Operation) -> Option<u64> {
+        if let Some(watcher) = operation.session {
+            return self.watchers.get(&watcher)?.stream;
+        }
         let session = operation.command.session()?;
         let own = self.watchers.values().find(|one| one.is_in(operation.client, Some(&session)));
         own?.stream
@@ -359,7 +367,7 @@ impl Clients {
         self.watchers.values().find(|one| one.stream == Some(stream))
     }
 
-    fn listening_mut(&mut self, stream: u64) -> Option<&mut Watcher> {
+    pub(super) fn listening_mut(&mut self, stream: u64) -> Option<&mut Watcher> {
         self.watchers.values_mut().find(|one| one.stream == Some(stream))
     }
 

@@ -6,9 +6,10 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::{AnswerBody, Watch, WatchAnswer, WatchEvent};
+use super::{AnswerBody, Message, Watch, WatchAnswer, WatchEvent};
 use crate::machine::Milestone;
 use crate::network::MessageKind;
+use crate::scenario::Node;
 use crate::scenario::error::Problem;
 use crate::scenario::word::Word;
 use crate::trace::MarkKind;
@@ -23,6 +24,11 @@ pub(crate) trait Flags {
 
     /// Applied entries between two snapshots.
     fn snapshot_entries(&self) -> u64;
+
+    /// Refuses what does not fit a cluster of this many machines.
+    fn check(&self, _nodes: u32, _column: u32) -> Result<(), Problem> {
+        Ok(())
+    }
 
     /// Makes the choices that the line leaves to the seed, as this seed does.
     fn choose(&mut self, _seed: u64) {}
@@ -126,6 +132,11 @@ pub trait Subscription: fmt::Display {
         false
     }
 
+    /// The timeout that its client asks for, if it is a session.
+    fn timeout_ns(&self) -> u64 {
+        0
+    }
+
     /// The name of its client, if that has one.
     fn client_name(&self) -> Option<&str> {
         None
@@ -162,6 +173,11 @@ pub trait Telling {
 
     /// The request that it answers, in a few words, where programs send requests on the stream too.
     fn request(&self) -> Option<String> {
+        None
+    }
+
+    /// The timeout of the session, if the server accepts one with it.
+    fn timeout_ns(&self) -> Option<u64> {
         None
     }
 
@@ -209,6 +225,16 @@ pub trait Packet {
     /// Its part in a request over a connection of its own; `None` for what just flows.
     fn part(&self) -> Option<Part>;
 
+    /// Its place on a connection. Every message of an engine that has connections has one, and no other.
+    fn segment(&self) -> Option<Segment> {
+        None
+    }
+
+    /// The segment from this end that ends its connection in this way; `None` for the rejection of an end.
+    fn ending(&self, _how: Ending, _from: Node) -> Option<Message> {
+        None
+    }
+
     /// Whether it answers another message.
     fn is_response(&self) -> bool {
         self.part() == Some(Part::Response)
@@ -230,6 +256,37 @@ pub trait Packet {
     fn source(&self) -> &'static str {
         ""
     }
+}
+
+/// A message as a part of a connection that keeps its order and breaks as a whole.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Segment {
+    /// The connection; no two of a run have the same number.
+    pub connection: u64,
+    /// What it does to it.
+    pub flag: Flag,
+}
+
+/// What a segment does to its connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Flag {
+    /// It is the first.
+    Dial,
+    /// Nothing.
+    Data,
+    /// It is the last of its sender, and its receiver sends no more either.
+    End,
+}
+
+/// How a connection ends without its servers' doing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// The process at one end is gone.
+    Close,
+    /// It breaks.
+    Reset,
+    /// A segment has come for a process that does not run.
+    Rejection,
 }
 
 /// Part of a message in a request. Who asked waits for the end and notices when either is lost.

@@ -19,8 +19,8 @@ use serde::Serialize;
 
 pub(crate) use self::contract::Flags;
 pub use self::contract::{
-    Change, Event, Heard, LogStep, Packet, Part, RecordPlace, Request, RequestKind, Subscription,
-    Telling, Tone, Warning,
+    Change, Ending, Event, Flag, Heard, LogStep, Packet, Part, RecordPlace, Request, RequestKind,
+    Segment, Subscription, Telling, Tone, Warning,
 };
 /// What a machine remembers of its servers beside the disk. Only those of etcd leave something.
 pub(crate) use self::etcd::Memory;
@@ -267,7 +267,7 @@ macro_rules! engines {
 engines! {
     /// etcd 3.4.
     Etcd = etcd,
-    /// ZooKeeper 3.8, one server alone.
+    /// ZooKeeper 3.8.
     Zookeeper = zookeeper,
 }
 
@@ -276,6 +276,9 @@ engines! {
     /// etcd 3.4.
     Etcd = etcd,
 }
+
+/// Whether an engine of this program has ensembles. Without one, the compiler drops all that only they need.
+pub(crate) const HAS_ENSEMBLES: bool = cfg!(feature = "zookeeper");
 
 /// Engines and settings that this program was built without: another one has them.
 const LEFT_OUT: &[&str] =

@@ -11,8 +11,11 @@ use crate::check::Promise;
 use crate::machine::{Machine, Start};
 use crate::rng::Stream;
 use crate::scenario::verb::Verb;
-use crate::scenario::{ClusterSpec, Node};
+use crate::scenario::{ClusterSpec, Expected, Node};
 use crate::view::{Inside, LogView, Query, WalView};
+
+/// Whether something is true of these machines; if not, what is the case instead.
+type Find = fn(&[Machine], &Expected) -> Result<(), String>;
 
 /// What is known of an engine before any of its processes runs.
 pub struct Engine {
@@ -22,16 +25,23 @@ pub struct Engine {
     pub(crate) usage: &'static str,
     /// Most servers that a cluster of it can have.
     pub(crate) nodes_max: u32,
+    /// How many it has unless the line says so.
+    pub(crate) nodes_usual: u32,
+    /// Whether several of its servers are an ensemble: they talk over connections that keep their order and break as a
+    /// whole, they keep exact timers, and sessions move between them. Otherwise each message travels on its own.
+    pub(crate) has_connections: bool,
     /// The usual tick of a server's clock.
     pub(crate) tick_ns: u64,
+    /// The real server's name for the setting `tick`, which also takes a number of milliseconds.
+    pub(crate) tick_key: Option<&'static str>,
     /// Every setting of that line, in the order in which it is printed.
     pub(crate) keys: &'static [&'static str],
     /// Its own settings as they are without a word.
     pub(crate) usual: fn() -> Settings,
     /// What its clients can ask, by family, in the order in which `help` lists them.
     pub(crate) verbs: &'static [&'static [Verb]],
-    /// The command that writes a value to a key.
-    pub(crate) write: fn(String, String) -> Command,
+    /// The command that writes a value to a key. In an ensemble a load has a session for each server, which is given.
+    pub(crate) write: fn(String, String, Option<Node>) -> Command,
     /// The command that keeps alive what has this number, if its clients have such things.
     pub(crate) renewal: Option<fn(i64) -> Command>,
     /// What joins a client to a server for as long as it listens.
@@ -57,6 +67,8 @@ pub struct Engine {
     /// Where a bit of the n-th record of a log file can turn over so that a server notices: offset and
     /// mask.
     pub(crate) rot: fn(&Disk, &str, u32) -> Option<(u64, u8)>,
+    /// Judges the expectations that only an ensemble has.
+    pub(crate) find: Option<Find>,
     /// What a cluster of these machines is held to.
     pub(crate) checks: fn(&[Machine]) -> Checks,
     /// What panels show of a server.

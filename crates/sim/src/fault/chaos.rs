@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Bridge, Crash, Cut, Disarm, DiskMend, Draw, Fault, Ground, Heal, HealOne, Isolate, KINDS, Kind,
-    POINTS, Restart, Resume, Ring, Skew, Strike, Survival, crash_during,
+    POINTS, Restart, Resume, Ring, Skew, Strike, Survival, crash_during, select,
 };
 use crate::check::PATIENCE_ELECTIONS;
 use crate::machine::Rate;
@@ -65,6 +65,9 @@ pub enum Choice {
 /// See the module's head.
 const ONLY_NAMED: [&str; 2] = ["stop", "crash during replication"];
 
+/// Faults that connections do not have: no plan of an ensemble draws them.
+const OF_SINGLE_MESSAGES: [&str; 2] = ["duplicate", "reorder"];
+
 /// In front of faults that join the usual ones.
 const BY_CHANCE: &str = "chance,";
 /// Longest plan: an hour.
@@ -98,12 +101,18 @@ fn usual() -> Vec<&'static str> {
     names
 }
 
+/// Those of these faults that can befall a world.
+fn possible(mut names: Vec<&'static str>, world: &World) -> Vec<&'static str> {
+    names.retain(|name| !(world.has_connections() && OF_SINGLE_MESSAGES.contains(name)));
+    names
+}
+
 /// As one word.
 fn hyphenated(name: &str) -> String {
     name.replace(' ', "-")
 }
 
-fn parse(words: &mut Words, _: Context) -> Result<Action, Problem> {
+fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let mut chaos = Chaos { for_ns: 0, faults: Choice::Chance, is_drawn: false };
     let word = words.expect("`for=30s`")?;
     let (key, value) = word.key_value("`for=30s`")?;
@@ -120,13 +129,13 @@ fn parse(words: &mut Words, _: Context) -> Result<Action, Problem> {
         if key != "faults" {
             return Err(word.problem("unknown setting", "`faults=`").suggest(key, ["faults"]));
         }
-        chaos.faults = faults(&value)?;
+        chaos.faults = faults(&value, context)?;
     }
     chaos.is_drawn = words.take_if("drawn");
     Ok(Action::Fault(chaos.into()))
 }
 
-fn faults(value: &Word) -> Result<Choice, Problem> {
+fn faults(value: &Word, context: Context) -> Result<Choice, Problem> {
     match value.text.as_str() {
         "all" => return Ok(Choice::These(usual().into_iter().map(str::to_owned).collect())),
         "unfired" => return Ok(Choice::Unfired),
@@ -150,6 +159,9 @@ fn faults(value: &Word) -> Result<Choice, Problem> {
             let problem = value.part(name, skip).problem("no plan draws", &expected);
             return Err(problem.suggest(name, names));
         };
+        if OF_SINGLE_MESSAGES.contains(&name) {
+            select::refuse_on_connections(name, value.part(name, skip).column, context)?;
+        }
         faults.push(drawable[place].to_owned());
         skip += u32::try_from(name.chars().count() + 1).unwrap_or(0);
     }
@@ -190,7 +202,7 @@ impl Chaos {
         let stretch = world.network().stretch();
         let ground = Ground { from_ns, until_ns, members, only, insists, stretch };
         let mut plan = Draw::new(world.spec(), ground);
-        plan.draw_all(named, usual(), draw_one);
+        plan.draw_all(named, possible(usual(), world), draw_one);
         if self.faults == Choice::Calm {
             calm(&mut plan, from_ns, until_ns.saturating_sub(calm_ns(world.spec())).max(from_ns));
         }
@@ -288,7 +300,10 @@ impl Strike for Chaos {
         if let Choice::These(names) = &self.faults {
             // Whoever names a fault hears of it, also where there is no place for it.
             let is_named = |name: &&str| names.iter().any(|one| one == name);
-            drawable().into_iter().filter(is_named).for_each(|name| world.note_drawn(name));
+            possible(drawable(), world)
+                .into_iter()
+                .filter(is_named)
+                .for_each(|name| world.note_drawn(name));
         }
         if self.is_drawn {
             return;

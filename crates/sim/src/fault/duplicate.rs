@@ -33,6 +33,7 @@ pub(super) static KIND: Kind = Kind {
                that a follower passes on is applied twice then, which a real stream never does",
         example: "duplicate 10% kinds=append,vote",
         parse: |words, context| {
+            select::refuse_on_connections("duplicate", words.column(), context)?;
             if words.peek().is_some_and(|word| word.starts_with("message=")) {
                 return Ok(Action::Fault(Twin { message: hold::message(words)? }.into()));
             }

@@ -34,6 +34,7 @@ pub(super) static KIND: Kind = Kind {
         help: "lets later messages pass a share of them, by up to a time (20ms); 0% ends it",
         example: "reorder 10% by 50ms",
         parse: |words, context| {
+            select::refuse_on_connections("reorder", words.column(), context)?;
             let ppm = words.expect("a percentage such as `5%`")?.share()?;
             let by_ns = if words.take_if("by") { words.expect("a time")?.time()? } else { BY_NS };
             let of = select::selector(words, context)?;

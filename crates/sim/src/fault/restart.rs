@@ -35,8 +35,8 @@ pub(super) static KIND: Kind = Kind {
 
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let target = words.target(context)?;
-    // Only members of a larger cluster can do without the others.
-    let may_be_alone = context.engine.nodes_max > 1;
+    // An ensemble has no such flag.
+    let may_be_alone = !context.engine.has_connections;
     let fault = if words.take_if("existing") {
         RestartExisting { target }.into()
     } else if may_be_alone && words.take_if("force-new-cluster") {

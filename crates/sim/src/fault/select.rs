@@ -5,6 +5,19 @@ use crate::scenario::error::Problem;
 use crate::scenario::node::Context;
 use crate::scenario::word::{Word, Words};
 
+/// Refuses a fault that single messages have, and connections do not.
+pub(super) fn refuse_on_connections(
+    name: &str,
+    column: u32,
+    context: Context,
+) -> Result<(), Problem> {
+    if !context.has_connections() {
+        return Ok(());
+    }
+    let what = format!("no `{name}` in an ensemble: TCP delivers once and in order");
+    Err(Problem::new(column, what, "`loss`, which breaks connections, `delay` or `clog`"))
+}
+
 /// Links if any are named, then `kinds=` if there is one.
 pub(super) fn selector(words: &mut Words, context: Context) -> Result<Selector, Problem> {
     let mut of = Selector::default();

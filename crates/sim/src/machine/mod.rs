@@ -38,8 +38,9 @@ use crate::bugs::Toggle;
 use crate::engine::{Engine, Memory, Message, Server, Site};
 use crate::fault::CrashDuring;
 use crate::network::Delay;
+use crate::queue::Key;
 use crate::rng::{Consumer, Stream};
-use crate::scenario::{ClusterSpec, FaultNames, Node};
+use crate::scenario::{ClusterSpec, FaultNames, MILLISECOND_NS, Node};
 
 /// The last words of a process that was killed from outside.
 pub const KILLED: &str = "signal: killed";
@@ -47,6 +48,9 @@ pub const KILLED: &str = "signal: killed";
 /// After so long without a tick a process looks at its other timers: the shortest interval is that of etcd's
 /// batches.
 const TIMERS_NS: u64 = 100_000_000;
+
+/// Longer than the longest tick on the slowest clock.
+const WAIT_NS_MAX: u64 = 1 << 40;
 
 /// Space on a machine's disk.
 pub const DISK_BYTES: u64 = 8 << 30;
@@ -111,6 +115,8 @@ pub struct Machine {
     /// Faults that did something here.
     fired: FaultNames,
     next_tick_ns: u64,
+    /// The event that is in the queue for the process's next timer.
+    pub(crate) alarm: Option<Key>,
     syncs: u32,
     /// What the process said of itself before it ended.
     last_words: ServerStatus,
@@ -228,6 +234,7 @@ impl Machine {
             rotten: head.rotten.clone(),
             fired: head.fired.clone(),
             next_tick_ns: 0,
+            alarm: None,
             syncs: 0,
             last_words: ServerStatus::default(),
             member_id,
@@ -359,6 +366,7 @@ impl Machine {
         assert!(!self.is_up(), "{} is started once", self.node);
         self.boots += 1;
         self.shown_ns = 0;
+        self.alarm = None;
         self.traps.set_on(self.engine, &mut self.disk);
         let site = self.site(spec, other, start);
         let server = (self.engine.start)(&site, &mut self.memory, bugs, &mut self.node_stream);
@@ -403,6 +411,15 @@ impl Machine {
     pub(crate) fn timers_after(&self, now_ns: u64) -> Option<u64> {
         let next_ns = now_ns + self.clock.takes(TIMERS_NS);
         (next_ns < self.next_tick_ns()).then_some(next_ns)
+    }
+
+    /// When the process's next timer is due in the world's time, if that is before the next tick.
+    pub(crate) fn due_ns(&self, now_ns: u64) -> Option<u64> {
+        let due_ns = self.server().filter(|_| !self.is_paused())?.due_ns()?;
+        // A timer that a step has left due must not keep the world in one moment.
+        let due_ns = if due_ns > self.shown_ns { due_ns } else { self.shown_ns + MILLISECOND_NS };
+        let left_ns = due_ns.saturating_sub(self.clock.show(now_ns)).min(WAIT_NS_MAX);
+        Some(now_ns + self.clock.takes(left_ns)).filter(|at_ns| *at_ns < self.next_tick_ns)
     }
 
     /// Runs the process for one input.

@@ -27,6 +27,12 @@ pub trait Process {
     /// Draws from another seed from now on, if it draws at all.
     fn reseed(&mut self, _seed: u64) {}
 
+    /// When its next timer is due by its own clock. A member of an ensemble gets [`Input::Timers`] then; others get it
+    /// at intervals.
+    fn due_ns(&self) -> Option<u64> {
+        None
+    }
+
     /// Reports its status.
     fn status(&self) -> ServerStatus;
 
@@ -133,6 +139,8 @@ pub enum WatchSaid {
     Sent(Arc<Command>),
     /// It has taken so many responses.
     Taken(usize),
+    /// It has had nothing to ask in its session for a while.
+    Ping,
     /// It listens no more.
     Close,
 }
@@ -181,6 +189,8 @@ pub enum Word {
     Watch(u64, Arc<WatchAnswer>),
     /// The end of a watch stream, or the refusal to open it, with the reason.
     WatchEnded(u64, String),
+    /// What the client's library on a stream has to remember of its own doing. That takes no time.
+    Note(u64, Arc<WatchAnswer>),
 }
 
 impl Effects {

@@ -8,6 +8,7 @@
 //! a link is cut is lost when it would have arrived.
 //!
 //! ```text
+//! connections   the transport of ensembles, of which the above does not hold
 //! cuts    which links are cut, a layer for each kind of partition
 //! rule    what happens to messages: lost, late, twice, out of order, held
 //! links   which messages a rule is about
@@ -18,6 +19,7 @@
 //! Not as there: a stream that breaks and is dialled again loses nothing beyond what was on it,
 //! and the pipeline that takes a stream's place meanwhile is not told apart from it.
 
+mod connections;
 mod cuts;
 mod delay;
 mod links;
@@ -37,6 +39,7 @@ pub use rule::{Effect, Rule};
 use crate::engine::Message;
 use crate::rng::{Consumer, Stream};
 use crate::scenario::{ClusterSpec, FaultNames, Node, Span};
+use connections::Connection;
 use cuts::Cuts;
 use rule::Rules;
 
@@ -147,6 +150,8 @@ pub struct Network {
     next_flight: u64,
     flights: Map<u64, Flight>,
     streams: Map<(Node, Node, Lane), Queued>,
+    /// By their numbers. Where there are some, every flight is a segment of one.
+    connections: Map<u64, Connection>,
     /// For pictures alone.
     losses: VecDeque<Loss>,
     /// Faults that did something.
@@ -240,6 +245,7 @@ impl Network {
             next_flight: head.next_flight,
             flights: Map::new(),
             streams: Map::new(),
+            connections: Map::new(),
             losses: VecDeque::new(),
             fired: head.fired,
         }
@@ -339,6 +345,10 @@ impl Network {
     fn depart(&mut self, lane: Lane, flight: Flight) -> Departed {
         let stream = self.streams.get_or_default((flight.from, flight.to, lane));
         stream.messages += 1;
+        self.lift_off(flight)
+    }
+
+    fn lift_off(&mut self, flight: Flight) -> Departed {
         let departed = Departed { flight: self.next_flight, arrives_ns: flight.arrives_ns };
         self.next_flight += 1;
         self.flights.insert(departed.flight, flight);
@@ -446,11 +456,17 @@ impl Network {
     pub(crate) fn clear(&mut self) {
         self.flights.clear();
         self.streams.clear();
+        self.connections.clear();
     }
 
     /// Messages in the air with their ids, oldest first.
     pub fn flights(&self) -> impl Iterator<Item = (u64, &Flight)> {
         self.flights.iter().map(|(id, flight)| (*id, flight))
+    }
+
+    /// A message in the air.
+    pub(crate) fn flight(&self, flight: u64) -> Option<&Flight> {
+        self.flights.get(&flight)
     }
 
     // ---- cuts and rules ----
@@ -521,6 +537,10 @@ impl Network {
 
     /// After an end of rules, perhaps of a delay: gives what goes on its way.
     fn go_on(&mut self, now_ns: u64, was_late: bool) -> Vec<Departed> {
+        // Segments go on when their connections are settled.
+        if !self.connections.is_empty() {
+            return Vec::new();
+        }
         let mut departed = if was_late { self.hasten(now_ns) } else { Vec::new() };
         departed.extend(self.release(now_ns));
         departed

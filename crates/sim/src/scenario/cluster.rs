@@ -18,7 +18,7 @@ use super::given::GivenLog;
 use super::node::{Context, Node};
 use super::quantity::{MILLISECOND_NS, SECOND_NS, print_time};
 use super::word::{Word, Words};
-use crate::engine::{ENGINES, Engine, Settings};
+use crate::engine::{ENGINES, Engine, HAS_ENSEMBLES, Settings};
 use crate::rng::{Consumer, Stream};
 
 /// Largest cluster.
@@ -108,8 +108,7 @@ impl Default for ClusterSpec {
 impl ClusterSpec {
     /// The usual cluster of an engine.
     pub fn of(engine: Settings) -> ClusterSpec {
-        let &Engine { nodes_max, tick_ns, .. } = engine.engine();
-        let nodes = nodes_max.min(3);
+        let &Engine { nodes_usual: nodes, tick_ns, .. } = engine.engine();
         ClusterSpec {
             engine,
             nodes,
@@ -142,6 +141,7 @@ impl ClusterSpec {
             let what = format!("{} members on {} machines", spec.members.high, spec.nodes);
             return Err(Problem::new(word.column, what, "at most as many members as nodes"));
         }
+        spec.engine.flags().check(spec.nodes, word.column)?;
         Ok(spec)
     }
 
@@ -181,6 +181,9 @@ impl ClusterSpec {
             "members" => self.members = count(value)?,
             "seed" => self.seed = value.number("a seed: a whole number")?,
             "tick" => self.tick_ns = value.time()?.clamp(MILLISECOND_NS, 10 * SECOND_NS),
+            _ if HAS_ENSEMBLES && Some(key) == self.engine.engine().tick_key => {
+                self.tick_ns = time_or_milliseconds(value)?.clamp(MILLISECOND_NS, 10 * SECOND_NS);
+            }
             "election" => self.election_ticks = small(value.number_in(2, 1_000, "ticks")?),
             "latency" => self.latency = span(value)?,
             "sync" => self.sync = span(value)?,
@@ -209,6 +212,14 @@ pub(crate) fn yes_or_no(word: &Word) -> Result<bool, Problem> {
         "false" => Ok(false),
         _ => Err(word.problem("neither yes nor no:", "`true` or `false`")),
     }
+}
+
+/// A time; a bare number is one of milliseconds, as in the files of real servers.
+pub(crate) fn time_or_milliseconds(word: &Word) -> Result<u64, Problem> {
+    if word.text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Ok(word.number_in(1, 3_600_000, "milliseconds")? * MILLISECOND_NS);
+    }
+    word.time_from(MILLISECOND_NS)
 }
 
 /// `3`, or `1..5` with both ends included.

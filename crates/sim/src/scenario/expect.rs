@@ -89,6 +89,17 @@ pub enum Expected {
     Acknowledged(u64),
     /// The server runs and has read its disk.
     Ready(Node),
+    /// The member of an ensemble serves clients, and its leader has synchronised it in this way.
+    Synced {
+        /// The server.
+        node: Node,
+        /// `diff`, `trunc` or `snap`.
+        by: String,
+    },
+    /// The leader of an ensemble serves in this epoch.
+    Epoch(u64),
+    /// All members of an ensemble that run are at the same zxid, with equal trees and sessions.
+    SameTree,
 }
 
 /// What a watch can receive.
@@ -114,7 +125,7 @@ pub enum Received {
 
 const RECEIVED: [&str; 4] = ["put", "del", "revision", "compacted"];
 
-const WHAT: [&str; 18] = [
+const WHAT: [&str; 21] = [
     "leader",
     "value",
     "absent",
@@ -133,6 +144,9 @@ const WHAT: [&str; 18] = [
     "together",
     "acknowledged",
     "ready",
+    "synced",
+    "epoch",
+    "same-tree",
 ];
 
 /// What can follow a condition.
@@ -150,6 +164,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
             expect log SERVER INDEX TERM · expect committed SERVER INDEX · \
             expect campaigning SERVER · expect apart SERVER · expect together · \
             expect acknowledged N · expect ready SERVER · \
+            expect synced SERVER diff|trunc|snap · expect epoch N · expect same-tree · \
             expect … [within TIME]",
     help: "says what should be true, now or within a time",
     example: "expect leader within 3s",
@@ -165,7 +180,23 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
 
 /// Reads what should be true.
 pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected, Problem> {
+    let column = words.column();
     Ok(match words.one_of(&WHAT, "cannot expect")?.as_str() {
+        what @ ("synced" | "epoch" | "same-tree") if !context.has_connections() => {
+            let problem = format!("only an ensemble of ZooKeeper has `{what}`");
+            return Err(Problem::new(
+                column,
+                problem,
+                "`cluster zookeeper nodes=3` as the first line",
+            ));
+        }
+        "synced" => {
+            let node = words.node(context)?;
+            let by = words.one_of(&["diff", "trunc", "snap"], "no server is synchronised by")?;
+            Expected::Synced { node, by }
+        }
+        "epoch" => Expected::Epoch(number(words, "an epoch")?),
+        "same-tree" => Expected::SameTree,
         "leader" if is_last(words) => Expected::Leader(None),
         "leader" => Expected::Leader(Some(words.node(context)?)),
         "value" => {
@@ -281,6 +312,9 @@ impl fmt::Display for Expected {
             Expected::Together => f.write_str("together"),
             Expected::Acknowledged(operations) => write!(f, "acknowledged {operations}"),
             Expected::Ready(node) => write!(f, "ready {node}"),
+            Expected::Synced { node, by } => write!(f, "synced {node} {by}"),
+            Expected::Epoch(epoch) => write!(f, "epoch {epoch}"),
+            Expected::SameTree => f.write_str("same-tree"),
         }
     }
 }

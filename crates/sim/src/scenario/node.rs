@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::error::Problem;
 use super::word::{Word, Words};
-use crate::engine::Engine;
+use crate::engine::{Engine, HAS_ENSEMBLES};
 
 /// A server of the cluster by its number, from 1; written `n1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -59,6 +59,13 @@ pub struct Context {
     pub engine: &'static Engine,
     /// Servers in the cluster.
     pub nodes: u32,
+}
+
+impl Context {
+    /// Whether the servers are an ensemble, which talks over connections.
+    pub fn has_connections(self) -> bool {
+        HAS_ENSEMBLES && self.engine.has_connections && self.nodes > 1
+    }
 }
 
 impl Word {

@@ -249,7 +249,7 @@ fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {
             operation.started_ns,
             *arrives_ns,
         )),
-        Stage::AtServer => None,
+        Stage::Waiting { .. } | Stage::AtServer => None,
         Stage::Answering { sent_ns, arrives_ns, .. } => {
             Some(message(id + 1, server, client, MessageClass::Reply, *sent_ns, *arrives_ns))
         }

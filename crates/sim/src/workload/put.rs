@@ -127,7 +127,8 @@ impl Running for RunningLoad {
         let value = value_text(self.quota.begin(), bytes);
         let key = fill(&self.load.key, world.clients_mut().stream());
         if let Some(node) = world.next_server() {
-            let put = (world.spec().engine.engine().write)(key, value);
+            let session = world.has_connections().then_some(node);
+            let put = (world.spec().engine.engine().write)(key, value, session);
             world.ask(client, 0, node, put, PATIENCE_NS);
         }
     }

@@ -1,6 +1,6 @@
 //! Actions: what a visitor or a scenario does to the world.
 
-use super::World;
+use super::{Asking, World};
 use crate::client::{CONSOLE, PATIENCE_NS};
 use crate::engine::Command;
 use crate::fault::{Chaos, CrashDuring};
@@ -23,7 +23,7 @@ impl World {
         match action {
             Action::Client(ClientAction { on, command }) => {
                 let node = self.addressee(on, &command);
-                self.console(id, node, command);
+                self.console(id, node, on.is_some(), command);
             }
             Action::Load(command) => self.load(command),
             Action::Fault(fault) => self.fault(fault),
@@ -36,8 +36,12 @@ impl World {
     }
 
     /// A watch and its end are no requests.
-    fn console(&mut self, action: u64, node: Node, command: Command) {
+    fn console(&mut self, action: u64, node: Node, is_named: bool, command: Command) {
         if let Some(watch) = command.watch() {
+            if self.has_connections() {
+                // A client has one session.
+                self.unwatch(Some(&watch));
+            }
             self.watch(CONSOLE, action, node, watch);
         } else if command.ends_watches() {
             self.unwatch(command.session().as_ref());
@@ -47,7 +51,9 @@ impl World {
             if let Some(kept) = command.keeps_alive() {
                 self.clients.keep(self.now_ns, kept);
             }
-            self.ask(CONSOLE, action, node, command, PATIENCE_NS);
+            let asking =
+                Asking { client: CONSOLE, action, retry_of: None, patience_ns: PATIENCE_NS };
+            self.ask_of(asking, node, is_named, command);
         }
     }
 
@@ -97,6 +103,10 @@ impl World {
             self.note_drawn(fault.name());
         }
         fault.strike(self);
+        if self.has_connections() {
+            self.settle_connections();
+            (0..self.machines.len()).for_each(|index| self.set_alarm(Node::at(index)));
+        }
     }
 
     pub(crate) fn start_soon(&mut self, node: Node) {

@@ -84,9 +84,10 @@ impl World {
             | MessageKind::Read
             | MessageKind::Other => false,
         };
+        let is_stalled = |flight: &Flight| self.has_connections() && flight.is_held();
         let boots = |node: Node| self.status(node).is_some_and(|status| status.is_booting);
         !self.up().any(boots)
-            && self.network.flights().all(|(_, flight)| is_routine(flight))
+            && self.network.flights().all(|(_, flight)| is_routine(flight) || is_stalled(flight))
             && self.clients.all_pending().all(|operation| operation.client != CONSOLE)
     }
 
@@ -147,6 +148,10 @@ impl World {
                 found if found >= *wanted => Ok(()),
                 found => Err(format!("{found} were acknowledged")),
             },
+            Expected::Synced { .. } | Expected::Epoch(_) | Expected::SameTree => {
+                let find = self.spec.engine.engine().find.ok_or("this is no ensemble")?;
+                find(&self.machines, expected)
+            }
             Expected::Ready(node) => match self.status(*node) {
                 Some(status) if !status.is_booting => Ok(()),
                 Some(_) => Err(format!("{node} still reads its disk")),

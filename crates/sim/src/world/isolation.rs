@@ -1,7 +1,7 @@
 //! Simulated clients that are cut off: they lose their connection at once, and try in vain to get another one.
 
-use super::World;
-use crate::client::Who;
+use super::{World, program_of};
+use crate::client::{CONSOLE, Operation, Who};
 use crate::engine::Watch;
 use crate::machine::WatchSaid;
 use crate::queue::Due;
@@ -12,8 +12,11 @@ impl World {
         self.fired.insert("isolate client");
         self.clients.cuts.cut(who, node);
         for request in self.clients.held_by(node) {
-            let session = self.clients.pending(request).and_then(|one| one.command.session());
-            if session.is_some_and(|session| self.is_cut_off(&session, node)) {
+            let is_cut_off = |one: &Operation| {
+                let session = one.command.session();
+                session.is_some_and(|session| self.is_cut_off(one.client, &session, node))
+            };
+            if self.clients.pending(request).is_some_and(is_cut_off) {
                 self.stop_waiting(request, self.no_answer().broken);
             }
         }
@@ -25,11 +28,13 @@ impl World {
     }
 
     fn stream_across_cut(&self) -> Option<(u64, Node)> {
-        let mut cut = self.clients.watchers().filter(|one| self.is_cut_off(&one.watch, one.node));
+        let mut cut =
+            self.clients.watchers().filter(|one| self.is_cut_off(one.client, &one.watch, one.node));
         cut.find_map(|one| Some((one.stream?, one.node)))
     }
 
-    pub(super) fn is_cut_off(&self, session: &Watch, node: Node) -> bool {
-        self.clients.cuts.is_cut(None, session.client_name(), node)
+    pub(super) fn is_cut_off(&self, client: u32, session: &Watch, node: Node) -> bool {
+        let is_load = client != CONSOLE && program_of(client).is_none();
+        !is_load && self.clients.cuts.is_cut(None, session.client_name(), node)
     }
 }

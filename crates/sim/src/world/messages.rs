@@ -11,20 +11,27 @@ use crate::trace::TraceEvent;
 
 impl World {
     pub(crate) fn send(&mut self, from: Node, to: Node, message: &Message) {
+        if self.has_connections() {
+            return self.send_segment(from, to, message);
+        }
         match self.network.send(self.now_ns, from, to, message.clone()) {
             Sending::Flies { first, twin } => {
-                for Departed { flight, arrives_ns } in [Some(first), twin].into_iter().flatten() {
-                    let message = message.clone();
-                    self.tell(TraceEvent::Sent { flight, from, to, message, arrives_ns });
-                    self.depart(Departed { flight, arrives_ns });
+                for departed in [Some(first), twin].into_iter().flatten() {
+                    self.sent(from, to, message.clone(), departed);
                 }
             }
             Sending::Lost(reason) => self.lost(0, from, to, message, reason),
         }
     }
 
+    pub(super) fn sent(&mut self, from: Node, to: Node, message: Message, departed: Departed) {
+        let Departed { flight, arrives_ns } = departed;
+        self.tell(TraceEvent::Sent { flight, from, to, message, arrives_ns });
+        self.depart(departed);
+    }
+
     /// A message that is not held has a time at which it arrives.
-    fn depart(&mut self, Departed { flight, arrives_ns }: Departed) {
+    pub(super) fn depart(&mut self, Departed { flight, arrives_ns }: Departed) {
         if arrives_ns != HELD_NS {
             self.queue.push(arrives_ns, Due::Arrival { flight });
         }
@@ -34,7 +41,9 @@ impl World {
         // It may have been held, delivered or lost by hand meanwhile.
         let Some(arrived) = self.network.arrive(self.now_ns, flight) else { return };
         let (from, to) = (arrived.from, arrived.to);
-        if !self.network.connected(from, to) {
+        if self.has_connections() {
+            self.segment_arrives(flight, arrived);
+        } else if !self.network.connected(from, to) {
             self.network.cut_took(from, to);
             self.lost(flight, from, to, &arrived.message, LossReason::Partition);
         } else if !self.machine(to).has_room() {
@@ -53,14 +62,18 @@ impl World {
     /// A message is gone. A transport that finds nobody there tells its server. So does one whose
     /// request, or the response to it, is lost in whatever way: who asked waits for its end.
     fn lost(&mut self, flight: u64, from: Node, to: Node, message: &Message, reason: LossReason) {
-        self.tell(TraceEvent::Lost { flight, from, to, reason });
-        self.network.note_lost(Loss { at_ns: self.now_ns, flight, from, to });
+        self.note_lost(flight, from, to, reason);
         let is_silent = matches!(reason, LossReason::Chance | LossReason::ByHand);
         match message.part() {
             Some(Part::Response) => self.report_unreachable(to, from),
             None if is_silent => {}
             Some(Part::Request) | None => self.report_unreachable(from, to),
         }
+    }
+
+    pub(super) fn note_lost(&mut self, flight: u64, from: Node, to: Node, reason: LossReason) {
+        self.tell(TraceEvent::Lost { flight, from, to, reason });
+        self.network.note_lost(Loss { at_ns: self.now_ns, flight, from, to });
     }
 
     fn report_unreachable(&mut self, node: Node, peer: Node) {
@@ -103,27 +116,37 @@ impl World {
     }
 
     pub(crate) fn deliver_message(&mut self, message: Chosen) {
-        let chosen = self.chosen(message);
-        if let Some(departed) = chosen.and_then(|flight| self.network.hurry(self.now_ns, flight)) {
+        let Some(flight) = self.chosen(message) else { return };
+        if self.has_connections() {
+            for departed in self.network.hurry_segment(self.now_ns, flight) {
+                self.depart(departed);
+            }
+        } else if let Some(departed) = self.network.hurry(self.now_ns, flight) {
             self.depart(departed);
         }
     }
 
     pub(crate) fn lose_message(&mut self, message: Chosen) {
-        if let Some(flight) = self.chosen(message)
-            && let Some(lost) = self.network.take(flight)
-        {
-            self.fired.insert("lose");
-            self.lost(flight, lost.from, lost.to, &lost.message, LossReason::ByHand);
+        let Some(flight) = self.chosen(message) else { return };
+        let Some(Flight { from, to, message, .. }) = self.network.flight(flight).cloned() else {
+            return;
+        };
+        self.fired.insert("lose");
+        if self.has_connections() {
+            self.break_connection(from, to, &message, LossReason::ByHand);
+        } else {
+            self.network.take(flight);
+            self.lost(flight, from, to, &message, LossReason::ByHand);
         }
     }
 
     pub(crate) fn double_message(&mut self, flight: u64) {
-        let Some((departed, twin)) = self.network.double(flight) else { return };
-        self.fired.insert("twin");
-        let Flight { from, to, message, arrives_ns, .. } = twin;
-        self.tell(TraceEvent::Sent { flight: departed.flight, from, to, message, arrives_ns });
-        self.depart(departed);
+        if !self.has_connections()
+            && let Some((departed, twin)) = self.network.double(flight)
+        {
+            self.fired.insert("twin");
+            self.sent(twin.from, twin.to, twin.message, departed);
+        }
     }
 
     fn chosen(&self, message: Chosen) -> Option<u64> {

@@ -11,6 +11,7 @@
 //! The world is a function of its [`ClusterSpec`] and its actions: see [`World::fingerprint`].
 
 mod act;
+mod connections;
 mod disks;
 mod find;
 mod isolation;
@@ -18,6 +19,7 @@ mod messages;
 mod narration;
 mod program;
 mod run;
+mod session;
 mod watch;
 
 use std::sync::Arc;
@@ -33,7 +35,7 @@ pub use run::Fate;
 use crate::bugs::{self, Toggle};
 use crate::check::{Asked, LeftAlone, PATIENCE_ELECTIONS};
 use crate::client::{CONSOLE, Clients, Ended, Operation, PATIENCE_NS};
-use crate::engine::{self, Checks, Command, Server, ServerEvent, WatchAnswer};
+use crate::engine::{self, Checks, Command, HAS_ENSEMBLES, Server, ServerEvent, WatchAnswer};
 use crate::judge::Judgement;
 use crate::machine::{
     Answer, Certainty, Effects, Excuse, Fatal, Input, Machine, Start, Stepped, Survivors, Word,
@@ -243,6 +245,8 @@ impl World {
             Due::WatchConnect { watcher } => self.watch_connects(watcher),
             Due::WatchArrival { stream, node, said } => self.watch_arrives(stream, node, said),
             Due::WatchResponse { stream, answer } => self.watch_hears(stream, answer),
+            Due::SessionTimer { watcher } if HAS_ENSEMBLES => self.look_at_session(watcher),
+            Due::SessionTimer { .. } => {}
             Due::Deadline { expectation } => self.look(expectation, true),
         }
         self.look_at_all();
@@ -286,6 +290,7 @@ impl World {
             Stepped::Ran(effects) => {
                 self.checks.after_step(&self.machines[node.index()], &effects);
                 self.take_effects(node, effects);
+                self.set_alarm(node);
             }
             Stepped::Died(fatal) => {
                 self.take_effects(node, Effects::default());
@@ -331,6 +336,8 @@ impl World {
                 Word::Reply(request, answer) => self.take_reply(node, request, answer),
                 Word::Watch(stream, answer) => self.take_watch_answer(stream, answer),
                 Word::WatchEnded(stream, why) => self.watch_ended(stream, Some(why)),
+                Word::Note(stream, note) if HAS_ENSEMBLES => self.clients.note(stream, &note),
+                Word::Note(..) => {}
             }
         }
     }
@@ -381,7 +388,9 @@ impl World {
             self.checks.excuse(node, Excuse::Full);
         }
         self.tell(TraceEvent::Booted(node, boots));
-        if boots > 1 {
+        if self.has_connections() {
+            self.settle_connections();
+        } else if boots > 1 {
             self.break_connections(node);
         }
         self.queue.push(first_tick_ns, Due::Tick(node));
@@ -400,6 +409,7 @@ impl World {
     }
 
     fn look_at_timers(&mut self, node: Node) {
+        self.machine_mut(node).alarm = None;
         self.expect_timers(node);
         self.feed(node, Input::Timers);
     }
@@ -407,9 +417,32 @@ impl World {
     /// Ticks are raft's, and may be far apart; whatever else a server does at intervals does not wait for
     /// them.
     fn expect_timers(&mut self, node: Node) {
-        if let Some(next_ns) = self.machine(node).timers_after(self.now_ns) {
+        if !self.has_connections()
+            && let Some(next_ns) = self.machine(node).timers_after(self.now_ns)
+        {
             self.queue.push(next_ns, Due::Timers(node));
         }
+    }
+
+    /// A member of an ensemble is woken for its next timer. An alarm that has become too early stays: most timers move
+    /// with every message.
+    pub(super) fn set_alarm(&mut self, node: Node) {
+        let machine = self.machine(node);
+        let Some(at_ns) = self.has_connections().then(|| machine.due_ns(self.now_ns)).flatten()
+        else {
+            return;
+        };
+        match machine.alarm {
+            Some(alarm) if alarm.at_ns <= at_ns => return,
+            Some(alarm) => self.queue.cancel(alarm),
+            None => {}
+        }
+        self.machine_mut(node).alarm = Some(self.queue.push(at_ns, Due::Timers(node)));
+    }
+
+    /// Whether the servers are an ensemble, which talks over connections.
+    pub fn has_connections(&self) -> bool {
+        self.spec.context().has_connections()
     }
 
     pub(super) fn cut_power(&mut self, node: Node, survivors: Survivors) {
@@ -418,6 +451,10 @@ impl World {
         let report = self.machine_mut(node).cut_power(survivors);
         let (survived, lost) = (report.survived.len() as u64, report.lost.len() as u64);
         self.tell(TraceEvent::PowerCut { node, survived, lost });
+        if self.has_connections() {
+            self.network.forget_connections(node);
+            self.settle_connections();
+        }
         self.drop_connections(node);
     }
 
@@ -426,10 +463,16 @@ impl World {
         self.queue.forget_process(node);
         self.checks.died(&self.machines[node.index()], &fatal);
         self.tell(TraceEvent::Died(node, fatal.reason));
+        if self.has_connections() {
+            self.close_connections(node);
+        }
         self.drop_connections(node);
     }
 
     pub(super) fn drop_connections(&mut self, node: Node) {
+        if self.has_connections() {
+            self.break_sessions(node);
+        }
         for request in self.clients.held_by(node) {
             if !self.asks_next_leader(request) {
                 self.give_up(request, Certainty::Unknown, self.no_answer().broken);
@@ -453,17 +496,30 @@ impl World {
     ) {
         let (asking, command) =
             (Asking { client, action, retry_of: None, patience_ns }, command.into());
+        self.ask_of(asking, node, false, command);
+    }
+
+    /// A session begins at this server. One of an ensemble stays at its own, unless a line has named this one.
+    fn ask_of(&mut self, asking: Asking, node: Node, is_named: bool, command: Command) {
+        let Asking { client, action, .. } = asking;
         if let Some(session) = command.session()
             && !self.clients.is_watching(client, &session)
         {
             self.watch(client, action, node, session);
         }
-        self.send_request(asking, node, &Arc::new(command));
+        self.send_to(asking, node, is_named, &Arc::new(command));
     }
 
     /// Sends a request; one that asks again for what an earlier one asked for names it.
     pub(crate) fn send_request(&mut self, asking: Asking, node: Node, command: &Arc<Command>) {
+        self.send_to(asking, node, false, command);
+    }
+
+    fn send_to(&mut self, asking: Asking, node: Node, is_named: bool, command: &Arc<Command>) {
         let Asking { client, action, retry_of, patience_ns } = asking;
+        if let Some(watcher) = self.session_for(client, command).map(|one| one.watcher) {
+            return self.ask_in_session(watcher, asking, is_named.then_some(node), command);
+        }
         let (now_ns, command) = (self.now_ns, Arc::clone(command));
         let operation = self.clients.begin(now_ns, client, action, node, Arc::clone(&command));
         let request = operation.request;
@@ -486,7 +542,8 @@ impl World {
         if command.is_about_members() {
             self.tell_broken_links(node);
         }
-        let is_cut_off = command.session().is_some_and(|session| self.is_cut_off(&session, node));
+        let is_cut_off =
+            command.session().is_some_and(|session| self.is_cut_off(client, &session, node));
         if self.machine(node).is_up() && !is_cut_off {
             self.tell(TraceEvent::Received(node, request));
             self.feed(node, Input::Request { id: request, client, command });
@@ -521,6 +578,9 @@ impl World {
             if let (Some(session), Some(revision)) = (command.session(), ended.answer.revision) {
                 self.clients.saw(*client, &session, revision);
             }
+            if let Some(watcher) = ended.operation.session.filter(|_| HAS_ENSEMBLES) {
+                self.clients.heard_in_session(self.now_ns, watcher, None);
+            }
             self.ended(&ended);
         }
     }
@@ -547,6 +607,9 @@ impl World {
         });
         if let Some((kept, at_ns)) = self.clients.keeper_ended(self.now_ns, ended) {
             self.queue.push(at_ns, Due::KeepAlive { kept });
+        }
+        if let Some(watcher) = ended.operation.session.filter(|_| HAS_ENSEMBLES) {
+            self.send_waiting(watcher);
         }
         let careless = bugs::retries(&self.bugs);
         // Programs try again by themselves, if they do.

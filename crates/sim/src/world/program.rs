@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use super::World;
+use super::{Asking, World};
 use crate::client::{Ended, Operation};
 use crate::engine::{Command, WatchAnswer};
 use crate::machine::{Answer, Certainty, Input, WatchSaid};
@@ -69,7 +69,13 @@ impl World {
                 self.say_on_stream(client, on, command);
             }
             Does::Ask { on, timeout_ns, command } => {
-                self.ask(client, action, on, command, timeout_ns.unwrap_or(TIME_MAX_NS));
+                let patience_ns = timeout_ns.unwrap_or(TIME_MAX_NS);
+                self.ask_of(
+                    Asking { client, action, retry_of: None, patience_ns },
+                    on,
+                    true,
+                    command,
+                );
             }
             Does::Cancel(request) => {
                 if self.clients.pending(request).is_some_and(|one| one.client == client) {

@@ -51,6 +51,9 @@ impl World {
         let said = WatchSaid::Open { watch, from_revision, client };
         self.queue.push(arrives_ns, Due::WatchArrival { stream, node, said });
         self.tell(TraceEvent::WatchOpened { watcher, stream, node, from_revision });
+        if self.has_connections() {
+            self.plan_look(watcher);
+        }
     }
 
     pub(super) fn watch_arrives(&mut self, stream: u64, node: Node, said: WatchSaid) {
@@ -61,8 +64,7 @@ impl World {
             // The connection broke before the server heard of it: nobody would hear an answer.
             return;
         }
-        let is_cut_off =
-            matches!(&said, WatchSaid::Open { watch, .. } if self.is_cut_off(watch, node));
+        let is_cut_off = matches!(&said, WatchSaid::Open { watch, client, .. } if self.is_cut_off(*client, watch, node));
         if self.machine(node).is_up() && !is_cut_off {
             self.feed(node, Input::Watch { stream, said });
         } else {
@@ -73,7 +75,11 @@ impl World {
     /// A server did not take a stream, or ended it.
     pub(super) fn watch_ended(&mut self, stream: u64, why: Option<String>) {
         self.program_stream_ended(stream, why);
-        if let Some(again) = self.clients.refused(self.now_ns, stream) {
+        if self.has_connections() {
+            if let Some(watcher) = self.clients.listening(stream).map(|one| one.watcher) {
+                self.lose_connection(watcher);
+            }
+        } else if let Some(again) = self.clients.refused(self.now_ns, stream) {
             self.tell(TraceEvent::WatchBroken { watcher: again.watcher });
             self.queue.push(again.at_ns, Due::WatchConnect { watcher: again.watcher });
         }
@@ -84,7 +90,10 @@ impl World {
         let Some((watcher, node)) = listening else { return self.program_hears(stream, answer) };
         let compacted = self.clients.hear(stream, &answer);
         self.checks.watch_heard(stream, &answer);
-        self.tell(TraceEvent::WatchHeard { stream, answer });
+        self.tell(TraceEvent::WatchHeard { stream, answer: Arc::clone(&answer) });
+        if self.has_connections() {
+            return self.session_hears(watcher, &answer);
+        }
         let again = compacted.and_then(|to| self.clients.begin_anew(self.now_ns, watcher, to));
         if let Some(again) = again {
             self.queue.push(again.at_ns, Due::WatchConnect { watcher: again.watcher });

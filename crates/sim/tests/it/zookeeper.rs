@@ -317,8 +317,8 @@ fn hostile_lines_are_refused_with_their_place() {
         let error = sim::Scenario::parse(&format!("{cluster}{line}\n")).expect_err(line);
         assert_eq!((error.line, error.column), (2, column), "{line}: {error}");
     }
-    let error = sim::Scenario::parse("cluster zookeeper nodes=3\n").expect_err("one server alone");
-    assert!(error.to_string().contains("from 1 to 1"), "{error}");
+    let error = sim::Scenario::parse("cluster zookeeper nodes=26\n").expect_err("too many");
+    assert!(error.to_string().contains("from 1 to 25"), "{error}");
 }
 
 #[test]

@@ -390,6 +390,7 @@ fn watch_request(said: &WatchSaid) -> WatchRequest {
         }),
         WatchSaid::Sent(command) => request::on_stream(command.etcd()),
         WatchSaid::Taken(responses) => WatchRequest::Taken { responses: *responses },
+        WatchSaid::Ping => WatchRequest::Taken { responses: 0 },
         WatchSaid::Close => WatchRequest::Close,
     }
 }

@@ -1,10 +1,13 @@
 //! What a server tells about itself: where it is in its work, and in words.
 
 use ::zookeeper::request::LENGTH_MAX;
+use ::zookeeper::server::quorum::QuorumEvent;
 use ::zookeeper::server::{ConnectionId, ServerEvent};
 use ::zookeeper::{FileKind, Zxid};
 use serde::Serialize;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+use super::quorum;
 use crate::engine::{self, LogStep, RecordPlace, Tone, Warning};
 use crate::machine::Milestone;
 use crate::trace::MarkKind;
@@ -32,24 +35,29 @@ pub enum What {
 }
 
 impl Event {
+    /// On a server alone a request is known by its transaction, which is committed when it is durable. In an ensemble
+    /// it is known by its session and number, before it has one.
     pub(super) fn all(
         event: ServerEvent,
+        is_alone: bool,
         request_of: impl Fn(ConnectionId, i32) -> Option<u64>,
-    ) -> Vec<Event> {
-        let request =
-            if let ServerEvent::Prepared { connection: Some(connection), xid, .. } = &event {
-                request_of(*connection, *xid)
-            } else {
-                None
-            };
-        let committed = if let ServerEvent::Synced { zxid } = event {
-            Some(What::Committed { committed: zxid })
-        } else {
-            None
-        };
+    ) -> impl Iterator<Item = Event> {
+        let (mut request, mut committed) = (None, None);
+        if let ServerEvent::Quorum(QuorumEvent::Submitted { connection, xid, .. }) = event {
+            request = request_of(connection, xid);
+        } else if let ServerEvent::Prepared { connection: Some(connection), xid, .. } = event {
+            request = request_of(connection, xid).filter(|_| is_alone);
+        } else if let ServerEvent::Synced { zxid } = event {
+            committed = is_alone.then_some(What::Committed { committed: zxid });
+        }
         let all = [Some(What::Server(event)), committed];
-        all.into_iter().flatten().map(|what| Event { what, request }).collect()
+        all.into_iter().flatten().map(move |what| Event { what, request })
     }
+}
+
+/// One number for the two by which an ensemble knows a request.
+pub(super) fn proposal_of(session: i64, xid: i32) -> u64 {
+    xxh3_64_with_seed(&xid.to_be_bytes(), session.cast_unsigned())
 }
 
 fn number(zxid: Zxid) -> u64 {
@@ -63,7 +71,10 @@ impl engine::Event for Event {
             Milestone::Appended => matches!(event, ServerEvent::Appended { .. }),
             Milestone::Synced => matches!(event, ServerEvent::Synced { .. }),
             Milestone::Applied => matches!(event, ServerEvent::Applied { .. }),
-            Milestone::Elected => matches!(event, ServerEvent::Ready),
+            Milestone::Elected => matches!(
+                event,
+                ServerEvent::Ready | ServerEvent::Quorum(QuorumEvent::Established { .. })
+            ),
             Milestone::CompactedBatch
             | Milestone::Restarted
             | Milestone::GrantedVote
@@ -90,6 +101,12 @@ impl engine::Event for Event {
                 });
                 LogStep::Appended { entries: number(*zxid)..number(*zxid) + 1, record }
             }
+            ServerEvent::Quorum(QuorumEvent::Submitted { session, xid, .. }) => {
+                LogStep::Proposed { proposal: proposal_of(*session, *xid), request: self.request? }
+            }
+            ServerEvent::Quorum(
+                QuorumEvent::Committed(zxid) | QuorumEvent::Established { last: zxid, .. },
+            ) => LogStep::Committed(number(*zxid)),
             ServerEvent::Synced { zxid } => LogStep::Synced(number(*zxid)),
             ServerEvent::Applied { zxid } => {
                 LogStep::Applied { index: number(*zxid), revision: zxid.0 }
@@ -102,6 +119,7 @@ impl engine::Event for Event {
         match &self.what {
             What::Server(ServerEvent::Ready) => Some(MarkKind::Leader),
             What::Server(ServerEvent::SnapshotTaken { .. }) => Some(MarkKind::Snapshot),
+            What::Server(ServerEvent::Quorum(event)) => quorum::mark(event),
             What::Server(_) | What::Committed { .. } => None,
         }
     }
@@ -206,7 +224,7 @@ pub(super) fn words(event: &ServerEvent) -> Option<(Tone, String)> {
         | ServerEvent::Appended { .. }
         | ServerEvent::Synced { .. }
         | ServerEvent::Applied { .. }
-        | ServerEvent::Answered { .. }
-        | ServerEvent::Quorum(_) => return None,
+        | ServerEvent::Answered { .. } => return None,
+        ServerEvent::Quorum(event) => return quorum::words(event),
     })
 }

@@ -1,47 +1,210 @@
-//! What servers say to each other: nothing, as long as there is one alone.
+//! What the servers of an ensemble send each other, and what the network knows of it.
 
+use ::zookeeper::Zxid;
+use ::zookeeper::server::quorum::{
+    Body, Forwarded, Notification, Packet as QuorumPacket, Port, Proposal, Segment,
+};
 use serde::Serialize;
 
-use crate::engine::{self, Packet, Part};
+use super::quorum::{counted, name_of, vote};
+use crate::engine::{self, Ending, Flag, Packet, Part};
 use crate::machine::Milestone;
 use crate::network::MessageKind;
+use crate::scenario::Node;
+use crate::view::excerpt;
 
-/// There is none.
+/// One thing on a connection between two servers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub enum Message {}
+pub struct Message {
+    /// The sender.
+    pub from: Node,
+    /// The receiver.
+    pub to: Node,
+    /// What it carries.
+    pub segment: Segment,
+}
 
 impl From<Message> for engine::Message {
     fn from(message: Message) -> engine::Message {
-        match message {}
+        engine::Message::Zookeeper(message)
+    }
+}
+
+impl Message {
+    /// The packet between leader and learner, if it is one.
+    pub fn packet(&self) -> Option<&QuorumPacket> {
+        if let Body::Packet(packet) = &self.segment.body { Some(packet) } else { None }
     }
 }
 
 impl Packet for Message {
     fn member(&self) -> u64 {
-        match *self {}
+        self.to.0.into()
     }
 
     fn kind(&self) -> MessageKind {
-        match *self {}
+        if matches!(self.segment.body, Body::Notification(_)) {
+            return MessageKind::Vote;
+        }
+        self.packet().map_or(MessageKind::Other, kind)
     }
 
     fn part(&self) -> Option<Part> {
-        match *self {}
+        None
     }
 
-    fn shows(&self, _: Milestone) -> bool {
-        match *self {}
+    fn segment(&self) -> Option<engine::Segment> {
+        let flag = match self.segment.body {
+            Body::Connect => Flag::Dial,
+            Body::Accept | Body::Hello | Body::Notification(_) | Body::Packet(_) => Flag::Data,
+            Body::Refuse | Body::Close | Body::Reset => Flag::End,
+        };
+        Some(engine::Segment { connection: self.segment.link.0, flag })
     }
 
-    fn brings(&self, _: u64, _: u64) -> bool {
-        match *self {}
+    fn ending(&self, how: Ending, from: Node) -> Option<engine::Message> {
+        let segment = match how {
+            Ending::Close => Segment { body: Body::Close, ..self.segment },
+            Ending::Reset => Segment { body: Body::Reset, ..self.segment },
+            Ending::Rejection => self.segment.rejection()?,
+        };
+        let to = if from == self.from { self.to } else { self.from };
+        Some(Message { from, to, segment }.into())
     }
 
-    fn acknowledges(&self, _: u64) -> bool {
-        match *self {}
+    fn is_response(&self) -> bool {
+        use QuorumPacket::{Ack, AckEpoch, Pong, Revalidated, Sync};
+        matches!(self.segment.body, Body::Accept | Body::Refuse)
+            || matches!(
+                self.packet(),
+                Some(Ack(_) | AckEpoch { .. } | Pong { .. } | Revalidated { .. } | Sync)
+            )
+    }
+
+    /// What a server promises in an election, and must not forget, is the epoch that it accepts.
+    fn shows(&self, milestone: Milestone) -> bool {
+        match self.packet() {
+            Some(QuorumPacket::AckEpoch { .. }) => milestone == Milestone::GrantedVote,
+            Some(QuorumPacket::Proposal(_) | QuorumPacket::Ack(_)) => {
+                milestone == Milestone::Replicated
+            }
+            _ => false,
+        }
+    }
+
+    /// A zxid contains its epoch.
+    fn brings(&self, index: u64, _: u64) -> bool {
+        self.packet().and_then(proposal).is_some_and(|one| one.zxid().0 == index.cast_signed())
+    }
+
+    /// Each proposal has an acknowledgement of its own.
+    fn acknowledges(&self, index: u64) -> bool {
+        self.packet() == Some(&QuorumPacket::Ack(Zxid(index.cast_signed())))
     }
 
     fn words(&self) -> (String, u64, String) {
-        match *self {}
+        let port = match self.segment.port {
+            Port::Election => "election",
+            Port::Quorum => "quorum",
+        };
+        let (name, epoch, words) = match &self.segment.body {
+            Body::Connect => ("SYN", 0, format!("dials the {port} port")),
+            Body::Accept => ("SYN-ACK", 0, format!("accepts the {port} connection")),
+            Body::Refuse => ("RST", 0, format!("the {port} port is closed")),
+            Body::Close => ("FIN", 0, format!("closes the {port} connection")),
+            Body::Reset => ("RST", 0, format!("the {port} connection is broken")),
+            Body::Hello => ("HELLO", 0, format!("sid {}", self.from.0)),
+            Body::Notification(Notification { state, vote: own, round, .. }) => {
+                let words = format!("{}, round {round}: {}", state.name(), vote(*own));
+                ("NOTIFICATION", own.epoch, words)
+            }
+            Body::Packet(packet) => (packet.name(), packet.zxid().0 >> 32, contents(packet)),
+        };
+        (name.to_owned(), u64::try_from(epoch).unwrap_or(0), words)
     }
+}
+
+fn kind(packet: &QuorumPacket) -> MessageKind {
+    match packet {
+        QuorumPacket::Proposal(_)
+        | QuorumPacket::Commit(_)
+        | QuorumPacket::Inform(_)
+        | QuorumPacket::CommitAndActivate { .. }
+        | QuorumPacket::InformAndActivate { .. } => MessageKind::Append,
+        QuorumPacket::Ack(_) => MessageKind::AppendResponse,
+        QuorumPacket::Ping(_) => MessageKind::Heartbeat,
+        QuorumPacket::Pong { .. } => MessageKind::HeartbeatResponse,
+        QuorumPacket::Snap { .. } => MessageKind::Snapshot,
+        QuorumPacket::Request(request) if request.name() == "sync" => MessageKind::Read,
+        QuorumPacket::Request(_) => MessageKind::Proposal,
+        QuorumPacket::Sync => MessageKind::Read,
+        QuorumPacket::LearnerInfo { .. }
+        | QuorumPacket::LeaderInfo { .. }
+        | QuorumPacket::AckEpoch { .. }
+        | QuorumPacket::Diff(_)
+        | QuorumPacket::Trunc(_)
+        | QuorumPacket::NewLeader { .. }
+        | QuorumPacket::UpToDate
+        | QuorumPacket::Revalidate { .. }
+        | QuorumPacket::Revalidated { .. } => MessageKind::Other,
+    }
+}
+
+fn proposal(packet: &QuorumPacket) -> Option<&Proposal> {
+    let (QuorumPacket::Proposal(proposal)
+    | QuorumPacket::Inform(proposal)
+    | QuorumPacket::InformAndActivate { proposal, .. }) = packet
+    else {
+        return None;
+    };
+    Some(proposal)
+}
+
+/// What is in a packet, in a few words.
+fn contents(packet: &QuorumPacket) -> String {
+    let zxid = packet.zxid();
+    match packet {
+        QuorumPacket::LearnerInfo { accepted_epoch, .. } => {
+            format!("acceptedEpoch {accepted_epoch}")
+        }
+        QuorumPacket::LeaderInfo { epoch } => format!("new epoch {epoch}"),
+        QuorumPacket::AckEpoch { current_epoch: -1, .. } => {
+            format!("epoch accepted before, last zxid {zxid}")
+        }
+        QuorumPacket::AckEpoch { current_epoch, .. } => {
+            format!("currentEpoch {current_epoch}, last zxid {zxid}")
+        }
+        QuorumPacket::Diff(_) => format!("up to {zxid}"),
+        QuorumPacket::Trunc(_) => format!("cut the log after {zxid}"),
+        QuorumPacket::Snap { snapshot, .. } => {
+            format!("the tree at {zxid}, {} bytes", snapshot.len())
+        }
+        QuorumPacket::NewLeader { .. } => format!("{zxid}, the start of epoch {}", zxid.0 >> 32),
+        QuorumPacket::UpToDate => "serve clients".to_owned(),
+        QuorumPacket::Proposal(proposal) | QuorumPacket::Inform(proposal) => {
+            let txn = &proposal.0.txn;
+            format!("{zxid} {}", operation(txn.name(), txn.path()))
+        }
+        QuorumPacket::Ack(_) | QuorumPacket::Commit(_) => zxid.to_string(),
+        QuorumPacket::CommitAndActivate { leader, .. }
+        | QuorumPacket::InformAndActivate { leader, .. } => {
+            format!("{zxid} reconfig, {} leads", name_of(*leader))
+        }
+        QuorumPacket::Ping(_) => format!("last proposed {zxid}"),
+        QuorumPacket::Pong { sessions, .. } => {
+            format!("has heard from {}", counted(sessions.len(), "session"))
+        }
+        QuorumPacket::Request(request @ Forwarded { session, .. }) => {
+            format!("{} of session {session:#x}", operation(request.name(), request.path()))
+        }
+        QuorumPacket::Revalidate { session, .. } => format!("is session {session:#x} alive?"),
+        QuorumPacket::Revalidated { session, is_valid } => {
+            format!("session {session:#x} {}", if *is_valid { "is alive" } else { "has expired" })
+        }
+        QuorumPacket::Sync => "all earlier proposals are committed".to_owned(),
+    }
+}
+
+fn operation(name: &str, path: Option<&str>) -> String {
+    path.map_or_else(|| name.to_owned(), |path| format!("{name} {}", excerpt(path.as_bytes())))
 }

@@ -1,8 +1,9 @@
-//! ZooKeeper, one server alone.
+//! ZooKeeper: one server alone, or an ensemble of several.
 
 mod checks;
 mod command;
 mod connection;
+mod ensemble;
 mod event;
 mod layout;
 mod load;
@@ -10,26 +11,29 @@ mod message;
 mod print;
 mod process;
 mod program;
+mod quorum;
 mod rot;
 mod session;
 mod settings;
 mod socket;
 mod view;
+mod words;
 
 pub use ::zookeeper::server::WatchEvent;
 pub use checks::Checks;
-pub use command::{Ask, Command, Create, Limit, Look};
+pub use command::{Ask, Command, Create, Limit, Look, Reconfig};
 pub use event::{Event, What};
 pub use layout::{DATA_DIR, LOG_DIR};
 pub use load::Sessions;
 pub use message::Message;
-pub use print::{Reply, dump, monitor};
+pub use print::Reply;
 pub(crate) use print::{print, renewed_s};
 pub use process::Server;
 pub use session::{Session as Watch, Told as WatchAnswer, Watched, WatchedKind};
 pub use settings::Settings;
 pub use socket::Frame;
 pub(crate) use view::Cache;
+pub use words::{NOT_SERVING, dump, monitor, settings as print_settings, summary};
 
 use super::{Engine, NoAnswer};
 use crate::bugs::ToggleInfo;
@@ -59,8 +63,11 @@ pub(super) static ENGINE: Engine = Engine {
     usage: settings::USAGE,
     keys: settings::KEYS,
     usual: || super::Settings::Zookeeper(Settings::default()),
-    nodes_max: 1,
+    nodes_max: settings::NODES_MAX,
+    nodes_usual: 1,
+    has_connections: true,
     tick_ns: 2 * SECOND_NS,
+    tick_key: Some("tickTime"),
     verbs: command::FAMILIES,
     write: command::write,
     renewal: None,
@@ -74,6 +81,7 @@ pub(super) static ENGINE: Engine = Engine {
     start: process::start,
     write_past: None,
     rot: rot::choose,
+    find: Some(ensemble::find),
     inside: view::inside,
     log: None,
     checks: |_| super::Checks::Zookeeper(Box::new(Checks::new())),

@@ -1,13 +1,15 @@
 //! Answers as zkCli prints them.
 
-use std::fmt::Write as _;
-
 use ::zookeeper::request::{OperationResult, Reply as Answer};
-use ::zookeeper::server::View;
 use ::zookeeper::{Acl, ClientStat, Code};
 
 use super::command::{Ask, Command};
 use crate::scenario::Node;
+
+const NO_QUORUM: &str = "No quorum of new config is connected and up-to-date with the leader of last committed config \
+                         - try invoking reconfiguration after new servers are connected and synced";
+const IN_PROGRESS: &str =
+    "Another reconfiguration is in progress -- concurrent reconfigs not supported (yet)";
 
 /// What a client gets for a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,6 +27,10 @@ pub enum Reply {
 /// What zkCli prints: standard output, or its error line.
 pub(crate) fn print(command: &Command, _: Node, reply: &Reply) -> Result<String, String> {
     match reply {
+        Reply::Answer(answer) if matches!(command.ask, Ask::Reconfig(_)) => {
+            let answer = answered(answer, is_with_stat(&command.ask));
+            Ok(format!("Committed new configuration:\n{answer}"))
+        }
         Reply::Answer(answer) => Ok(answered(answer, is_with_stat(&command.ask))),
         Reply::Text(text) => Ok(text.clone()),
         Reply::Failed(code) => Err(failed(&command.ask, *code)),
@@ -74,7 +80,8 @@ pub(super) fn answered(answer: &Answer, with_stat: bool) -> String {
 }
 
 fn is_with_stat(ask: &Ask) -> bool {
-    matches!(ask, Ask::Get(look) | Ask::GetAcl(look) if look.stat)
+    matches!(ask, Ask::Get(look) | Ask::GetAcl(look) | Ask::Config(look) if look.stat)
+        || matches!(ask, Ask::Reconfig(reconfig) if reconfig.stat)
         || matches!(
             ask,
             Ask::Stat(_) | Ask::Set { stat: true, .. } | Ask::SetAcl { stat: true, .. }
@@ -120,52 +127,15 @@ fn failed(ask: &Ask, code: Code) -> String {
         Code::NoAuth => "Insufficient permission : ",
         Code::BadArguments => "Arguments are not valid : ",
         Code::QuotaExceeded => "Quota has exceeded : ",
+        Code::ReconfigDisabled => return "KeeperErrorCode = Reconfig is disabled".to_owned(),
+        Code::NewConfigNoQuorum => return NO_QUORUM.to_owned(),
+        Code::ReconfigInProgress => return IN_PROGRESS.to_owned(),
         Code::AuthFailed
         | Code::RuntimeInconsistency
         | Code::MarshallingError
         | Code::SessionExpired
         | Code::SessionMoved
-        | Code::ReconfigDisabled
-        | Code::NewConfigNoQuorum
-        | Code::ReconfigInProgress
         | Code::Unimplemented => return code.to_string(),
     };
     format!("{words}{path}")
-}
-
-// ---- four-letter words ----
-
-/// What `mntr` prints, as far as a simulated server has it.
-pub fn monitor(view: View<'_>) -> String {
-    let found = view.monitor();
-    let rows = [
-        ("zk_server_state", "standalone".to_owned()),
-        ("zk_znode_count", found.znode_count.to_string()),
-        ("zk_watch_count", found.watch_count.to_string()),
-        ("zk_ephemerals_count", found.ephemerals_count.to_string()),
-        ("zk_approximate_data_size", found.approximate_data_size.to_string()),
-        ("zk_num_alive_connections", found.num_alive_connections.to_string()),
-        ("zk_outstanding_requests", found.outstanding_requests.to_string()),
-        ("zk_global_sessions", found.global_sessions.to_string()),
-        ("zk_fsync_threshold_exceed_count", found.fsync_threshold_exceed_count.to_string()),
-    ];
-    rows.map(|(name, value)| format!("{name}\t{value}")).join("\n")
-}
-
-/// What `dump` prints: the sessions with their ephemeral nodes.
-pub fn dump(view: View<'_>) -> String {
-    let mut text = format!("Global Sessions({}):", view.sessions().count());
-    for (id, session) in view.sessions() {
-        let _ = write!(text, "\n{id:#x}\t{}ms", session.timeout_ms);
-    }
-    let Some(database) = view.database() else { return text };
-    let owners = database.tree.owners();
-    let _ = write!(text, "\nSessions with Ephemerals ({}):", owners.len());
-    for owner in owners {
-        let _ = write!(text, "\n{owner:#x}:");
-        for path in database.tree.ephemerals(owner) {
-            let _ = write!(text, "\n\t{path}");
-        }
-    }
-    text
 }

@@ -2,7 +2,7 @@
 //!
 //! A client says what it wants in requests, and is told what happens in its session on a stream (see
 //! [`session`](super::session)). Both are one connection to the server, so a request that comes before its stream waits
-//! for it, and pings are sent here.
+//! for it, and pings are sent here. The client of an ensemble does both by itself, since it has to notice a silent server.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -10,9 +10,10 @@ use std::sync::Arc;
 
 use ::zookeeper::database::RestoreError;
 use ::zookeeper::request::Reply as Answered;
+use ::zookeeper::server::quorum::{QuorumEvent, Segment, ServerId};
 use ::zookeeper::server::{
     Cause, ConnectionId, Effects as OwnEffects, Input as OwnInput, Message as Answers, Phase, Said,
-    Server as ZooKeeper, ServerConfig,
+    Server as ZooKeeper, ServerConfig, ServerEvent,
 };
 use ::zookeeper::txnlog::EndKind;
 use ::zookeeper::{Code, FileKind, Zxid};
@@ -21,20 +22,22 @@ use ordered::{Map, Set};
 
 use super::command::Ask;
 use super::connection::{Client, Connection, OWN_XID, connect, remembered, said, to_remember};
-use super::event::Event;
+use super::ensemble::{self, machine_of};
+use super::event::{Event, proposal_of};
 use super::layout::LOG_DIR;
-use super::print::{self, Reply};
+use super::print::Reply;
 use super::program::Next;
-use super::session::{Session, Told};
+use super::session::{Session, Told, nanoseconds};
 use super::socket::Socket;
+use super::words;
 use crate::bugs::Toggle;
 use crate::engine::{self, AnswerBody, Memory, Message, Site};
 use crate::machine::{
-    Answer, Blame, Certainty, Effects, Fatal, Input, Process, Proposed, Role, ServerStatus,
+    Answer, Blame, Certainty, Effects, Fatal, Input, Process, Proposed, Role, ServerStatus, Start,
     WatchSaid, Word,
 };
 use crate::rng::Stream;
-use crate::scenario::{MILLISECOND_NS, Node};
+use crate::scenario::{Node, PROGRAMS_MAX};
 use crate::view::SessionClient;
 
 /// The words with which a process ends that was asked to.
@@ -44,6 +47,10 @@ const TERMINATED: &str = "signal: terminated";
 #[derive(Clone, Debug)]
 pub struct Server {
     node: Node,
+    /// Machines of the cluster.
+    nodes: u32,
+    /// The last transaction that a member of an ensemble knows to be committed. Between two roles its tree has more.
+    committed: Zxid,
     zookeeper: ZooKeeper,
     connections: Vec<Connection>,
     /// Those of programs, by stream.
@@ -61,7 +68,8 @@ pub(super) fn start(
     bugs: &Set<Toggle>,
     stream: &mut Stream,
 ) -> engine::Server {
-    let config = site.spec.engine.zookeeper().config(site.spec, site.node);
+    let config =
+        site.spec.engine.zookeeper().config(site.spec, site.node, site.start == Start::Existing);
     let config = ServerConfig {
         forgets_acls: bugs.contains(&super::FORGETS_ACLS.toggle()),
         counts_half_multi: bugs.contains(&super::COUNTS_HALF_MULTI.toggle()),
@@ -70,6 +78,8 @@ pub(super) fn start(
     let zookeeper = ZooKeeper::new(config, stream.draw());
     let server = Server {
         node: site.node,
+        nodes: site.spec.nodes,
+        committed: Zxid::ZERO,
         zookeeper,
         connections: Vec::new(),
         sockets: Map::new(),
@@ -88,10 +98,14 @@ impl Server {
     /// Finds whose session it is.
     pub(super) fn client_of(&self, session: i64) -> Option<SessionClient> {
         Some(match self.owners.get(&session)? {
-            (_, Some(name)) => SessionClient::Named(name.clone()),
+            (0 | PROGRAMS_MAX.., Some(name)) => SessionClient::Named(name.clone()),
             (0, None) => SessionClient::Console,
-            (load, None) => SessionClient::Load(*load),
+            (load, _) => SessionClient::Load(*load),
         })
+    }
+
+    fn is_alone(&self) -> bool {
+        self.nodes == 1
     }
 
     fn connection(&mut self, stream: u64) -> Option<&mut Connection> {
@@ -107,7 +121,8 @@ impl Server {
     ) -> Result<Vec<OwnInput>, Fatal> {
         Ok(match input {
             Input::Boot => vec![OwnInput::Boot],
-            Input::Tick | Input::Timers => self.pings(now_ns),
+            Input::Tick | Input::Timers if self.is_alone() => self.pings(now_ns),
+            Input::Tick | Input::Timers => vec![OwnInput::Timer],
             Input::Synced(ticket) => vec![OwnInput::Synced(ticket)],
             Input::SyncFailed(ticket, error) => vec![OwnInput::SyncFailed(ticket, error)],
             Input::Stop => return Err(Fatal::signal(TERMINATED)),
@@ -122,7 +137,9 @@ impl Server {
                 Vec::new()
             }
             Input::Watch { stream, said } => self.heard(now_ns, stream, said, effects),
-            Input::Message(Message::Zookeeper(never)) => match never {},
+            Input::Message(Message::Zookeeper(super::Message { from, segment, .. })) => {
+                vec![OwnInput::Peer { from: from.0.into(), segment }]
+            }
             Input::Message(_) | Input::Unreachable(_) => Vec::new(),
         })
     }
@@ -130,7 +147,7 @@ impl Server {
     /// As the client's library does, each client says something at least in every third of its timeout.
     fn pings(&mut self, now_ns: u64) -> Vec<OwnInput> {
         let is_due = |one: &&mut Connection| {
-            let third_ns = u64::from(one.timeout_ms.unsigned_abs()) * MILLISECOND_NS / 3;
+            let third_ns = nanoseconds(one.timeout_ms) / 3;
             one.timeout_ms > 0 && now_ns >= one.last_said_ns + third_ns
         };
         let due = self.connections.iter_mut().filter(is_due);
@@ -152,21 +169,20 @@ impl Server {
     ) -> Option<OwnInput> {
         let own = command.zookeeper();
         let client = (client, own.client.clone());
-        if let Some(text) = self.four_letters(&own.ask) {
+        if let Some(text) = words::answer(self.zookeeper.view(), &own.ask) {
             reply(effects, request, None, Reply::Text(text));
             return None;
         }
+        let is_alone = self.is_alone();
         let Some(connection) = self.connections.iter_mut().find(|one| one.client == client) else {
-            self.early.push((client, request, command));
+            if is_alone {
+                self.early.push((client, request, command));
+            } else {
+                lose(effects, request);
+            }
             return None;
         };
         connection.take(now_ns, request, command)
-    }
-
-    /// What a server answers without a session.
-    fn four_letters(&self, ask: &Ask) -> Option<String> {
-        let print = if *ask == Ask::Monitor { print::monitor } else { print::dump };
-        matches!(ask, Ask::Monitor | Ask::Dump).then(|| print(self.zookeeper.view()))
     }
 
     /// What a client says in its session.
@@ -179,13 +195,14 @@ impl Server {
     ) -> Vec<OwnInput> {
         match words {
             // It takes no connection yet. The client tries again, and what it has asked waits for that.
-            WatchSaid::Open { .. } if self.is_booting() => {
-                effects.said.push(Word::WatchEnded(stream, "the server starts".to_owned()));
+            WatchSaid::Open { .. } if self.zookeeper.view().phase() != Phase::Serving => {
+                effects.said.push(Word::WatchEnded(stream, "the server does not serve".to_owned()));
                 Vec::new()
             }
             WatchSaid::Open { watch, from_revision, client } => {
                 let session = watch.zookeeper();
                 let client = (client, session.client.clone());
+                let mut inputs = self.close_earlier(&client);
                 let connection = Connection {
                     stream,
                     client: client.clone(),
@@ -193,13 +210,13 @@ impl Server {
                     asked: Vec::new(),
                     waiting: VecDeque::new(),
                     library: Session::clone(session),
-                    last_xid: 0,
+                    last_xid: session.last_xid,
                     timeout_ms: 0,
                     last_said_ns: now_ns,
                     is_closing: false,
                 };
                 self.connections.push(connection);
-                let mut inputs = vec![said(stream, Said::Connect(connect(session, from_revision)))];
+                inputs.push(said(stream, Said::Connect(connect(session, from_revision))));
                 inputs.extend(
                     remembered(session, from_revision)
                         .map(|request| said(stream, Said::Request { xid: OWN_XID, request })),
@@ -216,13 +233,21 @@ impl Server {
                 self.sockets.get_or_default(stream).sent(call);
                 vec![said(stream, call.said().clone())]
             }
-            WatchSaid::Taken(_) => Vec::new(),
+            WatchSaid::Ping if self.connection(stream).is_some() => vec![said(stream, Said::Ping)],
+            WatchSaid::Ping | WatchSaid::Taken(_) => Vec::new(),
             WatchSaid::Close => {
                 self.sockets.remove(&stream);
                 self.connections.retain(|one| one.stream != stream);
                 vec![said(stream, Said::Close)]
             }
         }
+    }
+
+    /// A client of an ensemble has one connection. The end of its last one may still be on its way.
+    fn close_earlier(&mut self, client: &Client) -> Vec<OwnInput> {
+        let is_member = !self.is_alone();
+        let earlier = self.connections.extract_if(.., |one| is_member && one.client == *client);
+        earlier.map(|one| said(one.stream, Said::Close)).collect()
     }
 
     /// What the server says to a client, and what the client's library says to that.
@@ -236,6 +261,7 @@ impl Server {
         let Some(at) = self.connections.iter().position(|one| one.stream == stream) else {
             return Vec::new();
         };
+        let is_alone = self.is_alone();
         let connection = &mut self.connections[at];
         let mut tell = |library: &mut Session, told: Told| {
             library.take(&told);
@@ -246,8 +272,9 @@ impl Server {
                 (connection.session, connection.timeout_ms) = (session, timeout_ms);
                 let client = connection.client.clone();
                 self.owners.insert(session, client);
-                let alive: Set<i64> = self.zookeeper.view().sessions().map(|(id, _)| id).collect();
-                self.owners.retain(|owned, _| alive.contains(owned));
+                let alive = self.zookeeper.view().database().map(|database| &database.sessions);
+                let is_alive = |owned: &i64| alive.is_some_and(|alive| alive.contains_key(owned));
+                self.owners.retain(|owned, _| *owned == session || is_alive(owned));
                 tell(&mut connection.library, Told::Connected { session, timeout_ms });
             }
             Answers::SessionExpired => {
@@ -255,7 +282,8 @@ impl Server {
                 tell(&mut library, Told::Expired { session });
             }
             Answers::Event(event) => tell(&mut connection.library, Told::Event(event)),
-            Answers::Pong { .. } => {}
+            Answers::Pong { .. } if is_alone => {}
+            Answers::Pong { .. } => tell(&mut connection.library, Told::Pong),
             Answers::Answer { xid, zxid, result } => {
                 return self.answered(stream, xid, zxid, result, now_ns, effects);
             }
@@ -264,7 +292,9 @@ impl Server {
                 if closed.is_closing {
                     tell(&mut closed.library, Told::Closed);
                 } else {
-                    lose(effects, &closed);
+                    let waiting = closed.waiting.iter().map(|(request, _)| *request);
+                    let asked = closed.asked.iter().map(|one| one.request);
+                    asked.chain(waiting).for_each(|request| lose(effects, request));
                     effects.said.push(Word::WatchEnded(stream, "closed by the server".to_owned()));
                 }
             }
@@ -307,13 +337,10 @@ impl Server {
 }
 
 /// The server has closed a connection: nobody will hear an answer on it.
-fn lose(effects: &mut Effects, closed: &Connection) {
-    let waiting = closed.waiting.iter().map(|(request, _)| *request);
-    for request in closed.asked.iter().map(|one| one.request).chain(waiting) {
-        let body = AnswerBody::Unavailable(super::LOSS.to_owned());
-        let answer = Answer { certainty: Certainty::Unknown, revision: None, body };
-        effects.said.push(Word::Reply(request, answer));
-    }
+fn lose(effects: &mut Effects, request: u64) {
+    let body = AnswerBody::Unavailable(super::LOSS.to_owned());
+    let answer = Answer { certainty: Certainty::Unknown, revision: None, body };
+    effects.said.push(Word::Reply(request, answer));
 }
 
 fn reply(effects: &mut Effects, request: u64, zxid: Option<Zxid>, reply: Reply) {
@@ -377,6 +404,7 @@ impl Process for Server {
     ) -> Result<(), Fatal> {
         let mut inputs = VecDeque::from(self.inputs(now_ns, input, effects)?);
         while let Some(input) = inputs.pop_front() {
+            self.note_xid(&input, effects);
             let mut own = OwnEffects::default();
             let result = self.zookeeper.step(now_ns, input, disk, &mut own);
             result.map_err(|own| Fatal {
@@ -385,9 +413,9 @@ impl Process for Server {
                 reason: own.reason,
             })?;
             for event in own.trace {
-                let told = Event::all(event, |connection, xid| self.request_of(connection, xid));
-                effects.trace.extend(told.into_iter().map(engine::ServerEvent::Zookeeper));
+                self.report(event, effects);
             }
+            self.send(own.segments, effects);
             for (ConnectionId(stream), message) in own.messages {
                 if let Some(socket) = self.sockets.get_mut(&stream) {
                     let told =
@@ -404,21 +432,30 @@ impl Process for Server {
     fn status(&self) -> ServerStatus {
         let view = self.zookeeper.view();
         let applied = view.database().map_or(0, |database| database.last_processed.0);
-        let number = |zxid: i64| zxid.cast_unsigned();
+        let number = |zxid: i64| u64::try_from(zxid).unwrap_or(0);
+        let role = match view.peer() {
+            Some(peer) => ensemble::status(peer, self.nodes, self.node),
+            None if self.is_alone() => {
+                ServerStatus { role: Role::Leader, leader: Some(self.node), ..Default::default() }
+            }
+            None => ServerStatus::default(),
+        };
         ServerStatus {
             is_booting: self.is_booting(),
-            role: Role::Leader,
-            leader: Some(self.node),
             last_index: number(view.last_prepared().0),
-            commit: number(applied),
+            commit: number(if self.is_alone() { applied } else { self.committed.0 }),
             applied: number(applied),
             revision: applied,
-            ..ServerStatus::default()
+            ..role
         }
     }
 
     fn is_booting(&self) -> bool {
-        self.zookeeper.view().phase() != Phase::Serving
+        matches!(self.zookeeper.view().phase(), Phase::Off | Phase::Booting)
+    }
+
+    fn due_ns(&self) -> Option<u64> {
+        self.zookeeper.due_ns()
     }
 
     fn member_id(&self) -> u64 {
@@ -430,14 +467,24 @@ impl Process for Server {
     }
 
     fn members(&self) -> Vec<(Node, bool)> {
-        vec![(self.node, true)]
+        let Some(peer) = self.zookeeper.view().peer() else { return vec![(self.node, true)] };
+        let servers = peer.members().servers.iter();
+        servers
+            .filter_map(|(id, one)| Some((machine_of(*id, self.nodes)?, !one.is_observer)))
+            .collect()
     }
 
     fn hear_of(&mut self, _: Node, _: &Message) {}
 
-    /// A transaction has its number from the start.
+    /// On a server alone a transaction has its number from the start.
     fn proposals(&self, entries: Range<u64>) -> Vec<Proposed> {
-        entries.map(|zxid| Proposed { proposal: zxid, index: zxid, term: 0 }).collect()
+        let proposal = |zxid: u64| {
+            let Some(peer) = self.zookeeper.view().peer() else { return Some(zxid) };
+            let header = &peer.transaction(Zxid(zxid.cast_signed()))?.header;
+            Some(proposal_of(header.session, header.cxid))
+        };
+        let proposed = |index| Some(Proposed { proposal: proposal(index)?, index, term: 0 });
+        entries.filter_map(proposed).collect()
     }
 
     fn value(&self, key: &[u8]) -> Option<Vec<u8>> {
@@ -447,6 +494,41 @@ impl Process for Server {
 }
 
 impl Server {
+    /// The client's library runs here, and the client has to know at its next server which numbers it has used.
+    fn note_xid(&self, input: &OwnInput, effects: &mut Effects) {
+        if let OwnInput::Client { connection, said: Said::Request { xid: xid @ 1.., .. } } = input
+            && !self.is_alone()
+            && !self.sockets.contains_key(&connection.0)
+        {
+            let note = engine::WatchAnswer::Zookeeper(Told::Asked { xid: *xid });
+            effects.said.push(Word::Note(connection.0, Arc::new(note)));
+        }
+    }
+
+    fn report(&mut self, event: ServerEvent, effects: &mut Effects) {
+        if let ServerEvent::Quorum(
+            QuorumEvent::Committed(zxid) | QuorumEvent::Established { last: zxid, .. },
+        ) = &event
+        {
+            self.committed = self.committed.max(*zxid);
+        } else if matches!(event, ServerEvent::Quorum(QuorumEvent::UpToDate { .. })) {
+            let database = self.zookeeper.view().database();
+            self.committed = database.map_or(Zxid::ZERO, |database| database.last_processed);
+        }
+        let request_of = |connection, xid| self.request_of(connection, xid);
+        let told = Event::all(event, self.is_alone(), request_of);
+        effects.trace.extend(told.map(engine::ServerEvent::Zookeeper));
+    }
+
+    /// A server that has no machine never answers.
+    fn send(&self, segments: Vec<(ServerId, Segment)>, effects: &mut Effects) {
+        for (to, segment) in segments {
+            if let Some(to) = machine_of(to, self.nodes) {
+                effects.messages.push((to, super::Message { from: self.node, to, segment }.into()));
+            }
+        }
+    }
+
     /// The client's request that the server knows by these numbers.
     fn request_of(&self, connection: ConnectionId, xid: i32) -> Option<u64> {
         let own = self.connections.iter().find(|one| one.stream == connection.0)?;

@@ -239,7 +239,8 @@ fn request(ask: &Ask) -> Option<Request> {
             Request::Write(write(ask)?)
         }
         Ask::Multi(all) => Request::Multi(all.iter().filter_map(write).collect()),
-        Ask::Get(Look { path, watch, .. }) => {
+        Ask::Reconfig(reconfig) => Request::Reconfig(Box::new(reconfig.request())),
+        Ask::Get(Look { path, watch, .. }) | Ask::Config(Look { path, watch, .. }) => {
             Request::Read(Read::GetData { path: path.clone(), watch: *watch })
         }
         Ask::List(Look { path, watch, stat }) => {
@@ -274,6 +275,8 @@ fn request(ask: &Ask) -> Option<Request> {
         | Ask::DeleteQuota(_)
         | Ask::Monitor
         | Ask::Dump
+        | Ask::Summary
+        | Ask::Settings
         | Ask::Connect(_)
         | Ask::Call(_)
         | Ask::Vanish => return None,

@@ -15,7 +15,7 @@ use crate::engine::{self, Change, Heard, Subscription, Telling};
 use crate::scenario::arguments::Arguments;
 use crate::scenario::error::Problem;
 use crate::scenario::word::{Word, Words, quoted};
-use crate::scenario::{MILLISECOND_NS, print_time};
+use crate::scenario::{MILLISECOND_NS, print_time, small};
 
 /// The timeout that a client asks for when nobody says another one.
 const TIMEOUT_MS: i32 = 10_000;
@@ -35,6 +35,8 @@ pub struct Session {
     pub watched: Vec<Watched>,
     /// Scheme and credentials of the client, to be sent again after a break too.
     pub auth: Vec<(String, String)>,
+    /// The number of its last request. In an ensemble numbers go on at the next server, which knows a request by it.
+    pub last_xid: i32,
 }
 
 /// A path that a client watches.
@@ -113,6 +115,7 @@ impl Default for Session {
             id: 0,
             watched: Vec::new(),
             auth: Vec::new(),
+            last_xid: 0,
         }
     }
 }
@@ -120,26 +123,28 @@ impl Default for Session {
 impl Session {
     /// Reads the options of `connect`. Those after the timeout are what a stored run needs of a client.
     pub(super) fn parse(words: &mut Words) -> Result<Session, Problem> {
-        let arguments = Arguments::read(words, &[], &["-t", "--session", "--watched", "--auth"])?;
+        let arguments =
+            Arguments::read(words, &[], &["-t", "--session", "--watched", "--auth", "--xid"])?;
         arguments.at_most(0)?;
         let timeout_ms = arguments.value("-t").map_or(Ok(TIMEOUT_MS), timeout_ms)?;
         let id = |word: &Word| word.number("a session's number").map(u64::cast_signed);
         let id = arguments.value("--session").map_or(Ok(0), id)?;
         let watched = arguments.values("--watched").map(watched).collect::<Result<_, _>>()?;
         let auth = arguments.values("--auth").map(auth).collect::<Result<_, _>>()?;
-        Ok(Session { client: None, timeout_ms, id, watched, auth })
+        let xid = |word: &Word| word.number_in(0, i32::MAX.unsigned_abs().into(), "an xid");
+        let last_xid = small(arguments.value("--xid").map_or(Ok(0), xid)?).cast_signed();
+        Ok(Session { client: None, timeout_ms, id, watched, auth, last_xid })
     }
 
     pub(super) fn print_options(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.timeout_ms != TIMEOUT_MS {
-            write!(
-                f,
-                " -t {}",
-                print_time(u64::from(self.timeout_ms.unsigned_abs()) * MILLISECOND_NS)
-            )?;
+            write!(f, " -t {}", print_time(nanoseconds(self.timeout_ms)))?;
         }
         if self.id != 0 {
             write!(f, " --session {:#x}", self.id)?;
+        }
+        if self.last_xid != 0 {
+            write!(f, " --xid {}", self.last_xid)?;
         }
         self.watched.iter().try_for_each(|Watched { kind, path }| {
             write!(f, " --watched {}", quoted(&format!("{}:{path}", kind.name())))
@@ -167,7 +172,12 @@ impl Session {
             Told::Known { scheme, credentials } => {
                 self.auth.push((scheme.clone(), credentials.clone()));
             }
-            Told::Watching(_) | Told::Expired { .. } | Told::Closed | Told::Frame(_) => {
+            Told::Asked { xid } => self.last_xid = *xid,
+            Told::Watching(_)
+            | Told::Expired { .. }
+            | Told::Closed
+            | Told::Frame(_)
+            | Told::Pong => {
                 return false;
             }
         }
@@ -201,6 +211,10 @@ impl Session {
         let client = self.client.iter().map(|client| format!("as {} ", quoted(client)));
         client.chain([command.to_owned()]).collect()
     }
+}
+
+pub(super) fn nanoseconds(ms: i32) -> u64 {
+    u64::from(ms.unsigned_abs()) * MILLISECOND_NS
 }
 
 fn timeout_ms(word: &Word) -> Result<i32, Problem> {
@@ -254,6 +268,10 @@ impl Subscription for Arc<Session> {
         true
     }
 
+    fn timeout_ns(&self) -> u64 {
+        nanoseconds(self.timeout_ms)
+    }
+
     fn client_name(&self) -> Option<&str> {
         self.client.as_deref()
     }
@@ -268,8 +286,8 @@ impl Subscription for Arc<Session> {
     }
 
     fn typed(&self) -> String {
-        let known = Session { id: 0, watched: Vec::new(), auth: Vec::new(), ..(**self).clone() };
-        known.to_string()
+        let (client, timeout_ms) = (self.client.clone(), self.timeout_ms);
+        Session { client, timeout_ms, ..Session::default() }.to_string()
     }
 
     fn typed_for(&self, answer: &engine::WatchAnswer) -> String {
@@ -288,7 +306,9 @@ impl Subscription for Arc<Session> {
             | Told::Known { .. }
             | Told::Expired { .. }
             | Told::Closed
-            | Told::Frame(_) => self.typed(),
+            | Told::Frame(_)
+            | Told::Pong
+            | Told::Asked { .. } => self.typed(),
         }
     }
 }
@@ -331,6 +351,13 @@ pub enum Told {
     Closed,
     /// Anything, to a program that has a library of its own.
     Frame(Box<Frame>),
+    /// The answer to a ping.
+    Pong,
+    /// The client's own library notes the number of its last request.
+    Asked {
+        /// The number.
+        xid: i32,
+    },
 }
 
 impl Telling for Told {
@@ -343,7 +370,9 @@ impl Telling for Told {
             | Told::NotWatching { .. }
             | Told::Known { .. }
             | Told::Event(_)
-            | Told::Frame(_) => {
+            | Told::Frame(_)
+            | Told::Pong
+            | Told::Asked { .. } => {
                 return Heard::Changes { is_first: false, up_to: None };
             }
         };
@@ -362,12 +391,19 @@ impl Telling for Told {
                 let events: Vec<String> = self.events().iter().map(|event| event.print()).collect();
                 events.join("\n")
             }
-            Told::Watching(_) | Told::Known { .. } => String::new(),
+            Told::Watching(_) | Told::Known { .. } | Told::Pong | Told::Asked { .. } => {
+                String::new()
+            }
         })
     }
 
     fn request(&self) -> Option<String> {
         if let Told::Frame(frame) = self { frame.request() } else { None }
+    }
+
+    fn timeout_ns(&self) -> Option<u64> {
+        let Told::Connected { timeout_ms, .. } = self else { return None };
+        Some(nanoseconds(*timeout_ms))
     }
 
     fn events(&self) -> Vec<engine::WatchEvent> {
@@ -381,7 +417,9 @@ impl Telling for Told {
             | Told::Watching(_)
             | Told::Known { .. }
             | Told::Expired { .. }
-            | Told::Closed => Vec::new(),
+            | Told::Closed
+            | Told::Pong
+            | Told::Asked { .. } => Vec::new(),
             Told::Frame(frame) => frame.event().into_iter().collect(),
         }
     }

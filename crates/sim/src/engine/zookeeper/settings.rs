@@ -1,14 +1,20 @@
 //! The settings of the `cluster` line that only ZooKeeper has.
 
 use ::zookeeper::server::ServerConfig;
+use ::zookeeper::server::quorum::{EnsembleConfig, Members};
 
+use super::ensemble::member;
 use crate::engine::Flags;
 use crate::scenario::error::Problem;
 use crate::scenario::word::Word;
-use crate::scenario::{ClusterSpec, MILLISECOND_NS, Node, print_size, print_time, yes_or_no};
+use crate::scenario::{
+    ClusterSpec, MILLISECOND_NS, Node, SECOND_NS, print_size, print_time, small,
+    time_or_milliseconds, yes_or_no,
+};
 
 /// As in `zoo.cfg`; what is missing there is as in its default.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a setting of the original")]
 pub struct Settings {
     /// `snapCount`: transactions between two snapshots, at most.
     pub snapshot_count: u64,
@@ -24,6 +30,20 @@ pub struct Settings {
     pub syncs_snapshots: bool,
     /// `enforceQuota`: whether hard limits refuse writes.
     pub enforces_quota: bool,
+    /// `skipACL`: whether everybody may do everything.
+    pub skips_acl: bool,
+    /// How many servers are observers: the last ones.
+    pub observers: u32,
+    /// `initLimit`: ticks for each wait of discovery and synchronisation.
+    pub init_limit: u32,
+    /// `syncLimit`: ticks of silence after which leader and learner give each other up.
+    pub sync_limit: u32,
+    /// `cnxTimeout`: how long a dial to an election port may take.
+    pub dial_timeout_ns: u64,
+    /// `commitLogCount`: committed transactions that stay in memory for learners.
+    pub commit_log_count: u32,
+    /// `reconfigEnabled`.
+    pub is_reconfig_enabled: bool,
 }
 
 impl Default for Settings {
@@ -36,14 +56,27 @@ impl Default for Settings {
             force_sync: true,
             syncs_snapshots: true,
             enforces_quota: false,
+            skips_acl: false,
+            observers: 0,
+            init_limit: 10,
+            sync_limit: 5,
+            dial_timeout_ns: 5 * SECOND_NS,
+            commit_log_count: 500,
+            is_reconfig_enabled: false,
         }
     }
 }
 
 pub(super) const KEYS: &[&str] = &[
     "nodes",
+    "members",
     "seed",
+    "observers",
     "tick",
+    "tickTime",
+    "initLimit",
+    "syncLimit",
+    "cnxTimeout",
     "latency",
     "sync",
     "snapCount",
@@ -53,11 +86,21 @@ pub(super) const KEYS: &[&str] = &[
     "forceSync",
     "syncSnapshots",
     "enforceQuota",
+    "commitLogCount",
+    "reconfigEnabled",
+    "skipACL",
 ];
 
-pub(super) const USAGE: &str = "cluster zookeeper nodes=1 [seed=N] [tick=T] [latency=T|T..T] [sync=T|T..T] \
+pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N] [observers=N] [tickTime=T] \
+                                [initLimit=N] [syncLimit=N] [cnxTimeout=T] [latency=T|T..T] [sync=T|T..T] \
                                 [snapCount=N] [preAllocSize=SIZE] [minSessionTimeout=T] [maxSessionTimeout=T] \
-                                [forceSync=true|false] [syncSnapshots=true|false] [enforceQuota=true|false]";
+                                [forceSync=true|false] [syncSnapshots=true|false] [enforceQuota=true|false] \
+                                [commitLogCount=N] [reconfigEnabled=true|false] [skipACL=true|false]";
+
+/// Every server of an election talks to every other one, and real ensembles seldom have more than seven voters.
+pub(super) const NODES_MAX: u32 = 25;
+const LIMIT_TICKS_MAX: u64 = 1_000;
+const COMMIT_LOG_COUNT_MAX: u64 = 100_000;
 
 /// Snapshots must be at least so far apart: the original refuses less than two.
 const SNAPSHOT_COUNT_MIN: u64 = 2;
@@ -65,8 +108,7 @@ const SNAPSHOT_COUNT_MAX: u64 = 1 << 40;
 
 impl Settings {
     /// What the server on a machine is told.
-    pub(super) fn config(&self, spec: &ClusterSpec, node: Node) -> ServerConfig {
-        let ms = |ns: u64| i32::try_from(ns / MILLISECOND_NS).unwrap_or(i32::MAX);
+    pub(super) fn config(&self, spec: &ClusterSpec, node: Node, rejoins: bool) -> ServerConfig {
         ServerConfig {
             data_dir: super::layout::DATA_DIR.to_owned(),
             server_id: u8::try_from(node.0).unwrap_or(u8::MAX),
@@ -78,8 +120,39 @@ impl Settings {
             syncs_snapshots: self.syncs_snapshots,
             force_sync: self.force_sync,
             enforces_quota: self.enforces_quota,
+            skips_acl: self.skips_acl,
+            ensemble: (spec.nodes > 1).then(|| self.ensemble(spec, node, rejoins)),
             ..ServerConfig::default()
         }
+    }
+
+    /// A spare machine lists the founders and itself, as a server does that is going to be added.
+    fn ensemble(&self, spec: &ClusterSpec, own: Node, rejoins: bool) -> EnsembleConfig {
+        let listed = (1..=spec.founders()).map(Node).chain([own]);
+        let line = |node: Node| (node.0.into(), member(node, node.0 + self.observers > spec.nodes));
+        let members = Members { servers: listed.map(line).collect(), ..Members::default() };
+        EnsembleConfig {
+            init_limit: self.init_limit.cast_signed(),
+            sync_limit: self.sync_limit.cast_signed(),
+            dial_timeout_ms: ms(self.dial_timeout_ns).into(),
+            is_reconfig_enabled: self.is_reconfig_enabled,
+            commit_log_count: self.commit_log_count as usize,
+            rejoins,
+            ..EnsembleConfig::new(members)
+        }
+    }
+}
+
+fn ms(ns: u64) -> i32 {
+    i32::try_from(ns / MILLISECOND_NS).unwrap_or(i32::MAX)
+}
+
+/// `zoo.cfg` has `yes` and `no` for some settings.
+fn switch(word: &Word) -> Result<bool, Problem> {
+    match word.text.as_str() {
+        "yes" => Ok(true),
+        "no" => Ok(false),
+        _ => yes_or_no(word),
     }
 }
 
@@ -93,17 +166,37 @@ impl Flags for Settings {
             }
             "preAllocSize" => self.preallocation_bytes = value.size_in(4_000, 1 << 30)?,
             "minSessionTimeout" => {
-                self.session_timeout_min_ns = Some(value.time_from(MILLISECOND_NS)?);
+                self.session_timeout_min_ns = Some(time_or_milliseconds(value)?);
             }
             "maxSessionTimeout" => {
-                self.session_timeout_max_ns = Some(value.time_from(MILLISECOND_NS)?);
+                self.session_timeout_max_ns = Some(time_or_milliseconds(value)?);
             }
-            "forceSync" => self.force_sync = yes_or_no(value)?,
+            "forceSync" => self.force_sync = switch(value)?,
             "syncSnapshots" => self.syncs_snapshots = yes_or_no(value)?,
             "enforceQuota" => self.enforces_quota = yes_or_no(value)?,
+            "skipACL" => self.skips_acl = switch(value)?,
+            "observers" => {
+                self.observers = small(value.number_in(0, NODES_MAX.into(), "a number")?)
+            }
+            "initLimit" => self.init_limit = small(value.number_in(1, LIMIT_TICKS_MAX, "ticks")?),
+            "syncLimit" => self.sync_limit = small(value.number_in(1, LIMIT_TICKS_MAX, "ticks")?),
+            "cnxTimeout" => self.dial_timeout_ns = time_or_milliseconds(value)?,
+            "commitLogCount" => {
+                let what = "a number of transactions";
+                self.commit_log_count = small(value.number_in(1, COMMIT_LOG_COUNT_MAX, what)?);
+            }
+            "reconfigEnabled" => self.is_reconfig_enabled = yes_or_no(value)?,
             _ => return Ok(false),
         }
         Ok(true)
+    }
+
+    fn check(&self, nodes: u32, column: u32) -> Result<(), Problem> {
+        if self.observers < nodes {
+            return Ok(());
+        }
+        let what = format!("observers={} leaves no voter among nodes={nodes}", self.observers);
+        Err(Problem::new(column, what, "fewer observers than nodes"))
     }
 
     fn printed(&self) -> Vec<(&'static str, String)> {
@@ -116,6 +209,13 @@ impl Flags for Settings {
             ("forceSync", self.force_sync.to_string()),
             ("syncSnapshots", self.syncs_snapshots.to_string()),
             ("enforceQuota", self.enforces_quota.to_string()),
+            ("skipACL", self.skips_acl.to_string()),
+            ("observers", self.observers.to_string()),
+            ("initLimit", self.init_limit.to_string()),
+            ("syncLimit", self.sync_limit.to_string()),
+            ("cnxTimeout", print_time(self.dial_timeout_ns)),
+            ("commitLogCount", self.commit_log_count.to_string()),
+            ("reconfigEnabled", self.is_reconfig_enabled.to_string()),
         ]
     }
 

@@ -94,6 +94,8 @@ fn is_one_request(ask: &Ask) -> bool {
         | Ask::AddAuth { .. }
         | Ask::Monitor
         | Ask::Dump
+        | Ask::Summary
+        | Ask::Settings
         | Ask::Connect(_)
         | Ask::Call(_)
         | Ask::Vanish => false,
@@ -112,6 +114,8 @@ fn is_one_request(ask: &Ask) -> bool {
         | Ask::RemoveWatches(_)
         | Ask::Ephemerals(_)
         | Ask::Count(_)
+        | Ask::Config(_)
+        | Ask::Reconfig(_)
         | Ask::Close => true,
     }
 }

@@ -70,7 +70,18 @@ impl fmt::Display for Ask {
             | Ask::DeleteQuota(path) => print_words(f, [path.as_str()]),
             Ask::Call(frame) => call::print(frame, f),
             Ask::Connect(session) => session.print_options(f),
-            Ask::WhoAmI | Ask::Monitor | Ask::Dump | Ask::Close | Ask::Vanish => Ok(()),
+            Ask::Config(look) => {
+                flag(f, "-s", look.stat)?;
+                flag(f, "-w", look.watch)
+            }
+            Ask::Reconfig(reconfig) => reconfig.fmt(f),
+            Ask::WhoAmI
+            | Ask::Monitor
+            | Ask::Dump
+            | Ask::Summary
+            | Ask::Settings
+            | Ask::Close
+            | Ask::Vanish => Ok(()),
         }
     }
 }

@@ -4,6 +4,7 @@
 //! one of its own.
 
 mod call;
+mod ensemble;
 mod line;
 mod nodes;
 mod others;
@@ -15,6 +16,7 @@ use std::sync::Arc;
 use ::zookeeper::Acl;
 use ::zookeeper::wire::Call;
 
+pub use ensemble::Reconfig;
 pub use quota::Limit;
 
 use super::session::Session;
@@ -23,7 +25,7 @@ use crate::scenario::arguments::Arguments;
 use crate::scenario::error::Problem;
 use crate::scenario::verb::Verb;
 use crate::scenario::word::{Word, Words};
-use crate::scenario::{Action, ClientAction};
+use crate::scenario::{Action, ClientAction, Node};
 
 /// A command and whose it is.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -132,6 +134,14 @@ pub enum Ask {
     Monitor,
     /// `dump`
     Dump,
+    /// `srvr`
+    Summary,
+    /// `conf`
+    Settings,
+    /// `config`
+    Config(Look),
+    /// `reconfig`
+    Reconfig(Reconfig),
     /// `connect`
     Connect(Session),
     /// `close`
@@ -174,7 +184,7 @@ pub struct Look {
 
 /// The families of commands, in the order in which `help` lists them.
 pub(super) const FAMILIES: &[&[Verb]] =
-    &[nodes::VERBS, others::VERBS, quota::VERBS, session::VERBS, call::VERBS];
+    &[nodes::VERBS, others::VERBS, quota::VERBS, ensemble::VERBS, session::VERBS, call::VERBS];
 
 type Parse = fn(&mut Words) -> Result<Ask, Problem>;
 
@@ -216,10 +226,10 @@ impl From<Command> for engine::Command {
 }
 
 /// What a load writes: its keys are paths, whose nodes may be new.
-pub(super) fn write(key: String, data: String) -> engine::Command {
+pub(super) fn write(key: String, data: String, session: Option<Node>) -> engine::Command {
     let path = if key.starts_with('/') { key } else { format!("/{key}") };
     let ask = Ask::Set { path, data, version: -1, stat: false, creates: true };
-    Command { client: None, ask }.into()
+    Command { client: session.map(|node| node.to_string()), ask }.into()
 }
 
 impl Command {
@@ -245,7 +255,7 @@ impl Request for Command {
 
     fn session(&self) -> Option<engine::Watch> {
         let needs_none =
-            matches!(self.ask, Ask::Connect(_) | Ask::Monitor | Ask::Dump | Ask::Call(_));
+            matches!(self.ask, Ask::Connect(_) | Ask::Call(_)) || self.ask.is_word();
         (!needs_none).then(|| self.own_session().into())
     }
 
@@ -281,9 +291,7 @@ impl Request for Command {
                 | Ask::Sync(_)
                 | Ask::AddWatch { .. }
                 | Ask::RemoveWatches(_)
-                | Ask::Monitor
-                | Ask::Dump
-        );
+        ) || self.ask.is_word();
         RequestKind::of(is_act, self.is_read())
     }
 
@@ -297,6 +305,11 @@ impl Request for Command {
 }
 
 impl Ask {
+    /// Whether it is a four-letter word, which needs no session.
+    fn is_word(&self) -> bool {
+        matches!(self, Ask::Monitor | Ask::Dump | Ask::Summary | Ask::Settings)
+    }
+
     /// Whether another client could see what it does.
     pub(super) fn is_write(&self) -> bool {
         match self {
@@ -316,6 +329,9 @@ impl Ask {
             | Ask::ListQuota(_)
             | Ask::Monitor
             | Ask::Dump
+            | Ask::Summary
+            | Ask::Settings
+            | Ask::Config(_)
             | Ask::Connect(_)
             | Ask::Vanish => false,
             Ask::Create(_)
@@ -326,6 +342,7 @@ impl Ask {
             | Ask::SetAcl { .. }
             | Ask::SetQuota { .. }
             | Ask::DeleteQuota(_)
+            | Ask::Reconfig(_)
             | Ask::Call(_)
             | Ask::Close => true,
         }
@@ -339,7 +356,9 @@ impl Ask {
             | Ask::List(look)
             | Ask::ListAll(look)
             | Ask::Stat(look)
+            | Ask::Config(look)
             | Ask::GetAcl(look) => Some(&look.path),
+            Ask::Reconfig(_) => Some(::zookeeper::tree::CONFIG),
             Ask::Set { path, .. }
             | Ask::Delete { path, .. }
             | Ask::DeleteAll(path)
@@ -358,6 +377,8 @@ impl Ask {
             | Ask::WhoAmI
             | Ask::Monitor
             | Ask::Dump
+            | Ask::Summary
+            | Ask::Settings
             | Ask::Connect(_)
             | Ask::Close
             | Ask::Call(_)
@@ -390,6 +411,10 @@ impl Ask {
             Ask::DeleteQuota(_) => "delquota",
             Ask::Monitor => "mntr",
             Ask::Dump => "dump",
+            Ask::Summary => "srvr",
+            Ask::Settings => "conf",
+            Ask::Config(_) => "config",
+            Ask::Reconfig(_) => "reconfig",
             Ask::Connect(_) => "connect",
             Ask::Close => "close",
             Ask::Vanish => "vanish",

@@ -93,6 +93,22 @@ pub(super) const VERBS: &[Verb] = &[
         parse: |words, _| client(words, |_| Ok(Ask::Monitor)),
     },
     Verb {
+        name: "srvr",
+        group: Group::Client,
+        usage: "srvr",
+        help: "the server's role and last zxid",
+        example: "srvr",
+        parse: |words, _| client(words, |_| Ok(Ask::Summary)),
+    },
+    Verb {
+        name: "conf",
+        group: Group::Client,
+        usage: "conf",
+        help: "the server's settings",
+        example: "conf",
+        parse: |words, _| client(words, |_| Ok(Ask::Settings)),
+    },
+    Verb {
         name: "dump",
         group: Group::Client,
         usage: "dump",

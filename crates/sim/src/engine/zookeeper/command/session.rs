@@ -37,7 +37,7 @@ pub(super) const VERBS: &[Verb] = &[
     Verb {
         name: "as",
         group: Group::Client,
-        usage: "as NAME COMMAND",
+        usage: "as NAME [on SERVER] COMMAND",
         help: "another client asks, in a session of its own",
         example: "as worker create -e /workers/b ready",
         parse: other_client,
@@ -46,6 +46,7 @@ pub(super) const VERBS: &[Verb] = &[
 
 fn other_client(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let name = words.expect("a name for the client")?;
+    let on = words.take_if("on").then(|| words.one_target(context)).transpose()?;
     let expected = "a client command such as `create` or `get`";
     let verb = words.expect(expected)?;
     let known = || super::FAMILIES.iter().copied().flatten().filter(|known| known.name != "as");
@@ -54,7 +55,7 @@ fn other_client(words: &mut Words, context: Context) -> Result<Action, Problem> 
             .suggest(&verb.text, known().map(|known| known.name))
     })?;
     let action = (found.parse)(words, context)?;
-    let Action::Client(ClientAction { on, command: engine::Command::Zookeeper(command) }) = action
+    let Action::Client(ClientAction { command: engine::Command::Zookeeper(command), .. }) = action
     else {
         return Ok(action);
     };

@@ -1,0 +1,175 @@
+//! Sessions that move between the servers of an ensemble: the timers of a connection, and the requests that wait for one.
+//!
+//! The rules are in `world/session.rs`.
+
+use std::sync::Arc;
+
+use super::{Clients, Operation, Stage, Watcher};
+use crate::engine::{Command, Watch, WatchAnswer};
+use crate::scenario::{Node, SECOND_NS};
+
+/// A server has at least this long to accept a session, however many there are.
+const CONNECT_NS_MIN: u64 = SECOND_NS;
+
+/// What a client knows of the time on its connection.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Timing {
+    /// The timeout of the session, once the server has accepted it.
+    pub(super) timeout_ns: Option<u64>,
+    pub(super) sent_ns: u64,
+    pub(super) heard_ns: u64,
+    /// When it looks at the time next.
+    pub(super) looks_ns: u64,
+}
+
+/// What a client does when it has looked at the time.
+pub(crate) enum Duty {
+    Nothing,
+    Ping,
+    GiveUp,
+}
+
+impl Timing {
+    /// A connection begins.
+    pub(super) fn new(now_ns: u64) -> Timing {
+        Timing { sent_ns: now_ns, heard_ns: now_ns, ..Timing::default() }
+    }
+}
+
+impl Watcher {
+    /// Whether a server has accepted its session, and the connection is still there.
+    pub fn is_connected(&self) -> bool {
+        self.stream.is_some() && self.timing.timeout_ns.is_some()
+    }
+
+    /// When the server has been silent for too long. As in ZooKeeper's Java client, the time of a session is shared
+    /// among the servers that may have to be tried.
+    fn gives_up_ns(&self, servers: u32) -> u64 {
+        let connect_ns = || (self.watch.timeout_ns() / u64::from(servers)).max(CONNECT_NS_MIN);
+        let read_ns = self.timing.timeout_ns.map(|timeout_ns| timeout_ns * 2 / 3);
+        self.timing.heard_ns + read_ns.unwrap_or_else(connect_ns)
+    }
+
+    fn pings_ns(&self) -> u64 {
+        let Timing { timeout_ns, sent_ns, .. } = self.timing;
+        timeout_ns.map_or(u64::MAX, |timeout_ns| sent_ns + timeout_ns / 3)
+    }
+}
+
+impl Clients {
+    /// The watcher that is a client's session.
+    pub(crate) fn session_of(&self, client: u32, session: &Watch) -> Option<&Watcher> {
+        self.watchers.values().rev().find(|one| one.is_in(client, Some(session)))
+    }
+
+    /// Begins an operation that waits in its client.
+    pub(crate) fn begin_in_session(
+        &mut self,
+        now_ns: u64,
+        (watcher, action): (u64, u64),
+        named: Option<Node>,
+        command: Arc<Command>,
+    ) -> &mut Operation {
+        let Watcher { client, node, .. } = self.watchers[&watcher];
+        let stage = Stage::Waiting { is_named: named.is_some() };
+        let operation = self.enter(now_ns, (client, action), named.unwrap_or(node), command, stage);
+        operation.session = Some(watcher);
+        operation
+    }
+
+    /// The operations of a session, oldest first.
+    pub(crate) fn of_session(&self, watcher: u64) -> impl Iterator<Item = &Operation> {
+        self.pending.values().filter(move |one| one.session == Some(watcher))
+    }
+
+    /// An operation leaves on the connection of its session.
+    pub(crate) fn send_in_session(
+        &mut self,
+        now_ns: u64,
+        watcher: u64,
+        request: u64,
+    ) -> &Operation {
+        let (node, arrives_ns) = self.send_on_connection(now_ns, watcher);
+        let operation = self.pending.get_mut(&request).expect("it has waited");
+        (operation.node, operation.stage) = (node, Stage::Asking { arrives_ns });
+        operation
+    }
+
+    /// Gives the server of a session, and when what its client sends now arrives there.
+    fn send_on_connection(&mut self, now_ns: u64, watcher: u64) -> (Node, u64) {
+        let one = self.watchers.get_mut(&watcher).expect("watchers are never removed");
+        one.timing.sent_ns = now_ns;
+        let (client, node) = (one.client, one.node);
+        (node, self.connection_arrival(now_ns, client, node))
+    }
+
+    /// Something has arrived on a connection. Gives whether the server has accepted the session with it.
+    pub(crate) fn heard_in_session(
+        &mut self,
+        now_ns: u64,
+        watcher: u64,
+        answer: Option<&WatchAnswer>,
+    ) -> bool {
+        let Some(one) = self.watchers.get_mut(&watcher) else { return false };
+        let timeout_ns = answer.and_then(|answer| answer.timeout_ns());
+        one.timing.heard_ns = now_ns;
+        one.timing.timeout_ns = timeout_ns.or(one.timing.timeout_ns);
+        timeout_ns.is_some()
+    }
+
+    /// A client's library takes a note for its next connection.
+    pub(crate) fn note(&mut self, stream: u64, note: &WatchAnswer) {
+        if let Some(one) = self.listening_mut(stream)
+            && let Some(watch) = one.watch.after(note)
+        {
+            one.watch = watch;
+        }
+    }
+
+    /// Decides when a client looks at the time next, if it has a connection.
+    pub(crate) fn plan_look(&mut self, now_ns: u64, watcher: u64) -> Option<u64> {
+        let one = self.watchers.get_mut(&watcher).filter(|one| one.stream.is_some())?;
+        one.timing.looks_ns = one.gives_up_ns(self.nodes).min(one.pings_ns()).max(now_ns + 1);
+        Some(one.timing.looks_ns)
+    }
+
+    /// A client looks at the time; `None` if it has planned another look since.
+    pub(crate) fn look(&mut self, now_ns: u64, watcher: u64) -> Option<Duty> {
+        let is_due = |one: &&Watcher| one.stream.is_some() && one.timing.looks_ns == now_ns;
+        let one = self.watchers.get(&watcher).filter(is_due)?;
+        Some(if now_ns >= one.gives_up_ns(self.nodes) {
+            Duty::GiveUp
+        } else if now_ns >= one.pings_ns() {
+            self.send_on_connection(now_ns, watcher);
+            Duty::Ping
+        } else {
+            Duty::Nothing
+        })
+    }
+
+    /// A session has no connection any more, and tries this server next.
+    pub(crate) fn turn_to(&mut self, watcher: u64, node: Node) {
+        let Some(one) = self.watchers.get_mut(&watcher) else { return };
+        one.node = node;
+        if let Some(stream) = one.stream.take() {
+            self.stream_free_ns.remove(&stream);
+        }
+    }
+
+    /// The server after this one in every client's list.
+    pub(crate) fn server_after(&self, node: Node) -> Node {
+        Node(node.0 % self.nodes + 1)
+    }
+}
+
+impl Operation {
+    /// Whether it has not left its client yet.
+    pub fn is_waiting(&self) -> bool {
+        matches!(self.stage, Stage::Waiting { .. })
+    }
+
+    /// The server for which it waits, if its line names one.
+    pub(crate) fn waits_for(&self) -> Option<Node> {
+        matches!(self.stage, Stage::Waiting { is_named: true }).then_some(self.node)
+    }
+}

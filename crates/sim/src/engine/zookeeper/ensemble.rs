@@ -1,0 +1,125 @@
+//! An ensemble as the world sees it: its configuration, what its members report, and what scenarios expect of it.
+
+use ::zookeeper::Zxid;
+use ::zookeeper::database::Database;
+use ::zookeeper::server::quorum::{Member, PeerState, PeerView, ServerId, ZabState};
+use ::zookeeper::server::{Phase, View};
+use ::zookeeper::tree::CONFIG;
+
+use crate::machine::{Machine, Role, ServerStatus};
+use crate::scenario::{Expected, Node};
+
+/// The address of a machine's server.
+pub(super) fn member(node: Node, is_observer: bool) -> Member {
+    Member {
+        host: node.to_string(),
+        quorum_port: 2888,
+        election_port: 3888,
+        is_observer,
+        client_address: Some(format!("0.0.0.0:{CLIENT_PORT}")),
+    }
+}
+
+/// Where every server listens for clients.
+pub(super) const CLIENT_PORT: u16 = 2181;
+
+/// The machine of a server. A reconfiguration may name one that has none.
+pub(super) fn machine_of(id: ServerId, nodes: u32) -> Option<Node> {
+    u32::try_from(id).ok().filter(|number| (1..=nodes).contains(number)).map(Node)
+}
+
+/// Who has won an election leads only once a quorum has its history: before that it commits nothing, and it may never
+/// get there. So it is a candidate until then.
+pub(super) fn status(peer: PeerView<'_>, nodes: u32, own: Node) -> ServerStatus {
+    let role = match peer.state() {
+        PeerState::Leading if peer.zab_state() == ZabState::Broadcast => Role::Leader,
+        PeerState::Looking | PeerState::Leading => Role::Candidate,
+        PeerState::Following | PeerState::Observing => Role::Follower,
+    };
+    ServerStatus {
+        role,
+        is_learner: !peer.members().is_voter(own.0.into()),
+        term: u64::try_from(peer.current_epoch()).unwrap_or(0),
+        leader: peer.leader().and_then(|id| machine_of(id, nodes)),
+        vote: machine_of(peer.vote().leader, nodes),
+        last_index: u64::try_from(peer.last_logged().0).unwrap_or(0),
+        ..ServerStatus::default()
+    }
+}
+
+/// Whether one of the things is true that only an ensemble has; if not, what is the case instead.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the world finds out the rest")]
+pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), String> {
+    let running = || machines.iter().filter_map(|one| Some((one.node(), view(one)?)));
+    match expected {
+        Expected::Synced { node, by } => find_synced(*node, view(&machines[node.index()]), by),
+        Expected::Epoch(wanted) => {
+            let peers = running().filter_map(|(_, view)| serving(view));
+            let leaders = peers.filter(|peer| peer.state() == PeerState::Leading);
+            match leaders.map(PeerView::current_epoch).max() {
+                Some(found) if found == wanted.cast_signed() => Ok(()),
+                Some(found) => Err(format!("the epoch is {found}")),
+                None => Err("nobody leads".to_owned()),
+            }
+        }
+        _ => find_same_tree(&running().collect::<Vec<_>>()),
+    }
+}
+
+fn view(machine: &Machine) -> Option<View<'_>> {
+    Some(machine.server()?.zookeeper().server().view())
+}
+
+fn serving(view: View<'_>) -> Option<PeerView<'_>> {
+    view.peer().filter(|_| view.phase() == Phase::Serving)
+}
+
+fn find_synced(node: Node, view: Option<View<'_>>, by: &str) -> Result<(), String> {
+    let view = view.ok_or_else(|| format!("{node} does not run"))?;
+    let peer = serving(view).ok_or_else(|| format!("{node} does not serve clients"))?;
+    match peer.last_sync() {
+        Some(kind) if kind.name().eq_ignore_ascii_case(by) => Ok(()),
+        Some(kind) => Err(format!("{node} was synchronised by {}", kind.name())),
+        None => Err(format!("{node} leads")),
+    }
+}
+
+fn find_same_tree(running: &[(Node, View<'_>)]) -> Result<(), String> {
+    let states = running.iter().map(|(node, view)| {
+        let database = view.database().ok_or_else(|| format!("{node} still reads its disk"))?;
+        Ok((*node, position(*view, database), database))
+    });
+    let states = states.collect::<Result<Vec<_>, String>>()?;
+    let (first, at, database) = *states.first().ok_or("no server is up")?;
+    if let Some((node, other, _)) = states.iter().find(|(_, other, _)| *other != at) {
+        return Err(format!("{first} is at {at}, {node} at {other}"));
+    }
+    states[1..].iter().try_for_each(|(node, _, other)| match difference(database, other) {
+        Some(what) => Err(format!("{first} and {node} differ in {what} at {at}")),
+        None => Ok(()),
+    })
+}
+
+/// The zxid of a tree. In an epoch without a transaction the leader is at its start, and a learner at the end of the one
+/// before: that is the same state.
+fn position(view: View<'_>, database: &Database) -> Zxid {
+    let start = serving(view).map_or(0, |peer| peer.current_epoch() << 32);
+    database.last_processed.max(Zxid(start))
+}
+
+/// The first path at which two trees differ. Each server sets the node of the configuration by itself.
+fn difference(one: &Database, other: &Database) -> Option<String> {
+    let [mut ours, mut theirs] = [&one.tree, &other.tree].map(|tree| {
+        let nodes = tree.nodes().filter(|(path, _)| *path != CONFIG);
+        nodes.map(|(path, node)| (path, &node.data, node.stat, tree.acl(node)))
+    });
+    loop {
+        let pair = [ours.next(), theirs.next()];
+        let Some(path) = pair.iter().flatten().map(|(path, ..)| *path).min() else {
+            return (one.sessions != other.sessions).then(|| "their sessions".to_owned());
+        };
+        if pair[0] != pair[1] {
+            return Some(if path.is_empty() { "/" } else { path }.to_owned());
+        }
+    }
+}

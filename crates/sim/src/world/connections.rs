@@ -1,0 +1,91 @@
+//! Segments of connections between servers: sent, arriving, and what ends a connection.
+//!
+//! The servers dial, accept and close by themselves. The world adds what their operating systems do: it closes the
+//! connections of a process that ends, and rejects what comes for a process that does not run.
+
+use super::World;
+use crate::engine::{Ending, Flag, Message};
+use crate::machine::Input;
+use crate::network::{Flight, HELD_NS, LossReason, Sending};
+use crate::scenario::Node;
+use crate::trace::TraceEvent;
+
+impl World {
+    pub(super) fn send_segment(&mut self, from: Node, to: Node, message: &Message) {
+        let has_power = |node: Node| self.machines[node.index()].has_power();
+        match self.network.send_segment(self.now_ns, (from, to), message, &has_power) {
+            Some(Sending::Flies { first, .. }) => {
+                self.sent(from, to, message.clone(), first);
+                let is_end = message.segment().is_some_and(|one| one.flag == Flag::End);
+                if is_end && first.arrives_ns == HELD_NS {
+                    self.settle_connections();
+                }
+            }
+            Some(Sending::Lost(reason)) => {
+                self.note_lost(0, from, to, reason);
+                self.break_connection(from, to, message, reason);
+            }
+            None => {}
+        }
+    }
+
+    pub(super) fn segment_arrives(&mut self, flight: u64, arrived: Flight) {
+        self.network.segment_arrived(&arrived);
+        let Flight { from, to, message, .. } = arrived;
+        if self.machine(to).is_up() {
+            self.tell(TraceEvent::Delivered { flight, from, to });
+            self.machine_mut(to).hear_of(from, &message);
+            self.feed(to, Input::Message(message.clone()));
+            self.checks.received(from, to, &message);
+        } else {
+            self.note_lost(flight, from, to, LossReason::ReceiverDown);
+            if let Some(rejection) = message.ending(Ending::Rejection, to) {
+                self.send_segment(to, from, &rejection);
+            }
+        }
+    }
+
+    /// All that is on the connection of a message is lost, and both ends are notified.
+    pub(super) fn break_connection(
+        &mut self,
+        one: Node,
+        other: Node,
+        message: &Message,
+        reason: LossReason,
+    ) {
+        let lost = message.segment().and_then(|segment| self.network.empty(segment.connection));
+        let Some(lost) = lost else { return };
+        for (number, flight) in lost {
+            self.note_lost(number, flight.from, flight.to, reason);
+        }
+        for (from, to) in [(one, other), (other, one)] {
+            let Some(reset) = message.ending(Ending::Reset, from) else { continue };
+            let departed = self.network.put_on(self.now_ns, (from, to), reset.clone(), 0);
+            self.sent(from, to, reset, departed);
+        }
+        self.settle_connections();
+    }
+
+    /// A process has ended, and its machine closes what it had open.
+    pub(super) fn close_connections(&mut self, node: Node) {
+        for (peer, dial) in self.network.open_at(node) {
+            if let Some(close) = dial.ending(Ending::Close, node) {
+                self.send_segment(node, peer, &close);
+            }
+        }
+    }
+
+    /// After anything that may keep segments back or let them go.
+    pub(super) fn settle_connections(&mut self) {
+        let has_power = |node: Node| self.machines[node.index()].has_power();
+        let settled = self.network.settle(self.now_ns, &has_power);
+        for (number, Flight { from, to, .. }) in settled.lost {
+            let is_cut = self.network.is_cut(from, to);
+            let reason = if is_cut { LossReason::Partition } else { LossReason::ReceiverDown };
+            self.note_lost(number, from, to, reason);
+        }
+        for departed in settled.departed {
+            self.depart(departed);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! Sessions that move between the servers of an ensemble, as ZooKeeper's Java client has them.
+//!
+//! - Requests leave in their order, on the connection of their session. While it has none they wait in the client; one
+//!   that is given up there was certainly not done.
+//! - With a connection, all requests that are on it end without an answer. The client tries the next server.
+//! - A client pings after a third of its timeout without a request, and gives up a server that is silent for two thirds.
+//! - A request that names another server moves the session there, once the earlier requests have ended. If that server
+//!   does not accept it within a third of the timeout, the request fails and the session goes on elsewhere.
+
+use std::sync::Arc;
+
+use super::{Asking, World};
+use crate::check::Asked;
+use crate::client::{CONSOLE, Duty, Operation, RECONNECT_NS, Watcher};
+use crate::engine::{Command, WatchAnswer};
+use crate::machine::{Certainty, WatchSaid};
+use crate::queue::Due;
+use crate::scenario::Node;
+use crate::trace::TraceEvent;
+
+impl World {
+    /// The session in which a client asks this, if it is one that can move.
+    pub(crate) fn session_for(&self, client: u32, command: &Command) -> Option<&Watcher> {
+        let session = self.has_connections().then(|| command.session())??;
+        self.clients.session_of(client, &session)
+    }
+
+    pub(super) fn ask_in_session(
+        &mut self,
+        watcher: u64,
+        asking: Asking,
+        named: Option<Node>,
+        command: &Arc<Command>,
+    ) {
+        let (Asking { client, action, retry_of, patience_ns }, now_ns) = (asking, self.now_ns);
+        let operation =
+            self.clients.begin_in_session(now_ns, (watcher, action), named, Arc::clone(command));
+        let request = operation.request;
+        operation.timeout =
+            Some(self.queue.push(now_ns + patience_ns, Due::RequestTimeout { request }));
+        self.checks.asked(&Asked { request, client, retry_of, command });
+        if client == CONSOLE {
+            let servers = self.members().len();
+            self.trails.begin(request, command, servers);
+        }
+        self.send_waiting(watcher);
+    }
+
+    /// Sends the requests of a session that can leave now.
+    pub(super) fn send_waiting(&mut self, watcher: u64) {
+        let Some(session) = self.clients.watcher(watcher) else { return };
+        let (node, is_connected) = (session.node, session.is_connected());
+        let waiting = self.clients.of_session(watcher).filter(|one| one.is_waiting());
+        let is_for_here = |one: &&Operation| one.waits_for().is_none_or(|named| named == node);
+        let ready = waiting.take_while(|one| is_connected && is_for_here(one));
+        for request in ready.map(|one| one.request).collect::<Vec<_>>() {
+            let operation = self.clients.send_in_session(self.now_ns, watcher, request);
+            let (client, command) = (operation.client, Arc::clone(&operation.command));
+            self.queue.push(operation.arrives_ns(), Due::RequestArrival { request });
+            self.tell(TraceEvent::Requested { request, retry_of: None, client, node, command });
+        }
+        let named = self.clients.of_session(watcher).next().and_then(Operation::waits_for);
+        if let Some(named) = named.filter(|named| *named != node) {
+            self.say_last(watcher, WatchSaid::Close);
+            self.clients.turn_to(watcher, named);
+            self.watch_connects(watcher);
+        }
+    }
+
+    /// The client says something that arrives after all that it has sent on its connection.
+    fn say_last(&mut self, watcher: u64, said: WatchSaid) {
+        if let Some(&Watcher { client, node, stream: Some(stream), .. }) =
+            self.clients.watcher(watcher)
+        {
+            let last_ns = self.clients.last_arrival_ns(client, node).max(self.now_ns);
+            self.queue.push(last_ns + 1, Due::WatchArrival { stream, node, said });
+        }
+    }
+
+    /// A client has heard something of its session.
+    pub(super) fn session_hears(&mut self, watcher: u64, answer: &WatchAnswer) {
+        if self.clients.heard_in_session(self.now_ns, watcher, Some(answer)) {
+            self.plan_look(watcher);
+            self.send_waiting(watcher);
+        }
+        if self.clients.watcher(watcher).is_some_and(|one| one.ended.is_some()) {
+            self.fail_requests(watcher, &|_| true);
+        }
+    }
+
+    /// A server is gone, and the connections of its sessions with it.
+    pub(super) fn break_sessions(&mut self, node: Node) {
+        let there = self.clients.watchers().filter(|one| one.node == node && one.stream.is_some());
+        for watcher in there.map(|one| one.watcher).collect::<Vec<_>>() {
+            self.lose_connection(watcher);
+        }
+    }
+
+    /// The connection of a session is broken, refused or given up.
+    pub(super) fn lose_connection(&mut self, watcher: u64) {
+        let Some(session) = self.clients.watcher(watcher) else { return };
+        let (node, was_connected, now_ns) = (session.node, session.is_connected(), self.now_ns);
+        let patience_ns = session.watch.timeout_ns() / 3;
+        let names_it = |one: &Operation| one.waits_for() == Some(node);
+        let is_late = |one: &Operation| now_ns >= one.started_ns + patience_ns;
+        let is_lost = |one: &Operation| !one.is_waiting() || names_it(one) && is_late(one);
+        let next = self.clients.of_session(watcher).find(|one| !is_lost(one));
+        let next = next.and_then(Operation::waits_for);
+        self.clients.turn_to(watcher, next.unwrap_or_else(|| self.clients.server_after(node)));
+        self.queue.push(now_ns + RECONNECT_NS, Due::WatchConnect { watcher });
+        if was_connected {
+            self.tell(TraceEvent::WatchBroken { watcher });
+        }
+        self.fail_requests(watcher, &is_lost);
+    }
+
+    /// All end before anybody hears of it: else one of them could be next for a moment, and move the session.
+    fn fail_requests(&mut self, watcher: u64, fails: &dyn Fn(&Operation) -> bool) {
+        let failing = self.clients.of_session(watcher).filter(|one| fails(one));
+        let failing: Vec<u64> = failing.map(|one| one.request).collect();
+        let message = self.no_answer().broken;
+        let now_ns = self.now_ns;
+        let give_up = |request| self.clients.give_up(now_ns, request, Certainty::Unknown, message);
+        let all: Vec<_> = failing.into_iter().filter_map(give_up).collect();
+        all.iter().for_each(|ended| self.ended(ended));
+    }
+
+    pub(super) fn plan_look(&mut self, watcher: u64) {
+        if let Some(at_ns) = self.clients.plan_look(self.now_ns, watcher) {
+            self.queue.push(at_ns, Due::SessionTimer { watcher });
+        }
+    }
+
+    /// A client looks whether it has to ping, or to give its server up.
+    pub(super) fn look_at_session(&mut self, watcher: u64) {
+        let Some(duty) = self.clients.look(self.now_ns, watcher) else { return };
+        match duty {
+            Duty::Nothing => {}
+            Duty::Ping => self.say_last(watcher, WatchSaid::Ping),
+            Duty::GiveUp => {
+                self.say_last(watcher, WatchSaid::Close);
+                self.lose_connection(watcher);
+            }
+        }
+        self.plan_look(watcher);
+    }
+}
