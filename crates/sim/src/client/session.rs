@@ -82,6 +82,20 @@ impl Clients {
         self.pending.values().filter(move |one| one.session == Some(watcher))
     }
 
+    /// These operations of a session are no part of it any more; gives their requests.
+    pub(crate) fn take_from_session(
+        &mut self,
+        watcher: u64,
+        is_one: &dyn Fn(&Operation) -> bool,
+    ) -> Vec<u64> {
+        let own = self.pending.values_mut().filter(|one| one.session == Some(watcher));
+        let take = |one: &mut Operation| {
+            one.session = None;
+            one.request
+        };
+        own.filter(|one| is_one(one)).map(take).collect()
+    }
+
     /// An operation leaves on the connection of its session.
     pub(crate) fn send_in_session(
         &mut self,

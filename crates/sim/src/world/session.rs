@@ -114,15 +114,11 @@ impl World {
         self.fail_requests(watcher, &is_lost);
     }
 
-    /// All end before anybody hears of it: else one of them could be next for a moment, and move the session.
+    /// All leave the session before the first one ends: else one of them could be next for a moment, and move it.
     fn fail_requests(&mut self, watcher: u64, fails: &dyn Fn(&Operation) -> bool) {
-        let failing = self.clients.of_session(watcher).filter(|one| fails(one));
-        let failing: Vec<u64> = failing.map(|one| one.request).collect();
-        let message = self.no_answer().broken;
-        let now_ns = self.now_ns;
-        let give_up = |request| self.clients.give_up(now_ns, request, Certainty::Unknown, message);
-        let all: Vec<_> = failing.into_iter().filter_map(give_up).collect();
-        all.iter().for_each(|ended| self.ended(ended));
+        for request in self.clients.take_from_session(watcher, fails) {
+            self.give_up(request, Certainty::Unknown, self.no_answer().broken);
+        }
     }
 
     pub(super) fn plan_look(&mut self, watcher: u64) {
