@@ -116,6 +116,9 @@ impl World {
                 [first, ..] => Err(format!("{}: {}", first.promise.id(), first.detail)),
             },
             Expected::Linearizable => self.checks.linearizable(),
+            Expected::Log { .. } | Expected::Committed { .. } if self.has_connections() => {
+                self.find_in_ensemble(expected)
+            }
             Expected::Log { node, index, term } => {
                 match self.checks.term_of(*node, *index).filter(|term| *term > 0) {
                     Some(found) if found == *term => Ok(()),
@@ -149,8 +152,7 @@ impl World {
                 found => Err(format!("{found} were acknowledged")),
             },
             Expected::Synced { .. } | Expected::Epoch(_) | Expected::SameTree => {
-                let find = self.spec.engine.engine().find.ok_or("this is no ensemble")?;
-                find(&self.machines, expected)
+                self.find_in_ensemble(expected)
             }
             Expected::Ready(node) => match self.status(*node) {
                 Some(status) if !status.is_booting => Ok(()),
@@ -158,6 +160,11 @@ impl World {
                 None => self.find_power(*node, &|power| matches!(power, Power::On(_))),
             },
         }
+    }
+
+    fn find_in_ensemble(&self, expected: &Expected) -> Result<(), String> {
+        let find = self.spec.engine.engine().find.ok_or("this is no ensemble")?;
+        find(&self.machines, expected)
     }
 
     fn find_violation(&self, check: &str) -> Result<(), String> {

@@ -243,6 +243,16 @@ pub fn last_logged(disk: &Disk, directory: &str) -> Result<Option<Zxid>, Truncat
     last_of(&newest).map(Some).map_err(TruncateError::Unreadable)
 }
 
+/// Whether the log in a directory has a transaction. Only the file that would contain it is read.
+pub fn contains(disk: &Disk, directory: &str, zxid: Zxid) -> Result<bool, DiskError> {
+    let firsts = disk.list(directory)?.into_iter().filter_map(|one| FileKind::Log.zxid(&one.name));
+    let first = firsts.filter(|first| *first <= zxid).max();
+    let is_it = |name: &str| first.is_some() && FileKind::Log.zxid(name) == first;
+    let logs = Files::of(&on_disk::files_named(disk, directory, &is_it)?).logs;
+    let found = Replay::new(&logs, zxid).read().ok().flatten();
+    Ok(found.is_some_and(|entry| entry.logged.header.zxid == zxid))
+}
+
 fn last_of(log: &LogFile) -> Result<Zxid, End> {
     let (mut entries, mut last) = (log.entries(), log.zxid);
     loop {

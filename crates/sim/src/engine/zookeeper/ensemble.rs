@@ -1,11 +1,12 @@
 //! An ensemble as the world sees it: its configuration, what its members report, and what scenarios expect of it.
 
-use ::zookeeper::Zxid;
 use ::zookeeper::database::Database;
 use ::zookeeper::server::quorum::{Member, PeerState, PeerView, ServerId, ZabState};
 use ::zookeeper::server::{Phase, View};
 use ::zookeeper::tree::CONFIG;
+use ::zookeeper::{Zxid, txnlog};
 
+use super::layout::LOG_DIR;
 use crate::machine::{Machine, Role, ServerStatus};
 use crate::scenario::{Expected, Node};
 
@@ -53,6 +54,16 @@ pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), Stri
     let running = || machines.iter().filter_map(|one| Some((one.node(), view(one)?)));
     match expected {
         Expected::Synced { node, by } => find_synced(*node, view(&machines[node.index()]), by),
+        Expected::Log { node, index, term } => find_logged(&machines[node.index()], *index, *term),
+        Expected::Committed { node, index } => {
+            // Before it serves, its tree may have transactions that nobody has committed.
+            let view = view(&machines[node.index()]).filter(|view| serving(*view).is_some());
+            let database = view.and_then(View::database);
+            match database.ok_or_else(|| format!("{node} does not serve clients"))?.last_processed {
+                last if last.0 >= index.cast_signed() => Ok(()),
+                last => Err(format!("{node} has committed up to {last}")),
+            }
+        }
         Expected::Epoch(wanted) => {
             let peers = running().filter_map(|(_, view)| serving(view));
             let leaders = peers.filter(|peer| peer.state() == PeerState::Leading);
@@ -81,6 +92,19 @@ fn find_synced(node: Node, view: Option<View<'_>>, by: &str) -> Result<(), Strin
         Some(kind) if kind.name().eq_ignore_ascii_case(by) => Ok(()),
         Some(kind) => Err(format!("{node} was synchronised by {}", kind.name())),
         None => Err(format!("{node} leads")),
+    }
+}
+
+/// Looks at the files, so a server that is down has a log too.
+fn find_logged(machine: &Machine, zxid: u64, epoch: u64) -> Result<(), String> {
+    let (node, zxid) = (machine.node(), Zxid(zxid.cast_signed()));
+    if zxid.epoch() != epoch.cast_signed() {
+        return Err(format!("{zxid} is of epoch {}", zxid.epoch()));
+    }
+    match txnlog::contains(&machine.disk, LOG_DIR, zxid) {
+        Ok(true) => Ok(()),
+        Ok(false) => Err(format!("the log of {node} has no transaction {zxid}")),
+        Err(error) => Err(format!("the log of {node} cannot be read: {error}")),
     }
 }
 
