@@ -1,5 +1,6 @@
 //! Ways to make a scenario smaller, a pass for each kind.
 
+use std::cmp::Ordering;
 use std::ops::Range;
 
 use super::play;
@@ -287,7 +288,13 @@ impl Edit {
                 new.cluster = ClusterSpec { seed, logs, ..cluster };
                 // Without `nodes` or `members` there may be others.
                 let servers = |scenario: &Scenario| scenario.cluster.nodes;
-                return Some(new).filter(|new| servers(new) <= servers(scenario));
+                let names_none_that_is_gone =
+                    |new: &Scenario| Scenario::parse(&new.to_string()).is_ok();
+                return Some(new).filter(|new| match servers(new).cmp(&servers(scenario)) {
+                    Ordering::Less => names_none_that_is_gone(new),
+                    Ordering::Equal => true,
+                    Ordering::Greater => false,
+                });
             }
             Edit::Log(log, entries) => {
                 let logs = &mut new.cluster.logs;
@@ -336,6 +343,7 @@ fn without_server(scenario: &Scenario, node: Node) -> Option<Scenario> {
     if cluster.members.high == 0 {
         return None;
     }
+    cluster.engine.flags().check(cluster.nodes, 1).ok()?;
     cluster.logs.retain(|log| log.node != node);
     for log in cluster.logs.iter_mut().filter(|log| log.node > node) {
         log.node.0 -= 1;

@@ -11,6 +11,7 @@ mod chaos;
 mod console_lines;
 mod corruption;
 mod engines;
+mod ensemble;
 mod expectations;
 mod fault_kinds;
 mod faults;

@@ -146,7 +146,12 @@ fn synchronized(kind: SyncKind, last: Zxid) -> String {
 }
 
 fn left(state: PeerState, reason: &Parting) -> String {
-    format!("stops {} and closes its clients' connections: {reason}", state.name())
+    let logged = match state {
+        PeerState::Leading => "Shutdown called. For the reason",
+        PeerState::Observing => "Exception when observing the leader,",
+        PeerState::Following | PeerState::Looking => "Exception when following the leader,",
+    };
+    format!("stops {} and disconnects its clients: {logged} {reason}", state.name())
 }
 
 fn activated(members: &Members) -> String {
