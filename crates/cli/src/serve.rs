@@ -11,9 +11,9 @@ use std::thread;
 
 use ::serve::{Cluster, End, Endpoint, Line, Options, SCENES, Scene};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use sim::engine::{Settings, zookeeper};
+use sim::engine::Settings;
 use sim::link::Link;
-use sim::scenario::{ClusterSpec, Scenario, Span};
+use sim::scenario::Scenario;
 
 use crate::failure::Failure;
 use crate::output::Output;
@@ -25,9 +25,12 @@ pub(crate) struct Arguments {
     /// The cluster, and what happens to it; without a file, three etcd servers
     #[arg(value_name = "FILE.scn")]
     file: Option<PathBuf>,
-    /// Runs one ZooKeeper server in place of three of etcd
+    /// Runs one ZooKeeper server in place of three of etcd; with --nodes an ensemble
     #[arg(long)]
     zookeeper: bool,
+    /// The number of servers [default: 3; ZooKeeper: 1]
+    #[arg(long, value_name = "N", conflicts_with_all = ["file", "scene"])]
+    nodes: Option<u32>,
     /// Plays a classic failure against the program that connects, and reports what that did
     #[arg(long, value_name = "NAME", conflicts_with = "file", value_parser = scene())]
     scene: Option<&'static Scene>,
@@ -67,10 +70,9 @@ pub(crate) fn run_with(
     arguments: &Arguments,
     started: impl FnOnce(Line) -> Result<(), Failure>,
 ) -> Result<ExitCode, Failure> {
-    let is_zookeeper = arguments.scene.map_or(arguments.zookeeper, |scene| scene.is_zookeeper);
     let scenario = match &arguments.file {
         Some(file) => read_scenario(file)?,
-        None => Scenario::new(usual_cluster(is_zookeeper)),
+        None => usual_cluster(arguments)?,
     };
     if arguments.zookeeper && !matches!(scenario.cluster.engine, Settings::Zookeeper(_)) {
         return Err(Failure::Usage("--zookeeper: this file or scene is for etcd".to_owned()));
@@ -98,11 +100,13 @@ pub(crate) fn run_with(
 }
 
 /// Servers on one machine: their messages take less time than those of a cluster in several places.
-fn usual_cluster(is_zookeeper: bool) -> ClusterSpec {
-    let latency = Span { low_ns: 100_000, high_ns: 300_000 };
-    let zookeeper = || ClusterSpec::of(Settings::Zookeeper(zookeeper::Settings::default()));
-    let usual = if is_zookeeper { zookeeper() } else { ClusterSpec::default() };
-    ClusterSpec { latency, ..usual }
+fn usual_cluster(arguments: &Arguments) -> Result<Scenario, Failure> {
+    let engine = if arguments.zookeeper { "zookeeper" } else { "etcd" };
+    let servers = arguments.scene.map_or(engine, |scene| scene.cluster);
+    let nodes = arguments.nodes.map_or_else(String::new, |nodes| format!(" nodes={nodes}"));
+    Scenario::parse(&format!("cluster {servers}{nodes} latency=100us..300us")).map_err(|error| {
+        Failure::Usage(format!("--nodes: {}; expected {}", error.problem, error.expected))
+    })
 }
 
 fn take_lines(cluster: &Line) {

@@ -12,6 +12,7 @@ use hyper::body::Incoming;
 use hyper::{Method, Request, Response, StatusCode};
 use sim::client::Who;
 use sim::console::{self, Answer, Entered};
+use sim::engine::Server;
 use sim::fault::Fault;
 use sim::scenario::{Action, Node, SECOND_NS, Statement, TEXT_BYTES_MAX, read_command};
 use sim::{Performed, World};
@@ -25,6 +26,8 @@ use crate::{guard, http};
 
 /// Servers that were started have so much virtual time until they serve; some need a majority that is not there.
 const START_NS: u64 = 10 * SECOND_NS;
+/// And so many ticks: ZooKeeper's followers wait `syncLimit` of them for a leader that has crashed.
+const START_TICKS: u64 = 20;
 
 /// The answer to a line, as soon as there is one.
 pub(crate) enum Pending {
@@ -52,7 +55,8 @@ impl Pending {
             Entered::Answered(answer) => Pending::Done(answer),
             Entered::Asked(performed) => Pending::Asked(performed),
             Entered::Acted(performed, said) if starts_servers(world) => {
-                Pending::Starts { said, until_ns: performed.at_ns + START_NS }
+                let start_ns = START_NS + START_TICKS * world.spec().tick_ns;
+                Pending::Starts { said, until_ns: performed.at_ns + start_ns }
             }
             Entered::Acted(_, said) => Pending::Done(said),
         }
@@ -64,7 +68,11 @@ impl Pending {
             Pending::Asked(performed) => console::answer(world, *performed),
             Pending::Starts { said, until_ns } => {
                 let is_over = world.now_ns() >= *until_ns;
-                (is_over || all_serve(world) || lacks_majority(world)).then(|| said.clone())
+                // A start is an event of its own, right after the line.
+                let has_begun =
+                    world.next_event_ns().is_some_and(|next_ns| next_ns > world.now_ns() + 1);
+                (is_over || has_begun && (all_serve(world) || lacks_majority(world)))
+                    .then(|| said.clone())
             }
         }
     }
@@ -85,25 +93,36 @@ fn starts_servers(world: &World) -> bool {
 }
 
 fn all_serve(world: &World) -> bool {
-    let running = world.machines().iter().filter(|machine| !machine.is_paused());
-    let mut servers = running.filter_map(|machine| machine.server());
-    // A start is an event of its own, right after the line.
-    world.next_event_ns().is_some_and(|next_ns| next_ns > world.now_ns() + 1)
-        && servers.all(is_serving)
+    let is_done = |node: Node| {
+        let server = world.machine(node).server().filter(|_| runs(world, node));
+        server.is_none_or(|server| is_serving(server) || !reaches_majority(world, node, server))
+    };
+    world.up().all(is_done)
+}
+
+fn runs(world: &World, node: Node) -> bool {
+    let machine = world.machine(node);
+    machine.is_up() && !machine.is_paused()
+}
+
+/// Whether something holds for most of the voters that a server knows, or it knows none yet.
+fn holds_for_majority(server: &Server, holds: impl Fn(Node) -> bool) -> bool {
+    let members = server.members();
+    let voters = members.iter().filter(|(_, has_vote)| *has_vote);
+    members.is_empty()
+        || 2 * voters.clone().filter(|(node, _)| holds(*node)).count() > voters.count()
+}
+
+fn reaches_majority(world: &World, node: Node, server: &Server) -> bool {
+    let hears =
+        |other| world.network().connected(node, other) && world.network().connected(other, node);
+    holds_for_majority(server, |other| other == node || runs(world, other) && hears(other))
 }
 
 /// Whether too few members run for anybody to serve, as one of them knows.
 fn lacks_majority(world: &World) -> bool {
-    let runs = |node: Node| {
-        let machine = world.machine(node);
-        machine.is_up() && !machine.is_paused()
-    };
-    let servers = world.machines().iter().filter_map(|machine| machine.server());
-    servers.map(|server| server.members()).any(|members| {
-        let voters = members.iter().filter(|(_, has_vote)| *has_vote);
-        let running = voters.clone().filter(|(node, _)| runs(*node)).count();
-        !members.is_empty() && 2 * running <= voters.count()
-    })
+    let mut servers = world.machines().iter().filter_map(|machine| machine.server());
+    servers.any(|server| !holds_for_majority(server, |node| runs(world, node)))
 }
 
 /// Why a line that cuts a client off would do nothing: a test with a mistyped name must not pass.

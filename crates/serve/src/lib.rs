@@ -47,6 +47,7 @@ use hyper_util::rt::TokioIo;
 use sim::World;
 use sim::console::Answer;
 use sim::engine::Settings;
+use sim::machine::Machine;
 use sim::scenario::{ClusterSpec, MILLISECOND_NS, SECOND_NS, Scenario};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::{Semaphore, watch};
@@ -264,8 +265,13 @@ pub async fn interrupted() {
 fn begun(scenario: &Scenario) -> World {
     let mut world = World::of_scenario(scenario);
     let is_open = |world: &World| {
-        let founders = world.machines().iter().filter(|machine| machine.boots() > 0);
-        world.event() > 0 && founders.map(Presence::of).all(|one| one.door != Door::Silent)
+        let mut founders = world.machines().iter().filter(|machine| machine.boots() > 0);
+        let is_ready = |machine: &Machine| match Presence::of(machine).door {
+            Door::Open => machine.server().is_some_and(presence::is_serving),
+            Door::Closed => true,
+            Door::Silent => false,
+        };
+        world.event() > 0 && founders.all(is_ready)
     };
     world.run_while(START_NS, |world| !is_open(world));
     // The first leader also looks for leases and versions before anybody asks.

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | serves | answers |
 //! | starts, waits for a majority, is paused | takes connections and answers nothing until that is over |
+//! | of ZooKeeper, has no leader | closes connections, and each new one after its first frame |
 //! | has no power | the same; when the machine is back, connections of before are reset |
 //! | was killed or has stopped | closes connections and refuses new ones |
 

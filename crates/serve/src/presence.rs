@@ -2,11 +2,12 @@
 
 use sim::engine::Server;
 use sim::machine::{Machine, Power};
+use zookeeper::server::Phase;
 
 /// How a server meets its clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Door {
-    /// It answers.
+    /// It answers; a ZooKeeper server without a leader does so by closing the connection.
     Open,
     /// Its port is open and nothing is answered: it starts, stands still, or has no power.
     Silent,
@@ -33,7 +34,7 @@ impl Presence {
         let door = match machine.power() {
             Power::Off if boot == 0 => Door::Closed,
             Power::Failed(_) => Door::Closed,
-            Power::On(server) if !machine.is_paused() && is_serving(server) => Door::Open,
+            Power::On(server) if !machine.is_paused() && is_listening(server) => Door::Open,
             Power::Off | Power::On(_) => Door::Silent,
         };
         Presence { door, boot, has_power }
@@ -44,6 +45,12 @@ impl Presence {
 pub(crate) fn is_serving(server: &Server) -> bool {
     match server {
         Server::Etcd(own) => own.server().view().phase() == etcd::server::Phase::Serving,
-        Server::Zookeeper(_) => !server.is_booting(),
+        Server::Zookeeper(own) => own.server().view().phase() == Phase::Serving,
     }
+}
+
+fn is_listening(server: &Server) -> bool {
+    let joins =
+        matches!(server, Server::Zookeeper(own) if own.server().view().phase() == Phase::Joining);
+    joins || is_serving(server)
 }

@@ -8,6 +8,15 @@ use serde_json::Value;
 
 use crate::real::{ours, quorarium, scratch};
 
+/// Debian's own, which finds Debian's kazoo.
+pub(crate) fn python() -> Command {
+    Command::new("/usr/bin/python3")
+}
+
+pub(crate) fn has_kazoo() -> bool {
+    reference::program(python().args(["-c", "import kazoo; print(kazoo)"]), "module 'kazoo'")
+}
+
 /// A cluster that runs until the test ends it.
 struct Serving {
     process: Child,
@@ -61,6 +70,11 @@ impl Serving {
         let error = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "etcdctl {arguments:?}: {error}");
         String::from_utf8(output.stdout).unwrap()
+    }
+
+    fn kazoo(&self, program: &str) {
+        let output = python().args(["-c", program]).args(&self.endpoints).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     }
 
     /// Ends it, and gives the report of its recording, which is the same run as its link.
@@ -126,19 +140,27 @@ fn a_program_s_run_with_a_crash_in_the_middle_replays_event_for_event() {
 
 #[test]
 fn kazoo_s_journeys_through_crashes_replay_event_for_event() {
-    // Debian's own, which finds Debian's kazoo.
-    let python = || Command::new("/usr/bin/python3");
-    if !reference::program(python().args(["-c", "import kazoo; print(kazoo)"]), "module 'kazoo'") {
+    if !has_kazoo() {
         return;
     }
     let recording = scratch("serve-zookeeper").join("out.scn");
     let mut serving = Serving::start(&recording, &["--zookeeper", "--client", "worker"]);
-    let journeys = python()
-        .args(["-c", include_str!("kazoo_journeys.py")])
-        .args(&serving.endpoints)
-        .output()
-        .unwrap();
-    assert!(journeys.status.success(), "{}", String::from_utf8_lossy(&journeys.stderr));
+    serving.kazoo(include_str!("kazoo_journeys.py"));
     let again = serving.end_and_replay(&recording).to_string();
     assert!(again.contains("Created /worker") && again.contains("Session expired"), "{again}");
+}
+
+#[test]
+fn kazoo_s_session_outlives_the_leader_of_an_ensemble_and_the_run_replays() {
+    if !has_kazoo() {
+        return;
+    }
+    let folder = scratch("serve-ensemble");
+    let (cluster, recording) = (folder.join("cluster.scn"), folder.join("out.scn"));
+    let settings = "tick=200ms maxSessionTimeout=60s reconfigEnabled=true skipACL=true";
+    std::fs::write(&cluster, format!("cluster zookeeper nodes=3 {settings}")).unwrap();
+    let mut serving = Serving::start(&recording, &[cluster.to_str().unwrap()]);
+    serving.kazoo(include_str!("kazoo_ensemble.py"));
+    let again = serving.end_and_replay(&recording).to_string();
+    assert!(again.contains("Created /after") && again.contains("BadVersion"), "{again}");
 }

@@ -32,6 +32,8 @@ pub(super) enum Did {
     Expired,
     /// It began a session.
     Session,
+    /// It came back to this session.
+    Resumed(i64),
     /// A request or stream ended with any other error.
     #[default]
     Failed,
@@ -49,7 +51,7 @@ pub(super) enum Watching {
 pub(crate) struct Deed {
     pub(super) at_ns: u64,
     pub(super) did: Did,
-    /// The server of etcd that was asked.
+    /// The server of etcd that was asked, or that of ZooKeeper at which a session was resumed.
     pub(super) node: Option<Node>,
     /// The key or path, and the end of a range.
     pub(super) key: Vec<u8>,
@@ -165,6 +167,7 @@ fn zookeeper_frame(frame: &Frame) -> Option<Deed> {
     match (call.said(), &frame.message) {
         (_, Message::SessionExpired) => Some(Deed::of(Did::Expired, b"")),
         (Said::Connect(connect), _) if connect.session == 0 => Some(Deed::of(Did::Session, b"")),
+        (_, Message::Connected { session, .. }) => Some(Deed::of(Did::Resumed(*session), b"")),
         (Said::Request { request, .. }, Message::Answer { zxid, result, .. }) => {
             let after_xid = call.payload().slice(size_of::<i32>()..);
             Some(Deed {

@@ -23,8 +23,8 @@ use sim::World;
 pub struct Scene {
     /// Its word.
     pub name: &'static str,
-    /// Whether its server is ZooKeeper; otherwise it has three of etcd.
-    pub is_zookeeper: bool,
+    /// Its servers, as the line `cluster` has them.
+    pub cluster: &'static str,
     /// What the program must do for it to begin.
     pub cue: &'static str,
     /// Its steps, if this deed is the cue.
@@ -32,83 +32,94 @@ pub struct Scene {
     report: fn(&Seen<'_>) -> Vec<String>,
 }
 
+const ETCD: &str = "etcd";
+const ZOOKEEPER: &str = "zookeeper";
+const ENSEMBLE: &str = "zookeeper nodes=3";
+
 /// All scenes.
 pub static SCENES: &[Scene] = &[
     Scene {
         name: "paused-holder",
-        is_zookeeper: false,
+        cluster: ETCD,
         cue: "holds a key with a lease",
         script: script::silent_holder,
         report: report::lost_lease,
     },
     Scene {
         name: "lease-partition",
-        is_zookeeper: false,
+        cluster: ETCD,
         cue: "holds a key with a lease",
         script: script::lease_partition,
         report: report::lost_lease,
     },
     Scene {
         name: "compacted-watch",
-        is_zookeeper: false,
+        cluster: ETCD,
         cue: "watches a key or a range",
         script: script::compacted_watch,
         report: report::compacted_watch,
     },
     Scene {
         name: "unknown-outcome",
-        is_zookeeper: false,
+        cluster: ETCD,
         cue: "writes",
         script: script::lost_answer,
         report: report::lost_answer,
     },
     Scene {
         name: "silent-watch",
-        is_zookeeper: false,
+        cluster: ETCD,
         cue: "watches a key or a range",
         script: script::silent_watch,
         report: report::silent_watch,
     },
     Scene {
         name: "restored-backup",
-        is_zookeeper: false,
+        cluster: ETCD,
         cue: "writes",
         script: script::restored_backup,
         report: report::restored_backup,
     },
     Scene {
         name: "stale-read",
-        is_zookeeper: false,
+        cluster: ETCD,
         cue: "reads a key or a range",
         script: script::stale_read,
         report: report::stale_read,
     },
     Scene {
         name: "expired-session",
-        is_zookeeper: true,
+        cluster: ZOOKEEPER,
         cue: "holds an ephemeral node",
         script: script::silent_holder,
         report: report::lost_session,
     },
     Scene {
         name: "double-create",
-        is_zookeeper: true,
+        cluster: ZOOKEEPER,
         cue: "creates a sequential node",
         script: script::double_create,
         report: report::lost_answer,
     },
     Scene {
         name: "early-restart",
-        is_zookeeper: true,
+        cluster: ZOOKEEPER,
         cue: "holds an ephemeral node",
         script: script::early_restart,
         report: report::early_restart,
     },
     Scene {
         name: "single-watch",
-        is_zookeeper: true,
+        cluster: ZOOKEEPER,
         cue: "watches the children of a node, or data that is a line of text",
         script: script::single_watch,
         report: report::single_watch,
+    },
+    Scene {
+        name: "moved-session",
+        cluster: ENSEMBLE,
+        cue: "holds an ephemeral node",
+        script: script::moved_session,
+        report: report::moved_session,
     },
 ];

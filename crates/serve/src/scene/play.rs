@@ -5,8 +5,9 @@ use std::collections::VecDeque;
 use sim::World;
 use sim::scenario::SECOND_NS;
 
+use super::deed::Did;
 use super::report::{Moment, Seen};
-use super::{Deed, Scene};
+use super::{Deed, Scene, script};
 use crate::hand::Pending;
 
 /// Memory for the deeds since the cue.
@@ -70,7 +71,12 @@ impl Play {
         }
         if self.deed_bytes < DEED_BYTES_MAX {
             self.deed_bytes += size_of::<Deed>() + deed.key.len() + deed.end.len();
-            self.deeds.push(Deed { at_ns: world.now_ns(), ..deed });
+            let node = if let Did::Resumed(session) = deed.did {
+                script::connected_at(world, session)
+            } else {
+                deed.node
+            };
+            self.deeds.push(Deed { at_ns: world.now_ns(), node, ..deed });
         }
         matches!(self.steps.front(), Some(Step::LoseAnswer))
     }

@@ -217,6 +217,29 @@ pub(super) fn early_restart(seen: &Seen<'_>) -> Vec<String> {
     lines(verdict, [Some(began), found.map(|_| format!("got NodeExists for {name}"))])
 }
 
+pub(super) fn moved_session(seen: &Seen<'_>) -> Vec<String> {
+    let name = seen.cue.name();
+    let mut later = seen.deeds.iter().filter(|one| one.at_ns >= seen.mark.at_ns);
+    let moved = later.find(|one| matches!(one.did, Did::Resumed(_)));
+    let verdict = match moved {
+        Some(one) => {
+            let node =
+                one.node.map_or_else(|| "another server".to_owned(), |node| node.to_string());
+            format!("moved its session to {node} {} after its server was killed", seen.time(one))
+        }
+        None => format!("did not move its session to another server: {name} ends with it"),
+    };
+    let told = seen.after(Did::Expired).next();
+    let told = told.map(|one| format!("was notified of the expiry after {}", seen.time(one)));
+    let new = seen.after(Did::Session).next();
+    let new = new.map(|one| format!("began a new session after {}", seen.time(one)));
+    let found = seen.after(Did::Refused).find(|one| one.is_held && one.key == seen.cue.key);
+    let found = found.map(|_| format!("created {name} again and got NodeExists"));
+    let second = seen.after(Did::Write).find(|one| one.is_held);
+    let second = second.map(|one| format!("created {} after {}", one.name(), seen.time(one)));
+    lines(verdict, [told, new, found, second])
+}
+
 pub(super) fn single_watch(seen: &Seen<'_>) -> Vec<String> {
     let (name, is_own) = (seen.cue.name(), |one: &&Deed| one.key == seen.cue.key);
     let reads = || seen.all(Did::Read).filter(is_own);

@@ -5,6 +5,7 @@ use prost::Message as _;
 use sim::World;
 use sim::engine::zookeeper::{Ask, Create};
 use sim::scenario::{MILLISECOND_NS, Node, SECOND_NS};
+use zookeeper::server::View;
 
 use super::deed::{Deed, Did, Watching};
 use super::play::Step;
@@ -25,7 +26,7 @@ fn enter(line: impl Into<String>) -> Step {
     Step::Enter(Box::new(move |_| line.clone()))
 }
 
-/// ZooKeeper's server is alone.
+/// Scenes that ask this of ZooKeeper have one server.
 fn server(cue: &Deed) -> Node {
     cue.node.unwrap_or(Node(1))
 }
@@ -164,6 +165,40 @@ pub(super) fn restored_backup(cue: &Deed, world: &World) -> Option<Vec<Step>> {
     }
     steps.extend([Step::Mark, enter("heal")]);
     Some(steps)
+}
+
+/// The program's server is gone until the session has found another one, or has ended.
+pub(super) fn moved_session(cue: &Deed, world: &World) -> Option<Vec<Step>> {
+    let path = String::from_utf8(cue.key.clone()).ok().filter(|_| holds(cue))?;
+    let owner =
+        |(_, view): (_, View<'_>)| Some(view.database()?.tree.node(&path)?.stat.ephemeral_owner);
+    let session = ensemble(world).find_map(owner)?;
+    let node = connected_at(world, session)?;
+    let is_over = move |world: &World| {
+        let has_moved = connected_at(world, session).is_some_and(|other| other != node);
+        has_moved || exists(world, path.as_bytes()) == Some(false)
+    };
+    Some(vec![
+        SETTLE,
+        still_held(cue),
+        Step::Mark,
+        enter(format!("kill {node}")),
+        Step::Until(Box::new(is_over)),
+        OVERTIME,
+        enter(format!("restart {node}")),
+    ])
+}
+
+/// The servers of ZooKeeper that run.
+fn ensemble(world: &World) -> impl Iterator<Item = (Node, View<'_>)> {
+    let view = |node| Some((node, world.machine(node).server()?.zookeeper().server().view()));
+    world.up().filter_map(view)
+}
+
+/// The server that has a connection of a session.
+pub(super) fn connected_at(world: &World, session: i64) -> Option<Node> {
+    let has_it = |(_, view): &(_, View<'_>)| view.connections().any(|one| one.session == session);
+    ensemble(world).find(has_it).map(|(node, _)| node)
 }
 
 /// Only its owner can restart a program.

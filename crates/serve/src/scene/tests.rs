@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use sim::engine::zookeeper::Ask;
-use sim::scenario::{SECOND_NS, parse_command};
+use sim::scenario::{Node, SECOND_NS, parse_command};
 use sim::{Action, Scenario, World};
 use zookeeper::jute::Writer;
+use zookeeper::session::password_of;
 use zookeeper::wire::Call;
 
 use super::{Deed, Play, SCENES};
@@ -18,15 +19,16 @@ struct Run {
     world: World,
     play: Play,
     connection: u32,
+    server: u32,
 }
 
 impl Run {
     fn of(name: &str) -> Run {
         let scene = SCENES.iter().find(|scene| scene.name == name).unwrap();
-        let cluster = if scene.is_zookeeper { "cluster zookeeper" } else { "cluster etcd" };
-        let mut world = crate::begun(&Scenario::parse(cluster).unwrap());
+        let cluster = format!("cluster {}", scene.cluster);
+        let mut world = crate::begun(&Scenario::parse(&cluster).unwrap());
         world.keep_deliveries();
-        Run { world, play: Play::new(scene), connection: 1 }
+        Run { world, play: Play::new(scene), connection: 1, server: 1 }
     }
 
     fn wait(&mut self, ns: u64) -> &mut Run {
@@ -42,7 +44,7 @@ impl Run {
     }
 
     fn send(&mut self, command: &str) -> &mut Run {
-        let line = format!("client {} on n1 {command}", self.connection);
+        let line = format!("client {} on n{} {command}", self.connection, self.server);
         let action = parse_command(&line, self.world.spec().context()).unwrap();
         if let Action::Program(program) = &action
             && let Some(deed) = Deed::sent(program)
@@ -68,6 +70,16 @@ impl Run {
     fn connect(&mut self) -> &mut Run {
         self.connection += 1;
         self.frame(Call::first, Writer::default().int(0).long(0).int(10_000).long(0).buffer(None))
+    }
+
+    /// Goes on with its session at another server.
+    fn move_to(&mut self, server: u32) -> &mut Run {
+        let view = self.world.machine(Node(server)).server().unwrap().zookeeper().server().view();
+        let session = *view.database().unwrap().sessions.keys().next().unwrap();
+        (self.connection, self.server) = (self.connection + 1, server);
+        let mut frame = Writer::default();
+        frame.int(0).long(0).int(10_000).long(session).buffer(Some(&password_of(session)));
+        self.frame(Call::first, &frame)
     }
 
     fn create(&mut self, path: &str, flags: i32) -> &mut Run {
@@ -163,4 +175,17 @@ fn a_watch_that_is_not_set_again_misses_later_changes() {
         run.connect().create("/a", 0).frame(Call::request, &read).finish();
         run.reports("missed the last change of /a\n  got 1 event for 4 changes\n  did not set");
     }
+}
+
+#[test]
+fn a_session_that_moves_keeps_its_node_and_one_that_does_not_loses_it() {
+    let mut run = Run::of("moved-session");
+    run.connect().create("/me", 1).wait(SECOND_NS).move_to(2).create("/me", 1).finish();
+    run.reports("moved its session to n2 ").reports("created /me again and got NodeExists");
+    assert_eq!(run.world.up().count(), 3);
+    let mut run = Run::of("moved-session");
+    run.connect().create("/me", 1).finish().connect().create("/me", 1);
+    run.reports("did not move its session")
+        .reports("began a new session")
+        .reports("created /me after");
 }

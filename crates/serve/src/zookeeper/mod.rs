@@ -104,7 +104,7 @@ impl Connection<'_> {
     ) -> io::Result<()> {
         asked.send((Instant::now(), room)).await.map_err(|_| ErrorKind::BrokenPipe)?;
         let Client { number, node, common, .. } = self.client;
-        self.traffic.lock().received(*number);
+        self.traffic.lock().received(*node, *number);
         let command = Command { client: None, ask: Ask::Call(Arc::new(call)) };
         common.host.say(*number, *node, command.into());
         Ok(())
@@ -136,7 +136,7 @@ impl Connection<'_> {
 
     fn count(&self, message: &Message, latency: Option<Duration>) {
         let mut traffic = self.traffic.lock();
-        traffic.sent(self.client.number, latency);
+        traffic.sent(self.client.node, self.client.number, latency);
         if let Message::Connected { session, timeout_ms, .. } = message {
             traffic.connected(self.client.number, *session, *timeout_ms);
         }

@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use sim::scenario::Node;
+
 /// Sessions whose last connection is remembered; the oldest are forgotten.
 const SESSIONS_MAX: usize = 10_000;
 
 /// See the module's head.
 #[derive(Debug, Default)]
 pub(crate) struct Traffic {
-    pub(super) all: Counts,
+    pub(super) servers: BTreeMap<Node, Counts>,
     /// By their numbers.
     pub(super) connections: BTreeMap<u32, Counted>,
     last_connections: BTreeMap<i64, u32>,
@@ -53,19 +55,19 @@ impl Counts {
 }
 
 impl Traffic {
-    pub(super) fn received(&mut self, connection: u32) {
+    pub(super) fn received(&mut self, node: Node, connection: u32) {
         let own = self.connections.entry(connection).or_default();
         own.counts.received += 1;
         own.queued += 1;
-        self.all.received += 1;
+        self.servers.entry(node).or_default().received += 1;
     }
 
     /// An event has no latency.
-    pub(super) fn sent(&mut self, connection: u32, latency: Option<Duration>) {
+    pub(super) fn sent(&mut self, node: Node, connection: u32, latency: Option<Duration>) {
         let own = self.connections.entry(connection).or_default();
         own.counts.sent(latency);
         own.queued -= u64::from(latency.is_some());
-        self.all.sent(latency);
+        self.servers.entry(node).or_default().sent(latency);
     }
 
     pub(super) fn connected(&mut self, connection: u32, session: i64, timeout_ms: i32) {

@@ -6,22 +6,24 @@
 
 use std::collections::BTreeMap;
 
-use sim::engine::zookeeper::{dump, monitor};
-use zookeeper::server::View;
+use sim::engine::zookeeper::{NOT_SERVING, dump, monitor, print_settings, summary};
+use sim::scenario::Node;
+use zookeeper::server::{Phase, View};
 
 use super::traffic::{Counted, Counts, Traffic};
 use crate::connection::Client;
 use crate::peers::{Peer, Shared};
+use crate::ports::CONNECTIONS_MAX;
 
 /// Clients take the release from the front, and some insist on the rest.
 const VERSION: &str = "3.8.0-quorarium, built on 2024-01-01 00:00 UTC";
-const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving requests\n";
 
 /// What a word can look at.
 struct Server<'a> {
     view: View<'a>,
     traffic: &'a mut Traffic,
     peers: &'a BTreeMap<u32, Peer>,
+    node: Node,
     port: u16,
 }
 
@@ -32,13 +34,13 @@ pub(super) async fn answer(
     traffic: &Shared<Traffic>,
 ) -> Option<String> {
     let text: fn(&mut Server<'_>) -> String = match &word {
-        b"ruok" => |_| "imok".to_owned(),
+        b"ruok" => return Some("imok".to_owned()),
         b"isro" => |_| "rw".to_owned(),
-        b"envi" => |_| format!("Environment:\nzookeeper.version={VERSION}\n"),
+        b"envi" => return Some(format!("Environment:\nzookeeper.version={VERSION}\n")),
         b"srvr" => |server| server.summary(""),
         b"stat" => |server| server.summary(&format!("Clients:\n{}", server.connections(false))),
         b"cons" => |server| server.connections(true),
-        b"conf" => |server| server.settings(),
+        b"conf" => |server| print_settings(server.view, server.port, CONNECTIONS_MAX) + "\n",
         b"mntr" => |server| server.figures(),
         b"dump" => |server| dump(server.view) + "\n",
         b"wchs" => |server| server.watch_summary(),
@@ -54,27 +56,32 @@ pub(super) async fn answer(
     };
     let (node, host) = (client.node, &client.common.host);
     let port = client.common.addresses[node.index()].1.port();
-    let (traffic, peers) = (traffic.clone(), host.peers.lock().clone());
+    let (traffic, mut peers) = (traffic.clone(), host.peers.lock().clone());
+    peers.retain(|_, peer| peer.node == node);
     let text = host.look(move |world| {
         let view = world.machine(node).server()?.zookeeper().server().view();
-        Some(text(&mut Server { view, traffic: &mut traffic.lock(), peers: &peers, port }))
+        let mut server = Server { view, traffic: &mut traffic.lock(), peers: &peers, node, port };
+        (view.phase() == Phase::Serving).then(|| text(&mut server))
     });
-    Some(text.await.ok().flatten().unwrap_or_else(|| NOT_SERVING.to_owned()))
+    let otherwise = if word == *b"isro" { "null".to_owned() } else { format!("{NOT_SERVING}\n") };
+    Some(text.await.ok().flatten().unwrap_or(otherwise))
 }
 
 impl Server<'_> {
+    fn counts(&self) -> Counts {
+        self.traffic.servers.get(&self.node).copied().unwrap_or_default()
+    }
+
     fn summary(&self, clients: &str) -> String {
-        let (all, figures) = (self.traffic.all, self.view.monitor());
+        let all = self.counts();
         let (least, average, most) = all.latency_ms();
         format!(
             "Zookeeper version: {VERSION}\n{clients}Latency min/avg/max: {least}/{average:.1}/{most}\nReceived: {}\n\
-             Sent: {}\nConnections: {}\nOutstanding: {}\nZxid: {:#x}\nMode: standalone\nNode count: {}\n",
+             Sent: {}\nConnections: {}\n{}\n",
             all.received,
             all.sent,
             self.peers.len(),
-            figures.outstanding_requests,
-            self.view.database().map_or(0, |database| database.last_processed.0),
-            figures.znode_count,
+            summary(self.view),
         )
     }
 
@@ -93,25 +100,9 @@ impl Server<'_> {
         self.peers.iter().map(line).collect::<String>() + "\n"
     }
 
-    fn settings(&self) -> String {
-        let config = self.view.config();
-        format!(
-            "clientPort={}\nsecureClientPort=-1\ndataDir={}\ndataLogDir={}\ntickTime={}\nmaxClientCnxns={}\n\
-             minSessionTimeout={}\nmaxSessionTimeout={}\nserverId={}\n",
-            self.port,
-            config.snapshot_dir(),
-            config.log_dir(),
-            config.tick_ms,
-            crate::ports::CONNECTIONS_MAX,
-            config.negotiate(0),
-            config.negotiate(i32::MAX),
-            config.server_id,
-        )
-    }
-
     fn figures(&self) -> String {
-        let Counts { received, sent, .. } = self.traffic.all;
-        let (least, average, most) = self.traffic.all.latency_ms();
+        let Counts { received, sent, .. } = self.counts();
+        let (least, average, most) = self.counts().latency_ms();
         format!(
             "zk_version\t{VERSION}\n{}\nzk_min_latency\t{least}\nzk_avg_latency\t{average:.1}\n\
              zk_max_latency\t{most}\nzk_packets_received\t{received}\nzk_packets_sent\t{sent}\n",
@@ -138,12 +129,14 @@ impl Server<'_> {
     }
 
     fn reset(&mut self) -> String {
-        self.traffic.all = Counts::default();
+        self.traffic.servers.remove(&self.node);
         "Server stats reset.\n".to_owned()
     }
 
     fn reset_connections(&mut self) -> String {
-        self.traffic.connections.values_mut().for_each(|one| one.counts = Counts::default());
+        let all = self.traffic.connections.iter_mut();
+        let own = all.filter(|(number, _)| self.peers.contains_key(number));
+        own.for_each(|(_, one)| one.counts = Counts::default());
         "Connection stats reset.\n".to_owned()
     }
 }

@@ -84,7 +84,11 @@ impl Connection {
 }
 
 fn word(cluster: &Cluster, word: &[u8]) -> String {
-    let mut connection = Connection::to(server(cluster, 1));
+    word_at(server(cluster, 1), word)
+}
+
+fn word_at(server: SocketAddr, word: &[u8]) -> String {
+    let mut connection = Connection::to(server);
     connection.0.write_all(word).unwrap();
     connection.rest()
 }
@@ -114,9 +118,10 @@ fn bad_frames_are_refused_in_order_and_other_clients_go_on() {
     let (mut bad, _) = Connection::in_new_session(server(&cluster, 1));
     bad.create("/flags", 99);
     // A delete and a getData without their records, then reconfig.
-    for kind in [2, 4, 16] {
+    for kind in [2, 4] {
         bad.send(Writer::default().int(kind).int(kind));
     }
+    bad.send(Writer::default().int(16).int(16).buffer(None).string("1").buffer(None).long(-1));
     let answers = [(1, 3, -8), (2, 4, -5), (4, 4, -5), (16, 5, -123)];
     assert_eq!(answers.map(|_| bad.header()), answers, "a write that fails takes a zxid");
     assert_eq!(bad.send(Writer::default().int(7).int(999)).header(), (7, -1, -6));
@@ -164,4 +169,41 @@ fn a_request_is_done_although_its_client_hangs_up_at_once() {
     watcher.send(Writer::default().int(1).int(3).string("/a").bool(true)).header();
     Connection::in_new_session(server(&cluster, 1)).0.create("/a", 0);
     assert_eq!(watcher.header(), (-1, -1, 0), "an event");
+}
+
+fn ensemble() -> Cluster {
+    let sessions = "minSessionTimeout=3600s maxSessionTimeout=3600s";
+    start(&format!("cluster zookeeper nodes=4 observers=1 {sessions}"), 20.0, &[])
+}
+
+#[test]
+fn four_letter_words_describe_each_server_of_an_ensemble_in_its_role() {
+    let cluster = ensemble();
+    let word = |number, word| word_at(server(&cluster, number), word);
+    let _client = Connection::in_new_session(server(&cluster, 1));
+    for (number, mode) in (1..).zip(["follower", "follower", "leader", "observer"]) {
+        let (summary, received) = (word(number, b"srvr"), u8::from(number == 1));
+        assert!(summary.contains(&format!("\nMode: {mode}\n")), "{summary}");
+        assert!(summary.contains(&format!("\nReceived: {received}\n")), "{summary}");
+        assert!(word(number, b"mntr").contains(&format!("zk_server_state\t{mode}\n")));
+        assert_eq!(word(number, b"cons").contains("sid="), number == 1);
+    }
+    assert!(word(3, b"mntr").contains("zk_synced_followers\t2\n"));
+    assert!(word(2, b"conf").contains("membership: \nserver.1="), "{}", word(2, b"conf"));
+}
+
+#[test]
+fn a_server_without_a_leader_closes_connections_until_a_restart_brings_a_majority() {
+    let cluster = ensemble();
+    let (mut old, session) = Connection::in_new_session(server(&cluster, 1));
+    enter(&cluster, "kill n2");
+    enter(&cluster, "kill n3");
+    assert_eq!(old.rest(), "");
+    assert_eq!(Connection::asking_for(server(&cluster, 1), session).rest(), "");
+    assert_eq!([word(&cluster, b"ruok"), word(&cluster, b"isro")], ["imok", "null"]);
+    assert!(word(&cluster, b"srvr").contains("not currently serving"));
+    enter(&cluster, "restart n2");
+    for number in [1, 2] {
+        assert_eq!(Connection::asking_for(server(&cluster, number), session).session(), session);
+    }
 }

@@ -10,14 +10,15 @@ use super::layout::LOG_DIR;
 use crate::machine::{Machine, Role, ServerStatus};
 use crate::scenario::{Expected, Node};
 
-/// The address of a machine's server.
+/// The address of a machine's server. It has no part for clients: Curator would connect there in place of the ports of
+/// `serve`.
 pub(super) fn member(node: Node, is_observer: bool) -> Member {
     Member {
         host: node.to_string(),
         quorum_port: 2888,
         election_port: 3888,
         is_observer,
-        client_address: Some(format!("0.0.0.0:{CLIENT_PORT}")),
+        client_address: None,
     }
 }
 
