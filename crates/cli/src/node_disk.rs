@@ -3,12 +3,12 @@
 //! The files are those that a process on the machine would read at the end of the run, synced or
 //! not.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use etcd::datadir::{DataDir, ExportAs};
+use files::DataFile;
 use sim::World;
 use sim::engine::{self, Settings};
-use sim::machine::Machine;
 use sim::scenario::{Node, Scenario};
 
 use crate::failure::Failure;
@@ -17,7 +17,7 @@ use crate::write_out;
 /// Which server's disk is written out, and how.
 #[derive(Debug, clap::Args)]
 pub(crate) struct NodeDisk {
-    /// Writes the data directory of this server at the end of the run; needs --out
+    /// Writes the data directory of this server at the end of the run, or with `all` a folder for each; needs --out
     #[arg(long, value_name = "NODE", requires = "out")]
     export_node: Option<String>,
     /// What of it: its files as they are, or its state in new files (see `quorarium export`)
@@ -39,54 +39,82 @@ enum Form {
     EtcdSnapshot,
 }
 
+/// Whose files are written.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Exported {
+    One(Node),
+    /// Of every server that has ever started, each in a folder with its name.
+    All,
+}
+
 impl NodeDisk {
-    /// The server that is asked for, if it is one of the scenario's.
-    pub(crate) fn node(&self, scenario: &Scenario) -> Result<Option<Node>, Failure> {
+    /// The servers that are asked for, if they are the scenario's.
+    pub(crate) fn exported(&self, scenario: &Scenario) -> Result<Option<Exported>, Failure> {
         let Some(name) = &self.export_node else { return Ok(None) };
+        let is_zookeeper = matches!(scenario.cluster.engine, Settings::Zookeeper(_));
+        let usage = |detail: &str| Err(Failure::Usage(detail.to_owned()));
+        if self.export_as != Form::Raw && is_zookeeper {
+            return usage("a ZooKeeper server's files are written as they are: --export-as raw");
+        }
         let nodes = scenario.cluster.nodes;
         let number = name.strip_prefix('n').and_then(|number| number.parse().ok());
         match number.filter(|number| (1..=nodes).contains(number)) {
-            Some(number) => Ok(Some(Node(number))),
-            None => Err(Failure::Usage(format!(
-                "--export-node {name}: no such server; there are n1 to n{nodes}"
-            ))),
+            Some(number) => Ok(Some(Exported::One(Node(number)))),
+            None if name == "all" && self.export_as == Form::Raw => Ok(Some(Exported::All)),
+            None if name == "all" => {
+                usage("--export-node all writes files as they are: --export-as raw")
+            }
+            None => {
+                usage(&format!("--export-node {name}: no such server; there are n1 to n{nodes}"))
+            }
         }
     }
 
-    /// Writes the files of a server.
-    pub(crate) fn write(&self, world: &World, node: Node) -> Result<(), Failure> {
+    /// Writes their files.
+    pub(crate) fn write(&self, world: &World, exported: Exported) -> Result<(), Failure> {
         let Some(out) = &self.out else { return Ok(()) };
-        let source_name = || format!("disk of {node}");
-        if let Settings::Zookeeper(_) = world.spec().engine {
-            return self.write_zookeeper(world.machine(node), out, source_name());
-        }
-        let disk = &world.machine(node).disk;
-        let directory = DataDir::from_disk(disk, engine::etcd::DATA_DIR)
-            .map_err(|error| Failure::NoDataDir { source_name: source_name(), error })?;
         let form = match self.export_as {
-            Form::Raw => return write_out::directory(out, directory.files()),
-            Form::Etcd => ExportAs::Directory,
-            Form::EtcdSnapshot => ExportAs::Snapshot,
+            Form::Raw => None,
+            Form::Etcd => Some(ExportAs::Directory),
+            Form::EtcdSnapshot => Some(ExportAs::Snapshot),
         };
-        let exported = directory
-            .export(form, Vec::new())
-            .map_err(|error| Failure::state(source_name(), &error))?;
-        write_out::new_files(out, &exported.into())
-    }
-
-    fn write_zookeeper(
-        &self,
-        machine: &Machine,
-        out: &Path,
-        source_name: String,
-    ) -> Result<(), Failure> {
-        if self.export_as != Form::Raw {
-            let detail = "a ZooKeeper server's files are written as they are: --export-as raw";
-            return Err(Failure::Usage(detail.to_owned()));
+        match (exported, form) {
+            (Exported::All, _) => write_out::directory(out, &all_files(world)?),
+            (Exported::One(node), None) => write_out::directory(out, &files(world, node)?),
+            (Exported::One(node), Some(form)) => {
+                let new = etcd_directory(world, node)?.export(form, Vec::new());
+                let new = new.map_err(|error| Failure::state(source_name(node), &error))?;
+                write_out::new_files(out, &new.into())
+            }
         }
-        let directory =
-            zookeeper::datadir::DataDir::from_disk(&machine.disk, engine::zookeeper::DATA_DIR)
-                .map_err(|error| Failure::State { source_name, detail: error.to_string() })?;
-        write_out::directory(out, directory.files())
     }
+}
+
+fn source_name(node: Node) -> String {
+    format!("disk of {node}")
+}
+
+fn all_files(world: &World) -> Result<Vec<DataFile>, Failure> {
+    let mut all = Vec::new();
+    for node in (1..=world.spec().nodes).map(Node).filter(|node| world.machine(*node).boots() > 0) {
+        all.extend(files(world, node)?.iter().map(|file| file.at(format!("{node}/{}", file.path))));
+    }
+    Ok(all)
+}
+
+fn files(world: &World, node: Node) -> Result<Vec<DataFile>, Failure> {
+    if let Settings::Etcd(_) = world.spec().engine {
+        return Ok(etcd_directory(world, node)?.files().to_vec());
+    }
+    let disk = &world.machine(node).disk;
+    let directory =
+        zookeeper::datadir::DataDir::from_disk(disk, engine::zookeeper::DATA_DIR).map_err(
+            |error| Failure::State { source_name: source_name(node), detail: error.to_string() },
+        )?;
+    Ok(directory.files().to_vec())
+}
+
+fn etcd_directory(world: &World, node: Node) -> Result<DataDir, Failure> {
+    DataDir::from_disk(&world.machine(node).disk, engine::etcd::DATA_DIR)
+        .map_err(|error| Failure::NoDataDir { source_name: source_name(node), error })
 }

@@ -67,7 +67,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     }
     scenario = hunt::with_bugs(&scenario, &bugs::parse(&arguments.bug)?);
     let until_ns = arguments.until_ns(&scenario)?;
-    let node = arguments.node.node(&scenario)?;
+    let exported = arguments.node.exported(&scenario)?;
     let mut transcript = Transcript::default();
     let world = match &arguments.trace {
         None => run_watched(&scenario, until_ns, &mut transcript, &mut |_| ()),
@@ -75,8 +75,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
             run_traced(&scenario, until_ns, &mut transcript, (path, arguments.trace_form))?
         }
     };
-    if let Some(node) = node {
-        arguments.node.write(&world, node)?;
+    if let Some(exported) = exported {
+        arguments.node.write(&world, exported)?;
     }
     let report = Report::of(&world, &scenario, &transcript, until_ns);
     let mut output = Output::new();

@@ -12,6 +12,7 @@ mod hunts;
 mod lab;
 mod memory;
 mod real;
+mod real_ensemble;
 mod reports;
 mod scenarios;
 mod serve;

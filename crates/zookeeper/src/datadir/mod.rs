@@ -60,10 +60,10 @@ impl DataDir {
         layout::find(files.into_iter().collect())
     }
 
-    /// The directory of a server on a simulated disk: what its process would read now.
+    /// The directory of a server on a simulated disk: what its process would read now, `myid` included.
     pub fn from_disk(disk: &Disk, data_dir: &str) -> Result<DataDir, DataDirError> {
-        let found = on_disk::files(disk, &format!("{data_dir}/version-2"));
-        DataDir::from_files(found.unwrap_or_default())
+        let files = |folder: &str| on_disk::files(disk, folder).unwrap_or_default();
+        DataDir::from_files([files(data_dir), files(&format!("{data_dir}/version-2"))].concat())
     }
 
     /// All files, by path.
