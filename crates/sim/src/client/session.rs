@@ -13,6 +13,7 @@ const CONNECT_NS_MIN: u64 = SECOND_NS;
 
 /// What a client knows of the time on its connection.
 #[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_field_names, reason = "each name ends with its unit")]
 pub(crate) struct Timing {
     /// The timeout of the session, once the server has accepted it.
     pub(super) timeout_ns: Option<u64>,

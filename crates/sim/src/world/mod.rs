@@ -336,7 +336,7 @@ impl World {
                 Word::Reply(request, answer) => self.take_reply(node, request, answer),
                 Word::Watch(stream, answer) => self.take_watch_answer(stream, answer),
                 Word::WatchEnded(stream, why) => self.watch_ended(stream, Some(why)),
-                Word::Note(stream, note) if HAS_ENSEMBLES => self.clients.note(stream, &note),
+                Word::Note(stream, told) if HAS_ENSEMBLES => self.clients.note(stream, &told),
                 Word::Note(..) => {}
             }
         }

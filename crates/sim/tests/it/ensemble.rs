@@ -36,7 +36,8 @@ fn run_for_ms(world: &mut World, ms: u64) {
 /// Runs a scenario, all of whose expectations must be met.
 fn played(text: &str) -> World {
     let scenario = scenario(text);
-    assert_eq!(Scenario::parse(&scenario.to_string()).unwrap().to_string(), scenario.to_string());
+    let printed = scenario.to_string();
+    assert_eq!(Scenario::parse(&printed).unwrap().to_string(), printed, "it reads back");
     let mut world = World::of_scenario(&scenario);
     world.run_scenario(&scenario, scenario.ends_ns(), &mut |_| {});
     for judgement in world.judgements() {

@@ -176,7 +176,7 @@ impl Flags for Settings {
             "enforceQuota" => self.enforces_quota = yes_or_no(value)?,
             "skipACL" => self.skips_acl = switch(value)?,
             "observers" => {
-                self.observers = small(value.number_in(0, NODES_MAX.into(), "a number")?)
+                self.observers = small(value.number_in(0, NODES_MAX.into(), "a number")?);
             }
             "initLimit" => self.init_limit = small(value.number_in(1, LIMIT_TICKS_MAX, "ticks")?),
             "syncLimit" => self.sync_limit = small(value.number_in(1, LIMIT_TICKS_MAX, "ticks")?),
