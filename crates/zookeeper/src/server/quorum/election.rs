@@ -161,6 +161,11 @@ impl Peer {
         }
         election.deadline_ms = now_ms + election.silence_ms;
         if !self.may_vote(ballot.vote.leader) {
+            // An observer whose vote the next configuration needs has no candidate, and ignores earlier rounds.
+            if ballot.state == PeerState::Looking && ballot.round > self.round {
+                self.round = ballot.round - 1;
+                self.look(io);
+            }
             return;
         }
         match ballot.state {

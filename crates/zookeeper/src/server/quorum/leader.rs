@@ -421,7 +421,10 @@ impl Peer {
         leader.deadline_ms = Some(next_ping_ms);
         let counts = !leader.skips_count;
         leader.skips_count = counts;
-        let known = leader.handlers.values().filter(|one| one.stage > HandlerStage::Connected);
+        // An observer that a reconfiguration makes a voter acknowledges nothing before that is committed. The original
+        // counts it, and so can lead for ever without a quorum for its next commit.
+        let follows = |one: &&Handler| one.stage > HandlerStage::Connected && !one.is_observer;
+        let known = leader.handlers.values().filter(follows);
         let mut heard: Vec<ServerId> = known.map(|handler| handler.id).chain([own]).collect();
         if counts && !self.has_all_quorums(&|id| heard.contains(&id)) {
             heard.retain(|id| self.members.is_voter(*id));
