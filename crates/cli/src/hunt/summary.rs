@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sim::check::Promise;
-use sim::engine::{ENGINES, Engine};
+use sim::engine::ENGINES;
 use sim::hunt::Run;
 
 use super::seeds::{self, Seeds};
@@ -135,15 +135,16 @@ impl Summary {
         Ok(sum)
     }
 
-    /// Promises that no run had something to look at for, of the first engine that makes all those which
+    /// Promises that no run had something to look at for, of the first kind of cluster that makes all those which
     /// some run had.
     fn never_looked_at(&self) -> Vec<&'static str> {
-        let ids = |engine: &&Engine| -> Vec<&'static str> {
-            engine.promises().into_iter().map(Promise::id).collect()
+        let ids = |promises: Vec<Promise>| -> Vec<&'static str> {
+            promises.into_iter().map(Promise::id).collect()
         };
         let makes_all =
             |ids: &Vec<&str>| self.looked.keys().all(|looked| ids.contains(&looked.as_str()));
-        let mut promises = ENGINES.iter().map(ids).find(makes_all).unwrap_or_default();
+        let kinds = ENGINES.iter().flat_map(|engine| (engine.promises)());
+        let mut promises = kinds.map(ids).find(makes_all).unwrap_or_default();
         promises.retain(|id| !self.looked.contains_key(*id));
         promises
     }

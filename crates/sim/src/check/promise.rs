@@ -119,6 +119,9 @@ promises! {
     Z3 "Z3" "client-order" Session "A client's requests take effect and are answered in their order, and no answer is older than what it has seen.";
     Z4 "Z4" "multi-atomic" Durability "All changes of a `multi` are in the tree, or none, also after a restart.";
     Z5 "Z5" "event-before-data" Watch "A client hears the event of its watch before it sees the new data.";
+    Z6 "Z6" "one-leader-an-epoch" Raft "At most one leader is established in an epoch.";
+    Z7 "Z7" "one-history" Raft "Servers serve the same transactions in the same order; what was dropped never returns.";
+    Z8 "Z8" "epochs-ascend" Durability "Epochs and zxids on a disk never go back; currentEpoch is at most acceptedEpoch.";
 }
 
 impl Promise {
@@ -151,7 +154,7 @@ mod tests {
 
     #[test]
     fn every_promise_is_looked_at_by_an_engine_s_checks() {
-        let looked: Vec<Promise> = ENGINES.iter().flat_map(|engine| engine.promises()).collect();
+        let looked: Vec<Promise> = ENGINES.iter().flat_map(|engine| (engine.promises)()).flatten().collect();
         let missed: Vec<&Promise> = PROMISES.iter().filter(|one| !looked.contains(one)).collect();
         assert_eq!(missed, [] as [&Promise; 0]);
     }

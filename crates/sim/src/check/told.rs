@@ -9,6 +9,8 @@ use crate::scenario::Node;
 pub struct LeftAlone {
     /// They.
     pub quorum: Vec<Node>,
+    /// Whether each of them hears each other one, and not only the leader.
+    pub is_clique: bool,
     /// Whether no server, also outside of it, can depose a leader that it hears.
     pub keeps_leader: bool,
     /// How long it may take to make progress.

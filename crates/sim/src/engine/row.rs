@@ -71,17 +71,12 @@ pub struct Engine {
     pub(crate) find: Option<Find>,
     /// What a cluster of these machines is held to.
     pub(crate) checks: fn(&[Machine]) -> Checks,
+    /// The promises of each kind of cluster that it has, in the order of the table.
+    pub promises: fn() -> Vec<Vec<Promise>>,
     /// What panels show of a server.
     pub(crate) inside: fn(&mut Caches, &Machine, &Query) -> (WalView, Inside),
     /// The outline of a server's log; `None` if servers have no common log.
     pub(crate) log: Option<fn(&mut Caches, &Machine) -> LogView>,
-}
-
-impl Engine {
-    /// What its clusters are held to, in the order of the table.
-    pub fn promises(&self) -> Vec<Promise> {
-        (self.checks)(&[]).promises()
-    }
 }
 
 /// What a client says that has got no answer.

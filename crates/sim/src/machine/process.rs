@@ -231,6 +231,8 @@ pub enum Blame {
     Removed,
     /// It was killed or asked to stop.
     Signal,
+    /// The epochs in its files contradict each other, or its log.
+    Epochs,
 }
 
 impl Fatal {

@@ -240,6 +240,12 @@ impl World {
         }
     }
 
+    /// Whether all of these servers hear each other.
+    pub(super) fn is_clique(&self, servers: &[Node]) -> bool {
+        let hears_all = |one: &Node| servers.iter().all(|other| self.hear(*one, *other));
+        self.network.is_whole() || servers.iter().all(hears_all)
+    }
+
     /// Whether two servers hear each other.
     fn hear(&self, one: Node, other: Node) -> bool {
         one == other || self.network.connected(one, other) && self.network.connected(other, one)

@@ -664,7 +664,8 @@ impl World {
         let may_elect = 2 * (latency.high_ns + sync.high_ns) < election_ns;
         let quorum = if may_elect { self.calm_quorum() } else { Vec::new() };
         let (keeps_leader, patience_ns) = (self.keeps_leader(), election_ns * PATIENCE_ELECTIONS);
-        self.checks.look_at_quorum(LeftAlone { quorum, keeps_leader, patience_ns });
+        let is_clique = self.is_clique(&quorum);
+        self.checks.look_at_quorum(LeftAlone { quorum, is_clique, keeps_leader, patience_ns });
     }
 
     pub(super) fn tell(&mut self, what: TraceEvent) {

@@ -83,4 +83,5 @@ pub(super) static ENGINE: Engine = Engine {
     inside: view::inside,
     log: Some(view::outline),
     checks: |machines| super::Checks::Etcd(Box::new(Checks::new(machines))),
+    promises: || vec![crate::check::Judge::promises(&Checks::new(&[]))],
 };

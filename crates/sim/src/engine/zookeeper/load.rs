@@ -6,7 +6,8 @@
 //!
 //! Each client sends a few requests at once, waits for all the answers, thinks for a while and goes on. It reads with
 //! and without watches, writes, creates persistent and ephemeral nodes, deletes, and does several of these at once.
-//! Many of its requests fail, since the others do the same with the same nodes.
+//! Many of its requests fail, since the others do the same with the same nodes. In an ensemble it also sends
+//! `sync`, and now and then a `check` outside of a `multi`.
 
 use std::fmt;
 
@@ -160,13 +161,27 @@ pub(crate) struct SessionsHead {
 
 impl One {
     /// What it does next; the end of its session it asks for alone.
-    fn requests(&mut self, load: &Sessions, quota: &mut Quota) -> Vec<Ask> {
+    fn requests(&mut self, load: &Sessions, quota: &mut Quota, is_ensemble: bool) -> Vec<Ask> {
         if self.stream.below(60) == 0 {
             quota.begin();
             return vec![Ask::Close];
         }
         let count = 1 + self.stream.below(AT_ONCE);
-        (0..count).map(|_| self.request(load, quota.begin())).collect()
+        let request = |_| {
+            let number = quota.begin();
+            let own = if is_ensemble { self.ensemble_request(load) } else { None };
+            own.unwrap_or_else(|| self.request(load, number))
+        };
+        (0..count).map(request).collect()
+    }
+
+    /// Now and then, what only tells something in an ensemble.
+    fn ensemble_request(&mut self, load: &Sessions) -> Option<Ask> {
+        match self.stream.below(100) {
+            0 => Some(Ask::Check { path: fill(&load.key, &mut self.stream), version: -1 }),
+            1..=6 => Some(Ask::Sync("/".to_owned())),
+            _ => None,
+        }
     }
 
     fn request(&mut self, load: &Sessions, number: u64) -> Ask {
@@ -247,7 +262,7 @@ impl Running for RunningSessions {
         };
         let one = &mut self.clients[(client - self.first_client) as usize];
         one.next_ns = None;
-        for ask in one.requests(&self.load, &mut self.quota) {
+        for ask in one.requests(&self.load, &mut self.quota, world.machines().len() > 1) {
             world.ask(client, 0, node, Command { client: None, ask }, PATIENCE_NS);
         }
     }

@@ -1,5 +1,6 @@
 //! ZooKeeper: one server alone, or an ensemble of several.
 
+mod bugs;
 mod checks;
 mod command;
 mod connection;
@@ -36,23 +37,7 @@ pub(crate) use view::Cache;
 pub use words::{NOT_SERVING, dump, monitor, settings as print_settings, summary};
 
 use super::{Engine, NoAnswer};
-use crate::bugs::ToggleInfo;
-use crate::check::Promise;
 use crate::scenario::SECOND_NS;
-
-/// Mistakes that its servers can make on purpose.
-const FORGETS_ACLS: ToggleInfo = ToggleInfo {
-    id: "fuzzy-snapshot-forgets-acls",
-    number: 40,
-    title: "a replay over a fuzzy snapshot forgets access lists that are newer than it (ZOOKEEPER-4846)",
-    promise: Promise::Z1,
-};
-const COUNTS_HALF_MULTI: ToggleInfo = ToggleInfo {
-    id: "snapshot-with-half-a-multi",
-    number: 41,
-    title: "a snapshot that begins within a `multi` counts as one with all of it (ZOOKEEPER-3127)",
-    promise: Promise::Z4,
-};
 
 /// Why a request has no answer, to its client.
 const LOSS: &str = "KeeperErrorCode = ConnectionLoss";
@@ -74,7 +59,7 @@ pub(super) static ENGINE: Engine = Engine {
     stream: "connection",
     no_answer: NoAnswer { refused: LOSS, broken: LOSS, late: LOSS },
     loads: &["sessions"],
-    toggles: &[FORGETS_ACLS, COUNTS_HALF_MULTI],
+    toggles: bugs::TOGGLES,
     layout: layout::LAYOUT,
     member_id: |_, node, _, _| node.0.into(),
     may_start: |_, _| Ok(()),
@@ -84,5 +69,6 @@ pub(super) static ENGINE: Engine = Engine {
     find: Some(ensemble::find),
     inside: view::inside,
     log: None,
-    checks: |_| super::Checks::Zookeeper(Box::new(Checks::new())),
+    checks: |machines| super::Checks::Zookeeper(Box::new(Checks::new(machines))),
+    promises: || checks::PROMISES.map(<[_]>::to_vec).into(),
 };

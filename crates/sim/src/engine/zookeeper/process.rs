@@ -13,7 +13,7 @@ use ::zookeeper::request::Reply as Answered;
 use ::zookeeper::server::quorum::{QuorumEvent, Segment, ServerId};
 use ::zookeeper::server::{
     Cause, ConnectionId, Effects as OwnEffects, Input as OwnInput, Message as Answers, Phase, Said,
-    Server as ZooKeeper, ServerConfig, ServerEvent,
+    Server as ZooKeeper, ServerEvent,
 };
 use ::zookeeper::txnlog::EndKind;
 use ::zookeeper::{Code, FileKind, Zxid};
@@ -68,13 +68,9 @@ pub(super) fn start(
     bugs: &Set<Toggle>,
     stream: &mut Stream,
 ) -> engine::Server {
-    let config =
+    let mut config =
         site.spec.engine.zookeeper().config(site.spec, site.node, site.start == Start::Existing);
-    let config = ServerConfig {
-        forgets_acls: bugs.contains(&super::FORGETS_ACLS.toggle()),
-        counts_half_multi: bugs.contains(&super::COUNTS_HALF_MULTI.toggle()),
-        ..config
-    };
+    super::bugs::switch_on(bugs, &mut config);
     let zookeeper = ZooKeeper::new(config, stream.draw());
     let server = Server {
         node: site.node,
@@ -386,10 +382,10 @@ fn blames(cause: &Cause, disk: &Disk) -> Blame {
             | EndKind::Unreadable(_) => Blame::Nothing,
         },
         Cause::Removed => Blame::Removed,
+        Cause::Epochs => Blame::Epochs,
         Cause::Disk(_)
         | Cause::Files(RestoreError::NoSnapshot)
         | Cause::Settings
-        | Cause::Epochs
         | Cause::Protocol => Blame::Nothing,
     }
 }

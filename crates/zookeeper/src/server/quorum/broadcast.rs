@@ -110,8 +110,7 @@ impl Peer {
         }
         let change = self.admit(origin, caller.session, change).unwrap_or_else(Change::Invalid);
         let mut logged = self.running.prepare(caller, change, io.effects);
-        if !self.has(Bug::CloseSessionTooLong)
-            && unreadable(&logged).is_some()
+        if unreadable(&logged).is_some()
             && let Txn::CloseSession { paths } = &mut logged.txn
         {
             // Each server finds the session's nodes by itself then.

@@ -60,8 +60,6 @@ pub enum Bug {
     CheckIsProposed,
     /// ZOOKEEPER-3642: the tree of a `SNAP` stays in memory, unsaved, if the leader is gone before `NEWLEADER`.
     SnapNotSaved,
-    /// ZOOKEEPER-4306: the end of a session is proposed with more paths than a follower reads.
-    CloseSessionTooLong,
     /// ZOOKEEPER-4394: a follower cannot take a `COMMIT` between `NEWLEADER` and `UPTODATE` for an earlier proposal.
     CommitBeforeUpToDate,
     /// ZOOKEEPER-4643: a follower writes `currentEpoch` before the transactions of a `DIFF`.

@@ -386,7 +386,7 @@ impl Ask {
         }
     }
 
-    fn verb(&self) -> &'static str {
+    pub(super) fn verb(&self) -> &'static str {
         match self {
             Ask::Create(_) => "create",
             Ask::Get(_) => "get",

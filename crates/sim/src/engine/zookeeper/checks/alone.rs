@@ -1,0 +1,186 @@
+//! What a server alone is held to: W1, Z1, Z2, Z4.
+//!
+//! Its databases of the last transactions are remembered as they were when they were applied. When it starts again, its
+//! database is compared with the one of the same transaction, node by node.
+
+use std::collections::VecDeque;
+
+use ::zookeeper::Zxid;
+use ::zookeeper::database::Database;
+use ::zookeeper::server::ServerEvent;
+use ordered::Map;
+
+use super::database::{Difference, difference, look_at_ephemerals};
+use super::faults::Faults;
+use super::multi::{Change, Multi};
+use super::{REMEMBERED, Shared, Step, number};
+use crate::check::{Found, Promise};
+use crate::scenario::Node;
+
+/// Its `multi`s that are remembered.
+const MULTIS: usize = 200;
+
+/// What is known of it.
+#[derive(Clone, Default)]
+pub(super) struct Alone {
+    /// The newest last.
+    databases: VecDeque<Database>,
+    /// Each `multi` that became a transaction, the newest last.
+    multis: VecDeque<Multi>,
+    /// What each `multi` on its way to it changes if it succeeds.
+    pub(super) asked: Map<u64, Vec<Change>>,
+    /// The last write whose client has an answer.
+    answered: Zxid,
+    /// Where the last transactions were logged, the newest last.
+    records: VecDeque<(Zxid, String)>,
+}
+
+impl Alone {
+    fn logged(&mut self, zxid: Zxid, place: String) {
+        if self.records.len() == REMEMBERED {
+            self.records.pop_front();
+        }
+        self.records.push_back((zxid, place));
+    }
+
+    /// A transaction, and where it was logged.
+    fn transaction(&self, zxid: Zxid) -> String {
+        let record = self.records.iter().rev().find(|(logged, _)| *logged == zxid);
+        record.map_or_else(|| zxid.to_string(), |(_, place)| format!("{zxid} ({place})"))
+    }
+
+    fn remember(&mut self, database: &Database) {
+        if self.databases.len() == REMEMBERED {
+            self.databases.pop_front();
+        }
+        self.databases.push_back(database.clone());
+    }
+
+    /// A `multi` has become a transaction.
+    fn prepared(&mut self, multi: Multi) {
+        if self.multis.len() == MULTIS {
+            self.multis.pop_front();
+        }
+        self.multis.push_back(multi);
+    }
+
+    /// A client is answered that a `multi` has changed this, or nothing.
+    pub(super) fn multi_answered(
+        &mut self,
+        node: Node,
+        request: u64,
+        told: Vec<Change>,
+        found: &mut Found,
+    ) {
+        let place = self.multis.iter().position(|multi| multi.request == request);
+        let (Some(place), Some(database)) = (place, self.databases.back()) else { return };
+        let multi = &mut self.multis[place];
+        let has_failed = told.is_empty();
+        if !has_failed {
+            multi.changes = told;
+        }
+        let part = multi.in_tree(&database.tree);
+        // Later transactions of the same batch may have changed the same nodes.
+        let is_newest = multi.zxid == database.last_processed;
+        let is_so = if has_failed { part.done == 0 } else { part.done == part.of || !is_newest };
+        multi.look(is_so, part, node, found);
+        if has_failed {
+            self.multis.remove(place);
+        }
+    }
+
+    /// It has started again: from now on this is what happened.
+    fn go_on_from(&mut self, database: &Database) {
+        let last = database.last_processed;
+        self.databases.retain(|known| known.last_processed < last);
+        self.multis.retain(|multi| multi.zxid <= last);
+        self.remember(database);
+        self.answered = self.answered.min(last);
+    }
+
+    /// Its disk is empty. Requests are still on their way.
+    pub(super) fn wiped(&mut self) {
+        *self = Alone { asked: std::mem::take(&mut self.asked), ..Alone::default() };
+    }
+
+    /// It has done a step.
+    pub(super) fn stepped(&mut self, step: &Step<'_>, shared: &mut Shared) {
+        let (node, Some(database)) = (step.node, step.view.database()) else { return };
+        for (event, request) in step.events() {
+            #[expect(
+                clippy::wildcard_enum_match_arm,
+                reason = "the others change nothing that is promised"
+            )]
+            match event {
+                ServerEvent::Ready => self.restored(node, database, shared),
+                ServerEvent::Prepared { zxid, .. } => {
+                    let request = request.unwrap_or_default();
+                    if let Some(changes) = self.asked.remove(&request) {
+                        self.prepared(Multi { request, zxid: *zxid, changes });
+                    }
+                }
+                ServerEvent::Appended { zxid, file, offset, .. } => {
+                    self.logged(*zxid, format!("{file} at offset {offset}"));
+                }
+                ServerEvent::Applied { .. } => self.applied(node, database, &mut shared.found),
+                ServerEvent::Answered { zxid, .. } => self.answered = self.answered.max(*zxid),
+                _ => {}
+            }
+        }
+    }
+
+    fn applied(&mut self, node: Node, database: &Database, found: &mut Found) {
+        let last = database.last_processed;
+        if self.databases.back().is_some_and(|known| known.last_processed == last) {
+            return;
+        }
+        self.remember(database);
+        if let Some(multi) = self.multis.iter().find(|multi| multi.zxid == last) {
+            let part = multi.in_tree(&database.tree);
+            multi.look(part.is_all_or_none(), part, node, found);
+        }
+        look_at_ephemerals(node, database, found);
+    }
+
+    /// It serves clients again.
+    fn restored(&mut self, node: Node, database: &Database, shared: &mut Shared) {
+        let faults = shared.faults.get_or_default(node);
+        if faults.is_whole() && self.answered != Zxid::ZERO {
+            self.compare(node, database, faults, &mut shared.found);
+        }
+        faults.recovered();
+        let last = database.last_processed;
+        let is_behind = self.databases.back().is_some_and(|live| live.last_processed > last);
+        self.go_on_from(database);
+        shared.clients.note_lists_of(&database.tree);
+        if is_behind {
+            shared.clients.forget_watches();
+        }
+    }
+
+    /// Compares what a start has restored with what it had before.
+    fn compare(&self, node: Node, database: &Database, faults: &Faults, found: &mut Found) {
+        let (last, answered) = (database.last_processed, self.answered);
+        found.look(Promise::W1, answered <= last, &[node], number(answered), || {
+            format!("{node} has answered transaction {answered}, and its database ends with {last}")
+        });
+        let live = self.databases.iter().rev().find(|live| live.last_processed == last);
+        if let Some(difference) = live.map(|live| difference(live, database)) {
+            found.look(Promise::Z1, difference.is_none(), &[node], number(last), || {
+                let Difference { what, since } = difference.unwrap_or_default();
+                let (last, since) = (self.transaction(last), self.transaction(since));
+                format!(
+                    "{node} is restored to transaction {last}, and differs: {what}, last changed by {since}; {faults}"
+                )
+            });
+        }
+        for multi in self.multis.iter().filter(|multi| multi.zxid <= last) {
+            let part = match live {
+                Some(live) => multi.in_tree_as_in(&database.tree, &live.tree),
+                None if multi.zxid == last => multi.in_tree(&database.tree),
+                None => continue,
+            };
+            multi.look(part.is_all_or_none(), part, node, found);
+        }
+    }
+}

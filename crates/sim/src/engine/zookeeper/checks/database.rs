@@ -1,0 +1,152 @@
+//! Looking at databases: how two of them differ, and Z2.
+
+use ::zookeeper::database::Database;
+use ::zookeeper::tree::{CONFIG, Node as Znode, Tree};
+use ::zookeeper::{Acl, Stat, Zxid};
+
+use super::number;
+use crate::check::{Found, Promise};
+use crate::scenario::Node;
+use crate::view::excerpt;
+
+/// No node outlives the session that it belongs to.
+pub(super) fn look_at_ephemerals(node: Node, database: &Database, found: &mut Found) {
+    let owners = database.tree.owners();
+    let left = owners.iter().find(|owner| !database.sessions.contains_key(owner));
+    found.look(Promise::Z2, left.is_none(), &[node], number(database.last_processed), || {
+        let owner = left.copied().unwrap_or_default();
+        let path = database.tree.ephemerals(owner).next().unwrap_or_default();
+        format!("{node}: session {owner:#x} has ended, and {path} is still there")
+    });
+}
+
+/// The first thing in which two databases of one transaction differ.
+#[derive(Debug, Default)]
+pub(super) struct Difference {
+    pub(super) what: String,
+    /// The last transaction that changed it.
+    pub(super) since: Zxid,
+}
+
+/// The session that only one of two databases has, or with another timeout.
+fn other_session(live: &Database, restored: &Database) -> Option<Difference> {
+    let differs = |id: &&i64| live.sessions.get(id) != restored.sessions.get(id);
+    let session = live.sessions.keys().chain(restored.sessions.keys()).find(differs)?;
+    let of = |database: &Database| match database.sessions.get(session) {
+        Some(timeout_ms) => format!("a timeout of {timeout_ms} ms"),
+        None => "no such session".to_owned(),
+    };
+    let what = format!("session {session:#x} has {}, and had {}", of(restored), of(live));
+    Some(Difference { what, since: live.last_processed })
+}
+
+/// The first field in which two stats differ.
+fn other_field(was: &Stat, is: &Stat) -> Option<String> {
+    let fields = |stat: &Stat| {
+        [
+            ("cZxid", stat.czxid.0),
+            ("mZxid", stat.mzxid.0),
+            ("pZxid", stat.pzxid.0),
+            ("ctime", stat.ctime),
+            ("mtime", stat.mtime),
+            ("dataVersion", stat.version.into()),
+            ("cversion", stat.cversion.into()),
+            ("aclVersion", stat.aversion.into()),
+            ("ephemeralOwner", stat.ephemeral_owner),
+        ]
+    };
+    let mut pairs = fields(was).into_iter().zip(fields(is));
+    let ((name, was), (_, is)) = pairs.find(|(was, is)| was != is)?;
+    Some(format!("{name} {is:#x}, and had {was:#x}"))
+}
+
+/// Compares two databases, but for the configuration, which a member of an ensemble sets without a transaction.
+pub(super) fn difference(live: &Database, restored: &Database) -> Option<Difference> {
+    if live.sessions != restored.sessions {
+        return other_session(live, restored);
+    }
+    let there = |path: &str, node: &Znode, what: &str| {
+        Some(Difference { what: format!("{path} {what}"), since: node.stat.mzxid })
+    };
+    let is_compared = |(path, _): &(&str, &Znode)| *path != CONFIG;
+    let mut before = live.tree.nodes().filter(is_compared);
+    let mut after = restored.tree.nodes().filter(is_compared);
+    loop {
+        match (before.next(), after.next()) {
+            (None, None) => return None,
+            (Some((path, node)), None) => return there(path, node, "is gone"),
+            (None, Some((path, node))) => return there(path, node, "has come"),
+            (Some((path, node)), Some((found, _))) if path < found => {
+                return there(path, node, "is gone");
+            }
+            (Some((path, _)), Some((found, node))) if path > found => {
+                return there(found, node, "has come");
+            }
+            (Some((path, was)), Some((_, is))) => {
+                let list = |tree: &Tree, node| tree.acl(node).map(<[_]>::to_vec);
+                let data = |node: &Znode| excerpt(node.data.as_deref().unwrap_or_default());
+                let (had, has) = (list(&live.tree, was), list(&restored.tree, is));
+                let what = if was.data != is.data {
+                    format!("has the data `{}`, and had `{}`", data(is), data(was))
+                } else if let Some(field) = other_field(&was.stat, &is.stat) {
+                    format!("has {field}")
+                } else if had != has {
+                    format!("has the access list {}, and had {}", print_list(has), print_list(had))
+                } else {
+                    continue;
+                };
+                let path = if path.is_empty() { "/" } else { path };
+                return there(path, was, &what);
+            }
+        }
+    }
+}
+
+fn print_list(acl: Option<Vec<Acl>>) -> String {
+    let lines = acl.into_iter().flatten().map(|one| one.to_string());
+    format!("[{}]", lines.collect::<Vec<_>>().join(", "))
+}
+
+#[cfg(test)]
+mod tests {
+    use ::zookeeper::txn::{Create, CreateKind, Header, Logged, Txn};
+
+    use super::*;
+
+    #[test]
+    fn what_a_restart_changed_is_named_with_its_field() {
+        let (live, mut restored) = (Database::new(), Database::new());
+        assert!(difference(&live, &restored).is_none(), "they are equal");
+        restored.sessions.insert(7, 4000);
+        let found = difference(&live, &restored).expect("there is one session more");
+        assert_eq!(found.what, "session 0x7 has a timeout of 4000 ms, and had no such session");
+        let was = Stat { mzxid: Zxid(6), ..Stat::default() };
+        let is = Stat { mzxid: Zxid(5), ..was };
+        assert_eq!(other_field(&was, &is).as_deref(), Some("mZxid 0x5, and had 0x6"));
+        assert_eq!(other_field(&was, &was), None);
+    }
+
+    #[test]
+    fn a_node_that_outlives_its_session_is_found() {
+        let create = Create {
+            path: "/left".into(),
+            data: None,
+            acl: None,
+            kind: CreateKind::Node { is_ephemeral: true },
+            parent_cversion: 1,
+        };
+        let header = Header { session: 7, zxid: Zxid(1), ..Header::default() };
+        let mut database = Database::new();
+        database.apply(&Logged { header, txn: Txn::Create(create), digest: None }, &mut |_, _| {});
+        let found = &mut Found::new();
+        database.sessions.insert(7, 4000);
+        look_at_ephemerals(Node(1), &database, found);
+        assert!(!found.is_broken(Promise::Z2), "its session is there");
+        database.sessions.clear();
+        look_at_ephemerals(Node(1), &database, found);
+        assert_eq!(
+            found.violations()[0].detail,
+            "n1: session 0x7 has ended, and /left is still there"
+        );
+    }
+}

@@ -1,0 +1,203 @@
+//! `replay` and Z4: the order of transactions explains every answer.
+//!
+//! An answer names the last transaction that it includes. A read has to show the database of that transaction, however
+//! old. A write has to be that transaction, and to come after all that was committed when it was asked for: so writes
+//! are linearizable. A `sync` has to include what the leader of its server had committed by then; if another leader has
+//! replaced that one, nothing is promised.
+
+use ::zookeeper::database::Database;
+use ::zookeeper::request::Reply as Answer;
+use ::zookeeper::tree::{Node as Znode, Tree, ZOOKEEPER};
+use ::zookeeper::{Code, Zxid};
+
+use super::super::super::command::Ask;
+use super::super::super::print::Reply;
+use super::super::multi::{self, Multi};
+use super::super::number;
+use super::history::{History, Place};
+use crate::check::{Found, Promise};
+use crate::scenario::Node;
+
+/// A server's answer.
+#[derive(Clone, Copy, Debug)]
+pub(in super::super) struct Answered<'a> {
+    pub(in super::super) node: Node,
+    pub(in super::super) request: u64,
+    pub(in super::super) ask: &'a Ask,
+    pub(in super::super) reply: &'a Reply,
+    /// The last transaction that it includes.
+    pub(in super::super) zxid: Zxid,
+}
+
+/// What an answer is compared with.
+#[derive(Clone, Copy)]
+pub(super) struct Known<'a> {
+    pub(super) history: &'a History,
+    /// What was committed when the client asked.
+    pub(super) committed_before: Zxid,
+    /// The epoch in which the server serves.
+    pub(super) epoch: i64,
+}
+
+impl Answered<'_> {
+    pub(super) fn look(&self, known: Known<'_>, found: &mut Found) {
+        let (history, before) = (known.history, known.committed_before);
+        let zxid = match history.place(self.zxid) {
+            Place::Forgotten => return,
+            Place::At(zxid) if zxid <= history.committed => zxid,
+            Place::At(_) | Place::Outside => return self.broken("which is not committed", found),
+        };
+        let is_sync = matches!((self.ask, self.reply), (Ask::Sync(_), Reply::Answer(_)));
+        let is_old_sync = is_sync && zxid < before && before.epoch() <= known.epoch;
+        if is_old_sync || self.is_transaction() && zxid <= before {
+            return self.broken(&format!("but {before} was committed before it was asked"), found);
+        }
+        let Some(state) = history.state(zxid) else { return };
+        if let (Ask::Multi(all), Reply::Answer(answer)) = (self.ask, self.reply) {
+            let multi =
+                Multi { request: self.request, zxid, changes: multi::answered(all, answer) };
+            let part = multi.in_tree(&state.tree);
+            let is_undone = history.state_before(zxid).is_none_or(|was| is_same(was, state));
+            let is_right =
+                if part.of == 0 { is_undone || !has_failed(answer) } else { part.done == part.of };
+            return multi.look(is_right, part, self.node, found);
+        }
+        match self.fits(&state.tree, history.state_before(zxid).map(|was| &was.tree)) {
+            Some(false) => self.broken("whose tree does not explain the answer", found),
+            Some(true) => found.looked(Promise::Replay),
+            None if is_sync => found.looked(Promise::Replay),
+            None => {}
+        }
+    }
+
+    /// Whether the last request of its command has become a transaction, or an error that is logged as one.
+    pub(super) fn is_transaction(&self) -> bool {
+        let is_write = matches!(
+            self.ask,
+            Ask::Create(_)
+                | Ask::Set { .. }
+                | Ask::Delete { .. }
+                | Ask::Multi(_)
+                | Ask::SetAcl { .. }
+        );
+        let is_decided = matches!(
+            self.reply,
+            Reply::Answer(_)
+                | Reply::Failed(
+                    Code::NoNode | Code::NodeExists | Code::BadVersion | Code::NotEmpty
+                )
+        );
+        is_write && is_decided
+    }
+
+    /// Whether the trees after and before its transaction explain it; `None` for what is not compared.
+    fn fits(&self, tree: &Tree, before: Option<&Tree>) -> Option<bool> {
+        let path = self.ask.path().filter(|path| !path.starts_with(ZOOKEEPER))?;
+        let node = tree.node(path);
+        let has = |node: &Znode, data: &str| node.data.as_deref() == Some(data.as_bytes());
+        let answer = match (self.ask, self.reply) {
+            (_, Reply::Answer(answer)) => answer,
+            (Ask::Create(create), Reply::Failed(Code::NodeExists)) if !create.is_sequential => {
+                return Some(node.is_some());
+            }
+            (
+                Ask::Get(_) | Ask::Stat(_) | Ask::List(_) | Ask::Set { .. } | Ask::Delete { .. },
+                Reply::Failed(Code::NoNode),
+            ) => return Some(node.is_none()),
+            _ => return None,
+        };
+        Some(match (self.ask, answer) {
+            (Ask::Get(_), Answer::Data { data, stat }) => {
+                node.is_some_and(|node| node.data == *data && node.client_stat() == *stat)
+            }
+            (Ask::Stat(_), Answer::Stat(stat)) => node.map(Znode::client_stat) == Some(*stat),
+            (Ask::List(_), Answer::Children { names, .. }) => {
+                node.is_some() && tree.children(path).map(|(name, _)| name).eq(names)
+            }
+            (Ask::Set { data, .. }, Answer::Stat(stat)) => {
+                let is_so = |node: &Znode| has(node, data) && node.client_stat() == *stat;
+                stat.mzxid == self.zxid && node.is_some_and(is_so)
+            }
+            (Ask::Create(create), Answer::Created { path, .. }) => {
+                tree.node(path).is_some_and(|node| {
+                    node.stat.czxid == self.zxid
+                        && create.data.as_ref().is_none_or(|data| has(node, data))
+                })
+            }
+            (Ask::Delete { .. }, Answer::Done) => node.is_none() && before?.node(path).is_some(),
+            _ => return None,
+        })
+    }
+
+    fn broken(&self, problem: &str, found: &mut Found) {
+        let Answered { node, request, ask, zxid, .. } = *self;
+        let (verb, path) =
+            (ask.verb(), ask.path().map_or_else(String::new, |path| format!(" {path}")));
+        let detail = format!("{node} answers `{verb}{path}` as of transaction {zxid}, {problem}");
+        found.broken(Promise::Replay, &[node], number(zxid), &[request], detail);
+    }
+}
+
+fn has_failed(answer: &Answer) -> bool {
+    use ::zookeeper::request::OperationResult::Error;
+    matches!(answer, Answer::Multi(results) if results.iter().any(|one| matches!(one, Error(_))))
+}
+
+/// Whether two databases have the same digest, number of nodes and sessions.
+pub(super) fn is_same(one: &Database, other: &Database) -> bool {
+    (one.tree.digest(), one.tree.len()) == (other.tree.digest(), other.tree.len())
+        && one.sessions == other.sessions
+}
+
+#[cfg(test)]
+mod tests {
+    use ::zookeeper::txn::{Create, CreateKind, Header, Logged, Txn};
+
+    use super::super::super::super::command::Look;
+    use super::*;
+
+    /// Transaction 2 creates `/a`, and is committed; 3 deletes it, and is only proposed.
+    fn history() -> History {
+        let kind = CreateKind::Node { is_ephemeral: false };
+        let create = Create { path: "/a".into(), data: None, acl: None, kind, parent_cversion: 1 };
+        let delete = Txn::Delete { path: "/a".into(), is_by_server: false };
+        let mut history = History::default();
+        history.establish(Zxid(1), Some(&Database::new()));
+        for (zxid, txn) in [(Zxid(2), Txn::Create(create)), (Zxid(3), delete)] {
+            let header = Header { zxid, ..Header::default() };
+            history.propose(zxid, Some(&Logged { header, txn, digest: None }));
+        }
+        history.committed = Zxid(2);
+        history
+    }
+
+    /// What is found in an answer to a request that was sent after transaction 2 was committed.
+    fn found(ask: &Ask, reply: &Reply, zxid: i64) -> Option<String> {
+        let (history, found) = (&history(), &mut Found::new());
+        let answered = Answered { node: Node(1), request: 7, ask, reply, zxid: Zxid(zxid) };
+        answered.look(Known { history, committed_before: Zxid(2), epoch: 0 }, found);
+        assert!(found.looked_at().eq([Promise::Replay]), "it is looked at");
+        let detail = &found.violations().first()?.detail;
+        Some(detail.split_once(", ")?.1.to_owned())
+    }
+
+    #[test]
+    fn a_read_may_be_old_but_shows_the_committed_tree_that_it_names() {
+        let get = Ask::Get(Look { path: "/a".to_owned(), ..Look::default() });
+        let absent = |zxid| found(&get, &Reply::Failed(Code::NoNode), zxid);
+        assert_eq!(absent(1), None);
+        assert_eq!(absent(2).as_deref(), Some("whose tree does not explain the answer"));
+        assert_eq!(absent(3).as_deref(), Some("which is not committed"));
+    }
+
+    #[test]
+    fn a_write_and_a_sync_come_after_all_that_was_committed() {
+        let late = Some("but 0x2 was committed before it was asked");
+        let delete = Ask::Delete { path: "/a".to_owned(), version: -1 };
+        assert_eq!(found(&delete, &Reply::Failed(Code::NoNode), 1).as_deref(), late);
+        let (sync, synced) =
+            (Ask::Sync("/".into()), Reply::Answer(Answer::Synced { path: "/".into() }));
+        assert_eq!(found(&sync, &synced, 1).as_deref(), late);
+        assert_eq!(found(&sync, &synced, 2), None);
+    }
+}

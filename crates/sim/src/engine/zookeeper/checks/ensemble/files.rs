@@ -1,0 +1,178 @@
+//! What a member has on its disk, by the disk's own account; and Z8: none of it goes back.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use ::zookeeper::Zxid;
+use disk::Disk;
+
+use super::super::super::layout::LOG_DIR;
+use super::super::number;
+use crate::check::{Found, Promise};
+use crate::scenario::Node;
+
+/// More digits than an epoch has.
+const EPOCH_BYTES_MAX: u64 = 32;
+
+/// The files of one member.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Files {
+    /// Its history would survive a power cut up to here.
+    pub(super) durable: Zxid,
+    /// The end of its history.
+    last: Zxid,
+    /// What it has written beyond `durable`, oldest first.
+    pending: VecDeque<Record>,
+    /// The last committed transaction that was durable when it stopped.
+    owed: Zxid,
+    /// `acceptedEpoch` and `currentEpoch`, as they were durable.
+    epochs: [i64; 2],
+}
+
+/// Bytes that contain a transaction.
+#[derive(Clone, Debug)]
+struct Record {
+    zxid: Zxid,
+    path: String,
+    bytes: Range<u64>,
+}
+
+impl Record {
+    fn is_durable(&self, disk: &Disk) -> bool {
+        disk.durable_name(&self.path).is_some_and(|file| disk.is_durable(file, self.bytes.clone()))
+    }
+}
+
+/// The number in an epoch's file, and whether it is durable.
+fn epoch(disk: &Disk, name: &str) -> Option<(i64, bool)> {
+    let path = format!("{LOG_DIR}/{name}");
+    let file = disk.open(&path).ok()?;
+    let bytes = 0..disk.len(file).min(EPOCH_BYTES_MAX);
+    let text = String::from_utf8(disk.read_range(file, bytes.clone()).ok()?).ok()?;
+    Some((text.trim().parse().ok()?, disk.is_name_durable(&path) && disk.is_durable(file, bytes)))
+}
+
+impl Files {
+    pub(super) fn appended(
+        &mut self,
+        node: Node,
+        zxid: Zxid,
+        (file, bytes): (&str, Range<u64>),
+        found: &mut Found,
+    ) {
+        let last = std::mem::replace(&mut self.last, zxid);
+        found.look(Promise::Z8, zxid > last, &[node], number(zxid), || {
+            format!("{node} logs transaction {zxid} after {last}")
+        });
+        self.pending.push_back(Record { zxid, path: format!("{LOG_DIR}/{file}"), bytes });
+    }
+
+    /// A sync has ended.
+    pub(super) fn synced(&mut self, disk: &Disk) {
+        while let Some(record) = self.pending.pop_front_if(|record| record.is_durable(disk)) {
+            self.durable = self.durable.max(record.zxid);
+        }
+    }
+
+    pub(super) fn snapshot_taken(&mut self, zxid: Zxid, name: &str, disk: &Disk) {
+        let file = disk.durable_name(&format!("{LOG_DIR}/{name}"));
+        if file.is_some_and(|file| disk.is_durable(file, 0..disk.len(file))) {
+            self.durable = self.durable.max(zxid);
+        }
+    }
+
+    /// Its leader has cut its history after this transaction, or replaced it.
+    pub(super) fn cut(&mut self, last: Zxid) {
+        self.pending.retain(|record| record.zxid <= last);
+        (self.last, self.durable) = (last, self.durable.min(last));
+    }
+
+    /// Its process has ended, while this much of what is durable is committed.
+    pub(super) fn stopped(&mut self, committed: Zxid) {
+        self.owed = self.owed.max(committed);
+    }
+
+    /// It has read its files. That it makes them durable before it relies on them shows at the next power cut.
+    pub(super) fn restored(&mut self, node: Node, last: Zxid, is_excused: bool, found: &mut Found) {
+        let owed = std::mem::take(&mut self.owed);
+        if owed != Zxid::ZERO && !is_excused {
+            found.look(Promise::Z8, last >= owed, &[node], number(owed), || {
+                format!("{node} had transaction {owed} on its disk, and is restored to {last}")
+            });
+        }
+        self.pending.clear();
+        (self.last, self.durable) = (last, last);
+    }
+
+    /// Reads the two epochs' files.
+    pub(super) fn look_at_epochs(&mut self, node: Node, disk: &Disk, found: &mut Found) {
+        const NAMES: [&str; 2] = ["acceptedEpoch", "currentEpoch"];
+        let read = NAMES.map(|name| epoch(disk, name));
+        for ((name, read), had) in NAMES.into_iter().zip(read).zip(&mut self.epochs) {
+            // Before the first start there is no file; one that cannot be read shows nothing.
+            let is_gone = *had > 0 && !disk.exists(&format!("{LOG_DIR}/{name}"));
+            let Some((epoch, is_durable)) = read.or(is_gone.then_some((0, true))) else { continue };
+            found.look(Promise::Z8, epoch >= *had, &[node], 0, || {
+                format!("{node} has {name} {epoch} on its disk, and had {had}")
+            });
+            if is_durable {
+                *had = epoch;
+            }
+        }
+        if let [Some((accepted, _)), Some((current, _))] = read {
+            found.look(Promise::Z8, current <= accepted, &[node], 0, || {
+                format!(
+                    "{node} has currentEpoch {current} and acceptedEpoch {accepted} on its disk"
+                )
+            });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn details(found: &Found) -> Vec<&str> {
+        found.violations().iter().map(|violation| violation.detail.as_str()).collect()
+    }
+
+    fn write(disk: &mut Disk, name: &str, text: &str) {
+        let path = format!("{LOG_DIR}/{name}");
+        disk.create_dir_all(LOG_DIR).expect("there is room");
+        let file = disk.open(&path).or_else(|_| disk.create(&path)).expect("there is room");
+        disk.write(file, 0, text.as_bytes()).expect("there is room");
+    }
+
+    fn power_cut_that_keeps_all(disk: &mut Disk) {
+        disk.crash(&mut |_| true);
+    }
+
+    #[test]
+    fn an_epoch_that_goes_back_on_the_disk_is_found() {
+        let (disk, mut files, found) =
+            (&mut Disk::new(1 << 20), Files::default(), &mut Found::new());
+        for epoch in ["2", "3", "1"] {
+            write(disk, "acceptedEpoch", epoch);
+            power_cut_that_keeps_all(disk);
+            files.look_at_epochs(Node(1), disk, found);
+        }
+        assert_eq!(details(found), ["n1 has acceptedEpoch 1 on its disk, and had 3"]);
+    }
+
+    #[test]
+    fn a_record_is_durable_when_the_disk_has_it_and_a_start_must_restore_it() {
+        let (disk, mut files, found) =
+            (&mut Disk::new(1 << 20), Files::default(), &mut Found::new());
+        write(disk, "log.1", "record");
+        files.appended(Node(1), Zxid(1), ("log.1", 0..6), found);
+        files.synced(disk);
+        assert_eq!(files.durable, Zxid::ZERO, "another file was synced");
+        power_cut_that_keeps_all(disk);
+        files.synced(disk);
+        assert_eq!(files.durable, Zxid(1));
+        files.stopped(files.durable);
+        files.restored(Node(1), Zxid::ZERO, false, found);
+        assert_eq!(details(found), ["n1 had transaction 0x1 on its disk, and is restored to 0x0"]);
+    }
+}

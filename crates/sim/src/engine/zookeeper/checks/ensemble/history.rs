@@ -1,0 +1,124 @@
+//! The one order of transactions, as the checks keep it: what is committed, then what the newest leader has proposed.
+//!
+//! Each transaction is applied once to a database of the checks' own, with which servers and answers are compared. When
+//! a leader is established, what its history lacks is gone for good.
+
+use std::sync::Arc;
+
+use ::zookeeper::Zxid;
+use ::zookeeper::database::Database;
+use ::zookeeper::txn::Logged;
+use ordered::SharedMap;
+
+use super::super::REMEMBERED;
+
+/// See the module's head. It is empty until a leader is established.
+#[derive(Clone, Default)]
+pub(super) struct History {
+    /// The database after each transaction; nothing from a transaction on whose content the checks have not seen.
+    states: SharedMap<Zxid, Option<Arc<Database>>>,
+    /// The last transaction that is committed.
+    pub(super) committed: Zxid,
+}
+
+/// Where a server's number is in the order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Place {
+    /// At this transaction. The number with which an epoch begins stands for the last one before it.
+    At(Zxid),
+    /// Before all that is remembered.
+    Forgotten,
+    /// Nowhere: it was dropped, or never proposed.
+    Outside,
+}
+
+impl History {
+    pub(super) fn place(&self, zxid: Zxid) -> Place {
+        match self.up_to(zxid) {
+            None => Place::Forgotten,
+            Some(last) if last == zxid || zxid.counter() == 0 => Place::At(last),
+            Some(_) => Place::Outside,
+        }
+    }
+
+    /// The last transaction that is not later than this one.
+    pub(super) fn up_to(&self, zxid: Zxid) -> Option<Zxid> {
+        self.states.range(..=zxid).next_back().map(|(last, _)| *last)
+    }
+
+    /// The last transaction that was proposed.
+    pub(super) fn last(&self) -> Option<Zxid> {
+        self.states.last_key_value().map(|(last, _)| *last)
+    }
+
+    /// The database after a transaction.
+    pub(super) fn state(&self, zxid: Zxid) -> Option<&Database> {
+        self.states.get(&zxid)?.as_deref()
+    }
+
+    /// The database before a transaction.
+    pub(super) fn state_before(&self, zxid: Zxid) -> Option<&Database> {
+        self.states.range(..zxid).next_back()?.1.as_deref()
+    }
+
+    /// The newest leader proposes a transaction.
+    pub(super) fn propose(&mut self, zxid: Zxid, logged: Option<&Logged>) {
+        let state = self.state_before(zxid).zip(logged).map(|(before, logged)| {
+            let mut database = before.clone();
+            database.apply(logged, &mut |_, _| {});
+            Arc::new(database)
+        });
+        self.push(zxid, state);
+    }
+
+    /// A leader is established whose history ends here. Its database is used if the checks have none of their own.
+    pub(super) fn establish(&mut self, last: Zxid, database: Option<&Database>) {
+        while let Some(dropped) = self.last().filter(|known| *known > last) {
+            self.states.remove(&dropped);
+        }
+        if self.state(last).is_none() {
+            self.push(last, database.cloned().map(Arc::new));
+        }
+        self.committed = last;
+    }
+
+    fn push(&mut self, zxid: Zxid, state: Option<Arc<Database>>) {
+        self.states.insert(zxid, state);
+        // The last committed one stays, however many are proposed after it.
+        while self.states.len() > REMEMBERED {
+            let first = self.states.first_key_value().map(|(first, _)| *first);
+            let Some(first) = first.filter(|first| *first < self.committed) else { return };
+            self.states.remove(&first);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_a_new_leader_lacks_is_outside_and_the_start_of_an_epoch_stands_for_what_is_before_it() {
+        let mut history = History::default();
+        assert_eq!(history.place(Zxid(5)), Place::Forgotten, "nothing is known");
+        history.establish(Zxid(0x1_0000_0001), Some(&Database::new()));
+        for zxid in [0x1_0000_0002, 0x1_0000_0003] {
+            history.propose(Zxid(zxid), None);
+        }
+        assert_eq!(history.place(Zxid(0x1_0000_0003)), Place::At(Zxid(0x1_0000_0003)));
+        history.establish(Zxid(0x1_0000_0002), None);
+        assert_eq!(history.place(Zxid(0x1_0000_0003)), Place::Outside);
+        assert_eq!(history.place(Zxid(0x2_0000_0000)), Place::At(Zxid(0x1_0000_0002)));
+    }
+
+    #[test]
+    fn memory_is_bounded() {
+        let mut history = History::default();
+        for zxid in (1..5_000).map(Zxid) {
+            history.propose(zxid, None);
+            history.committed = zxid;
+        }
+        assert_eq!(history.states.len(), REMEMBERED);
+        assert_eq!(history.place(Zxid(7)), Place::Forgotten);
+    }
+}

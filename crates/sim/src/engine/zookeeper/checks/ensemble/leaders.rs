@@ -1,0 +1,295 @@
+//! What leaders do to the order: Z6, Z7, R7 and W1.
+
+use std::sync::Arc;
+
+use ::zookeeper::Zxid;
+use ::zookeeper::database::Database;
+use ::zookeeper::server::quorum::{Members, ServerId};
+use ::zookeeper::txn::{Logged, Txn};
+
+use super::super::database::look_at_ephemerals;
+use super::history::Place;
+use super::{Ensemble, id};
+use crate::check::{Found, Promise};
+use crate::scenario::Node;
+
+/// Epochs whose leaders are remembered.
+const EPOCHS: usize = 64;
+
+/// A leader at the moment at which it is established.
+#[derive(Clone, Copy)]
+pub(super) struct Established<'a> {
+    pub(super) node: Node,
+    pub(super) epoch: i64,
+    /// The end of its history.
+    pub(super) last: Zxid,
+    /// Its database, if that is still the one of `last`.
+    pub(super) database: Option<&'a Database>,
+    pub(super) members: &'a Members,
+}
+
+/// The configuration that a transaction proposes.
+fn proposed_members(logged: &Logged) -> Option<Members> {
+    let Txn::SetData { data, is_reconfig: true, .. } = &logged.txn else { return None };
+    std::str::from_utf8(data.as_deref()?).ok()?.parse().ok()
+}
+
+impl Ensemble {
+    /// The newest epoch that has had an established leader, and that leader.
+    fn newest(&self) -> Option<(i64, Node)> {
+        self.leaders.last_key_value().map(|(epoch, node)| (*epoch, *node))
+    }
+
+    pub(super) fn established(&mut self, leader: Established<'_>, found: &mut Found) {
+        let Established { node, epoch, members, .. } = leader;
+        let is_newest = self.newest().is_none_or(|(newest, _)| newest <= epoch);
+        match self.leaders.insert(epoch, node) {
+            None => found.looked(Promise::Z6),
+            Some(other) => {
+                let detail = format!("{node} is established in epoch {epoch}, as {other} was");
+                self.broken(Promise::Z6, &[node, other], Zxid::ZERO, detail, found);
+            }
+        }
+        if self.leaders.len() > EPOCHS {
+            self.leaders.pop_first();
+        }
+        self.note_removed(members);
+        // Acknowledgements may be so long on their way that there is a later leader already.
+        if !is_newest {
+            return self.look_at_committed(node, leader.last, "is established with", found);
+        }
+        let last = self.look_at_history(leader, found);
+        self.history.establish(last, leader.database);
+        self.acknowledged = self.acknowledged.min(last);
+        (self.members, self.next_members) = (Arc::new(members.clone()), None);
+        self.look_at_disks(node, last, found);
+    }
+
+    /// Whether a new leader's history is all that is committed, and beyond that only what the last leader proposed.
+    /// Gives its last transaction.
+    fn look_at_history(&mut self, leader: Established<'_>, found: &mut Found) -> Zxid {
+        let Established { node, epoch, last, .. } = leader;
+        let Some(proposed) = self.history.last() else { return last };
+        let (committed, acknowledged) = (self.history.committed, self.acknowledged);
+        let begins = format!("{node} begins epoch {epoch} after transaction {last}");
+        let last = match self.history.place(last) {
+            Place::At(last) => last,
+            Place::Forgotten => last,
+            // A step that a power cut ended has reported nothing, and may have written something.
+            Place::Outside if last > proposed && self.may_be_unreported(last, epoch) => last,
+            Place::Outside => {
+                let detail = format!("{begins}, which an earlier leader has dropped");
+                self.broken(Promise::Z7, &[node], last, detail, found);
+                last
+            }
+        };
+        if last < acknowledged {
+            let detail = format!("{begins}, and a client was answered as of {acknowledged}");
+            self.broken(Promise::W1, &[node], acknowledged, detail, found);
+        } else if acknowledged != Zxid::ZERO {
+            found.looked(Promise::W1);
+        }
+        if last < committed {
+            let detail = format!("{begins}, and {committed} was committed");
+            self.broken(Promise::Z7, &[node], committed, detail, found);
+        } else {
+            found.looked(Promise::Z7);
+        }
+        last
+    }
+
+    /// Whether no leader before `epoch` was established after the one that proposed a transaction.
+    fn may_be_unreported(&self, zxid: Zxid, epoch: i64) -> bool {
+        let before = self.leaders.range(..epoch).next_back();
+        before.is_none_or(|(before, _)| *before <= zxid.epoch())
+    }
+
+    /// A server has given a transaction its number.
+    pub(super) fn proposed(
+        &mut self,
+        node: Node,
+        zxid: Zxid,
+        logged: Option<&Logged>,
+        found: &mut Found,
+    ) {
+        let epoch = zxid.epoch();
+        if !self.look_at_leader(node, epoch, found) || self.newest() != Some((epoch, node)) {
+            return;
+        }
+        self.history.propose(zxid, logged);
+        if let Some(members) = logged.and_then(proposed_members) {
+            self.note_removed(&members);
+            self.next_members = Some((zxid, Arc::new(members)));
+        }
+    }
+
+    /// Whether a server that proposes in an epoch, or is followed in it, is the one that was established there.
+    pub(super) fn look_at_leader(&mut self, node: Node, epoch: i64, found: &mut Found) -> bool {
+        let is_forgotten = self.leaders.first_key_value().is_some_and(|(first, _)| epoch < *first);
+        let is_leader = self.leaders.get(&epoch) == Some(&node);
+        if !is_leader && !is_forgotten {
+            let detail = format!("{node} leads in epoch {epoch}, in which it was not established");
+            self.broken(Promise::Z6, &[node], Zxid::ZERO, detail, found);
+        }
+        is_leader
+    }
+
+    /// A leader has committed a transaction of its own epoch.
+    pub(super) fn committed(&mut self, node: Node, zxid: Zxid, found: &mut Found) {
+        if self.newest() != Some((zxid.epoch(), node)) {
+            return self.look_at_committed(node, zxid, "commits", found);
+        }
+        let before = self.history.committed;
+        if self.history.up_to(Zxid(zxid.0 - 1)) != Some(before) {
+            let detail = format!("{node} commits transaction {zxid} right after {before}");
+            self.broken(Promise::Z7, &[node], zxid, detail, found);
+        }
+        self.history.committed = before.max(zxid);
+        self.look_at_disks(node, zxid, found);
+        if let Some((_, members)) = self.next_members.take_if(|(at, _)| *at <= zxid) {
+            self.members = members;
+            self.look_at_disks(node, zxid, found);
+        }
+        if let Some(state) = self.history.state(zxid) {
+            look_at_ephemerals(node, state, found);
+        }
+    }
+
+    /// What a server treats as committed has to be in the order, and committed there.
+    pub(super) fn look_at_committed(
+        &mut self,
+        node: Node,
+        zxid: Zxid,
+        does: &str,
+        found: &mut Found,
+    ) {
+        let problem = match self.history.place(zxid) {
+            Place::Forgotten => return,
+            Place::At(at) if at <= self.history.committed => return found.looked(Promise::Z7),
+            Place::At(_) => "is not committed",
+            Place::Outside => "a later leader has dropped",
+        };
+        let detail = format!("{node} {does} transaction {zxid}, which {problem}");
+        self.broken(Promise::Z7, &[node], zxid, detail, found);
+    }
+
+    /// R7: a quorum of the configuration has a transaction on its disks.
+    fn look_at_disks(&mut self, node: Node, zxid: Zxid, found: &mut Found) {
+        if self.skips_syncs {
+            return found
+                .undecided(Promise::R7, "with forceSync=false nobody waits for a disk".into());
+        }
+        if zxid.counter() == 0 {
+            return;
+        }
+        let has = |server: ServerId| {
+            let member = usize::try_from(server - 1).ok().and_then(|index| self.all.get(index));
+            member.is_some_and(|member| member.files.durable >= zxid)
+        };
+        if self.members.is_quorum(&has) {
+            return found.looked(Promise::R7);
+        }
+        let (have, voters) = (self.members.voters().filter(|id| has(*id)), self.members.voters());
+        let (have, voters) = (have.count(), voters.count());
+        let detail = format!(
+            "{node} commits transaction {zxid}, which {have} of {voters} voters have on their disks"
+        );
+        self.broken(Promise::R7, &[node], zxid, detail, found);
+    }
+
+    fn note_removed(&mut self, members: &Members) {
+        for (index, member) in self.all.iter_mut().enumerate() {
+            member.may_be_removed |= !members.servers.contains_key(&id(Node::at(index)));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Three voters.
+    struct Three(Ensemble, Found);
+
+    impl Three {
+        /// n1 leads in epoch 1, and has proposed three transactions.
+        fn new() -> Three {
+            let mut three = Three(Ensemble::new(3), Found::new());
+            three.establish(1, 1, 0);
+            for zxid in 0x1_0000_0001..=0x1_0000_0003 {
+                three.0.proposed(Node(1), Zxid(zxid), None, &mut three.1);
+            }
+            three.have(&[1, 2], 0x1_0000_0003);
+            three
+        }
+
+        fn establish(&mut self, node: u32, epoch: i64, last: i64) {
+            let members =
+                &"server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2".parse().expect("a list");
+            let (node, last) = (Node(node), Zxid(last));
+            self.0.established(
+                Established { node, epoch, last, database: None, members },
+                &mut self.1,
+            );
+        }
+
+        fn have(&mut self, nodes: &[u32], zxid: i64) {
+            for node in nodes {
+                self.0.all[Node(*node).index()].files.durable = Zxid(zxid);
+            }
+        }
+
+        fn commit(&mut self, zxid: i64) {
+            self.0.committed(Node(1), Zxid(zxid), &mut self.1);
+        }
+
+        fn broken(&self) -> Vec<&'static str> {
+            self.1.violations().iter().map(|violation| violation.promise.id()).collect()
+        }
+    }
+
+    #[test]
+    fn a_second_leader_of_an_epoch_is_found() {
+        let mut three = Three::new();
+        three.establish(2, 2, 0x1_0000_0002);
+        assert_eq!(three.broken(), [""; 0]);
+        three.establish(3, 2, 0x1_0000_0002);
+        assert_eq!(three.broken(), ["Z6"]);
+    }
+
+    #[test]
+    fn a_leader_that_lacks_what_was_acknowledged_is_found_unless_a_disk_lost_it() {
+        let mut three = Three::new();
+        three.commit(0x1_0000_0001);
+        three.0.acknowledged = Zxid(0x1_0000_0001);
+        let mut wiped = Three(three.0.clone(), three.1.clone());
+        three.establish(3, 2, 0);
+        assert_eq!(three.broken(), ["W1", "Z7"]);
+        wiped.0.wiped(Node(2));
+        wiped.establish(3, 2, 0);
+        assert_eq!(wiped.broken(), [""; 0]);
+        assert!(wiped.1.undecided_ones().any(|(promise, _)| promise == Promise::W1), "nor kept");
+    }
+
+    #[test]
+    fn a_replaced_leader_may_commit_only_what_its_successor_has() {
+        let mut three = Three::new();
+        three.establish(2, 2, 0x1_0000_0001);
+        three.commit(0x1_0000_0001);
+        assert_eq!(three.broken(), [""; 0]);
+        three.commit(0x1_0000_0002);
+        assert_eq!(three.broken(), ["Z7"]);
+    }
+
+    #[test]
+    fn a_reconfiguration_needs_the_disks_of_both_quorums() {
+        let mut three = Three::new();
+        let next = "server.1=a:1:2\nserver.3=c:1:2".parse().expect("a list");
+        three.0.next_members = Some((Zxid(0x1_0000_0002), Arc::new(next)));
+        three.commit(0x1_0000_0001);
+        assert_eq!(three.broken(), [""; 0]);
+        three.commit(0x1_0000_0002);
+        let detail = "n1 commits transaction 0x100000002, which 1 of 2 voters have on their disks";
+        assert_eq!(three.1.violations()[0].detail, detail);
+    }
+}

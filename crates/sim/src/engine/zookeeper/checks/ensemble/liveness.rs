@@ -1,0 +1,152 @@
+//! `liveness`: servers that are a quorum and are left alone all serve, with one leader, and keep up with it.
+//!
+//! They have time for what the protocol waits for: an election that has gone on for long repeats its votes rarely, a
+//! dial may have to time out, and so may a few attempts with a leader that has no quorum.
+
+use ::zookeeper::Zxid;
+use ::zookeeper::server::ServerConfig;
+
+use super::Member;
+use crate::check::{Found, Promise};
+use crate::scenario::{MILLISECOND_NS, Node, SECOND_NS, print_time};
+
+/// `fastleader.maxNotificationInterval`.
+const BACK_OFF_NS_MAX: u64 = 60 * SECOND_NS;
+/// Roles that may run into their limits, one after the other.
+const ATTEMPTS: u64 = 3;
+/// An election that nothing disturbs.
+const ELECTION_NS: u64 = SECOND_NS;
+
+/// See the module's head.
+#[derive(Clone, Debug, Default)]
+pub(in super::super) struct Liveness {
+    /// The servers that are left alone; none if there is no such quorum.
+    quorum: Vec<Node>,
+    since_ns: u64,
+    due_ns: u64,
+    /// What had been proposed when they were left alone.
+    proposed: Zxid,
+    /// Since when all of them serve.
+    serving_since_ns: Option<u64>,
+    /// `initLimit` and `syncLimit` together, and `cnxTimeout`.
+    limits_ns: u64,
+    dial_ns: u64,
+}
+
+impl Liveness {
+    pub(super) fn configure(&mut self, config: &ServerConfig) {
+        let Some(ensemble) = &config.ensemble else { return };
+        let ns = |ms: i64| ms.unsigned_abs().saturating_mul(MILLISECOND_NS);
+        let ticks = i64::from(ensemble.init_limit) + i64::from(ensemble.sync_limit);
+        self.limits_ns = ns(ticks.saturating_mul(config.tick_ms.into()));
+        self.dial_ns = ns(ensemble.dial_timeout_ms);
+    }
+
+    pub(in super::super) fn disturbed(&mut self) {
+        self.quorum.clear();
+        self.serving_since_ns = None;
+    }
+
+    /// A server outside of the quorum can win an election in it, and then be out of reach.
+    pub(in super::super) fn received(&mut self, from: Node, to: Node) {
+        if self.quorum.contains(&to) && !self.quorum.contains(&from) {
+            self.disturbed();
+        }
+    }
+
+    /// These servers are a quorum and left alone now. `last` is the newest proposal of the newest leader.
+    pub(super) fn left_alone(
+        &mut self,
+        quorum: Vec<Node>,
+        all: &[Member],
+        last: Zxid,
+        found: &mut Found,
+    ) {
+        let now_ns = found.now_ns;
+        if quorum != self.quorum {
+            self.disturbed();
+            self.quorum = quorum;
+            self.begin(all, last, now_ns);
+        }
+        if self.quorum.is_empty() {
+            return;
+        }
+        let idle = self.quorum.iter().find(|node| all[node.index()].serves_in.is_none());
+        let serving_since_ns = self.serving_since_ns.unwrap_or(now_ns);
+        self.serving_since_ns = idle.is_none().then_some(serving_since_ns);
+        if now_ns < self.due_ns {
+            return;
+        }
+        let stuck =
+            idle.map(|idle| format!("{idle} does not serve")).or_else(|| self.behind(all, last));
+        found.look(Promise::Liveness, stuck.is_none(), &self.quorum, 0, || {
+            format!("left alone since {}: {}", print_time(self.since_ns), stuck.unwrap_or_default())
+        });
+        self.begin(all, last, now_ns);
+    }
+
+    fn begin(&mut self, all: &[Member], last: Zxid, now_ns: u64) {
+        // The pause doubles, so it is about as long as the election has been.
+        let looking = self.quorum.iter().filter_map(|node| all[node.index()].looking_since_ns);
+        let back_off_ns = looking.min().map_or(0, |since_ns| 2 * (now_ns - since_ns));
+        let attempts_ns = self.limits_ns.saturating_add(ELECTION_NS).saturating_mul(ATTEMPTS);
+        let waits_ns = attempts_ns.saturating_add(self.dial_ns);
+        (self.since_ns, self.proposed) = (now_ns, last);
+        self.due_ns = (now_ns + back_off_ns.min(BACK_OFF_NS_MAX)).saturating_add(waits_ns);
+    }
+
+    /// Who has not applied what was proposed long ago.
+    fn behind(&self, all: &[Member], last: Zxid) -> Option<String> {
+        // A later leader may have dropped it.
+        let wanted = Some(self.proposed).filter(|zxid| zxid.epoch() == last.epoch())?.min(last);
+        let behind = self.quorum.iter().find(|node| all[node.index()].applied < wanted)?;
+        Some(format!("{behind} has not applied transaction {wanted}"))
+    }
+
+    /// A client has waited in vain for an answer of this server.
+    pub(super) fn timed_out(&self, node: Node, request: u64, started_ns: u64, found: &mut Found) {
+        let is_settled = self.serving_since_ns.is_some_and(|since_ns| since_ns <= started_ns);
+        if is_settled && self.quorum.contains(&node) {
+            let detail = format!("{node} serves in a quorum, and never answers request {request}");
+            found.broken(Promise::Liveness, &[node], 0, &[request], detail);
+        }
+    }
+
+    /// A server has stopped serving.
+    pub(super) fn left(&mut self, node: Node) {
+        if self.quorum.contains(&node) {
+            self.serving_since_ns = None;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What is found in two minutes with two servers, of which the second one is so.
+    fn found(second: Member) -> Vec<(u64, String)> {
+        let first = Member { serves_in: Some(1), applied: Zxid(9), ..Member::default() };
+        let (all, found) = ([first, second], &mut Found::new());
+        let mut liveness = Liveness { limits_ns: SECOND_NS, ..Liveness::default() };
+        for second in 100..220 {
+            found.now_ns = second * SECOND_NS;
+            liveness.left_alone(vec![Node(1), Node(2)], &all, Zxid(9), found);
+        }
+        assert!(found.looked_at().eq([Promise::Liveness]), "their time is over");
+        let first = found.violations().iter().take(1);
+        first.map(|one| (one.virtual_ns / SECOND_NS, one.detail.clone())).collect()
+    }
+
+    #[test]
+    fn a_server_that_never_serves_or_stays_behind_is_found_and_a_long_election_gets_its_pause() {
+        let serving =
+            |applied| Member { serves_in: Some(1), applied: Zxid(applied), ..Member::default() };
+        assert_eq!(found(serving(9)), []);
+        let [(106, behind)] = &found(serving(8))[..] else { panic!("three attempts of 2 s") };
+        assert!(behind.ends_with("n2 has not applied transaction 0x9"), "{behind}");
+        let looking = Member { looking_since_ns: Some(0), ..Member::default() };
+        let [(166, idle)] = &found(looking)[..] else { panic!("and a pause of 60 s") };
+        assert!(idle.ends_with("n2 does not serve"), "{idle}");
+    }
+}

@@ -1,0 +1,66 @@
+//! What has happened to a machine, and which deaths of its server that explains: `fatal`.
+
+use std::fmt;
+
+use crate::machine::{Blame, Excuse, Fatal};
+
+/// The faults of one machine.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Faults {
+    excuses: Vec<Excuse>,
+    pub(super) sync_failed: bool,
+    /// The power has gone since its server last got through a start.
+    pub(super) lost_power: bool,
+}
+
+impl Faults {
+    pub(super) fn add(&mut self, excuse: Excuse) {
+        if !self.excuses.contains(&excuse) {
+            self.excuses.push(excuse);
+        }
+    }
+
+    /// Its disk works again. What was lost stays lost.
+    pub(super) fn mended(&mut self) {
+        self.excuses.retain(|excuse| *excuse == Excuse::Lost);
+    }
+
+    /// Its server has read its files.
+    pub(super) fn recovered(&mut self) {
+        self.lost_power = false;
+    }
+
+    /// Whether its disk works, and has lost nothing.
+    pub(super) fn is_whole(&self) -> bool {
+        self.excuses.is_empty()
+    }
+
+    pub(super) fn explain(&self, fatal: &Fatal) -> bool {
+        // A part of a batch may reach the disk without what comes before it: 3.8 and 3.9 treat that as damage, and do
+        // not start.
+        let is_torn = matches!(fatal.blames, Blame::Checksum | Blame::Header);
+        self.excuses.iter().any(|excuse| excuse.explains(fatal))
+            || self.sync_failed && Excuse::Failing.explains(fatal)
+            || self.lost_power && is_torn
+            || fatal.blames == Blame::Signal
+    }
+}
+
+impl fmt::Display for Faults {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let excuses = self.excuses.iter().map(|excuse| match excuse {
+            Excuse::Full => "its disk was full",
+            Excuse::Failing => "its disk refused calls",
+            Excuse::Rotten => "its log was damaged",
+            Excuse::Lost => "its disk lost data",
+        });
+        let power = self.lost_power.then_some("it lost power");
+        let sync = self.sync_failed.then_some("a sync had failed");
+        let all: Vec<&str> = excuses.chain(power).chain(sync).collect();
+        f.write_str(&if all.is_empty() {
+            "nothing had happened to it".to_owned()
+        } else {
+            all.join(", ")
+        })
+    }
+}
