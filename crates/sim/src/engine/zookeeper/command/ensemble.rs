@@ -6,7 +6,7 @@ use ::zookeeper::request::Reconfig as Request;
 use ::zookeeper::tree::CONFIG;
 
 use super::{Ask, Command, Look, client};
-use crate::engine::zookeeper::ensemble::member;
+use crate::engine::zookeeper::ensemble::{CLIENT_PORT, member};
 use crate::scenario::arguments::Arguments;
 use crate::scenario::error::Problem;
 use crate::scenario::node::Context;
@@ -142,7 +142,8 @@ fn joined(servers: &[Named], text: fn(&Named) -> String) -> String {
 impl Named {
     fn line(&self) -> String {
         let Named::Machine { node, is_observer } = *self else { return self.typed() };
-        format!("server.{}={}", node.0, member(node, is_observer))
+        // A leader refuses a server that joins without its port for clients.
+        format!("server.{}={};{CLIENT_PORT}", node.0, member(node, is_observer))
     }
 
     fn id(&self) -> String {
