@@ -170,6 +170,8 @@ impl Peer {
             next_link: u64::from(server.server_id) << 56 | (seed & 0xffff_ffff) << 24,
             random: Random::new(!seed.cast_signed()),
         });
+        // Before the first snapshot, which may be the only file that ever lists the members.
+        peer.publish_members();
         peer.settle(io)?;
         Ok(peer)
     }

@@ -55,10 +55,7 @@ impl Peer {
     pub(super) fn advance_between(&mut self, between: Between, io: &mut Io<'_>) -> bool {
         match between {
             Between::Pausing { .. } => return false,
-            Between::Booting => {
-                self.publish_members();
-                self.look(io);
-            }
+            Between::Booting => self.look(io),
             Between::Leaving { is_designated } => {
                 self.fast_forward(io);
                 if is_designated {
