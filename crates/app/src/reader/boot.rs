@@ -11,6 +11,7 @@ use sim::head::head_of_disks;
 use sim::machine::DISK_BYTES;
 use sim::scenario::{NODES_MAX, Node};
 
+use super::ensemble::{self, Ensemble};
 use super::protocol::{Bootable, Told};
 use crate::protocol::Booted;
 use crate::store::{Address, Backlog, Changes, Head, Source, file};
@@ -41,21 +42,31 @@ struct Member {
 
 /// A session in which the directories among these files, or a snapshot, are the disks of servers; or why there is none.
 pub fn boot(files: &[DataFile]) -> Told {
-    bootable(files).map_or_else(Told::Refused, |session| Told::Bootable(Box::new(session)))
+    let is_etcd =
+        matches!(DataDir::from_files(files.to_vec()), Ok(_) | Err(DataDirError::Several { .. }));
+    let session = match zookeeper::datadir::DataDir::from_files(files.to_vec()) {
+        Err(zookeeper::datadir::DataDirError::Several { folders }) if !is_etcd => {
+            bootable_ensemble(files, &folders)
+        }
+        _ => bootable(files),
+    };
+    session.map_or_else(Told::Refused, |session| Told::Bootable(Box::new(session)))
 }
 
 /// The same for a directory of ZooKeeper: snapshots and log lie in one folder, wherever they came from.
 pub fn boot_zookeeper(directory: &zookeeper::datadir::DataDir) -> Told {
-    let files = directory.database();
-    let files =
-        files.snapshots.iter().map(|one| &one.file).chain(files.logs.iter().map(|one| &one.file));
-    let files: Vec<DataFile> = files
-        .map(|file| file.at(file.path.rsplit('/').next().unwrap_or_default().to_owned()))
-        .collect();
     let said = Booted { said: ALONE.to_owned(), is_short: false };
-    let file = disk_of(&files, ZOOKEEPER_DIR)
+    let file = disk_of(&ensemble::database(directory), ZOOKEEPER_DIR)
         .and_then(|disk| session("cluster zookeeper nodes=1 seed=1", vec![disk]));
     file.map_or_else(Told::Refused, |file| Told::Bootable(Box::new(Bootable { file, said })))
+}
+
+fn bootable_ensemble(files: &[DataFile], folders: &[String]) -> Result<Bootable, String> {
+    let ensemble = Ensemble::of(files, folders)?;
+    let disks: Result<Vec<Disk>, String> =
+        ensemble.files().map(|files| disk_of(&files, ZOOKEEPER_DIR)).collect();
+    let said = Booted { said: ensemble.said(), is_short: false };
+    Ok(Bootable { file: session(&ensemble.cluster(), disks?)?, said })
 }
 
 fn bootable(files: &[DataFile]) -> Result<Bootable, String> {

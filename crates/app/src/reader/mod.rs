@@ -12,6 +12,7 @@
 //! | [`records`] | where the records of its log lie |
 //! | [`pieces`] | other files, piece by piece |
 //! | [`boot`] | what was opened, as servers on the stage |
+//! | `ensemble` | which of several directories of ZooKeeper becomes which server |
 //! | [`rewrite`] | repair and export: new files, and what is not in them |
 //! | [`verdict`] | what `verify` found, with the records that it is about |
 //! | `shell`, `file` | messages, and bytes of files (browser) |
@@ -23,6 +24,7 @@
 pub mod boot;
 pub mod directory;
 pub mod dropped;
+mod ensemble;
 #[cfg(target_arch = "wasm32")]
 mod file;
 pub mod opened;
@@ -41,6 +43,8 @@ pub use shell::start;
 
 #[cfg(test)]
 mod boot_tests;
+#[cfg(test)]
+mod ensemble_tests;
 #[cfg(test)]
 mod picture_tests;
 #[cfg(test)]

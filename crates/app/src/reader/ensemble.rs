@@ -1,0 +1,191 @@
+//! The directories of a ZooKeeper ensemble, as the servers of a simulated one.
+//!
+//! Who is a member, and who of them votes, is taken from `/zookeeper/config` of the directory that has come furthest.
+//! Simulated servers are numbered from 1 with the observers last, so members keep their order and not their ids.
+//! Snapshots, logs and epochs are copied; `myid` and configuration files are not.
+
+use files::DataFile;
+use sim::scenario::Node;
+use zookeeper::FileKind;
+use zookeeper::datadir::{DataDir, Inspection};
+use zookeeper::server::quorum::{Members, ServerId};
+use zookeeper::tree::CONFIG;
+
+/// As many as a simulated ensemble has. This program is built without that engine, so it cannot ask.
+pub(super) const SERVERS_MAX: usize = 25;
+const EPOCHS: [&str; 3] = ["acceptedEpoch", "currentEpoch", "currentEpoch.tmp"];
+const LAST_WORDS: &str = "They have the defaults of ZooKeeper 3.8, and a fixed list of members with addresses of their own. The clients of their sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file.";
+
+/// See the module's head.
+pub(super) struct Ensemble {
+    /// In the order of the simulated servers.
+    seats: Vec<Seat>,
+    /// Those that have a directory and are no members.
+    unlisted: Vec<ServerId>,
+}
+
+struct Seat {
+    id: ServerId,
+    is_observer: bool,
+    directory: Option<DataDir>,
+}
+
+/// A directory that names its server.
+struct Found {
+    id: ServerId,
+    folder: String,
+    directory: DataDir,
+    inspection: Inspection,
+}
+
+impl Ensemble {
+    /// From files among which each of these folders is a data directory; or why they cannot boot together.
+    pub(super) fn of(files: &[DataFile], folders: &[String]) -> Result<Ensemble, String> {
+        let found = directories(files, folders)?;
+        let list = list(&found);
+        let listed = list.servers.iter().map(|(id, member)| (*id, member.is_observer));
+        let mut roles: Vec<(ServerId, bool)> = listed.collect();
+        let mut unlisted: Vec<ServerId> = found.iter().map(|one| one.id).collect();
+        unlisted.retain(|id| list.servers.get(id).is_none());
+        // A list from `zoo.cfg` can change without a transaction, so the tree may have an older one.
+        if list.version.0 == 0 {
+            roles.extend(unlisted.drain(..).map(|id| (id, false)));
+        }
+        ordered::sort_by(&mut roles, |one, other| (one.1, one.0).cmp(&(other.1, other.0)));
+        let seat = |(id, is_observer)| {
+            let directory = found.iter().find(|one| one.id == id).map(|one| one.directory.clone());
+            Seat { id, is_observer, directory }
+        };
+        let ensemble = Ensemble { seats: roles.into_iter().map(seat).collect(), unlisted };
+        ensemble.check().map(|()| ensemble)
+    }
+
+    /// Empty servers that are a majority could elect one of their own, and the others would give up their trees.
+    fn check(&self) -> Result<(), String> {
+        let servers = self.seats.len();
+        if servers > SERVERS_MAX {
+            return Err(format!("{servers} members, and at most {SERVERS_MAX} servers"));
+        }
+        let voters = self.seats.iter().filter(|seat| !seat.is_observer);
+        let (here, all) =
+            (voters.clone().filter(|seat| seat.directory.is_some()).count(), voters.count());
+        if 2 * here <= all {
+            return Err(format!(
+                "no majority: the directories of {here} of {all} voting members are here. Add the others, or open one of them, which boots alone"
+            ));
+        }
+        Ok(())
+    }
+
+    /// The cluster's line.
+    pub(super) fn cluster(&self) -> String {
+        let observers = self.seats.iter().filter(|seat| seat.is_observer).count();
+        format!("cluster zookeeper nodes={} observers={observers} seed=1", self.seats.len())
+    }
+
+    /// For each server, what its folder `version-2` contains.
+    pub(super) fn files(&self) -> impl Iterator<Item = Vec<DataFile>> {
+        let with_epochs = |directory: &DataDir| {
+            let home = directory.database().snapshots.first().map(|one| split(&one.file.path).0);
+            let is_epoch = |file: &&DataFile| {
+                let (folder, name) = split(&file.path);
+                home.is_none_or(|home| home == folder) && EPOCHS.contains(&name)
+            };
+            let epochs = directory.files().iter().filter(is_epoch).map(by_name);
+            epochs.chain(database(directory)).collect()
+        };
+        self.seats
+            .iter()
+            .map(move |seat| seat.directory.as_ref().map(with_epochs).unwrap_or_default())
+    }
+
+    /// Who is who, for the visitor.
+    pub(super) fn said(&self) -> String {
+        let who = |(place, seat): (usize, &Seat)| {
+            let role = if seat.is_observer { ", an observer" } else { "" };
+            let empty = if seat.directory.is_none() {
+                ", whose data is not here: it starts empty"
+            } else {
+                ""
+            };
+            format!("{} is server {}{role}{empty}. ", Node::at(place), seat.id)
+        };
+        let who: String = self.seats.iter().enumerate().map(who).collect();
+        let left_out = |id| format!("Server {id} is not in /zookeeper/config, and is left out. ");
+        let left_out: String = self.unlisted.iter().map(left_out).collect();
+        format!("These servers boot from your files. {who}{left_out}{LAST_WORDS}")
+    }
+}
+
+/// The snapshots and logs of a directory by their names alone, wherever they came from.
+pub(super) fn database(directory: &DataDir) -> Vec<DataFile> {
+    let files = directory.database();
+    let snapshots = files.snapshots.iter().map(|one| &one.file);
+    snapshots.chain(files.logs.iter().map(|one| &one.file)).map(by_name).collect()
+}
+
+fn by_name(file: &DataFile) -> DataFile {
+    file.at(split(&file.path).1.to_owned())
+}
+
+/// Folder and name.
+fn split(path: &str) -> (&str, &str) {
+    path.rsplit_once('/').unwrap_or(("", path))
+}
+
+fn directories(files: &[DataFile], folders: &[String]) -> Result<Vec<Found>, String> {
+    let homes: Vec<&str> = folders.iter().map(|folder| home(folder, folders)).collect();
+    let is_stray = |file: &&DataFile| {
+        let is_log = FileKind::Log.zxid(split(&file.path).1).is_some();
+        is_log && !homes.iter().any(|home| file.path.starts_with(home))
+    };
+    if let Some(log) = files.iter().find(is_stray) {
+        return Err(format!(
+            "{}: it is unknown whose log this is. Put each server's dataDir and dataLogDir into one folder",
+            log.path
+        ));
+    }
+    let mut all: Vec<Found> = Vec::new();
+    for home in homes {
+        let found = Found::in_folder(files, home).map_err(|why| format!("{home}: {why}"))?;
+        if let Some(twin) = all.iter().find(|other| other.id == found.id) {
+            let (other, id) = (&twin.folder, found.id);
+            return Err(format!("{other} and {home} are both of server {id}: open one of them"));
+        }
+        all.push(found);
+    }
+    Ok(all)
+}
+
+/// The outermost folder that contains this data directory and no other one. Its `dataLogDir` is there too.
+fn home<'a>(folder: &'a str, all: &[String]) -> &'a str {
+    let mut around = folder.match_indices('/').map(|(at, _)| &folder[..=at]);
+    let is_own = |home: &&str| all.iter().all(|other| other == folder || !other.starts_with(home));
+    around.find(is_own).unwrap_or(folder)
+}
+
+impl Found {
+    fn in_folder(files: &[DataFile], folder: &str) -> Result<Found, String> {
+        let own = files.iter().cloned().filter_map(|file| file.below(folder));
+        let directory = DataDir::from_files(own).map_err(|error| error.to_string())?;
+        let inspection = directory.inspect();
+        let nobody = "no file myid with a number, so it is no member of an ensemble. Open it alone";
+        let id = inspection.server_id.ok_or(nobody)?;
+        Ok(Found { id, folder: folder.to_owned(), directory, inspection })
+    }
+}
+
+/// The list of the server that would win an election; an empty one if its tree has none, as before 3.5.
+fn list(found: &[Found]) -> Members {
+    let restorable = found.iter().filter(|one| one.inspection.restored_zxid.is_some());
+    let best =
+        restorable.max_by_key(|one| (one.inspection.current_epoch, one.inspection.restored_zxid));
+    let read = |best: &Found| {
+        let tree = best.directory.state().ok()?.database.tree;
+        let text = str::from_utf8(tree.node(CONFIG)?.data.as_deref()?).ok()?;
+        // Simulated quorums are majorities.
+        let is_known = |line: &&str| line.starts_with("server.") || line.starts_with("version=");
+        text.lines().filter(is_known).collect::<Vec<_>>().join("\n").parse().ok()
+    };
+    best.and_then(read).unwrap_or_default()
+}
