@@ -21,9 +21,9 @@ def real(engine):
     return running(engine, command, settings.replace(" ", "\n"))
 
 
-def simulated(engine, quorarium):
-    """One server whose disk and network take no time."""
-    cluster = f"cluster {engine} nodes=1 latency=0s sync=0s\n"
+def simulated(engine, quorarium, nodes=1):
+    """Servers whose disks and network take no time."""
+    cluster = f"cluster {engine} nodes={nodes} latency=0s sync=0s\n"
     return running(engine, [Path(quorarium).resolve(), "serve", "settings"], cluster)
 
 

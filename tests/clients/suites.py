@@ -83,6 +83,11 @@ def compare(name, quorarium):
     real = run(source, suite, "real", servers.real(suite.engine))
     ours = run(source, suite, "ours", servers.simulated(suite.engine, quorarium))
     print(f"{source.name}: of {len(real)} tests {sum(real.values())} pass with the real server, {sum(ours.values())} with ours")
+    if suite.engine == "zookeeper":
+        # The first server is a follower.
+        three = run(source, suite, "ensemble", servers.simulated(suite.engine, quorarium, nodes=3))
+        print(f"  {sum(three.values())} with a follower of our ensemble")
+        ours = {test: passed and three.get(test) for test, passed in ours.items()}
     missing = [test for test, passed in real.items() if passed and not ours.get(test)]
     for test in missing:
         print(f"  fails: {test}")
