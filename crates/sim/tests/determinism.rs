@@ -74,7 +74,7 @@ fn offered() -> Texts {
     files.collect()
 }
 
-/// One of each kind: calm, busy, torn, with a bug, of the other engine.
+/// One of each kind: calm, busy, torn, with a bug, of the other engine as an ensemble and alone.
 #[cfg(target_arch = "wasm32")]
 fn offered() -> Texts {
     [
@@ -82,6 +82,7 @@ fn offered() -> Texts {
         ("chaos", include_str!("../../../www/scenarios/chaos.scn")),
         ("power-cut", include_str!("../../../www/scenarios/power-cut.scn")),
         ("figure-8", include_str!("../../../www/scenarios/figure-8.scn")),
+        ("ensemble-away", include_str!("../../../www/scenarios/ensemble-away.scn")),
         ("zookeeper-torn-tail", include_str!("../../../www/scenarios/zookeeper-torn-tail.scn")),
     ]
     .map(|(name, text)| (name.to_owned(), text.to_owned()))
