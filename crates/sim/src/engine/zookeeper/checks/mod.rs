@@ -240,7 +240,7 @@ impl Judge for Checks {
         match &mut self.servers {
             Servers::Alone(alone) => drop(alone.asked.remove(&operation.request)),
             Servers::Ensemble(ensemble) => {
-                ensemble.ended(operation, answer, &mut self.shared.found)
+                ensemble.ended(operation, answer, &mut self.shared.found);
             }
         }
     }

@@ -270,10 +270,11 @@ impl Ensemble {
             &QuorumEvent::UpToDate { leader, epoch } => {
                 self.look_at_leader(Node(u32::try_from(leader).unwrap_or_default()), epoch, found);
             }
-            QuorumEvent::Committed(zxid) if self.leaders.get(&zxid.epoch()) == Some(&node) => {
-                if peer.current_epoch() == zxid.epoch() {
-                    self.committed(node, *zxid, found);
-                }
+            QuorumEvent::Committed(zxid)
+                if self.leaders.get(&zxid.epoch()) == Some(&node)
+                    && peer.current_epoch() == zxid.epoch() =>
+            {
+                self.committed(node, *zxid, found);
             }
             QuorumEvent::Left { reason: Parting::Protocol(exception), .. } => {
                 let detail =
