@@ -394,7 +394,10 @@ fn a_spare_machine_follows_without_a_vote_until_it_is_added() {
             .starts_with("No quorum")
     );
     let added = told(world, "reconfig -v 100000000 -add n4,server.77=nowhere:1:2;3");
-    assert!(added.contains("server.4=n4:2888:3888:participant\nserver.77="), "{added}");
+    assert!(
+        added.contains("server.4=n4:2888:3888:participant;0.0.0.0:2181\nserver.77="),
+        "{added}"
+    );
     run_for(world, 1);
     assert_eq!(
         Some(told(world, "config").as_str()),
