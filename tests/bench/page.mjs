@@ -68,16 +68,16 @@ async function opening(address) {
 }
 
 /** Frames of a cluster under load: the main thread's work from one animation frame to the next. */
-async function frames(address, servers) {
+async function frames(address, name, cluster, rate, speed) {
   return visit(address, async (visitor, browser) => {
     const lines = [
-      `cluster etcd nodes=${servers} seed=1 latency=2ms..20ms`,
-      "0s load put key=user/{0..99} value=16B rate=100/s for=600s",
+      `cluster ${cluster} seed=1 latency=2ms..20ms`,
+      `0s load put key=user/{0..99} value=16B rate=${rate}/s for=600s`,
     ];
     await visitor.call("load", lines.join("\n"));
     await visitor.call("play", 1);
     await visitor.leader();
-    await visitor.call("play", "1/10");
+    await visitor.call("play", speed);
     await moment(1_000);
     await browser.startTracing(visitor.page, {
       categories: ["devtools.timeline", "disabled-by-default-devtools.timeline", "toplevel"],
@@ -85,7 +85,7 @@ async function frames(address, servers) {
     await moment(LAST_MS);
     const { traceEvents } = JSON.parse(await browser.stopTracing());
     check(visitor.noise.length === 0, `the page complains: ${visitor.noise.join("; ")}`);
-    return [{ case: `frame/${servers}-servers`, ...workPerFrame(traceEvents), target_ms: 8 }];
+    return [{ case: `frame/${name}`, ...workPerFrame(traceEvents), target_ms: 8 }];
   });
 }
 
@@ -129,8 +129,13 @@ function perFrame(starts, events) {
 
 const CASES = [
   { name: "open", measure: opening },
-  { name: "frame/25", measure: (address) => frames(address, 25) },
-  { name: "frame/101", measure: (address) => frames(address, 101) },
+  { name: "frame/25", measure: (address) => frames(address, "25-servers", "etcd nodes=25", 100, "1/10") },
+  { name: "frame/101", measure: (address) => frames(address, "101-servers", "etcd nodes=101", 100, "1/10") },
+  { name: "frame/five/etcd", measure: (address) => frames(address, "five/etcd", "etcd nodes=5", 200, 1) },
+  {
+    name: "frame/five/zookeeper",
+    measure: (address) => frames(address, "five/zookeeper", "zookeeper nodes=5 tickTime=500ms", 200, 1),
+  },
 ];
 
 const server = await serve(resolve(directory));

@@ -183,8 +183,8 @@ pub enum Command {
     Begin {
         /// Ties the reply.
         id: RequestId,
-        /// What its servers run, as a scenario names it, or the cluster's whole line; that of a first visit if
-        /// nobody says.
+        /// The name of a [welcome](crate::worker::welcome), or the cluster's whole line; that of a first visit without
+        /// either.
         cluster: Option<String>,
     },
     /// Asks for [`Answer::Text`].
@@ -468,6 +468,8 @@ pub enum Event {
     Engine {
         /// As a scenario names it: `etcd`.
         name: String,
+        /// Whether they are an ensemble of ZooKeeper.
+        is_ensemble: bool,
         /// The release whose rules they follow, where there is a choice.
         version: Option<String>,
         /// What can be typed at the prompt.

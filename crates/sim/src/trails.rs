@@ -6,6 +6,7 @@
 //!
 //! An entry is an index and a term: a leader that lost its office may have written another one at
 //! the same index. The events of a server name indices alone, so its log is asked which entry it has.
+//! In an ensemble a zxid is never used again, and has the term 0 for as long as it can be committed.
 
 use ordered::Map;
 use std::collections::VecDeque;
@@ -14,6 +15,7 @@ use std::sync::Arc;
 
 use crate::engine::{Command, LogStep, Message, RequestKind, ServerEvent};
 use crate::machine::{Compactions, Proposed};
+use crate::network::MessageKind;
 use crate::scenario::Node;
 use crate::trace::{Record, TraceEvent};
 use crate::view::{Ending, Trail, TrailKind, TrailStep};
@@ -43,12 +45,22 @@ struct Growing {
     proposal: Option<u64>,
     /// Answers of peers under way that acknowledge the entry.
     acknowledging: Map<u64, Node>,
+    /// Of an ensemble, the servers whose disks do not count; `None` of other clusters.
+    observers: Option<Vec<Node>>,
     /// Records that are still looked at, once the client waits no longer.
     left: u32,
 }
 
 impl Trails {
-    pub(crate) fn begin(&mut self, request: u64, command: &Command, servers: usize) {
+    pub(crate) fn begin(
+        &mut self,
+        request: u64,
+        command: &Command,
+        members: &[Node],
+        observers: Option<Vec<Node>>,
+    ) {
+        let counts = |node: &&Node| observers.as_ref().is_none_or(|all| !all.contains(node));
+        let servers = members.iter().filter(counts).count();
         if self.trails.len() == TRAILS_KEPT {
             self.trails.pop_front();
         }
@@ -57,13 +69,16 @@ impl Trails {
                 request,
                 command: command.to_string(),
                 kind: command.kind(),
-                is_committed_by_sync: servers == 1 && command.is_committed_by_sync(),
+                is_committed_by_sync: members.len() == 1
+                    && observers.is_none()
+                    && command.is_committed_by_sync(),
                 compacts: command.compacts(),
                 servers,
                 ..Trail::default()
             },
             proposal: None,
             acknowledging: Map::new(),
+            observers,
             left: LOST_RECORDS,
         }));
     }
@@ -185,7 +200,7 @@ impl Growing {
         let Some((mine, term)) = self.entry() else { return };
         let found = term_of(node, mine);
         if let LogStep::Committed(index) = step
-            && *index >= mine
+            && (*index >= mine || self.observers.is_some())
             && found.is_some_and(|found| found != term)
         {
             self.trail.overwritten_in = found;
@@ -201,13 +216,17 @@ impl Growing {
                 }
             }
             LogStep::Synced(index)
-                if *index >= mine && self.has(node, TrailKind::Appended, None) =>
+                if *index >= mine
+                    && self.has(node, TrailKind::Appended, None)
+                    && !self.is_observer(node) =>
             {
                 self.add_once(record, node, TrailKind::Synced, None);
             }
             LogStep::Committed(index) if *index >= mine => {
                 self.add_once(record, node, TrailKind::Committed, None);
             }
+            // A member of an ensemble that leaves its role applies its whole log, which proves nothing.
+            LogStep::Applied { .. } if self.observers.is_some() && !self.trail.is_committed() => {}
             LogStep::Applied { index, revision } if *index == mine => {
                 self.trail.revision = Some(*revision);
                 self.add_once(record, node, TrailKind::Applied, None);
@@ -224,12 +243,25 @@ impl Growing {
         message: &Message,
         term_of: TermOf<'_>,
     ) {
+        if self.observers.is_some() && message.kind() == MessageKind::Proposal {
+            let is_submitted = |step: &TrailStep| {
+                (step.kind, step.node, step.event)
+                    == (TrailKind::Proposed, Some(from), record.event)
+            };
+            if self.trail.steps.last().is_some_and(is_submitted) {
+                self.add(record, Some(from), TrailKind::Forwarded, Some(to));
+            }
+        }
         let Some((mine, term)) = self.entry() else { return };
         if message.brings(mine, term) {
             self.add_once(record, from, TrailKind::Replicated, Some(to));
         } else if message.acknowledges(mine) && term_of(from, mine) == Some(term) {
             self.acknowledging.insert(flight, from);
         }
+    }
+
+    fn is_observer(&self, node: Node) -> bool {
+        self.observers.as_ref().is_some_and(|all| all.contains(&node))
     }
 
     /// Index and term of the entry that the request became.

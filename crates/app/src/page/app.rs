@@ -51,7 +51,7 @@ pub(crate) fn App() -> Html {
         <ContextProvider<Actions> context={actions.clone()}>
         <ContextProvider<&'static EngineText> context={EngineText::of(page.engine)}>
             <ContextProvider<Sources> context={Sources(page.sources.clone())}>
-                    <main class="screen" data-panel={page.panel.id()} data-embedded={browser::is_embedded().to_string()} inert={page.covered()}>{ panels(&actions, &page, &motion) }</main>
+                    <main class="screen" data-panel={page.panel.id()} data-ensemble={page.engine.is_ensemble().to_string()} data-embedded={browser::is_embedded().to_string()} inert={page.covered()}>{ panels(&actions, &page, &motion) }</main>
                     <ReadingCard reading={page.reading.clone()} />
                     { cards::over(&actions, &page) }
                     <p class="only-heard" role="status" aria-live="polite">{ &page.said }</p>

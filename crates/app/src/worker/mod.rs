@@ -8,6 +8,7 @@
 //! | [`keeper`] | what goes into the store, and what waits for it |
 //! | [`session`] | a run and where it is kept |
 //! | [`revive`] | from a stored session back to a world |
+//! | [`welcome`] | what fresh sessions begin with |
 //! | `shell` | timers, messages, lock and database (browser) |
 
 pub mod journal;
@@ -19,6 +20,7 @@ pub mod run;
 pub mod session;
 #[cfg(target_arch = "wasm32")]
 mod shell;
+pub mod welcome;
 
 #[cfg(target_arch = "wasm32")]
 pub use shell::start;

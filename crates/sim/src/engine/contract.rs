@@ -252,6 +252,11 @@ pub trait Packet {
     /// Its name, its term (0 for none) and a few words.
     fn words(&self) -> (String, u64, String);
 
+    /// Its letter and its caption on the stage, if its kind does not say enough.
+    fn sign(&self) -> Option<(char, String)> {
+        None
+    }
+
     /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
     fn source(&self) -> &'static str {
         ""

@@ -12,7 +12,8 @@ use crate::machine::{Machine, Start};
 use crate::rng::Stream;
 use crate::scenario::verb::Verb;
 use crate::scenario::{ClusterSpec, Expected, Node};
-use crate::view::{Inside, LogView, Query, WalView};
+use crate::view::{Inside, LogView, NodeView, Query, WalView};
+use crate::world::World;
 
 /// Whether something is true of these machines; if not, what is the case instead.
 type Find = fn(&[Machine], &Expected) -> Result<(), String>;
@@ -73,8 +74,10 @@ pub struct Engine {
     pub(crate) checks: fn(&[Machine]) -> Checks,
     /// The promises of each kind of cluster that it has, in the order of the table.
     pub promises: fn() -> Vec<Vec<Promise>>,
+    /// Adds to a server on the stage what its status does not contain.
+    pub(crate) on_stage: fn(&World, &Machine, &mut NodeView),
     /// What panels show of a server.
-    pub(crate) inside: fn(&mut Caches, &Machine, &Query) -> (WalView, Inside),
+    pub(crate) inside: fn(&mut Caches, &World, &Machine, &Query) -> (WalView, Inside),
     /// The outline of a server's log; `None` if servers have no common log.
     pub(crate) log: Option<fn(&mut Caches, &Machine) -> LogView>,
 }

@@ -7,7 +7,7 @@ use ordered::Map;
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::Node;
-use crate::view::{Condition, NodeView, Query, ServerView, Viewer, Window};
+use crate::view::{Condition, Inside, NodeView, Query, ServerView, Viewer, Window, ZabPhase};
 use crate::world::World;
 
 /// Keys that are compared, in their order.
@@ -84,7 +84,7 @@ fn servers(world: &World) -> Vec<ServerView> {
 }
 
 fn said(server: Option<&ServerView>) -> String {
-    let Some(NodeView { condition, role, term, commit, last_index, revision, .. }) =
+    let Some(NodeView { condition, role, phase, term, commit, last_index, revision, .. }) =
         server.map(|server| &server.summary)
     else {
         return String::new();
@@ -94,6 +94,10 @@ fn said(server: Option<&ServerView>) -> String {
         Condition::Booting => "booting".to_owned(),
         Condition::Down | Condition::Failed { .. } => "down".to_owned(),
     };
+    if matches!(server.map(|server| &server.inside), Some(Inside::Zookeeper(_))) {
+        let role = if *phase == Some(ZabPhase::Election) { "looking" } else { &role };
+        return format!("{role}, epoch {term}, log {last_index:#x}, committed {commit:#x}");
+    }
     format!("{role}, term {term}, log {last_index}, commit {commit}, revision {revision}")
 }
 

@@ -80,7 +80,8 @@ impl Viewer {
         let mut offset = place.offset;
         while offset < place.offset + place.length {
             query.record = Some((place.segment, offset));
-            let (wal, _) = (world.spec().engine.engine().inside)(&mut self.caches, machine, &query);
+            let (wal, _) =
+                (world.spec().engine.engine().inside)(&mut self.caches, world, machine, &query);
             let (_, row) = wal.record.filter(|(_, row)| row.piece.offset == offset)?;
             if row.index == Some(index) {
                 return Some(row.piece);
@@ -154,13 +155,14 @@ fn node(world: &World, node: Node) -> NodeView {
         Power::Off => Condition::Down,
         Power::Failed(fatal) => Condition::Failed { reason: fatal.reason.clone() },
     };
-    NodeView {
+    let mut view = NodeView {
         node,
         name: node.to_string(),
         id: machine.member_id(),
         condition,
         role: status.role,
         is_learner: status.is_learner,
+        phase: None,
         term: status.term,
         leader: status.leader,
         vote: status.vote,
@@ -173,12 +175,27 @@ fn node(world: &World, node: Node) -> NodeView {
         next_tick_ns: machine.next_tick_ns(),
         syncs: machine.syncs(),
         boots: machine.boots(),
-    }
+    };
+    (world.spec().engine.engine().on_stage)(world, machine, &mut view);
+    view
 }
 
 /// Between servers, then between clients and servers, each oldest first.
 fn messages(world: &World) -> Vec<MessageView> {
-    let flights = world.network().flights().map(|(id, flight)| {
+    // Of what waits on a connection only the first is shown, and nothing that waits for a server that does not run.
+    let mut stalled = Vec::new();
+    let is_shown = |(_, flight): &(u64, &Flight)| {
+        let Some(segment) =
+            flight.message.segment().filter(|_| world.has_connections() && flight.is_held())
+        else {
+            return true;
+        };
+        let way = (segment.connection, flight.to);
+        let is_first = !stalled.contains(&way);
+        stalled.extend(is_first.then_some(way));
+        is_first && world.machine(flight.to).is_up()
+    };
+    let flights = world.network().flights().filter(is_shown).map(|(id, flight)| {
         let (class, kind, term, label) = text::message(&flight.message);
         MessageView {
             id,
@@ -190,6 +207,7 @@ fn messages(world: &World) -> Vec<MessageView> {
             kind,
             term,
             label,
+            sign: flight.message.sign(),
             sent_ns: flight.sent_ns,
             arrives_ns: if flight.is_held() {
                 held_until(world, flight)
@@ -236,6 +254,7 @@ fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {
         kind: operation.command.verb().to_owned(),
         term: 0,
         label: operation.command.to_string(),
+        sign: None,
         sent_ns,
         arrives_ns,
         is_held: false,

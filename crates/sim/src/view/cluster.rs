@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::ensemble::ZabPhase;
 use super::guests::{LeaseView, ProgramView};
 use crate::check::{State, Violation};
 use crate::client::Outcome;
@@ -122,7 +123,9 @@ pub struct NodeView {
     pub role: Role,
     /// It is a learner: it follows, and has no vote until it is promoted.
     pub is_learner: bool,
-    /// Raft term.
+    /// How far a member of an ensemble has come since its last election.
+    pub phase: Option<ZabPhase>,
+    /// Raft term, or `currentEpoch`.
     pub term: u64,
     /// Whom it takes for the leader.
     pub leader: Option<Node>,
@@ -222,6 +225,8 @@ pub struct MessageView {
     pub term: u64,
     /// What it says, in a few words.
     pub label: String,
+    /// Its letter and what is written next to it on the stage, if its class does not say enough.
+    pub sign: Option<(char, String)>,
     /// When it left.
     pub sent_ns: u64,
     /// When it arrives, if nothing stops it.

@@ -21,7 +21,7 @@ pub(super) fn server(
 ) -> ServerView {
     let machine = world.machine(node);
     let inside = world.spec().engine.engine().inside;
-    let (wal, inside) = inside(caches, machine, query);
+    let (wal, inside) = inside(caches, world, machine, query);
     let disk = DiskView { files: files(&machine.disk), syncs: machine.syncs() };
     ServerView { node, summary, wal, disk, inside }
 }

@@ -8,6 +8,7 @@
 mod build;
 mod cluster;
 mod directory;
+mod ensemble;
 mod guests;
 mod history;
 mod inside;
@@ -36,6 +37,7 @@ pub use cluster::{
     PromiseView, WatcherView,
 };
 pub use directory::{DirectoryView, PageUse, PagesView, SnapshotMark, TickKind, TickView};
+pub use ensemble::{Remark, Sheet, SheetKind, ZabPhase};
 pub(crate) use files::report::{excerpt, whole};
 pub use guests::{LeaseView, ProgramView};
 pub use history::{
@@ -81,7 +83,7 @@ pub struct View {
 pub struct Query {
     /// The server; `None` for the cluster alone.
     pub node: Option<Node>,
-    /// Whether the logs of all servers are wanted.
+    /// Whether the logs of all servers are wanted; of an ensemble, all its tables.
     pub has_logs: bool,
     /// Whether the server's loop is wanted.
     pub has_loop: bool,

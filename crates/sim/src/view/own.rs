@@ -2,8 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::ensemble::Sheet;
 use super::recovery::RecoveryView;
 use super::server::EntryView;
+use crate::scenario::Node;
 
 /// What a server of ZooKeeper has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -12,7 +14,7 @@ pub struct ZookeeperView {
     pub transactions: TransactionsView,
     /// Its nodes.
     pub tree: TreeView,
-    /// The sessions of its clients.
+    /// The sessions of its clients; of an ensemble, those of all servers.
     pub sessions: SessionsView,
     /// The snapshots on its disk.
     pub snapshots: SnapshotsView,
@@ -20,6 +22,8 @@ pub struct ZookeeperView {
     pub queue: QueueView,
     /// How it started last, if that is known.
     pub recovery: Option<RecoveryView>,
+    /// The tables of its ensemble, if they were asked for.
+    pub ensemble: Vec<Sheet>,
 }
 
 /// Transactions that are prepared and not yet applied.
@@ -66,6 +70,8 @@ pub struct TreeView {
 pub struct SessionsView {
     /// By number; at most 64.
     pub shown: Vec<SessionView>,
+    /// The server that counts their time. While none does, no session ends.
+    pub clock: Option<Node>,
     /// How many there are in all.
     pub total: u64,
 }
@@ -102,6 +108,8 @@ pub struct SessionView {
     pub client: Option<SessionClient>,
     /// Whether the client is connected. If not, the server waits for it.
     pub is_connected: bool,
+    /// The server that it is connected to, or was last, if that is known.
+    pub server: Option<Node>,
     /// Its whole timeout in milliseconds.
     pub timeout_ms: u64,
     /// So many of them are left, if the client is not heard of. The server ends it with its next tick.

@@ -135,6 +135,8 @@ pub enum EntryState {
     Committed,
     /// Applied to the key-value store.
     Applied,
+    /// In the log of a member of an ensemble, and not committed; its tree may have it all the same.
+    Uncommitted,
 }
 
 /// An entry of the raft log.

@@ -19,13 +19,13 @@ pub struct Trail {
     pub is_committed_by_sync: bool,
     /// The revision up to which it discards history.
     pub compacts: Option<i64>,
-    /// Members of the cluster when it was sent.
+    /// Members of the cluster when it was sent; of an ensemble, its voters.
     pub servers: usize,
     /// The entry that it became.
     pub index: Option<u64>,
     /// That entry's term.
     pub term: Option<u64>,
-    /// The term of the entry that was committed at that index in its place.
+    /// The term of the entry that was committed at that index in its place, or the epoch that began without it.
     pub overwritten_in: Option<u64>,
     /// The revision that it became.
     pub revision: Option<i64>,
@@ -75,7 +75,7 @@ impl Trail {
         })
     }
 
-    fn is_committed(&self) -> bool {
+    pub(crate) fn is_committed(&self) -> bool {
         self.steps.iter().any(|step| step.kind == TrailKind::Committed)
     }
 }
@@ -104,6 +104,8 @@ pub enum TrailKind {
     Sent,
     /// A server received it.
     Received,
+    /// A learner of an ensemble passed it on to the leader.
+    Forwarded,
     /// The leader made it an entry.
     Proposed,
     /// A server wrote the entry to its log; a power cut could still lose it.

@@ -529,8 +529,7 @@ impl World {
             Some(self.queue.push(now_ns + patience_ns, Due::RequestTimeout { request }));
         self.queue.push(arrives_ns, Due::RequestArrival { request });
         if client == CONSOLE {
-            let servers = self.members().len();
-            self.trails.begin(request, &command, servers);
+            self.trails.begin(request, &command, &self.members(), None);
         }
         self.tell(TraceEvent::Requested { request, retry_of, client, node, command });
     }

@@ -13,7 +13,7 @@ use super::{Asking, World};
 use crate::check::Asked;
 use crate::client::{CONSOLE, Duty, Operation, RECONNECT_NS, Watcher};
 use crate::engine::{Command, WatchAnswer};
-use crate::machine::{Certainty, WatchSaid};
+use crate::machine::{Certainty, Machine, WatchSaid};
 use crate::queue::Due;
 use crate::scenario::Node;
 use crate::trace::TraceEvent;
@@ -40,8 +40,9 @@ impl World {
             Some(self.queue.push(now_ns + patience_ns, Due::RequestTimeout { request }));
         self.checks.asked(&Asked { request, client, retry_of, command });
         if client == CONSOLE {
-            let servers = self.members().len();
-            self.trails.begin(request, command, servers);
+            let has_no_vote = |machine: &&Machine| machine.last_status().is_learner;
+            let observers = self.machines.iter().filter(has_no_vote).map(Machine::node).collect();
+            self.trails.begin(request, command, &self.members(), Some(observers));
         }
         self.send_waiting(watcher);
     }

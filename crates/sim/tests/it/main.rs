@@ -12,6 +12,7 @@ mod console_lines;
 mod corruption;
 mod engines;
 mod ensemble;
+mod ensemble_pictures;
 mod ensemble_promises;
 mod expectations;
 mod fault_kinds;

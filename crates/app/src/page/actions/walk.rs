@@ -67,6 +67,7 @@ pub(crate) fn use_pace(actions: &Actions, at: Option<usize>) {
 fn show(actions: &Actions, passed: &Passed) {
     match passed.stage {
         Stage::Request | Stage::Reply => actions.dispatch(PageEvent::Show(Panel::Console)),
+        Stage::Forwarded => actions.dispatch(PageEvent::Show(Panel::Ensemble)),
         Stage::Entry | Stage::Committed => {
             actions.dispatch(PageEvent::Show(Panel::Raft));
             passed

@@ -16,6 +16,8 @@ pub(crate) const ROWS: u32 = 64;
 pub(crate) enum Panel {
     /// The logs of all servers.
     Logs,
+    /// The protocol of an ensemble.
+    Ensemble,
     /// The selected server's raft log.
     Raft,
     /// The turns of its loop.
@@ -41,6 +43,7 @@ impl Panel {
     pub(crate) fn source(self) -> &'static str {
         match self {
             Panel::Logs => "@tab-logs",
+            Panel::Ensemble => "@tab-ensemble",
             Panel::Raft => "@tab-entries",
             Panel::Loop => "@tab-loop",
             Panel::Wal => "@tab-files",
@@ -55,6 +58,7 @@ impl Panel {
     pub(crate) fn id(self) -> &'static str {
         match self {
             Panel::Logs => "logs",
+            Panel::Ensemble => "ensemble",
             Panel::Raft => "raft",
             Panel::Loop => "loop",
             Panel::Wal => "wal",
@@ -172,7 +176,7 @@ impl Inspected {
         let window = |panel| if self.tab == panel { self.window } else { hidden };
         Selection {
             node,
-            has_logs: self.tab == Panel::Logs,
+            has_logs: matches!(self.tab, Panel::Logs | Panel::Ensemble),
             has_loop: self.tab == Panel::Loop,
             wal: window(Panel::Wal),
             record: self.record.map(|record| (record.segment, record.offset)),

@@ -434,9 +434,9 @@ impl Page {
     fn hear(&mut self, event: Event) {
         match event {
             Event::Ready { .. } => self.worker = Worker::Running,
-            Event::Engine { name, version, verbs } => {
+            Event::Engine { name, is_ensemble, version, verbs } => {
                 self.version = version.map(Rc::from);
-                self.run_engine(Engine::of(&name), verbs);
+                self.run_engine(Engine::of(&name, is_ensemble), verbs);
             }
             Event::Opened(opening) => self.opened(opening),
             Event::Reply { id, result } => self.replied(id, result),
@@ -455,7 +455,8 @@ impl Page {
     fn run_engine(&mut self, engine: &'static Engine, verbs: Vec<Usage>) {
         if self.engine != engine {
             (self.engine, self.scene, self.seen) = (engine, None, Seen::default());
-            if !engine.inside.contains(&self.inspected.tab) {
+            // An ensemble is introduced by its own tab.
+            if engine.is_ensemble() || !engine.inside.contains(&self.inspected.tab) {
                 self.inspected.show(engine.inside[0]);
             }
             if !engine.panels.contains(&self.panel) {

@@ -13,6 +13,7 @@ fn server(number: u32, role: Role) -> NodeView {
         condition: Condition::Up,
         role,
         is_learner: false,
+        phase: None,
         term: 2,
         leader: Some(Node(2)),
         vote: Some(Node(2)),
@@ -237,6 +238,7 @@ fn another_engine_has_other_panels_and_begins_with_an_empty_stage() {
     let speaks = |page: Page, name: &str| {
         page.after(PageEvent::Worker(Event::Engine {
             name: name.to_owned(),
+            is_ensemble: false,
             version: None,
             verbs: Vec::new(),
         }))

@@ -9,6 +9,8 @@ use sim::view::{Ending, Outcome, RecordPlace, RequestKind, Trail, TrailKind, Tra
 pub(crate) enum Stage {
     /// The client asked.
     Request,
+    /// A learner of an ensemble passed it on to the leader.
+    Forwarded,
     /// The leader made it a raft entry.
     Entry,
     /// Its bytes are in a write-ahead log.
@@ -32,7 +34,7 @@ pub(crate) enum Stage {
 }
 
 impl Stage {
-    /// All of them.
+    /// Those of every write.
     pub(crate) const ALL: [Stage; 7] = [
         Stage::Request,
         Stage::Entry,
@@ -47,6 +49,7 @@ impl Stage {
     pub(crate) fn source(self) -> &'static str {
         match self {
             Stage::Request => "@request",
+            Stage::Forwarded => "@forwarded",
             Stage::Entry => "@entry",
             Stage::Record => "@record",
             Stage::Synced => "@synced",
@@ -64,6 +67,7 @@ impl Stage {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Stage::Request => "request",
+            Stage::Forwarded => "forwarded",
             Stage::Entry => "entry",
             Stage::Record => "record",
             Stage::Synced => "synced",
@@ -147,7 +151,14 @@ pub(crate) fn stages(trail: &Trail) -> Vec<Passed> {
         return stages_of_compaction(trail);
     }
     let is_there = |stage: &&Stage| **stage != Stage::Committed || !trail.is_committed_by_sync;
-    through.iter().filter(is_there).map(|stage| passed(trail, *stage)).collect()
+    let mut stages: Vec<Passed> =
+        through.iter().filter(is_there).map(|stage| passed(trail, *stage)).collect();
+    if let Some(forwarded) = first(trail, TrailKind::Forwarded) {
+        stages[0].forwarded_to = None;
+        let passed = at_step(trail, Stage::Forwarded, Some(forwarded));
+        stages.insert(1, Passed { forwarded_to: forwarded.peer, ..passed });
+    }
+    stages
 }
 
 /// Returns the stages at a moment; where that is an earlier one, those that come after it are taken from the whole
@@ -250,6 +261,7 @@ fn standing(trail: &Trail, stage: Stage, has_proof: bool) -> Standing {
 fn proof(trail: &Trail, stage: Stage) -> Option<&TrailStep> {
     match stage {
         Stage::Request => first(trail, TrailKind::Sent).or(trail.steps.first()),
+        Stage::Forwarded => first(trail, TrailKind::Forwarded),
         // A follower proposes by passing it on; the leader has made it an entry when it writes it
         // to its log or sends it to a peer, whichever comes first.
         Stage::Entry => trail.steps.iter().find(|step| is_entry(step)),
@@ -258,13 +270,21 @@ fn proof(trail: &Trail, stage: Stage) -> Option<&TrailStep> {
             trail.steps.iter().filter(|step| step.kind == TrailKind::Synced).nth(trail.servers / 2)
         }
         Stage::Committed => first(trail, TrailKind::Committed),
-        Stage::Revision => first(trail, TrailKind::Applied),
+        Stage::Revision => applied(trail),
         Stage::Reply => first(trail, TrailKind::Ended),
         Stage::Scheduled => first(trail, TrailKind::Scheduled),
         Stage::Walked => first(trail, TrailKind::Walked),
         Stage::Batch => first(trail, TrailKind::Deleted),
         Stage::Finished => first(trail, TrailKind::Finished),
     }
+}
+
+/// A learner that has forwarded a write answers when it has applied it itself, so that step counts while it can come.
+fn applied(trail: &Trail) -> Option<&TrailStep> {
+    let any = first(trail, TrailKind::Applied);
+    let Some(forwarded) = first(trail, TrailKind::Forwarded) else { return any };
+    let is_own = |step: &&TrailStep| (step.kind, step.node) == (TrailKind::Applied, forwarded.node);
+    trail.steps.iter().find(is_own).or(trail.outcome.and(any))
 }
 
 fn is_entry(step: &TrailStep) -> bool {
@@ -370,6 +390,24 @@ mod tests {
         let stages = stages(&trail(&kinds));
         assert_eq!((stages[1].is_passed(), stages[1].node), (true, Some(Node(2))));
         assert_eq!(stages[0].forwarded_to, Some(Node(2)));
+    }
+
+    #[test]
+    fn a_write_through_a_learner_of_an_ensemble_is_forwarded_and_answered_when_that_one_applies_it()
+    {
+        let mut kinds = vec![
+            (TrailKind::Sent, 1),
+            (TrailKind::Received, 1),
+            (TrailKind::Forwarded, 1),
+            (TrailKind::Appended, 3),
+            (TrailKind::Committed, 3),
+            (TrailKind::Applied, 3),
+        ];
+        let early = stages(&trail(&kinds));
+        assert_eq!((early[1].stage, early[1].node), (Stage::Forwarded, Some(Node(1))));
+        assert_eq!((early[6].stage, early[6].standing), (Stage::Revision, Standing::Ahead));
+        kinds.push((TrailKind::Applied, 1));
+        assert_eq!(stages(&trail(&kinds))[6].node, Some(Node(1)));
     }
 
     #[test]

@@ -25,6 +25,11 @@ pub(crate) fn within(tag: &'static str, class: &'static str, inside: impl Into<H
     draw(tag, class, inside.into())
 }
 
+/// Draws an element around several things.
+pub(crate) fn around(tag: &'static str, class: &'static str, parts: Vec<Html>) -> Html {
+    within(tag, class, parts.into_iter().collect::<Html>())
+}
+
 /// Draws a button with a word on it.
 pub(crate) fn button(
     class: &'static str,

@@ -8,7 +8,7 @@ use yew::prelude::*;
 
 use crate::page::actions::table::Action;
 use crate::page::actions::{Actions, sessions, use_actions};
-use crate::page::model::engine::{ENGINES, Engine};
+use crate::page::model::engine::{WELCOMES, Welcome};
 use crate::page::model::page::{PageEvent, Theme};
 use crate::page::words::{self, EngineText};
 use crate::protocol::StorageStatus;
@@ -75,28 +75,28 @@ fn button(actions: &Actions, action: Action, class: Option<&'static str>) -> Htm
 /// What is on the stage, and what could be there in its place.
 fn cluster(actions: &Actions, props: &Props, servers: usize) -> Html {
     let (actions, engine) = (actions.clone(), props.engine);
+    let own = Welcome::like(engine.facts, servers);
     let choose = Callback::from(move |event: Event| {
         let select = event.target().and_then(|target| target.dyn_into::<HtmlSelectElement>().ok());
         let Some(select) = select else { return };
-        let chosen = usize::try_from(select.selected_index()).ok().and_then(|at| ENGINES.get(at));
+        let chosen = usize::try_from(select.selected_index()).ok().and_then(|at| WELCOMES.get(at));
         // It changes when the cluster does.
-        select.set_value(engine.facts.name);
+        select.set_value(own.name);
         if let Some(chosen) = chosen {
             sessions::begin(&actions, chosen.name.to_owned());
         }
     });
-    let one = |facts: &'static Engine| {
-        let other = EngineText::of(facts);
-        let name = if other == engine {
+    let one = |welcome: &'static Welcome| {
+        let name = if welcome == own {
             engine.cluster(props.version.as_deref(), servers)
         } else {
-            other.cluster(None, facts.fresh_servers)
+            EngineText::of(welcome.engine).cluster(None, welcome.servers)
         };
-        html! { <option value={facts.name} selected={other == engine}>{ name }</option> }
+        html! { <option value={welcome.name} selected={welcome == own}>{ name }</option> }
     };
     html! {
         <select class="cluster" aria-label={words::CLUSTER} title={words::CLUSTER} onchange={choose}>
-            { for ENGINES.iter().map(one) }
+            { for WELCOMES.iter().map(one) }
         </select>
     }
 }

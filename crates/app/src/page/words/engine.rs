@@ -2,12 +2,14 @@
 //!
 //! What is the same for all of them, such as "crash" or "synced", is in [`words`](super) itself.
 
-use sim::view::WalRow;
+use sim::view::{NodeView, WalRow, ZabPhase};
 
 use crate::page::model::engine::{Consensus, ENGINES, Engine};
 use crate::page::model::inspected::Panel;
 use crate::page::model::scene::Part;
 use crate::page::model::trail::Stage;
+
+use super::scenarios::{ENSEMBLE_SETTINGS, RAFT_SETTINGS, Setting};
 
 /// A row.
 #[derive(Debug)]
@@ -18,8 +20,10 @@ pub(crate) struct EngineText {
     pub(crate) name: &'static str,
     /// Names of those panels that are called otherwise elsewhere.
     panel_names: &'static [(Panel, &'static str)],
-    /// A server that decides.
-    leader: &'static str,
+    /// Parts of a server that are called otherwise elsewhere.
+    part_names: &'static [(Part, &'static str)],
+    /// What the time of one leader is called.
+    pub(crate) term_name: &'static str,
     /// What an entry of its log is called.
     entry_name: &'static str,
     /// Writes an entry's number as people read it.
@@ -51,21 +55,74 @@ pub(crate) struct EngineText {
     /// Shapes of servers there.
     pub(crate) shapes: &'static [(Part, &'static str)],
     /// Shapes of messages: class, whether it is an answer, letter, word.
-    pub(crate) messages: &'static [(&'static str, bool, &'static str, &'static str)],
+    pub(crate) messages: &'static [(&'static str, bool, char, &'static str)],
     /// The same below the stage.
     pub(crate) legend: &'static [(&'static str, &'static str)],
 }
 
-const REQUEST: (&str, bool, &str, &str) = ("client", false, "Q", "a client's request");
-const REPLY: (&str, bool, &str, &str) = ("client", true, "R", "reply");
+const REQUEST: (&str, bool, char, &str) = ("client", false, 'Q', "a client's request");
+const REPLY: (&str, bool, char, &str) = ("client", true, 'R', "reply");
+const LOST: (&str, bool, char, &str) = ("lost", false, '✕', "lost on its way");
+
+/// The engines of which a new cluster can be set up, each with its settings.
+pub(crate) static FORMS: [(&EngineText, &[Setting]); 2] =
+    [(&TEXTS[0], &RAFT_SETTINGS), (&TEXTS[2], &ENSEMBLE_SETTINGS)];
+
+/// A ZooKeeper server alone. An ensemble has most of its texts.
+const STANDALONE: EngineText = EngineText {
+    facts: &ENGINES[1],
+    name: "ZooKeeper",
+    panel_names: &[(Panel::Raft, "Transactions"), (Panel::Wal, "Log"), (Panel::Keys, "Tree")],
+    part_names: &[(Part::Leader, "standalone")],
+    term_name: "epoch",
+    entry_name: "transaction",
+    number_text: |zxid| format!("{zxid:#x}"),
+    number_name: "zxid",
+    stage_names: &[
+        (Stage::Entry, "Transaction"),
+        (Stage::Record, "Log record"),
+        (Stage::Revision, "Applied"),
+    ],
+    applied_to: Some("to the tree"),
+    first_write: "create /greeting hello",
+    console_hello: "zkCli's words, and the laboratory's: create, get, set, ls, delete, crash, restart, load. `as worker create -e /lock` is another client. Tab completes, ↑ recalls, help lists them all.",
+    trail_empty: "Create a node in the console: the way of that write from request to reply appears here, step by step.",
+    log_is_left: "The transaction log is still on the disk: see Log.",
+    watches: "Sessions",
+    watch: session_of,
+    welcome: "A ZooKeeper server runs in this tab, down to the bytes on its disk. Break it, and watch it recover.",
+    stage_texts: &[
+        (
+            Stage::Entry,
+            "{} checks the request against the tree, and makes it a transaction with the next zxid.",
+        ),
+        (
+            Stage::Record,
+            "{} appends the transaction to its log, with checksum and length. A power cut could still lose it.",
+        ),
+        (
+            Stage::Synced,
+            "The fsync of {} is done: the transaction is on disk, with all others of its batch.",
+        ),
+        (
+            Stage::Revision,
+            "{} applies the transaction to its tree, and fires the watches on what changed.",
+        ),
+    ],
+    about: "A standalone ZooKeeper 3.8 server, reimplemented in Rust: sessions, tree, transaction log and snapshots, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link.",
+    shapes: &[(Part::Leader, "serves"), (Part::Booting, "booting"), (Part::Down, "down")],
+    messages: &[REQUEST, REPLY],
+    legend: &[("client", "request")],
+};
 
 /// Texts of all engines, in the order of [`ENGINES`].
-pub(crate) static TEXTS: [EngineText; 2] = [
+pub(crate) static TEXTS: [EngineText; 3] = [
     EngineText {
         facts: &ENGINES[0],
         name: "etcd",
         panel_names: &[(Panel::Raft, "Raft"), (Panel::Wal, "WAL"), (Panel::Keys, "Keys")],
-        leader: "leader",
+        part_names: &[],
+        term_name: "term",
         entry_name: "entry",
         number_text: |index| index.to_string(),
         number_name: "index/term",
@@ -111,62 +168,81 @@ pub(crate) static TEXTS: [EngineText; 2] = [
             (Part::Down, "down"),
         ],
         messages: &[
-            ("append", false, "A", "entries; hollow: the answer"),
-            ("heartbeat", false, "H", "heartbeat"),
-            ("vote", false, "V", "vote"),
-            ("snapshot", false, "S", "snapshot: the whole database"),
+            ("append", false, 'A', "entries; hollow: the answer"),
+            ("heartbeat", false, 'H', "heartbeat"),
+            ("vote", false, 'V', "vote"),
+            ("snapshot", false, 'S', "snapshot: the whole database"),
             REQUEST,
-            ("client", false, "P", "a write, passed on to the leader"),
-            ("heartbeat", false, "I", "a read asks for the commit index"),
+            ("client", false, 'P', "a write, passed on to the leader"),
+            ("heartbeat", false, 'I', "a read asks for the commit index"),
             REPLY,
-            ("heartbeat", false, "·", "anything else, such as a new connection"),
-            ("lost", false, "✕", "lost on its way"),
+            ("heartbeat", false, '·', "anything else, such as a new connection"),
+            LOST,
         ],
         legend: &[("append", "entries"), ("heartbeat", "heartbeat"), ("vote", "vote")],
     },
+    STANDALONE,
     EngineText {
-        facts: &ENGINES[1],
-        name: "ZooKeeper",
-        panel_names: &[(Panel::Raft, "Transactions"), (Panel::Wal, "Log"), (Panel::Keys, "Tree")],
-        leader: "standalone",
-        entry_name: "transaction",
-        number_text: |zxid| format!("{zxid:#x}"),
-        number_name: "zxid",
+        facts: &ENGINES[2],
+        part_names: &[
+            (Part::Leader, "LEADING"),
+            (Part::Candidate, "LOOKING"),
+            (Part::Follower, "FOLLOWING"),
+            (Part::Learner, "OBSERVING"),
+        ],
         stage_names: &[
-            (Stage::Entry, "Transaction"),
+            (Stage::Entry, "Proposal"),
             (Stage::Record, "Log record"),
             (Stage::Revision, "Applied"),
         ],
-        applied_to: Some("to the tree"),
-        first_write: "create /greeting hello",
-        console_hello: "zkCli's words, and the laboratory's: create, get, set, ls, delete, crash, restart, load. `as worker create -e /lock` is another client. Tab completes, ↑ recalls, help lists them all.",
-        trail_empty: "Create a node in the console: the way of that write from request to reply appears here, step by step.",
-        log_is_left: "The transaction log is still on the disk: see Log.",
-        watches: "Sessions",
-        watch: session_of,
-        welcome: "A ZooKeeper server runs in this tab, down to the bytes on its disk. Break it, and watch it recover.",
+        welcome: "A ZooKeeper ensemble runs in this tab, down to the bytes on its disks. Break it, and watch it recover.",
         stage_texts: &[
             (
+                Stage::Forwarded,
+                "{} does not lead, so it passes the write on to the leader in a REQUEST.",
+            ),
+            (
                 Stage::Entry,
-                "{} checks the request against the tree, and makes it a transaction with the next zxid.",
+                "The leader {} checks the request, makes it a transaction with the next zxid, and sends each follower a PROPOSAL.",
             ),
             (
                 Stage::Record,
-                "{} appends the transaction to its log, with checksum and length. A power cut could still lose it.",
+                "{} appends the transaction to its log, as each follower does when the PROPOSAL arrives. A power cut could still lose it.",
             ),
             (
                 Stage::Synced,
-                "The fsync of {} is done: the transaction is on disk, with all others of its batch.",
+                "The fsync of {} is done, and so a quorum has the transaction on disk. A follower answers with an ACK.",
+            ),
+            (
+                Stage::Committed,
+                "{} has the ACKs of a quorum, and commits: followers get a COMMIT, observers an INFORM.",
             ),
             (
                 Stage::Revision,
-                "{} applies the transaction to its tree, and fires the watches on what changed.",
+                "{} applies the transaction to its tree, and fires the watches of its own clients.",
             ),
         ],
-        about: "A standalone ZooKeeper 3.8 server, reimplemented in Rust: sessions, tree, transaction log and snapshots, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link.",
-        shapes: &[(Part::Leader, "serves"), (Part::Booting, "booting"), (Part::Down, "down")],
-        messages: &[REQUEST, REPLY],
-        legend: &[("client", "request")],
+        about: "A ZooKeeper 3.8 ensemble, reimplemented in Rust: election, synchronisation, broadcast and sessions, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link.",
+        shapes: &[
+            (Part::Leader, "LEADING"),
+            (Part::Candidate, "LOOKING: an arrow is its vote"),
+            (Part::Follower, "FOLLOWING: its ring is the leader's silence"),
+            (Part::Learner, "OBSERVING: has no vote"),
+            (Part::Down, "down"),
+        ],
+        messages: &[
+            ("vote", false, '3', "a vote, here for n3"),
+            ("append", false, 'P', "PROPOSAL; other packets have their initial too"),
+            ("append", true, 'A', "ACK"),
+            ("snapshot", false, 'S', "SNAP: the whole tree"),
+            ("heartbeat", false, 'P', "PING"),
+            REQUEST,
+            REPLY,
+            ("heartbeat", false, '·', "a connection begins or ends"),
+            LOST,
+        ],
+        legend: &[("append", "broadcast"), ("heartbeat", "ping"), ("vote", "vote")],
+        ..STANDALONE
     },
 ];
 
@@ -196,6 +272,7 @@ impl EngineText {
     pub(crate) fn panel(&self, panel: Panel) -> &'static str {
         named(self.panel_names, &panel).unwrap_or(match panel {
             Panel::Logs => "Logs",
+            Panel::Ensemble => "Ensemble",
             Panel::Loop => "Loop",
             Panel::Trail => "Write",
             Panel::Sessions => "Sessions",
@@ -207,8 +284,8 @@ impl EngineText {
 
     /// A server's part in the cluster.
     pub(crate) fn part(&self, part: Part) -> &'static str {
-        match part {
-            Part::Leader => self.leader,
+        named(self.part_names, &part).unwrap_or(match part {
+            Part::Leader => "leader",
             Part::PreCandidate => "pre-candidate",
             Part::Candidate => "candidate",
             Part::Follower => "follower",
@@ -217,7 +294,7 @@ impl EngineText {
             Part::New => "not started",
             Part::Down => "down",
             Part::Failed => "exited",
-        }
+        })
     }
 
     /// Writes the number of a log's entry as people read it.
@@ -243,14 +320,14 @@ impl EngineText {
         }
     }
 
-    /// Gives a term that is known, where servers elect a leader for one.
+    /// Gives a term that is known, where the number of an entry does not contain it.
     fn term(&self, term: Option<u64>) -> Option<u64> {
-        term.filter(|term| *term > 0 && self.elects())
+        term.filter(|term| *term > 0 && self.is_raft())
     }
 
     /// Writes the numbers of a record of the log on disk.
     pub(crate) fn record(&self, row: &WalRow) -> String {
-        match (row.index, row.term.filter(|_| self.elects())) {
+        match (row.index, row.term.filter(|_| self.is_raft())) {
             (Some(index), Some(term)) => format!("{index}/{term}"),
             (None, Some(term)) => format!("–/{term}"),
             (Some(index), None) => self.number(index),
@@ -258,8 +335,7 @@ impl EngineText {
         }
     }
 
-    /// Whether servers elect a leader for a term.
-    fn elects(&self) -> bool {
+    fn is_raft(&self) -> bool {
         self.facts.consensus == Consensus::Raft
     }
 
@@ -267,6 +343,7 @@ impl EngineText {
     pub(crate) fn stage(&self, stage: Stage) -> &'static str {
         named(self.stage_names, &stage).unwrap_or(match stage {
             Stage::Request => "Request",
+            Stage::Forwarded => "Forwarded",
             Stage::Synced => "Synced",
             Stage::Committed => "Committed",
             Stage::Scheduled => "Scheduled",
@@ -291,30 +368,37 @@ impl EngineText {
         [commit, applied]: [u64; 2],
     ) -> String {
         let part = self.part(role);
-        if self.elects() {
-            format!("{name}, {part}, term {term}, commit {commit}, applied {applied}")
-        } else {
-            format!("{name}, {part}, last transaction {applied:#x}")
+        match self.facts.consensus {
+            Consensus::Raft => {
+                format!("{name}, {part}, term {term}, commit {commit}, applied {applied}")
+            }
+            Consensus::Standalone => format!("{name}, {part}, last transaction {applied:#x}"),
+            Consensus::Zab => {
+                format!("{name}, {part}, epoch {term}, last transaction {applied:#x}")
+            }
         }
     }
 
     /// The line under a server's disc.
     pub(crate) fn server_line(&self, role: Part, term: u64) -> String {
         let part = self.part(role);
-        if role.is_up() && self.elects() {
-            format!("{part} · term {term}")
+        if role.is_up() && self.facts.consensus != Consensus::Standalone {
+            format!("{part} · {} {term}", self.term_name)
         } else {
             part.to_owned()
         }
     }
 
     /// The second line under a server's disc.
-    pub(crate) fn server_fine(&self, last: u64, commit: u64) -> String {
-        let [last, commit] = [last, commit].map(|number| self.number(number));
-        if self.elects() {
-            format!("log {last} · commit {commit}")
-        } else {
-            format!("log {last} · applied {commit}")
+    pub(crate) fn server_fine(&self, node: &NodeView) -> String {
+        let [last, commit] = [node.last_index, node.commit].map(|number| self.number(number));
+        match (node.phase, node.vote) {
+            (Some(ZabPhase::Election), Some(vote)) => format!("{last} → {vote}"),
+            (Some(ZabPhase::Discovery), _) => "discovery".to_owned(),
+            (Some(ZabPhase::Synchronization), _) => "synchronisation".to_owned(),
+            _ if self.facts.is_ensemble() => format!("zxid {last}"),
+            _ if self.is_raft() => format!("log {last} · commit {commit}"),
+            _ => format!("log {last} · applied {commit}"),
         }
     }
 }
@@ -357,10 +441,11 @@ mod tests {
 
     #[test]
     fn transactions_are_counted_in_hexadecimal() {
-        let [etcd, zookeeper] = &TEXTS;
+        let [etcd, zookeeper, ensemble] = &TEXTS;
         assert_eq!([etcd.number(31), zookeeper.number(31)], ["31", "0x1f"]);
         assert_eq!(zookeeper.cluster(None, 1), "ZooKeeper, 1 server");
         assert_eq!(etcd.cluster(Some("3.4.34"), 3), "etcd 3.4.34, 3 servers");
         assert!(!zookeeper.server_line(Part::Leader, 0).contains("term"), "it has none");
+        assert_eq!(ensemble.server_line(Part::Candidate, 2), "LOOKING · epoch 2");
     }
 }

@@ -4,6 +4,7 @@
 mod actions;
 mod directory;
 mod engine;
+mod ensemble;
 mod guests;
 mod logs;
 mod message;
@@ -32,7 +33,8 @@ use crate::protocol::{BranchView, MemoryReason, Opening, Recovery, StorageStatus
 
 pub(crate) use actions::*;
 pub(crate) use directory::*;
-pub(crate) use engine::EngineText;
+pub(crate) use engine::{EngineText, FORMS};
+pub(crate) use ensemble::*;
 pub(crate) use guests::*;
 pub(crate) use logs::*;
 pub(crate) use message::*;
@@ -235,6 +237,10 @@ pub(crate) fn hint(engine: &EngineText, hint: &Hint) -> (String, Option<String>)
             (format!("The run is being replayed up to event {} …", count(*event)), None)
         }
         Hint::Election if is_alone => ("The server starts.".into(), None),
+        Hint::Election if engine.facts.is_ensemble() => (
+            "No leader. A follower waits syncLimit ticks for a silent one; then a quorum that is up and connected elects another.".into(),
+            None,
+        ),
         Hint::Election => {
             ("No leader. The servers elect one once a majority is up and connected.".into(), None)
         }
@@ -468,6 +474,9 @@ pub(crate) fn standing(standing: Standing) -> &'static str {
 pub(crate) fn stage_fact(engine: &EngineText, passed: &Passed) -> String {
     let fact = match (passed.stage, passed.standing) {
         (_, Standing::Ahead) => Some("…".to_owned()),
+        (Stage::Committed, Standing::Lost) if engine.facts.is_ensemble() => {
+            passed.overwritten_in.map(|epoch| format!("epoch {epoch} began without it"))
+        }
         (Stage::Committed, Standing::Lost) => passed
             .index
             .zip(passed.overwritten_in)
@@ -477,6 +486,7 @@ pub(crate) fn stage_fact(engine: &EngineText, passed: &Passed) -> String {
             Some(leader) => format!("to {node}, on to {leader}"),
             None => format!("to {node}"),
         }),
+        (Stage::Forwarded, _) => passed.forwarded_to.map(|leader| format!("REQUEST to {leader}")),
         (Stage::Entry, _) => passed.index.map(|index| engine.entry_at(index, passed.term)),
         (Stage::Record, _) => {
             passed.record.map(|at| format!("{} at offset {}", size(at.length), at.offset))
@@ -538,12 +548,17 @@ pub(crate) fn entry_state(state: EntryState) -> &'static str {
         EntryState::Appended => "appended: on this disk",
         EntryState::Committed => "committed",
         EntryState::Applied => "applied",
+        EntryState::Uncommitted => "not committed: a leader that lacks it has it cut off",
     }
 }
 
-/// How far a transaction of a server alone has come.
+/// How far a transaction has come.
 pub(crate) fn transaction_state(state: EntryState) -> &'static str {
-    if state == EntryState::Applied { "applied" } else { "appended: on its way to this disk" }
+    if state == EntryState::Appended {
+        "appended: on its way to this disk"
+    } else {
+        entry_state(state)
+    }
 }
 
 /// What a transaction does, in a word that fits into its cell.
@@ -570,6 +585,7 @@ pub(crate) fn entry_word(state: EntryState) -> &'static str {
         EntryState::Appended => "appended",
         EntryState::Committed => "committed",
         EntryState::Applied => "applied",
+        EntryState::Uncommitted => "not committed",
     }
 }
 
@@ -608,6 +624,20 @@ pub(crate) fn session_client(client: &SessionClient) -> String {
         SessionClient::Load(number) => load(*number),
 
         SessionClient::Named(name) => name.clone(),
+    }
+}
+
+/// Says where a session of an ensemble is connected.
+pub(crate) fn session_at(server: Node) -> String {
+    format!("at {server}")
+}
+
+/// Says who counts the time of an ensemble's sessions.
+pub(crate) fn session_clock(leader: Option<Node>) -> String {
+    match leader {
+        Some(leader) => format!("The leader {leader} counts the time of all sessions."),
+        None => "No leader serves, so no session ends. The next one gives each its full timeout."
+            .to_owned(),
     }
 }
 

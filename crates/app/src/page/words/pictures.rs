@@ -103,6 +103,7 @@ pub(crate) fn crash_after(stage: Stage) -> Option<&'static str> {
         }
         Stage::Finished => Some("Crash here: nothing is left to do at the next start"),
         Stage::Request
+        | Stage::Forwarded
         | Stage::Entry
         | Stage::Record
         | Stage::Synced

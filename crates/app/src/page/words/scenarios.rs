@@ -22,6 +22,7 @@ pub(crate) const STORY_OVER: &str =
     " The story ends here, and the cluster is yours: break it, write to it, or go back.";
 
 pub(crate) const NEW_CLUSTER: &str = "New cluster";
+pub(crate) const SYSTEM: &str = "System";
 pub(crate) const FRESH_COSTS: &str = "It begins a session of its own. Yours stays as it is.";
 
 pub(crate) const AS_TEXT: &str = "This run as text";
@@ -77,47 +78,49 @@ pub(crate) struct Setting {
     pub(crate) options: &'static [(&'static str, &'static str)],
 }
 
-pub(crate) const SETTINGS: [Setting; 8] = [
-    Setting {
-        key: "nodes",
-        name: "Servers",
-        says: "A majority of them must be up and connected.",
-        options: &[
-            ("3", "3"),
-            ("1", "1"),
-            ("2", "2"),
-            ("4", "4"),
-            ("5", "5"),
-            ("7", "7"),
-            ("9", "9"),
-        ],
-    },
+const NODES: Setting = Setting {
+    key: "nodes",
+    name: "Servers",
+    says: "A majority of them must be up and connected.",
+    options: &[("3", "3"), ("1", "1"), ("2", "2"), ("4", "4"), ("5", "5"), ("7", "7"), ("9", "9")],
+};
+const LATENCY: Setting = Setting {
+    key: "latency",
+    name: "Network",
+    says: "How long a message is on its way.",
+    options: &[
+        ("a city apart, 6 to 18 ms", "6ms..18ms"),
+        ("one rack, 0.2 to 1 ms", "200us..1ms"),
+        ("a continent apart, 40 to 90 ms", "40ms..90ms"),
+    ],
+};
+const SYNC: Setting = Setting {
+    key: "sync",
+    name: "Fsync",
+    says: "How long a disk takes to make writes durable.",
+    options: &[
+        ("SSD, 2 to 8 ms", "2ms..8ms"),
+        ("fast SSD, 0.2 to 1 ms", "200us..1ms"),
+        ("hard disk, 10 to 40 ms", "10ms..40ms"),
+    ],
+};
+const SEED: Setting = Setting {
+    key: "seed",
+    name: "Seed",
+    says: "All chance comes from it: the same seed gives the same run.",
+    options: &[("42", "42")],
+};
+
+pub(super) static RAFT_SETTINGS: [Setting; 8] = [
+    NODES,
     Setting {
         key: "version",
         name: "Version",
         says: "Releases differ in what they do after a fault.",
         options: &[("3.4.34", "3.4.34"), ("3.4.23", "3.4.23"), ("3.4.45", "3.4.45")],
     },
-    Setting {
-        key: "latency",
-        name: "Network",
-        says: "How long a message is on its way.",
-        options: &[
-            ("a city apart, 6 to 18 ms", "6ms..18ms"),
-            ("one rack, 0.2 to 1 ms", "200us..1ms"),
-            ("a continent apart, 40 to 90 ms", "40ms..90ms"),
-        ],
-    },
-    Setting {
-        key: "sync",
-        name: "Fsync",
-        says: "How long a disk takes to make writes durable.",
-        options: &[
-            ("SSD, 2 to 8 ms", "2ms..8ms"),
-            ("fast SSD, 0.2 to 1 ms", "200us..1ms"),
-            ("hard disk, 10 to 40 ms", "10ms..40ms"),
-        ],
-    },
+    LATENCY,
+    SYNC,
     Setting {
         key: "tick",
         name: "Heartbeat interval",
@@ -136,12 +139,41 @@ pub(crate) const SETTINGS: [Setting; 8] = [
         says: "A larger database raises the NOSPACE alarm.",
         options: &[("2 GB", "2000MB"), ("16 MB", "16MB"), ("1 MB", "1MB")],
     },
+    SEED,
+];
+
+pub(super) static ENSEMBLE_SETTINGS: [Setting; 8] = [
     Setting {
-        key: "seed",
-        name: "Seed",
-        says: "All chance comes from it: the same seed gives the same run.",
-        options: &[("42", "42")],
+        says: "A majority of the voters must be up and connected. One runs standalone.",
+        ..NODES
     },
+    Setting {
+        key: "observers",
+        name: "Observers",
+        says: "So many of the servers serve clients, but have no vote.",
+        options: &[("none", ""), ("1", "1"), ("2", "2")],
+    },
+    LATENCY,
+    SYNC,
+    Setting {
+        key: "tickTime",
+        name: "tickTime",
+        says: "A leader is given up after five ticks of silence.",
+        options: &[("500 ms", "500ms"), ("200 ms", "200ms"), ("2 s", "2s")],
+    },
+    Setting {
+        key: "snapCount",
+        name: "snapCount",
+        says: "Transactions between two snapshots, at most.",
+        options: &[("1,000", "1000"), ("100", "100"), ("100,000", "100000")],
+    },
+    Setting {
+        key: "reconfigEnabled",
+        name: "reconfigEnabled",
+        says: "Whether the command reconfig can add and remove servers.",
+        options: &[("false", ""), ("true", "true")],
+    },
+    SEED,
 ];
 
 /// The way to the next comment of a scenario.

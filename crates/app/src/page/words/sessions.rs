@@ -1,5 +1,6 @@
 //! Words of the card with the sessions of this browser.
 
+use crate::page::model::engine::Welcome;
 use crate::protocol::{Place, StoredSession};
 use crate::store::sessions::Entry;
 
@@ -22,8 +23,8 @@ pub(crate) const OTHER_CLUSTER: &str = "New cluster…";
 pub(crate) const OTHER_SESSIONS: &str = "Other sessions";
 
 /// What begins a session.
-pub(crate) fn new_session(engine: &EngineText) -> String {
-    format!("New: {}", engine.cluster(None, engine.facts.fresh_servers))
+pub(crate) fn new_session(welcome: &Welcome) -> String {
+    format!("New: {}", EngineText::of(welcome.engine).cluster(None, welcome.servers))
 }
 
 /// A session that has no name.

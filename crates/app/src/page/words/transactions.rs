@@ -25,12 +25,17 @@ pub(crate) const SESSIONS_EXPLAINED: [&str; 2] = [
 pub(crate) const RESTORE_EXPLAINED: [&str; 3] = [
     "`FileTxnSnapLog.restore` reads the newest snapshot whose checksum is right, and then applies every transaction of the log after the zxid in its name (`fastForwardFromEdits`).",
     "A record that is not complete ends its file. A wrong checksum ends the start.",
-    "`loadData` then writes a snapshot, before any client is served.",
+    "A server alone then writes a snapshot (`loadData`), before any client is served. A member of an ensemble reads its epochs (`QuorumPeer.loadDataBase`), and votes with all that its log has, committed or not.",
 ];
 
 /// Gives the places that a transaction passes, each with what is there.
 pub(crate) fn queue(queue: QueueView) -> [(&'static str, u64); 2] {
     [("queued for the next batch", queue.queued), ("written, waiting for fsync", queue.written)]
+}
+
+/// Names the epoch of a transaction; nothing of the one in which a server runs alone.
+pub(crate) fn epoch(epoch: u64) -> String {
+    if epoch == 0 { String::new() } else { format!("epoch {epoch}") }
 }
 
 /// Describes a file of the log.

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use sim::HeadError;
-use sim::engine::{ENGINES, is_left_out};
+use sim::engine::is_left_out;
 use sim::link::{Link, LinkError};
 use sim::scenario::Scenario;
 use sim::world::World;
@@ -19,13 +19,8 @@ use crate::worker::keeper::Keeper;
 use crate::worker::revive::{ReviveError, Revived, revive};
 use crate::worker::run::{MOMENT_MAX, Run, syntax, usages};
 use crate::worker::session::Session;
+use crate::worker::welcome::{FIRST, welcome};
 
-/// What a fresh session begins with; the first one is that of a new visitor.
-const WELCOMES: &[&str] = &[
-    include_str!("../../../../../www/scenarios/first-visit.scn"),
-    #[cfg(feature = "zookeeper")]
-    include_str!("../../../../../www/scenarios/zookeeper.scn"),
-];
 /// A tab that was just reloaded still holds its lock for a moment.
 const LOCK_TRIES: u32 = 20;
 const LOCK_EVERY_MS: i32 = 75;
@@ -91,7 +86,7 @@ impl Shell {
 
     /// What a new visitor sees, without a store.
     pub(super) fn welcome_in_memory(self: &Rc<Self>, why: MemoryReason) {
-        let run = Run::new(world_of(WELCOMES[0]), true);
+        let run = Run::new(world_of(FIRST), true);
         self.stage(Session::in_memory(run, why), Opening::Fresh);
     }
 
@@ -244,7 +239,7 @@ impl Shell {
             claimed => claimed?,
         };
         let (session, opening) = match revived {
-            None => (fresh_session(WELCOMES[0]), Opening::Fresh),
+            None => (fresh_session(FIRST), Opening::Fresh),
             Some(Err(LeftOut)) => return Ok(Err(LeftOut)),
             Some(Ok(revived)) => {
                 let session = Session::kept(revived.run, revived.keeper);
@@ -432,7 +427,8 @@ impl Shell {
         let engine = session.run().engine();
         let version = session.run().world().spec().engine.version();
         let name = engine.name.to_owned();
-        self.say(&Event::Engine { name, version, verbs: usages(engine) });
+        let is_ensemble = session.run().world().has_connections();
+        self.say(&Event::Engine { name, is_ensemble, version, verbs: usages(engine) });
         *self.session.borrow_mut() = Some(session);
     }
 
@@ -448,11 +444,10 @@ impl Shell {
     }
 }
 
-/// What a fresh session begins with: an engine's own welcome, or a cluster's line.
+/// What a fresh session begins with: a welcome by its name, or a cluster's line.
 fn welcome_of(cluster: Option<&str>) -> Result<&str, NotOpened> {
     let Some(line) = cluster.filter(|cluster| cluster.contains(' ')) else {
-        let number = cluster.map_or(Some(0), |name| ENGINES.iter().position(|it| it.name == name));
-        return number.and_then(|number| WELCOMES.get(number)).copied().ok_or(NotOpened::LeftOut);
+        return cluster.map_or(Some(FIRST), welcome).ok_or(NotOpened::LeftOut);
     };
     if is_left_out(line) {
         return Err(NotOpened::LeftOut);

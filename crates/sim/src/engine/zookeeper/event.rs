@@ -174,8 +174,8 @@ pub(super) fn source(event: &ServerEvent) -> &'static str {
         | ServerEvent::Appended { .. }
         | ServerEvent::Synced { .. }
         | ServerEvent::Applied { .. }
-        | ServerEvent::Answered { .. }
-        | ServerEvent::Quorum(_) => "",
+        | ServerEvent::Answered { .. } => "",
+        ServerEvent::Quorum(event) => super::view::sources::of_event(event),
     }
 }
 

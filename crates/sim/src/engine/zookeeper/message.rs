@@ -102,6 +102,14 @@ impl Packet for Message {
         self.packet() == Some(&QuorumPacket::Ack(Zxid(index.cast_signed())))
     }
 
+    fn sign(&self) -> Option<(char, String)> {
+        super::view::stage::sign(&self.segment)
+    }
+
+    fn source(&self) -> &'static str {
+        super::view::sources::of_body(&self.segment.body)
+    }
+
     fn words(&self) -> (String, u64, String) {
         let port = match self.segment.port {
             Port::Election => "election",

@@ -13,7 +13,7 @@ pub(super) fn name_of(id: ServerId) -> String {
     if id > 0 { format!("n{id}") } else { format!("server.{id}") }
 }
 
-fn names(ids: impl IntoIterator<Item = ServerId>) -> String {
+pub(super) fn names(ids: impl IntoIterator<Item = ServerId>) -> String {
     ids.into_iter().map(name_of).collect::<Vec<_>>().join(", ")
 }
 

@@ -1,7 +1,14 @@
-//! Pictures of a ZooKeeper server: its transactions and the files of its log; what it has in memory is in [`state`].
+//! Pictures of a ZooKeeper server: its transactions and the files of its log; what it has in memory is in [`state`], and
+//! what an ensemble has as a whole in [`ensemble`].
 
+mod ensemble;
 mod recovery;
+mod sessions;
+pub(super) mod sources;
+pub(super) mod stage;
 mod state;
+mod tails;
+mod votes;
 
 use ::zookeeper::datadir::{Record, Records};
 use ::zookeeper::server::View;
@@ -13,6 +20,7 @@ use files::DataFile;
 use files::report::{Field, Piece};
 use ordered::Map;
 
+use super::checks::Fate;
 use super::layout::LOG_DIR;
 use crate::engine::{self, Caches};
 use crate::machine::Machine;
@@ -21,12 +29,16 @@ use crate::view::{
     DamageView, EntryState, EntryView, Inside, Query, QueueView, SegmentView, TransactionsView,
     WalRow, WalView, ZookeeperView,
 };
+use crate::world::World;
 
 /// Room for a file's header.
 const NO_HEADER: [u8; 16] = [0; 16];
 
 /// Longest part of a record that a row shows.
 const ROW_BYTES_MAX: u64 = 4_096;
+
+/// How far a transaction has come.
+type StateOf<'a> = &'a dyn Fn(Zxid) -> EntryState;
 
 /// Where records lie, by server.
 #[derive(Clone, Debug, Default)]
@@ -68,27 +80,38 @@ struct Place {
 }
 
 /// Shows a server as it is now; one that does not run has only the log on its disk.
-pub(super) fn inside(caches: &mut Caches, machine: &Machine, query: &Query) -> (WalView, Inside) {
+pub(super) fn inside(
+    caches: &mut Caches,
+    world: &World,
+    machine: &Machine,
+    query: &Query,
+) -> (WalView, Inside) {
+    let has_sheets = query.has_logs && world.has_connections();
+    let ensemble = if has_sheets {
+        ensemble::sheets(&mut caches.zookeeper, world, machine)
+    } else {
+        Vec::new()
+    };
     let log = caches.zookeeper.logs.get_or_default(machine.node());
     log.follow(&machine.disk);
     let server = machine.server().map(engine::Server::zookeeper);
     let view = server.map(|server| server.server().view());
     let database = view.and_then(View::database);
     let applied = database.map_or(Zxid::ZERO, |database| database.last_processed);
-    let prepared = view.map_or(0, |view| number(view.last_prepared()));
-    let written = log
-        .transactions
-        .iter()
-        .rev()
-        .take_while(|place| database.is_some() && place.zxid > Some(applied));
-    let written = written.count() as u64;
+    let state = |zxid: Zxid| match world.checks().zookeeper().fate(zxid) {
+        Some(Fate::Open | Fate::Discarded(_)) => EntryState::Uncommitted,
+        _ if zxid <= applied => EntryState::Applied,
+        Some(Fate::Committed) => EntryState::Committed,
+        None => EntryState::Appended,
+    };
     let inside = ZookeeperView {
-        queue: QueueView { queued: prepared.saturating_sub(number(applied) + written), written },
+        queue: view.map(|view| log.queue(&machine.disk, view)).unwrap_or_default(),
         recovery: recovery::view(&mut caches.zookeeper.recovery, machine, query),
-        transactions: log.transactions(&machine.disk, query, applied),
+        transactions: log.transactions(&machine.disk, query, &state),
         tree: view.map(|view| state::tree(view, query)).unwrap_or_default(),
-        sessions: server.map(|server| state::sessions(machine, server)).unwrap_or_default(),
+        sessions: sessions::view(world),
         snapshots: view.map(|view| state::snapshots(&machine.disk, view)).unwrap_or_default(),
+        ensemble,
     };
     (log.records(&machine.disk, query), Inside::Zookeeper(inside))
 }
@@ -160,9 +183,28 @@ impl Log {
         Records::from(&log, HEADER_BYTES).next().map(|record| read(&record))
     }
 
-    fn entry(&self, disk: &Disk, place: &Place, applied: Zxid) -> Option<EntryView> {
+    /// Counts the transactions on their way to the disk. A server alone applies one when it is there.
+    fn queue(&self, disk: &Disk, view: View<'_>) -> QueueView {
+        let newest = self.transactions.iter().rev();
+        let Some(peer) = view.peer() else {
+            let Some(applied) = view.database().map(|database| database.last_processed) else {
+                return QueueView::default();
+            };
+            let written = newest.take_while(|place| place.zxid > Some(applied)).count() as u64;
+            let queued = number(view.last_prepared()).saturating_sub(number(applied) + written);
+            return QueueView { queued, written };
+        };
+        let is_durable = |place: &Place| {
+            disk.is_durable(self.files[place.part].file, place.offset..place.offset + place.length)
+        };
+        let last = self.transactions.last().and_then(|place| place.zxid);
+        let queued = peer.uncommitted().filter(|one| Some(one.header.zxid) > last).count() as u64;
+        QueueView { queued, written: newest.take_while(|place| !is_durable(place)).count() as u64 }
+    }
+
+    fn entry(&self, disk: &Disk, place: &Place, state_of: StateOf<'_>) -> Option<EntryView> {
         let zxid = place.zxid?;
-        let state = if zxid <= applied { EntryState::Applied } else { EntryState::Appended };
+        let state = state_of(zxid);
         self.record(disk, place, |record| {
             let (kind, summary) = said(record);
             let (index, term) = (number(zxid), zxid.epoch().cast_unsigned());
@@ -170,7 +212,7 @@ impl Log {
         })
     }
 
-    fn transactions(&self, disk: &Disk, query: &Query, applied: Zxid) -> TransactionsView {
+    fn transactions(&self, disk: &Disk, query: &Query, state_of: StateOf<'_>) -> TransactionsView {
         let zxid = |place: Option<&Place>| place.and_then(|place| place.zxid).map_or(0, number);
         let (oldest, newest) = (zxid(self.transactions.first()), zxid(self.transactions.last()));
         let total = self.transactions.len() as u64;
@@ -181,7 +223,7 @@ impl Log {
         let picked = query.entry.unwrap_or(newest);
         let picked =
             self.transactions.iter().rposition(|place| place.zxid.map(number) == Some(picked));
-        let entry = |place| self.entry(disk, place, applied);
+        let entry = |place| self.entry(disk, place, state_of);
         TransactionsView {
             oldest,
             newest,

@@ -18,7 +18,7 @@ use super::chores::Chore;
 use super::epochs::Epoch;
 use super::{
     Body, Bug, Io, Link, Members, Packet, Parting, Peer, Port, QuorumEvent, Role, Segment,
-    ServerId, SyncKind, ZabState, epoch_start,
+    ServerId, Synchronization, ZabState, epoch_start,
 };
 use crate::Zxid;
 use crate::server::{Fatal, boot};
@@ -76,7 +76,7 @@ pub(super) struct Handler {
     pub(super) id: ServerId,
     pub(super) is_observer: bool,
     pub(super) stage: HandlerStage,
-    pub(super) sync: Option<SyncKind>,
+    pub(super) sync: Option<Synchronization>,
     /// Its last transaction by `ACKEPOCH`, later by `ACK`.
     pub(super) acknowledged: Zxid,
     /// When the read times out.
@@ -256,7 +256,7 @@ impl Peer {
         let Handler { id: learner, acknowledged: last, is_observer, .. } = *self.handler(link);
         let plan = self.plan(last, io.disk)?;
         let (reason, transactions) = (plan.reason, plan.committed.len());
-        self.handler(link).sync = Some(reason.kind());
+        self.handler(link).sync = Some(Synchronization { last, reason, transactions });
         self.report(QuorumEvent::Synchronizing { learner, last, reason, transactions }, io);
         self.tell_learner(link, plan.first, io);
         for proposal in plan.committed {

@@ -54,7 +54,7 @@ pub use members::{Member, Members, MembersError, ServerId};
 pub use packet::{
     Body, Forwarded, Link, Notification, Packet, PeerState, Port, Proposal, Segment, Vote,
 };
-pub use view::{LearnerView, PeerView, ZabState};
+pub use view::{LearnerView, PeerView, Synchronization, ZabState};
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! What panels and checks may look at in a member of an ensemble.
 
 use super::leader::HandlerStage;
-use super::{Members, Peer, PeerState, Role, ServerId, SyncKind, Vote};
+use super::{Members, Peer, PeerState, Role, ServerId, SyncKind, SyncReason, Vote};
 use crate::Zxid;
 use crate::txn::Logged;
 
@@ -30,6 +30,17 @@ impl ZabState {
     }
 }
 
+/// What a leader has decided for a learner that came.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Synchronization {
+    /// The learner's last transaction then.
+    pub last: Zxid,
+    /// How it gets the leader's history, and why.
+    pub reason: SyncReason,
+    /// Committed transactions that it is sent.
+    pub transactions: usize,
+}
+
 /// A learner, as its leader knows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LearnerView {
@@ -41,6 +52,8 @@ pub struct LearnerView {
     pub zab_state: ZabState,
     /// How it was synchronised.
     pub sync: Option<SyncKind>,
+    /// Why it was.
+    pub synchronization: Option<Synchronization>,
     /// The last transaction that it has acknowledged.
     pub acknowledged: Zxid,
 }
@@ -155,7 +168,8 @@ impl<'a> PeerView<'a> {
             id: one.id,
             is_observer: one.is_observer,
             zab_state: one.stage.zab_state(),
-            sync: one.sync,
+            sync: one.sync.map(|how| how.reason.kind()),
+            synchronization: one.sync,
             acknowledged: one.acknowledged,
         };
         known.map(view).collect()

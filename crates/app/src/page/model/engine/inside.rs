@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use sim::view::{
     EtcdView, HistoryView, Inside as Picture, LoopView, QueueView, RaftView, RecoveryView,
-    SessionClient, SessionView, SessionsView, SnapshotsView, StoreView, TransactionsView, TreeView,
-    ZookeeperView,
+    SessionClient, SessionView, SessionsView, Sheet, SnapshotsView, StoreView, TransactionsView,
+    TreeView, ZookeeperView,
 };
 
 use crate::page::model::inspected::Panel;
@@ -37,6 +37,7 @@ pub(crate) struct Zookeeper {
     pub(crate) sessions: Rc<SessionsView>,
     pub(crate) snapshots: Rc<SnapshotsView>,
     pub(crate) queue: QueueView,
+    pub(crate) ensemble: Rc<Vec<Sheet>>,
     pub(crate) recovery: Option<Rc<RecoveryView>>,
 }
 
@@ -62,6 +63,7 @@ impl Inside {
                 snapshots,
                 queue,
                 recovery,
+                ensemble,
             }) => {
                 let before = match before {
                     Some(Inside::Zookeeper(before)) => Some(before),
@@ -73,6 +75,7 @@ impl Inside {
                     sessions: keep(before.map(|one| &one.sessions), sessions),
                     snapshots: keep(before.map(|one| &one.snapshots), snapshots),
                     queue,
+                    ensemble: keep(before.map(|one| &one.ensemble), ensemble),
                     recovery: recovery.map(|recovery| keep(started, recovery)),
                 })
             }

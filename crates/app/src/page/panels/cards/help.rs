@@ -37,7 +37,7 @@ fn shapes(engine: &EngineText) -> Html {
             }) }</dl>
             <h3 class="second">{ words::HELP_MESSAGES }</h3>
             <dl>{ for engine.messages.iter().map(|(class, reply, letter, word)| html! {
-                <><dt><svg viewBox="-15 -15 30 30" aria-hidden="true"><g class={classes!("msg", *class, reply.then_some("reply"))}><path class="shape" d={message_path(class)} /><text>{ *letter }</text></g></svg></dt><dd>{ *word }</dd></>
+                <><dt><svg viewBox="-15 -15 30 30" aria-hidden="true"><g class={classes!("msg", *class, reply.then_some("reply"))}><path class="shape" d={message_path(class)} /><text>{ letter.to_string() }</text></g></svg></dt><dd>{ *word }</dd></>
             }) }</dl>
         </>
     }

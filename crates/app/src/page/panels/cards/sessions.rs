@@ -8,10 +8,10 @@ use yew::prelude::*;
 use crate::page::actions::sessions::{begin, do_with, keep};
 use crate::page::actions::{Actions, use_actions};
 use crate::page::model::card::{Card, Menu};
-use crate::page::model::engine::{ENGINES, Engine};
+use crate::page::model::engine::{WELCOMES, Welcome};
 use crate::page::model::page::PageEvent;
 use crate::page::model::sessions::Sessions;
-use crate::page::words::{self, EngineText};
+use crate::page::words;
 use crate::protocol::{Place, SessionAct, StoredSession};
 
 #[derive(Properties, PartialEq)]
@@ -47,17 +47,17 @@ pub(crate) fn List(props: &Props) -> Html {
                 { for list.iter().map(|one| row(&actions, one, *doomed == Some(one.entry.number))) }
             </ul>
             <div class="choices">
-                { for ENGINES.iter().map(|engine| beginning(&actions, engine)) }
+                { for WELCOMES.iter().map(|welcome| beginning(&actions, welcome)) }
                 <button onclick={other}>{ words::OTHER_CLUSTER }</button>
             </div>
         </>
     }
 }
 
-fn beginning(actions: &Actions, engine: &'static Engine) -> Html {
+fn beginning(actions: &Actions, welcome: &'static Welcome) -> Html {
     let actions = actions.clone();
-    let start = Callback::from(move |_| begin(&actions, engine.name.to_owned()));
-    html! { <button onclick={start}>{ words::new_session(EngineText::of(engine)) }</button> }
+    let start = Callback::from(move |_| begin(&actions, welcome.name.to_owned()));
+    html! { <button onclick={start}>{ words::new_session(welcome) }</button> }
 }
 
 /// Draws a session, or what is asked before it is deleted. Both have the same controls in the same places, so that the

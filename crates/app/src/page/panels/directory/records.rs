@@ -116,10 +116,11 @@ fn segment_head(window: &Records, n: usize) -> Html {
 
 /// The words of what wrote a directory.
 fn engine(server: Server) -> &'static EngineText {
-    EngineText::of(Engine::of(match server {
+    let name = match server {
         Server::Etcd => "etcd",
         Server::Zookeeper => "zookeeper",
-    }))
+    };
+    EngineText::of(Engine::of(name, false))
 }
 
 #[derive(Properties, PartialEq)]

@@ -5,15 +5,49 @@ use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
 use crate::page::actions::{sessions, use_actions};
-use crate::page::model::engine::ENGINES;
 use crate::page::model::page::PageEvent;
-use crate::page::words::{self, SETTINGS, Setting};
+use crate::page::words::{self, FORMS};
+
+/// What is chosen.
+#[derive(Clone)]
+struct Chosen {
+    /// The place of its engine in [`FORMS`].
+    form: usize,
+    /// A value for each of that engine's settings.
+    values: Vec<String>,
+}
+
+impl Chosen {
+    /// What a form offers first.
+    fn first(form: usize) -> Chosen {
+        let values = FORMS[form].1.iter().map(|setting| setting.options[0].1.to_owned());
+        Chosen { form, values: values.collect() }
+    }
+
+    /// The cluster's line of the scenario language.
+    fn line(&self) -> String {
+        let (engine, settings) = FORMS[self.form];
+        let set = settings.iter().zip(&self.values).filter(|(_, value)| !value.is_empty());
+        let settings = set.map(|(setting, value)| format!(" {}={value}", setting.key));
+        std::iter::once(format!("cluster {}", engine.facts.name)).chain(settings).collect()
+    }
+
+    /// The same after the control at a place has got a value: the first one is that of the engine.
+    fn with(&self, place: usize, value: &str) -> Chosen {
+        let Some(setting) = place.checked_sub(1) else {
+            return Chosen::first(usize::from(value == FORMS[1].0.facts.name));
+        };
+        let mut changed = self.clone();
+        value.trim().clone_into(&mut changed.values[setting]);
+        changed
+    }
+}
 
 #[component]
 pub(super) fn Fresh() -> Html {
     let actions = use_actions();
-    let chosen = use_state(|| SETTINGS.map(|setting| setting.options[0].1.to_owned()));
-    let line = line(&*chosen);
+    let chosen = use_state(|| Chosen::first(0));
+    let line = chosen.line();
     let start = {
         let (actions, line) = (actions.clone(), line.clone());
         Callback::from(move |_| {
@@ -21,11 +55,16 @@ pub(super) fn Fresh() -> Html {
             sessions::begin(&actions, line.clone());
         })
     };
+    let (engine, settings) = FORMS[chosen.form];
+    let engines = FORMS.map(|(engine, _)| (engine.name, engine.facts.name));
+    let mut rows =
+        vec![row(&chosen, 0, ["system", words::SYSTEM, ""], &engines, engine.facts.name)];
+    for (place, (one, value)) in (1..).zip(settings.iter().zip(&chosen.values)) {
+        rows.push(row(&chosen, place, [one.key, one.name, one.says], one.options, value));
+    }
     html! {
         <>
-            <dl class="settings">
-                { for SETTINGS.iter().enumerate().map(|(place, setting)| row(setting, place, &chosen)) }
-            </dl>
+            <dl class="settings">{ for rows }</dl>
             <pre>{ &line }</pre>
             <p>{ words::FRESH_COSTS }</p>
             <div class="choices">
@@ -35,17 +74,12 @@ pub(super) fn Fresh() -> Html {
     }
 }
 
-/// The cluster's line of the scenario language.
-fn line(chosen: &[String]) -> String {
-    let set = SETTINGS.iter().zip(chosen).filter(|(_, value)| !value.is_empty());
-    let settings = set.map(|(setting, value)| format!(" {}={value}", setting.key));
-    std::iter::once(format!("cluster {}", ENGINES[0].name)).chain(settings).collect()
-}
-
 fn row(
-    setting: &'static Setting,
+    chosen: &UseStateHandle<Chosen>,
     place: usize,
-    chosen: &UseStateHandle<[String; SETTINGS.len()]>,
+    [id, name, says]: [&'static str; 3],
+    options: &[(&'static str, &'static str)],
+    value: &str,
 ) -> Html {
     let handle = chosen.clone();
     let change = Callback::from(move |event: Event| {
@@ -54,25 +88,24 @@ fn row(
             Ok(select) => select.value(),
             Err(other) => other.unchecked_into::<HtmlInputElement>().value(),
         };
-        let mut changed = (*handle).clone();
-        value.trim().clone_into(&mut changed[place]);
-        handle.set(changed);
+        handle.set(handle.with(place, &value));
     });
-    let value = chosen[place].clone();
+    // A control of another form is another element: a browser keeps what was chosen in one.
+    let key = if place == 0 { 0 } else { place * FORMS.len() + chosen.form };
     html! {
-        <>
-            <dt><label for={setting.key}>{ setting.name }</label></dt>
+        <key={key}>
+            <dt><label for={id}>{ name }</label></dt>
             <dd>
-                if setting.options.len() > 1 {
-                    <select id={setting.key} onchange={change}>
-                        { for setting.options.iter().map(|(name, option)| html! {
+                if options.len() > 1 {
+                    <select {id} onchange={change}>
+                        { for options.iter().map(|(name, option)| html! {
                             <option value={*option} selected={*option == value}>{ *name }</option>
                         }) }
                     </select>
                 } else {
-                    <input id={setting.key} onchange={change} {value} inputmode="numeric" />
+                    <input {id} onchange={change} value={value.to_owned()} inputmode="numeric" />
                 }
-                <span class="tag">{ setting.says }</span>
+                <span class="tag">{ says }</span>
             </dd>
         </>
     }
@@ -86,14 +119,15 @@ mod tests {
 
     #[test]
     fn every_choice_is_a_cluster() {
-        let first = SETTINGS.map(|setting| setting.options[0].1.to_owned());
-        Scenario::parse(&line(&first)).expect("what is offered first");
-        for (place, setting) in SETTINGS.iter().enumerate() {
-            for (name, option) in setting.options {
-                let mut chosen = first.clone();
-                chosen[place] = (*option).to_owned();
-                let parsed = Scenario::parse(&line(&chosen));
-                parsed.unwrap_or_else(|error| panic!("{name}: {error}"));
+        for (engine, settings) in FORMS {
+            let first = Chosen::first(0).with(0, engine.facts.name);
+            let cluster = Scenario::parse(&first.line()).expect("what is offered first").cluster;
+            assert_eq!(cluster.engine.engine().name, engine.facts.name);
+            for (place, setting) in (1..).zip(settings) {
+                for (name, option) in setting.options {
+                    let parsed = Scenario::parse(&first.with(place, option).line());
+                    parsed.unwrap_or_else(|error| panic!("{name}: {error}"));
+                }
             }
         }
     }

@@ -97,7 +97,7 @@ fn inside(
                 <Wal node={node.node} wal={depth.wal.clone()} picked={record} follows={props.inspected.follows()} />
             </>
         },
-        _ if Part::of(node) == Part::New => empty(&[words::NOT_STARTED]),
+        _ if Part::of(node) == Part::New && tab != Panel::Ensemble => empty(&[words::NOT_STARTED]),
         inside if tab == Panel::Recovery => match inside.recovery() {
             Some(recovery) => html! { <Recovery recovery={recovery.clone()} /> },
             None => empty(&[words::START_NOT_KEPT]),

@@ -100,7 +100,7 @@ fn picking(actions: &Actions) -> Callback<MouseEvent> {
 /// Gives the name of a state in the style sheet.
 pub(crate) fn style(state: EntryState) -> &'static str {
     match state {
-        EntryState::Unstable => "unstable",
+        EntryState::Unstable | EntryState::Uncommitted => "unstable",
         EntryState::Appended => "stable",
         EntryState::Committed => "committed",
         EntryState::Applied => "applied",

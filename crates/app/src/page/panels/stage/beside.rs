@@ -38,7 +38,7 @@ fn side(engine: &EngineText, columns: &[Column], side: &SideView, other: &SideVi
             let entry = |log: &LogView, index| (log.term(index), index <= log.committed);
             cells(log, columns, &|(_, last)| marked(entry(log, last) != entry(twin, last)))
         } else {
-            fact([node, twin].map(|one| engine.server_fine(one.last_index, one.commit)))
+            fact([node, twin].map(|one| engine.server_fine(one)))
         };
         within(
             "div",

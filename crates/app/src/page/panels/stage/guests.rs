@@ -22,20 +22,25 @@ struct Guest {
 }
 
 /// Draws clients below the console, and leases below the loads. Where clients have sessions, these stand for their
-/// connections.
-pub(super) fn guests(ring: &Ring, scene: &Scene) -> Html {
+/// connections; in an ensemble each stands next to its server, if there is room.
+pub(super) fn guests(ring: &Ring, scene: &Scene, is_ensemble: bool) -> Html {
     let (mut all, mut rows) = (Vec::new(), (0..).map(|row| ring.guest(row)));
-    if let Some((depth, sessions)) =
-        scene.server.as_ref().and_then(|depth| Some((depth, depth.inside.sessions()?)))
-    {
+    let (mut seats, mut drawn) = (Vec::new(), Vec::new());
+    if let Some(sessions) = scene.server.as_ref().and_then(|depth| depth.inside.sessions()) {
         for one in sessions.iter().filter(|one| !matches!(one.client, Some(SessionClient::Load(_))))
         {
-            let at = if one.client == Some(SessionClient::Console) {
-                Some(ring.client(0))
-            } else {
-                rows.next()
-            };
-            all.extend(at.map(|at| (at, session(one, depth.node))));
+            let mut guest = session(one);
+            if one.client == Some(SessionClient::Console) {
+                let at = ring.client(0);
+                guest.holds.retain(|_| ring.has_room(at));
+                drawn.push(tag(ring, at, &guest, true));
+            } else if !is_ensemble {
+                all.extend(rows.next().map(|at| (at, guest)));
+            } else if let Some((at, runs_right)) = ring.seat(one.server.map(Node::index), &seats) {
+                seats.push(at);
+                guest.holds.truncate(1);
+                drawn.push(tag(ring, at, &guest, runs_right));
+            }
         }
     } else {
         all.extend(rows.zip(scene.clients.programs.iter().map(program)));
@@ -44,20 +49,19 @@ pub(super) fn guests(ring: &Ring, scene: &Scene) -> Html {
         ring.client(scene.clients.loads.iter().map(|load| load.client).max().unwrap_or(0) + 1);
     let rows = (0..).map(|row| Point { y: first.y + GUEST.height * f64::from(row), ..first });
     all.extend(rows.zip(scene.clients.leases.iter().map(lease)));
-    all.iter()
-        .filter(|(at, _)| ring.has_room(*at))
-        .map(|(at, guest)| tag(ring, *at, guest))
-        .collect()
+    let shown = all.iter().filter(|(at, _)| ring.has_room(*at));
+    drawn.extend(shown.map(|(at, guest)| tag(ring, *at, guest, guest.server.is_some())));
+    drawn.into_iter().collect()
 }
 
-fn session(session: &SessionView, server: Node) -> Guest {
+fn session(session: &SessionView) -> Guest {
     Guest {
         name: session
             .client
             .as_ref()
             .map_or_else(|| words::id_end(session.id), words::session_client),
         holds: words::session_holds(session),
-        server: Some(server),
+        server: session.server,
         time: (session.left_ms, session.timeout_ms),
         is_gone: !session.is_connected,
     }
@@ -81,13 +85,14 @@ fn lease(lease: &LeaseView) -> Guest {
     }
 }
 
-fn tag(ring: &Ring, at: Point, guest: &Guest) -> Html {
+/// Draws a guest. What it holds is written from its left edge to the right, or from its right edge to the left.
+fn tag(ring: &Ring, at: Point, guest: &Guest, runs_right: bool) -> Html {
     let (left, whole) = guest.time;
     let server = guest.server.and_then(|node| ring.rim(node.index(), at));
-    let (class, x) = if server.is_some() { ("label", -30.0) } else { ("label end", 30.0) };
+    let (class, x) = if runs_right { ("label", -30.0) } else { ("label end", 30.0) };
     html! {
         <g class={if guest.is_gone { "client guest gone" } else { "client guest" }} transform={format!("translate({:.1} {:.1})", at.x, at.y)}>
-            <path class="line" d={server.map(|server| format!("M30 0L{:.1} {:.1}", server.x - at.x, server.y - at.y))} />
+            <path class="line" d={server.map(|server| format!("M0 0L{:.1} {:.1}", server.x - at.x, server.y - at.y))} />
             <rect x="-30" y="-11" width="60" height="22" rx="4" />
             <path class="left" d={format!("M-28 9h{}", 56 * left.min(whole) / whole.max(1))} />
             <text>{ words::shortened(&guest.name, 10) }</text>

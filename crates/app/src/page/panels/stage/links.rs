@@ -1,8 +1,10 @@
-//! Lines between servers: thin where they hear each other, broken with a cross where they do not.
+//! Lines between servers: thin where they hear each other, broken with a cross where they do not. And the votes of an
+//! ensemble's election, as arrows.
 
 use std::rc::Rc;
 
 use sim::scenario::Node;
+use sim::view::{NodeView, ZabPhase};
 use yew::prelude::*;
 
 use super::ring::{Point, Ring};
@@ -27,6 +29,29 @@ pub(super) fn Links(props: &Props) -> Html {
             { for pairs.filter_map(|(one, other)| link(props, one, other)) }
         </g>
     }
+}
+
+/// Draws an arrow from each server that looks for a leader to the one that it votes for.
+pub(super) fn votes(ring: &Ring, nodes: &[NodeView]) -> Html {
+    let arrow = |node: &NodeView| {
+        let vote = node
+            .vote
+            .filter(|vote| *vote != node.node && node.phase == Some(ZabPhase::Election))?;
+        let (from, to) = ring.lane(node.node.index(), vote.index())?;
+        let before = |length: f64| to.towards(from, length / to.distance(from).max(1.0));
+        let (tip, base) = (before(9.0), before(19.0));
+        let (x, y) = ((tip.y - base.y) * 0.4, (base.x - tip.x) * 0.4);
+        let corners = [
+            from,
+            base,
+            Point { x: base.x + x, y: base.y + y },
+            tip,
+            Point { x: base.x - x, y: base.y - y },
+            base,
+        ];
+        Some(format!("M{}", corners.map(|at| format!("{} {} ", px(at.x), px(at.y))).concat()))
+    };
+    html! { <path class="votes-for" d={nodes.iter().filter_map(arrow).collect::<String>()} /> }
 }
 
 fn link(props: &Props, one: usize, other: usize) -> Option<Html> {

@@ -7,24 +7,26 @@ use crate::page::actions::Actions;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::Icon;
 use crate::page::panels::source::{Room, source};
-use crate::page::words;
+use crate::page::words::{self, EngineText};
 
 /// In the place of the hint.
-pub(super) fn picked(actions: &Actions, message: &MessageView) -> Html {
+pub(super) fn picked(actions: &Actions, engine: &EngineText, message: &MessageView) -> Html {
     let MessageView { id, from, to, kind, term, label, is_held, .. } = message;
     let is_between_servers = matches!((from, to), (Endpoint::Node(_), Endpoint::Node(_)));
+    let is_ensemble = engine.facts.is_ensemble();
     let act = |word: &'static str, verb: &'static str| {
         let (actions, line) = (actions.clone(), format!("{verb} message={id}"));
         html! { <button onclick={Callback::from(move |_| actions.perform(line.clone()))}>{ word }</button> }
     };
     html! {
         <p class="hint told picked" aria-live="polite">
-            <span><b>{ kind }</b><span class="tag">{ words::way(*from, *to, *term) }</span>{ label }{ source(&message.source, Room::Name) }</span>
+            <span><b>{ kind }</b><span class="tag">{ words::way(engine, *from, *to, *term) }</span>{ label }{ source(&message.source, Room::Name) }</span>
             if is_between_servers {
                 if !is_held { { act(words::HOLD, "hold") } }
                 { act(words::DELIVER, "deliver") }
-                { act(words::LOSE, "lose") }
-                { act(words::DOUBLE, "duplicate") }
+                // A connection loses no single packet, and doubles none.
+                { act(if is_ensemble { words::BREAK } else { words::LOSE }, "lose") }
+                if !is_ensemble { { act(words::DOUBLE, "duplicate") } }
             }
             <button class="plain" aria-label={words::PUT_DOWN} title={words::PUT_DOWN}
                 onclick={actions.dispatching(|_| PageEvent::Pick(None))}>{ Icon::Close.draw() }</button>

@@ -87,6 +87,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let extent = use_extent(&place);
     let servers = props.scene.nodes.len();
     let ring = use_memo((servers, extent), |(servers, extent)| Ring::new(*servers, *extent));
+    let is_ensemble = engine.facts.is_ensemble();
     let selected = props.selected.and_then(|node| props.scene.node(node)).cloned();
 
     html! {
@@ -96,8 +97,10 @@ pub(crate) fn Stage(props: &Props) -> Html {
             <svg ref={place} onclick={picking(&actions)} viewBox={format!("0 0 {} {}", extent.width, extent.height)} class={classes!((servers > MANY).then_some("many"))} aria-hidden={(servers == 0).then_some("true")}>
                 <Links ring={ring.clone()} groups={props.scene.groups.clone()} />
                 <Clients ring={ring.clone()} clients={props.scene.clients.clone()} />
-                { guests::guests(&ring, &props.scene) }
-                if props.is_first_look { { welcome::labels(&ring, &props.scene.nodes) } }
+                { links::votes(&ring, &props.scene.nodes) }
+                { guests::guests(&ring, &props.scene, is_ensemble) }
+                // The packets of an ensemble carry their names, and its clients stand where the labels would.
+                if props.is_first_look && !is_ensemble { { welcome::labels(&ring, &props.scene.nodes) } }
                 <Moving ring={ring.clone()} motion={props.motion.clone()}
                     nodes={props.scene.nodes.clone()} tick_ns={props.scene.tick_ns}>
                     <Servers {ring} nodes={props.scene.nodes.clone()} selected={props.selected}
@@ -115,7 +118,7 @@ fn said(actions: &Actions, engine: &EngineText, props: &Props) -> Html {
     let walked =
         trail.and_then(|trail| walk::caption(actions, engine, trail.kind, &props.way, &props.walk));
     match (&props.picked, walked, &props.scene.narration) {
-        (Some(message), ..) => message::picked(actions, message),
+        (Some(message), ..) => message::picked(actions, engine, message),
         (_, Some(walked), _) => walked,
         (_, _, Some(told)) => narration(actions, told, &props.sequel, &props.scene),
         _ => html! {
@@ -138,14 +141,14 @@ struct ServersProps {
 /// A list of which one is selected: one stop of the tab key, arrows inside.
 #[component]
 fn Servers(props: &ServersProps) -> Html {
-    let actions = use_actions();
+    let (actions, engine) = (use_actions(), use_engine());
     let choose = actions.dispatching(PageEvent::Select);
     let mark = actions.dispatching(PageEvent::Mark);
     html! {
         <g role="listbox" aria-label={words::SERVERS}>
             { for props.nodes.iter().zip(&props.ring.places).map(|(view, place)| html! {
                 <ServerDisc key={view.node.0} place={*place} radius={props.ring.radius}
-                    detail={props.ring.detail} standing={node::Standing::of(view)}
+                    detail={props.ring.detail} standing={node::Standing::of(engine, view)}
                     selected={props.selected == Some(view.node)}
                     marked={props.marked.contains(&view.node)}
                     choose={choose.clone()} mark={mark.clone()} />

@@ -55,6 +55,8 @@ pub(crate) struct Flight {
     pub(crate) to: Endpoint,
     /// How it is drawn.
     look: Look,
+    /// What is written next to it.
+    pub(crate) caption: String,
     /// When it left.
     sent_ns: u64,
     /// When it arrives, if nothing stops it.
@@ -71,29 +73,30 @@ pub(crate) struct Look {
     /// Class name in `stage.css`, and its shape.
     pub(crate) class: &'static str,
     /// Its letter.
-    pub(crate) letter: &'static str,
+    pub(crate) letter: char,
     /// Whether it answers: hollow.
     pub(crate) reply: bool,
 }
 
 impl Look {
     /// What is left of a message that does not arrive.
-    const LOST: Look = Look { class: "lost", letter: "✕", reply: false };
+    pub(crate) const LOST: Look = Look { class: "lost", letter: '✕', reply: false };
 
     /// The look of a message.
     pub(crate) fn of(message: &MessageView) -> Look {
         let (class, letter) = match message.class {
             // A whole database.
-            MessageClass::Snapshot => ("snapshot", "S"),
-            MessageClass::Vote => ("vote", "V"),
-            MessageClass::Append | MessageClass::AppendResponse => ("append", "A"),
-            MessageClass::Heartbeat => ("heartbeat", "H"),
-            MessageClass::Proposal => ("client", "P"),
-            MessageClass::Read => ("heartbeat", "I"),
-            MessageClass::Request => ("client", "Q"),
-            MessageClass::Reply => ("client", "R"),
-            MessageClass::Other => ("heartbeat", "·"),
+            MessageClass::Snapshot => ("snapshot", 'S'),
+            MessageClass::Vote => ("vote", 'V'),
+            MessageClass::Append | MessageClass::AppendResponse => ("append", 'A'),
+            MessageClass::Heartbeat => ("heartbeat", 'H'),
+            MessageClass::Proposal => ("client", 'P'),
+            MessageClass::Read => ("heartbeat", 'I'),
+            MessageClass::Request => ("client", 'Q'),
+            MessageClass::Reply => ("client", 'R'),
+            MessageClass::Other => ("heartbeat", '·'),
         };
+        let letter = message.sign.as_ref().map_or(letter, |(letter, _)| *letter);
         Look { class, letter, reply: message.is_response }
     }
 }
@@ -189,6 +192,7 @@ impl Motion {
             from: message.from,
             to: message.to,
             look: Look::of(message),
+            caption: message.sign.as_ref().map(|(_, caption)| caption.clone()).unwrap_or_default(),
             sent_ns: message.sent_ns,
             arrives_ns: message.arrives_ns,
             gone_ns: None,
@@ -207,6 +211,7 @@ impl Motion {
                 from: Endpoint::Node(loss.from),
                 to: Endpoint::Node(loss.to),
                 look: Look::LOST,
+                caption: String::new(),
                 sent_ns: loss.at_ns,
                 arrives_ns: loss.at_ns,
                 gone_ns: Some(loss.at_ns),
@@ -300,6 +305,7 @@ mod tests {
             kind: "MsgApp".into(),
             term: 1,
             label: String::new(),
+            sign: None,
             sent_ns,
             arrives_ns,
             is_held: false,
@@ -328,7 +334,7 @@ mod tests {
         let looks = classes.map(|class| Look::of(&MessageView { class, ..message(1, 0, 1) }));
         for Look { letter, class, .. } in looks.into_iter().chain([Look::LOST]) {
             let is_it =
-                |(shape, _, sign, _): &(&str, bool, &str, &str)| (*shape, *sign) == (class, letter);
+                |(shape, _, sign, _): &(&str, bool, char, &str)| (*shape, *sign) == (class, letter);
             assert!(EngineText::of(&ENGINES[0]).messages.iter().any(is_it), "{letter}");
         }
     }

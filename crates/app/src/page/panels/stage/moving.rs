@@ -23,7 +23,7 @@ use crate::page::panels::glyph::message_path;
 use crate::protocol::Command;
 
 use super::motion::{Look, Motion, SharedMotion, run_out};
-use super::ring::{Point, Ring};
+use super::ring::{Extent, Point, Ring};
 
 /// What is drawn.
 #[derive(Properties, PartialEq)]
@@ -72,7 +72,7 @@ struct Cast {
 
 impl Default for Cast {
     fn default() -> Self {
-        let ring = Rc::new(Ring::new(0, super::ring::Extent::default()));
+        let ring = Rc::new(Ring::new(0, Extent::default()));
         Cast { ring, nodes: Rc::default(), tick_ns: 0, changed: true }
     }
 }
@@ -139,6 +139,11 @@ struct Easel {
 
 /// Where nothing moves, a message that is there for a shorter time would only flash. At the usual speed they take longer.
 const FLASH_MS: f64 = 60.0;
+
+/// The room of a caption. A message has its letter alone while it is so near to one with a caption, or to its servers.
+const CAPTION: Extent = Extent { width: 116.0, height: 26.0 };
+/// More captions at once cannot be read.
+const CAPTIONS_MAX: usize = 8;
 
 impl Easel {
     fn new(timers: Element, messages: Element) -> Option<Easel> {
@@ -208,11 +213,23 @@ impl Easel {
         self.drawing = self.drawing.wrapping_add(1);
         let drawing = self.drawing;
         let seen = |flight| !still || motion.visible_ms(flight) >= FLASH_MS;
+        let mut captions: Vec<Point> = Vec::new();
         for (flight, share) in motion.flying().filter(|(flight, _)| seen(flight)) {
             let Some((from, to)) = way(&cast.ring, flight.from, flight.to) else { continue };
             let Some(token) = self.token(flight.id) else { break };
             let share = if still { 0.5 } else { share };
-            token.show(motion.look(flight), from.towards(to, share), drawing);
+            let (look, at) = (motion.look(flight), from.towards(to, share));
+            token.show(look, at, drawing);
+            let is_near = |other: &Point| {
+                (other.x - at.x).abs() < CAPTION.width && (other.y - at.y).abs() < CAPTION.height
+            };
+            let has_caption = !flight.caption.is_empty()
+                && look != Look::LOST
+                && captions.len() < CAPTIONS_MAX
+                && at.distance(from).min(at.distance(to)) > CAPTION.width / 2.0
+                && !captions.iter().any(is_near);
+            captions.extend(has_caption.then_some(at));
+            token.write(has_caption.then_some(&flight.caption));
         }
         let landed = self.tokens.extract_if(|_, token| token.drawing != drawing);
         self.spare.extend(landed.map(|(_, mut token)| {
@@ -287,7 +304,9 @@ fn message_at(event: &MouseEvent) -> Option<u64> {
     let shown = stage.query_selector_all(&format!("[{FLIGHT}][visibility=visible]")).ok()?;
     let messages = (0..shown.length()).filter_map(|n| shown.get(n)?.dyn_into::<Element>().ok());
     let distance = |message: &Element| {
-        let area = message.get_bounding_client_rect();
+        // Its shape, without the caption.
+        let area = message.first_element_child().unwrap_or_else(|| message.clone());
+        let area = area.get_bounding_client_rect();
         let (x, y) = (area.left() + area.width() / 2.0, area.top() + area.height() / 2.0);
         (x - f64::from(event.client_x())).hypot(y - f64::from(event.client_y()))
     };
@@ -341,11 +360,13 @@ impl Arc {
     }
 }
 
-/// A message: a shape with a letter.
+/// A message: a shape with a letter, and perhaps a caption.
 struct Token {
     group: Element,
     shape: Element,
     letter: Element,
+    caption: Element,
+    has_caption: bool,
     transform: SvgTransform,
     look: Option<Look>,
     drawing: u32,
@@ -358,11 +379,23 @@ impl Token {
         set(&shape, "class", "shape");
         group.append_child(&shape).ok()?;
         group.append_child(&letter).ok()?;
+        let caption = create("text")?;
+        set(&caption, "class", "caption");
+        group.append_child(&caption).ok()?;
         layer.append_child(&group).ok()?;
         let graphics: &SvgGraphicsElement = group.dyn_ref()?;
         let transform =
             graphics.transform().base_val().initialize(&svg.create_svg_transform()).ok()?;
-        Some(Token { group, shape, letter, transform, look: None, drawing: 0 })
+        Some(Token {
+            group,
+            shape,
+            letter,
+            caption,
+            has_caption: false,
+            transform,
+            look: None,
+            drawing: 0,
+        })
     }
 
     #[expect(clippy::cast_possible_truncation, reason = "pixels of a screen")]
@@ -373,14 +406,21 @@ impl Token {
             set(&self.group, "class", &format!("msg {}{reply}", look.class));
             set(&self.group, "visibility", "visible");
             set(&self.shape, "d", message_path(look.class));
-            self.letter.set_text_content(Some(look.letter));
+            self.letter.set_text_content(Some(look.letter.encode_utf8(&mut [0; 4])));
             self.look = Some(look);
         }
         // Refused only for a read-only list, which this is not.
         let _ = self.transform.set_translate(at.x as f32, at.y as f32);
     }
 
+    fn write(&mut self, caption: Option<&str>) {
+        if std::mem::replace(&mut self.has_caption, caption.is_some()) != caption.is_some() {
+            self.caption.set_text_content(caption);
+        }
+    }
+
     fn hide(&mut self) {
+        self.write(None);
         if self.look.take().is_some() {
             set(&self.group, "visibility", "hidden");
         }

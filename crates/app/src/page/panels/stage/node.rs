@@ -18,19 +18,20 @@ pub(super) struct Standing {
     name: AttrValue,
     part: Part,
     term: u64,
-    last: u64,
+    /// The second line below the disc.
+    fine: String,
     commit: u64,
     applied: u64,
 }
 
 impl Standing {
-    pub(super) fn of(view: &NodeView) -> Standing {
+    pub(super) fn of(engine: &EngineText, view: &NodeView) -> Standing {
         Standing {
             node: view.node,
             name: AttrValue::from(view.name.clone()),
             part: Part::of(view),
             term: view.term,
-            last: view.last_index,
+            fine: engine.server_fine(view),
             commit: view.commit,
             applied: view.applied,
         }
@@ -107,7 +108,7 @@ fn labels(engine: &EngineText, props: &Props) -> Html {
                 <text class="under" y={px(radius + 25.0)}>{ engine.server_line(standing.part, standing.term) }</text>
             }
             if *detail == Detail::Full && standing.part.is_up() {
-                <text class="under fine" y={px(radius + 41.0)}>{ engine.server_fine(standing.last, standing.commit) }</text>
+                <text class="under fine" y={px(radius + 41.0)}>{ &standing.fine }</text>
             }
         </>
     }

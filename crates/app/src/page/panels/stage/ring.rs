@@ -130,6 +130,9 @@ const TAG: Extent = Extent { width: 60.0, height: 22.0 };
 /// The same with two lines below it.
 pub(super) const GUEST: Extent = Extent { width: 100.0, height: 56.0 };
 
+/// The same with one line.
+const SEAT: Extent = Extent { width: 92.0, height: 42.0 };
+
 impl Ring {
     /// Places `servers` servers: as much of each as can be read, on discs as large as that allows.
     pub(crate) fn new(servers: usize, stage: Extent) -> Ring {
@@ -229,6 +232,36 @@ impl Ring {
             && self.is_clear_of(Area::new(middle, GUEST))
     }
 
+    /// Finds a free place for a guest, and whether its words run to the right: next to its server, on the side that faces
+    /// away from the others if that has room, else in a row with the console. A place is the middle of the tag.
+    pub(crate) fn seat(&self, server: Option<usize>, taken: &[Point]) -> Option<(Point, bool)> {
+        let mut seats = Vec::new();
+        if let Some(place) = server.and_then(|server| self.places.get(server)) {
+            let outwards = if place.x < self.stage.width / 2.0 - 1.0 { -1.0 } else { 1.0 };
+            for (side, up) in [(outwards, 0.0), (-outwards, 0.0), (outwards, 1.0), (-outwards, 1.0)]
+            {
+                let x = place.x + side * (self.radius + HALO + TAG.width / 2.0 + 6.0);
+                seats.push((Point { x, y: place.y - up * SEAT.height }, side));
+            }
+        }
+        let console = self.client(0);
+        seats.extend(
+            [1.0, 2.0, 3.0].map(|n| (Point { x: console.x + n * SEAT.width, ..console }, 1.0)),
+        );
+        let area = |at: Point, side: f64| {
+            let x = at.x + side * (SEAT.width - TAG.width) / 2.0;
+            Area::new(Point { x, y: at.y + (SEAT.height - TAG.height) / 2.0 }, SEAT)
+        };
+        let is_free = |&(at, side): &(Point, f64)| {
+            let (own, clients) = (area(at, side), [console, self.client(1)]);
+            own.middle.x.min(self.stage.width - own.middle.x) >= SEAT.width / 2.0
+                && at.y >= TAG.height / 2.0
+                && self.is_clear_of(own)
+                && !taken.iter().chain(&clients).any(|other| area(*other, 0.0).overlaps(own))
+        };
+        seats.into_iter().find(is_free).map(|(at, side)| (at, side > 0.0))
+    }
+
     /// The place on a server's rim that faces a point.
     pub(crate) fn rim(&self, server: usize, towards: Point) -> Option<Point> {
         let place = *self.places.get(server)?;
@@ -325,6 +358,18 @@ mod tests {
             (25, DESK, Detail::Name),
         ] {
             assert_eq!(Ring::new(servers, stage).detail, detail, "{servers} on {stage:?}");
+        }
+    }
+
+    #[test]
+    fn each_of_five_servers_has_a_seat_for_a_guest_and_no_seat_is_taken_twice() {
+        let ring = Ring::new(5, DESK);
+        let mut taken = Vec::new();
+        for server in 0..5 {
+            let (seat, _) = ring.seat(Some(server), &taken).expect("there is room");
+            assert!(seat.distance(ring.places[server]) < 3.0 * ring.radius, "{server}");
+            taken.push(seat);
+            assert_ne!(ring.seat(Some(server), &taken).map(|(at, _)| at), Some(seat));
         }
     }
 

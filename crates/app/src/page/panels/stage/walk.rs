@@ -48,7 +48,9 @@ fn key(kind: RequestKind, passed: &Passed) -> &'static str {
 /// Draws the record, and marks the part that exists at a stage: the request, then the entry around it, then all.
 fn bytes(engine: &EngineText, record: &Piece, stage: Stage) -> Html {
     let field = |name| record.fields.iter().find(|field| field.name == name);
-    let (start, end) = match engine.facts.wrapped.get(stage as usize) {
+    // A request that is forwarded is still the request.
+    let layer = (stage as usize).saturating_sub(1);
+    let (start, end) = match engine.facts.wrapped.get(layer) {
         Some((first, last)) => field(*first).map_or((record.offset, record.offset), |first| {
             (first.start, field(*last).unwrap_or(first).end)
         }),

@@ -25,6 +25,7 @@ use ordered::Map;
 use self::alone::Alone;
 use self::clients::Clients;
 use self::ensemble::Ensemble;
+pub(super) use self::ensemble::Fate;
 use self::faults::Faults;
 use super::command::Ask;
 use super::event::What;
@@ -100,6 +101,11 @@ impl Checks {
         let shared =
             Shared { found: Found::new(), faults: Map::new(), clients: Clients::default() };
         Checks { shared, servers }
+    }
+
+    /// What has become of a transaction of an ensemble, if that is known.
+    pub(super) fn fate(&self, zxid: Zxid) -> Option<Fate> {
+        if let Servers::Ensemble(ensemble) = &self.servers { ensemble.fate(zxid) } else { None }
     }
 
     fn faults(&mut self, node: Node) -> &mut Faults {
@@ -253,8 +259,11 @@ impl Judge for Checks {
         self.shared.clients.heard(stream, answer);
     }
 
-    /// A transaction's number contains its epoch.
-    fn term_of(&self, _: Node, _: u64) -> Option<u64> {
-        Some(0)
+    /// A zxid is never used again. It has the term 0, or the epoch that has begun without it.
+    fn term_of(&self, _: Node, index: u64) -> Option<u64> {
+        let Some(Fate::Discarded(epoch)) = self.fate(Zxid(index.cast_signed())) else {
+            return Some(0);
+        };
+        Some(epoch.cast_unsigned())
     }
 }

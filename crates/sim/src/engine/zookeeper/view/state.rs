@@ -1,24 +1,13 @@
-//! What a server has in memory: its nodes, sessions and snapshots.
+//! What a server has in memory: its nodes and snapshots.
 
 use ::zookeeper::FileKind;
-use ::zookeeper::server::{ConnectionView, View};
+use ::zookeeper::server::View;
 use ::zookeeper::tree::Node as Znode;
 use ::zookeeper::{Owner, Zxid};
 use disk::Disk;
-use ordered::Map;
 
 use super::{LOG_DIR, number};
-use crate::engine::zookeeper::Server;
-use crate::machine::Machine;
-use crate::scenario::MILLISECOND_NS;
-use crate::view::{
-    Query, SessionView, SessionsView, SnapshotView, SnapshotsView, TreeView, ZnodeView, excerpt,
-};
-
-/// Sessions that are shown.
-const SESSIONS_SHOWN: usize = 64;
-/// Nodes and watches of each that are shown.
-const PATHS_SHOWN: usize = 32;
+use crate::view::{Query, SnapshotView, SnapshotsView, TreeView, ZnodeView, excerpt};
 
 /// Shows the nodes that are asked for, as in a drawn tree.
 pub(super) fn tree(view: View<'_>, query: &Query) -> TreeView {
@@ -56,34 +45,6 @@ fn znode(path: &str, node: &Znode) -> ZnodeView {
             Owner::Nobody | Owner::Session(_) => None,
         },
     }
-}
-
-/// Shows the sessions of its clients.
-pub(super) fn sessions(machine: &Machine, server: &Server) -> SessionsView {
-    let view = server.server().view();
-    let connected: Map<i64, ConnectionView<'_>> =
-        view.connections().map(|one| (one.session, one)).collect();
-    let now_ms = machine.shown_ns() / MILLISECOND_NS;
-    let sessions = view.sessions().take(SESSIONS_SHOWN).map(|(id, session)| {
-        let ends_ms = u64::try_from(session.expires_ms).unwrap_or(0);
-        let timeout_ms = u64::from(session.timeout_ms.unsigned_abs());
-        let connection = connected.get(&id).map(|one| one.id);
-        let ephemerals = || view.database().into_iter().flat_map(move |it| it.tree.ephemerals(id));
-        let watches = || connection.into_iter().flat_map(move |one| view.watches(one));
-        let watch = |(path, kind): (&str, &str)| (path.to_owned(), kind.to_owned());
-        SessionView {
-            id,
-            client: server.client_of(id),
-            is_connected: connection.is_some(),
-            timeout_ms,
-            left_ms: ends_ms.saturating_sub(now_ms).min(timeout_ms),
-            ephemerals: ephemerals().take(PATHS_SHOWN).map(str::to_owned).collect(),
-            ephemerals_total: ephemerals().count() as u64,
-            watches: watches().take(PATHS_SHOWN).map(watch).collect(),
-            watches_total: watches().count() as u64,
-        }
-    });
-    SessionsView { shown: sessions.collect(), total: view.sessions().count() as u64 }
 }
 
 /// Shows the snapshots on the disk, and the one that is being written: its file gets its name at the end.

@@ -36,6 +36,7 @@ pub(super) fn draw(
             html! { <Keys node={node.node} store={etcd.store.clone()} open={inspected.open_keys.clone()} /> }
         }
         Panel::Logs
+        | Panel::Ensemble
         | Panel::Raft
         | Panel::Wal
         | Panel::Sessions

@@ -1,41 +1,48 @@
-//! The sessions of a ZooKeeper server: who has them, how long they last without a word, and what ends with them.
+//! The sessions of a ZooKeeper server or ensemble: who has them, how long they last without a word, and what ends with them.
 
 use sim::view::{SessionView, SessionsView};
 use yew::prelude::*;
 
+use crate::page::panels::text::{around, within};
 use crate::page::words;
 use crate::page::words::quantity::{count, span};
 
-/// Draws the sessions.
-pub(super) fn draw(SessionsView { shown, total }: &SessionsView) -> Html {
+/// Draws the sessions. Those of an ensemble have one clock, and a server each.
+pub(super) fn draw(SessionsView { shown, clock, total }: &SessionsView, is_ensemble: bool) -> Html {
     if shown.is_empty() {
-        return html! { <div class="empty"><p>{ words::NO_SESSIONS }</p></div> };
+        return within("p", "empty", words::NO_SESSIONS);
     }
-    let hidden = total.saturating_sub(shown.len() as u64);
+    let list: Html = shown.iter().map(|one| session(one, is_ensemble)).collect();
     html! {
         <>
-            <ul class="sessions">{ for shown.iter().map(session) }</ul>
-            { more(hidden) }
+            if is_ensemble { { within("p", "tag clock-of-sessions", words::session_clock(*clock)) } }
+            { within("ul", "sessions", list) }
+            { more(total.saturating_sub(shown.len() as u64)) }
         </>
     }
 }
 
-fn session(session: &SessionView) -> Html {
+fn session(session: &SessionView, is_ensemble: bool) -> Html {
     let SessionView { id, client, timeout_ms, left_ms, .. } = session;
-    let ephemerals = session.ephemerals.iter().map(|path| (path.clone(), None));
-    let watches = session.watches.iter().map(|(path, kind)| (path.clone(), Some(kind.clone())));
-    html! {
-        <li key={*id}>
-            <h3>
-                if let Some(client) = client { { words::session_client(client) } }
-                if !session.is_connected { <span class="undecided">{ words::CLIENT_GONE }</span> }
-                <span class="quiet mono">{ format!("{id:#x}") }</span>
-            </h3>
-            { time_left(*left_ms, *timeout_ms) }
-            { paths(words::EPHEMERALS, ephemerals, session.ephemerals_total) }
-            { paths(words::WATCHED, watches, session.watches_total) }
-        </li>
-    }
+    let ephemerals = session.ephemerals.iter().map(|path| (path, ""));
+    let watches = session.watches.iter().map(|(path, kind)| (path, kind.as_str()));
+    let place = match session.server.filter(|_| is_ensemble) {
+        _ if !session.is_connected => within("span", "undecided", words::CLIENT_GONE),
+        Some(server) => within("span", "agreed", words::session_at(server)),
+        None => Html::default(),
+    };
+    let head = vec![
+        client.as_ref().map(words::session_client).unwrap_or_default().into(),
+        place,
+        within("span", "quiet mono", format!("{id:#x}")),
+    ];
+    let parts = vec![
+        around("h3", "", head),
+        time_left(*left_ms, *timeout_ms),
+        paths(words::EPHEMERALS, &ephemerals.collect::<Vec<_>>(), session.ephemerals_total),
+        paths(words::WATCHED, &watches.collect::<Vec<_>>(), session.watches_total),
+    ];
+    around("li", "", parts)
 }
 
 fn time_left(left_ms: u64, timeout_ms: u64) -> Html {
@@ -49,26 +56,27 @@ fn time_left(left_ms: u64, timeout_ms: u64) -> Html {
 }
 
 /// Paths under a title, each with a word beside it or without.
-fn paths(
-    title: &'static str,
-    paths: impl ExactSizeIterator<Item = (String, Option<String>)>,
-    total: u64,
-) -> Html {
-    let hidden = total.saturating_sub(paths.len() as u64);
+fn paths(title: &'static str, paths: &[(&String, &str)], total: u64) -> Html {
     if total == 0 {
-        return html! {};
+        return Html::default();
     }
-    html! {
-        <dl>
-            <dt>{ title }</dt>
-            { for paths.map(|(path, kind)| html! {
-                <dd><span class="mono">{ path }</span>{ for kind.map(|kind| html! { <span class="quiet">{ kind }</span> }) }</dd>
-            }) }
-            if hidden > 0 { <dd>{ more(hidden) }</dd> }
-        </dl>
+    let mut parts = vec![within("dt", "", title)];
+    for (path, kind) in paths {
+        parts.push(around(
+            "dd",
+            "",
+            vec![within("span", "mono", *path), within("span", "quiet", *kind)],
+        ));
     }
+    if total > paths.len() as u64 {
+        parts.push(within("dd", "", more(total - paths.len() as u64)));
+    }
+    around("dl", "", parts)
 }
 
 fn more(hidden: u64) -> Html {
-    html! { if hidden > 0 { <span class="quiet">{ format!("and {} more", count(hidden)) }</span> } }
+    if hidden == 0 {
+        return Html::default();
+    }
+    within("span", "quiet", format!("and {} more", count(hidden)))
 }

@@ -3,6 +3,7 @@
 use sim::view::{SnapshotView, SnapshotsView};
 use yew::prelude::*;
 
+use crate::page::panels::text::{around, within};
 use crate::page::words::quantity::{count, size};
 
 /// Draws the snapshots, the newest one first.
@@ -13,22 +14,18 @@ pub(super) fn draw(snapshots: &SnapshotsView) -> Html {
         count(*since),
         count(*next)
     );
-    html! {
-        <section class="snapshots" aria-label="Snapshots">
-            <h3>{ "Snapshots" }<span class="quiet">{ due }</span></h3>
-            <ul>{ for files.iter().rev().map(row) }</ul>
-        </section>
-    }
+    let head = around("h3", "", vec!["Snapshots".into(), within("span", "quiet", due)]);
+    let list = within("ul", "", files.iter().rev().map(row).collect::<Html>());
+    html! { <section class="snapshots" aria-label="Snapshots">{ head }{ list }</section> }
 }
 
 fn row(snapshot: &SnapshotView) -> Html {
     let SnapshotView { zxid, bytes, is_under_way } = *snapshot;
-    html! {
-        <li key={zxid}>
-            <span class="mono">{ format!("snapshot.{zxid:x}") }</span>
-            <span class="quiet">{ format!("up to {zxid:#x}") }</span>
-            <span>{ size(bytes) }</span>
-            if is_under_way { <span class="undecided">{ "being written" }</span> }
-        </li>
-    }
+    let parts = vec![
+        within("span", "mono", format!("snapshot.{zxid:x}")),
+        within("span", "quiet", format!("up to {zxid:#x}")),
+        within("span", "", size(bytes)),
+        within("span", "undecided", if is_under_way { "being written" } else { "" }),
+    ];
+    around("li", "", parts)
 }

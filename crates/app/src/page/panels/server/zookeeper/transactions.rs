@@ -17,6 +17,8 @@ pub(super) struct Props {
     pub(super) transactions: Rc<TransactionsView>,
     /// The server's part in its cluster.
     pub(super) mode: &'static str,
+    /// Whether transactions are committed in a step of their own.
+    pub(super) is_ensemble: bool,
     /// The last transaction that it applied.
     pub(super) applied: u64,
     pub(super) picked: Option<u64>,
@@ -33,13 +35,18 @@ pub(super) fn Transactions(props: &Props) -> Html {
         ("last", zxid(all.newest)),
         ("applied", zxid(props.applied)),
     ];
+    let states: &[EntryState] = if props.is_ensemble {
+        &[EntryState::Applied, EntryState::Committed, EntryState::Uncommitted]
+    } else {
+        &[EntryState::Applied, EntryState::Appended]
+    };
     html! {
         <>
             { strip::facts(&facts) }
             <div class="strip-wrap">
                 <h3>{ if all.total == 0 { words::NO_TRANSACTIONS.to_owned() } else { format!("log {} … {}", zxid(all.oldest), zxid(all.newest)) } }</h3>
                 <div>{ list }</div>
-                { strip::legend(&[EntryState::Applied, EntryState::Appended], false) }
+                { strip::legend(states, false) }
             </div>
             if let Some((_, shown)) = &all.shown { { detail(&actions, shown) } }
         </>
@@ -60,16 +67,16 @@ fn strip_of(all: &TransactionsView, props: &Props) -> Strip {
 }
 
 fn cell(transaction: &EntryView) -> Cell {
-    let EntryView { index, state, kind, summary, .. } = transaction;
-    let number = zxid(*index);
+    let EntryView { index, term, state, kind, summary, .. } = transaction;
     Cell {
         index: *index,
         state: *state,
         is_covered: false,
-        at: String::new(),
+        // A whole zxid of a later epoch is wider than a cell.
+        at: words::epoch(*term),
         below: words::transaction(kind).to_owned(),
-        label: format!("{number}: {summary}, {}", words::entry_word(*state)),
-        number,
+        label: format!("{index:#x}: {summary}, {}", words::entry_word(*state)),
+        number: zxid(index & 0xffff_ffff),
     }
 }
 

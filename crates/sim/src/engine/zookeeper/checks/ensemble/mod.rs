@@ -88,6 +88,17 @@ struct Member {
     clock_stands: bool,
 }
 
+/// What has become of a transaction that a log has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::engine::zookeeper) enum Fate {
+    /// It is committed.
+    Committed,
+    /// It may still be.
+    Open,
+    /// It never will be, since this epoch has begun without it.
+    Discarded(i64),
+}
+
 fn id(node: Node) -> ServerId {
     node.0.into()
 }
@@ -95,6 +106,17 @@ fn id(node: Node) -> ServerId {
 impl Ensemble {
     pub(super) fn new(servers: usize) -> Ensemble {
         Ensemble { all: vec![Member::default(); servers], ..Ensemble::default() }
+    }
+
+    /// Nothing is known of what is older than all that the history remembers.
+    pub(super) fn fate(&self, zxid: Zxid) -> Option<Fate> {
+        let (newest, _) = self.leaders.last_key_value()?;
+        Some(match self.history.place(zxid) {
+            Place::Forgotten => return None,
+            Place::At(_) if zxid <= self.history.committed => Fate::Committed,
+            Place::Outside if zxid.0 >> 32 < *newest => Fate::Discarded(*newest),
+            Place::At(_) | Place::Outside => Fate::Open,
+        })
     }
 
     fn member(&mut self, node: Node) -> &mut Member {

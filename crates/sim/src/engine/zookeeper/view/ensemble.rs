@@ -1,0 +1,235 @@
+//! The tables of an ensemble: how far each server has come, what the leader waits for, and the configuration. The
+//! election has [its own file](super::votes), and so have the [logs](super::tails).
+
+use ::zookeeper::Zxid;
+use ::zookeeper::server::quorum::{
+    LearnerView, Members, PeerState, PeerView, ServerId, SyncKind, SyncReason, Synchronization,
+    Vote, ZabState,
+};
+
+use super::{Cache, tails, votes};
+use crate::engine::Tone;
+use crate::engine::zookeeper::quorum::{counted, name_of, names};
+use crate::machine::Machine;
+use crate::scenario::Node;
+use crate::view::{Remark, Sheet, SheetKind, excerpt};
+use crate::world::World;
+
+/// Outstanding proposals that are shown: the oldest.
+const PROPOSALS_SHOWN: usize = 5;
+
+/// A cell of a table.
+pub(super) type Cell = (Tone, String);
+
+/// Fills all tables. Sentences about one server are about the selected one.
+pub(super) fn sheets(cache: &mut Cache, world: &World, selected: &Machine) -> Vec<Sheet> {
+    let leader = leader(world);
+    let mut sheets =
+        vec![phases(world, selected), votes::sheet(world, leader), tails::sheet(cache, world)];
+    sheets.extend([learners(leader), proposals(leader)]);
+    let own = peer(selected).map(|peer| (selected.node(), peer));
+    sheets.extend(own.or(leader).map(configuration));
+    sheets
+}
+
+/// Returns what a server knows as a member of its ensemble, if it runs.
+pub(super) fn peer(machine: &Machine) -> Option<PeerView<'_>> {
+    machine.server()?.zookeeper().server().view().peer()
+}
+
+/// Finds the leader with the latest epoch, whether it serves yet or not.
+pub(super) fn leader(world: &World) -> Option<(Node, PeerView<'_>)> {
+    let peers = world.machines().iter().filter_map(|one| Some((one.node(), peer(one)?)));
+    peers
+        .filter(|(_, peer)| peer.state() == PeerState::Leading)
+        .max_by_key(|(_, peer)| peer.accepted_epoch())
+}
+
+pub(super) fn plain(text: &impl ToString) -> Cell {
+    (Tone::Plain, text.to_string())
+}
+
+pub(super) fn id(node: Node) -> ServerId {
+    node.0.into()
+}
+
+fn phases(world: &World, selected: &Machine) -> Sheet {
+    let row = |machine: &Machine| {
+        let Some(peer) = peer(machine) else {
+            let mut row = vec![(Tone::Broken, machine.node().to_string())];
+            row.resize(1 + PHASES.len(), Cell::default());
+            return row;
+        };
+        let cells = PHASES.into_iter().map(|phase| phase_cell(world, machine, peer, phase));
+        [plain(&machine.node())].into_iter().chain(cells).collect()
+    };
+    let remarks = peer(selected).map(|peer| remarks_on(world, selected.node(), peer));
+    Sheet {
+        kind: SheetKind::Phases,
+        rows: world.machines().iter().map(row).collect(),
+        remarks: remarks.unwrap_or_default(),
+    }
+}
+
+const PHASES: [ZabState; 4] =
+    [ZabState::Election, ZabState::Discovery, ZabState::Synchronization, ZabState::Broadcast];
+
+fn phase_cell(world: &World, machine: &Machine, peer: PeerView<'_>, phase: ZabState) -> Cell {
+    let now = peer.zab_state();
+    if phase > now {
+        return Cell::default();
+    }
+    let is_open = phase == now && now != ZabState::Broadcast;
+    let text = match phase {
+        ZabState::Election if peer.vote().leader == Vote::NOBODY => "–".to_owned(),
+        ZabState::Election => name_of(peer.vote().leader),
+        ZabState::Discovery if is_open && peer.accepted_epoch() == peer.current_epoch() => {
+            format!("{} → …", peer.accepted_epoch())
+        }
+        ZabState::Discovery => peer.accepted_epoch().to_string(),
+        ZabState::Synchronization if peer.state() == PeerState::Leading => "NEWLEADER".to_owned(),
+        // Until it is done, only the leader knows how.
+        ZabState::Synchronization if is_open => {
+            let own =
+                learners_with(world, peer).into_iter().find(|one| one.id == id(machine.node()));
+            own.and_then(|one| one.sync).map_or("…", SyncKind::name).to_owned()
+        }
+        ZabState::Synchronization => peer.last_sync().map_or("", SyncKind::name).to_owned(),
+        ZabState::Broadcast => format!("{:#x}", machine.last_status().applied),
+    };
+    (if is_open { Tone::Undecided } else { Tone::Agreed }, text)
+}
+
+/// Says what a server waits for, and why it was synchronised as it was; of a leader, why its learners were.
+fn remarks_on(world: &World, node: Node, peer: PeerView<'_>) -> Vec<(Remark, Vec<String>)> {
+    let name = node.to_string();
+    let mut remarks = match peer.zab_state() {
+        ZabState::Election if peer.members().is_observer(id(node)) => {
+            vec![(Remark::Listens, vec![name])]
+        }
+        ZabState::Election => counted_votes(name, peer).into_iter().collect(),
+        ZabState::Discovery => {
+            let epochs = [peer.accepted_epoch(), peer.current_epoch()].map(|one| one.to_string());
+            vec![(Remark::Discovers, [name].into_iter().chain(epochs).collect())]
+        }
+        ZabState::Synchronization if peer.state() == PeerState::Leading => {
+            vec![(Remark::Synchronizes, vec![name])]
+        }
+        ZabState::Synchronization | ZabState::Broadcast => Vec::new(),
+    };
+    for learner in learners_with(world, peer) {
+        let Some(how) = learner.synchronization else { continue };
+        let is_notable = peer.state() == PeerState::Leading && how.reason != SyncReason::Equal;
+        if learner.id == id(node) || is_notable {
+            remarks.push(why(learner.id, how));
+        }
+    }
+    remarks
+}
+
+/// Returns the learners of a server's own leader.
+fn learners_with(world: &World, own: PeerView<'_>) -> Vec<LearnerView> {
+    let leads = |machine: &&Machine| Some(id(machine.node())) == own.leader();
+    let leader = world.machines().iter().find(leads).and_then(peer);
+    leader.map(PeerView::learners).unwrap_or_default()
+}
+
+fn counted_votes(name: String, peer: PeerView<'_>) -> Option<(Remark, Vec<String>)> {
+    let own = peer.vote();
+    let equal: Vec<_> = peer.votes().into_iter().filter(|(_, vote)| *vote == own).collect();
+    let from = names(equal.iter().map(|(id, _)| *id));
+    let values = vec![name, peer.round().to_string(), name_of(own.leader), from];
+    (!equal.is_empty() && own.leader != Vote::NOBODY).then_some((Remark::Votes, values))
+}
+
+fn why(learner: ServerId, how: Synchronization) -> (Remark, Vec<String>) {
+    let remark = match how.reason {
+        SyncReason::Equal => Remark::DiffOfNothing,
+        SyncReason::InMemory | SyncReason::OnDisk if how.transactions == 0 => Remark::DiffOfNothing,
+        SyncReason::InMemory => Remark::DiffFromMemory,
+        SyncReason::OnDisk => Remark::DiffFromDisk,
+        SyncReason::Uncommitted => Remark::Trunc,
+        SyncReason::OtherEpoch => Remark::SnapAcrossEpochs,
+        SyncReason::LogTooLarge => Remark::SnapIsSmaller,
+        SyncReason::NotInLog => Remark::SnapOfUnknown,
+    };
+    let mut values = vec![name_of(learner), how.last.to_string()];
+    if matches!(remark, Remark::DiffFromMemory | Remark::DiffFromDisk) {
+        values.push(counted(how.transactions, "transaction"));
+    }
+    (remark, values)
+}
+
+fn learners(leader: Option<(Node, PeerView<'_>)>) -> Sheet {
+    let row = |learner: LearnerView| {
+        let is_open = learner.zab_state != ZabState::Broadcast;
+        let phase = match learner.zab_state {
+            ZabState::Synchronization => "synchronisation",
+            ZabState::Election | ZabState::Discovery | ZabState::Broadcast => {
+                learner.zab_state.name()
+            }
+        };
+        // An observer acknowledges no proposal.
+        let has_ack = !learner.is_observer && !is_open;
+        vec![
+            plain(&name_of(learner.id)),
+            (if is_open { Tone::Undecided } else { Tone::Plain }, phase.to_owned()),
+            plain(&learner.sync.map_or("", SyncKind::name)),
+            if has_ack { plain(&learner.acknowledged) } else { plain(&"–") },
+        ]
+    };
+    let mut all = leader.map(|(_, peer)| peer.learners()).unwrap_or_default();
+    ordered::sort_by_key(&mut all, |learner| learner.id);
+    let remarks = match leader {
+        None => vec![(Remark::NoLeader, Vec::new())],
+        Some((node, _)) if all.is_empty() => vec![(Remark::NoLearner, vec![node.to_string()])],
+        Some(_) => Vec::new(),
+    };
+    Sheet { kind: SheetKind::Learners, rows: all.into_iter().map(row).collect(), remarks }
+}
+
+fn proposals(leader: Option<(Node, PeerView<'_>)>) -> Sheet {
+    let kind = SheetKind::Proposals;
+    let Some((node, peer)) = leader else {
+        return Sheet { kind, rows: Vec::new(), remarks: vec![(Remark::NoLeader, Vec::new())] };
+    };
+    let row = |(zxid, acks): &(Zxid, Vec<ServerId>)| {
+        let txn = peer.transaction(*zxid).map(|logged| &logged.txn);
+        let does = txn.map(|txn| {
+            let path = txn.path().unwrap_or_default();
+            format!("{} {}", txn.name(), excerpt(path.as_bytes()))
+        });
+        let by = if acks.is_empty() { "–".to_owned() } else { names(acks.iter().copied()) };
+        vec![plain(zxid), plain(&does.unwrap_or_default()), (Tone::Undecided, by)]
+    };
+    let all = peer.outstanding();
+    let remark = match all.len() {
+        0 => (Remark::NoProposal, vec![node.to_string()]),
+        count => (Remark::Outstanding, vec![node.to_string(), count.to_string()]),
+    };
+    Sheet { kind, rows: all.iter().take(PROPOSALS_SHOWN).map(row).collect(), remarks: vec![remark] }
+}
+
+fn configuration((node, peer): (Node, PeerView<'_>)) -> Sheet {
+    let (members, next) = (peer.members(), peer.next_members());
+    let role = |members: &Members, id: ServerId| match members.servers.get(&id) {
+        Some(member) if member.is_observer => "observer",
+        Some(_) => "participant",
+        None => "–",
+    };
+    let joining = next.into_iter().flat_map(|next| next.servers.keys());
+    let ids = members.servers.keys().chain(joining.filter(|id| !members.servers.contains_key(id)));
+    let row = |id: &ServerId| {
+        let (now, then) = (role(members, *id), role(next.unwrap_or(members), *id));
+        let role =
+            if now == then { plain(&now) } else { (Tone::Undecided, format!("{now} → {then}")) };
+        vec![plain(&format!("server.{id}")), role]
+    };
+    let (version, voters) = (format!("{:x}", members.version.0), members.voters().count());
+    let quorum = vec![node.to_string(), version, (voters / 2 + 1).to_string(), voters.to_string()];
+    let mut remarks = vec![(Remark::Quorum, quorum)];
+    let changed = next.filter(|next| next.servers != members.servers);
+    remarks
+        .extend(changed.map(|next| (Remark::Reconfigures, vec![format!("{:x}", next.version.0)])));
+    Sheet { kind: SheetKind::Configuration, rows: ids.map(row).collect(), remarks }
+}

@@ -1,0 +1,79 @@
+//! What the stage shows of an ensemble: the state of each member, and what a packet has written on it while it flies.
+
+use ::zookeeper::server::quorum::{Body, Packet, PeerState, Segment, Vote, ZabState};
+
+use super::ensemble::peer;
+use crate::engine::zookeeper::quorum::name_of;
+use crate::machine::{Machine, Role, Timer};
+use crate::scenario::MILLISECOND_NS;
+use crate::view::{NodeView, ZabPhase};
+use crate::world::World;
+
+/// Steps of the ring that shows how long a leader has been silent. Its deadline does not fall on a tick.
+const RING_STEPS: u32 = 50;
+
+/// Shows a member by its own state. To the world a server leads only once it serves.
+pub(in crate::engine::zookeeper) fn member(world: &World, machine: &Machine, node: &mut NodeView) {
+    let Some(peer) = peer(machine) else { return };
+    node.role = match peer.state() {
+        PeerState::Looking => Role::Candidate,
+        PeerState::Leading => Role::Leader,
+        PeerState::Following | PeerState::Observing => Role::Follower,
+    };
+    node.is_learner = peer.state() == PeerState::Observing;
+    node.phase = Some(match peer.zab_state() {
+        ZabState::Election => ZabPhase::Election,
+        ZabState::Discovery => ZabPhase::Discovery,
+        ZabState::Synchronization => ZabPhase::Synchronization,
+        ZabState::Broadcast => ZabPhase::Broadcast,
+    });
+    let Some(gives_up_ms) = peer.gives_up_ms() else { return };
+    let settings = world.spec().engine.zookeeper();
+    let is_serving = peer.zab_state() == ZabState::Broadcast;
+    let ticks = if is_serving { settings.sync_limit } else { settings.init_limit };
+    let deadline_ns = u64::try_from(gives_up_ms).unwrap_or(0).saturating_mul(MILLISECOND_NS);
+    let left_ns = deadline_ns.saturating_sub(machine.clock_ns(world.now_ns()));
+    let left = left_ns.div_ceil(world.spec().tick_ns * u64::from(ticks) / u64::from(RING_STEPS));
+    let elapsed = RING_STEPS.saturating_sub(u32::try_from(left).unwrap_or(RING_STEPS));
+    node.election = Timer { elapsed, timeout: RING_STEPS };
+}
+
+/// Returns its letter, and its name with as much of its contents as can be read in passing. What comes all the time has no
+/// caption, and what only begins or ends a connection has neither.
+pub(in crate::engine::zookeeper) fn sign(segment: &Segment) -> Option<(char, String)> {
+    let packet = match &segment.body {
+        Body::Notification(one) if one.vote.leader == Vote::NOBODY => return None,
+        Body::Notification(one) => {
+            let digit = u32::try_from(one.vote.leader).ok().and_then(|id| char::from_digit(id, 10));
+            return Some((digit.unwrap_or('V'), format!("vote {}", name_of(one.vote.leader))));
+        }
+        Body::Packet(packet) => packet,
+        Body::Connect | Body::Accept | Body::Refuse | Body::Close | Body::Reset | Body::Hello => {
+            return None;
+        }
+    };
+    let name = packet.name();
+    let caption = match packet {
+        Packet::Ping(_) | Packet::Pong { .. } => String::new(),
+        Packet::LearnerInfo { accepted_epoch: epoch, .. } | Packet::LeaderInfo { epoch } => {
+            format!("{name} {epoch}")
+        }
+        Packet::Request(request) => format!("{name} {}", request.name()),
+        Packet::AckEpoch { .. }
+        | Packet::NewLeader { .. }
+        | Packet::UpToDate
+        | Packet::Revalidate { .. }
+        | Packet::Revalidated { .. }
+        | Packet::Sync => name.to_owned(),
+        Packet::Diff(_)
+        | Packet::Trunc(_)
+        | Packet::Snap { .. }
+        | Packet::Proposal(_)
+        | Packet::Ack(_)
+        | Packet::Commit(_)
+        | Packet::Inform(_)
+        | Packet::CommitAndActivate { .. }
+        | Packet::InformAndActivate { .. } => format!("{name} {}", packet.zxid()),
+    };
+    Some((name.chars().next()?, caption))
+}

@@ -1,0 +1,70 @@
+//! The ends of all logs of an ensemble, side by side, as they are on the disks.
+
+use ::zookeeper::Zxid;
+use ordered::Set;
+
+use super::ensemble::{Cell, plain};
+use super::{Cache, Log, number};
+use crate::engine::Tone;
+use crate::engine::zookeeper::checks::Fate;
+use crate::machine::Machine;
+use crate::view::{Remark, Sheet, SheetKind};
+use crate::world::World;
+
+/// Transactions that are shown, unless more logs than these end at different ones.
+const COLUMNS: usize = 8;
+
+/// Shows the last transaction of every log, and the newest of all.
+pub(super) fn sheet(cache: &mut Cache, world: &World) -> Sheet {
+    for machine in world.machines() {
+        cache.logs.get_or_default(machine.node()).follow(&machine.disk);
+    }
+    let log_of = |machine: &Machine| &cache.logs[&machine.node()];
+    let columns = columns(&world.machines().iter().map(log_of).collect::<Vec<_>>());
+    let kind = SheetKind::Logs;
+    if columns.is_empty() {
+        return Sheet {
+            kind,
+            rows: Vec::new(),
+            remarks: vec![(Remark::NoTransaction, Vec::new())],
+        };
+    }
+    let fates: Vec<_> = columns.iter().map(|zxid| world.checks().zookeeper().fate(*zxid)).collect();
+    let row = |machine: &Machine| {
+        let cells = columns.iter().zip(&fates);
+        let cells = cells.map(|(zxid, fate)| cell(machine, log_of(machine), *zxid, *fate));
+        [plain(&machine.node())].into_iter().chain(cells).collect()
+    };
+    let epochs = columns.iter().map(|zxid| plain(&zxid.epoch()));
+    let head = [plain(&"epoch")].into_iter().chain(epochs).collect();
+    let rows = [head].into_iter().chain(world.machines().iter().map(row)).collect();
+    Sheet { kind, rows, remarks: vec![(Remark::Logs, Vec::new())] }
+}
+
+fn columns(logs: &[&Log]) -> Vec<Zxid> {
+    let newest = |count: usize| -> Set<Zxid> {
+        let places = logs.iter().flat_map(|log| log.transactions.iter().rev().take(count));
+        places.filter_map(|place| place.zxid).collect()
+    };
+    let mut shown = newest(1);
+    for zxid in newest(COLUMNS).iter().rev() {
+        if shown.len() < COLUMNS {
+            shown.insert(*zxid);
+        }
+    }
+    shown.iter().copied().collect()
+}
+
+fn cell(machine: &Machine, log: &Log, zxid: Zxid, fate: Option<Fate>) -> Cell {
+    let is_logged = log.transactions.binary_search_by_key(&Some(zxid), |place| place.zxid).is_ok();
+    let counter = format!("{:x}", zxid.0 & 0xffff_ffff);
+    let is_in_tree = number(zxid) <= machine.last_status().commit;
+    match fate {
+        Some(Fate::Committed) if is_logged => (Tone::Agreed, counter),
+        Some(Fate::Committed) if is_in_tree => (Tone::Agreed, "·".to_owned()),
+        _ if !is_logged => Cell::default(),
+        Some(Fate::Open) => (Tone::Undecided, counter),
+        Some(Fate::Discarded(_)) => (Tone::Broken, counter),
+        Some(Fate::Committed) | None => (Tone::Plain, counter),
+    }
+}

@@ -1,0 +1,144 @@
+//! What panels are shown of an ensemble is what its servers have.
+
+use crate::support::{run_for, typed, world};
+use sim::console::enter;
+use sim::scenario::SECOND_NS;
+use sim::view::{
+    Ending, EntryState, Inside, Query, Remark, Role, SessionClient, Sheet, SheetKind, Tone,
+    TrailKind, Viewer, ZabPhase, ZookeeperView, cluster_view,
+};
+use sim::{Node, World};
+
+/// An ensemble that has elected its last voter, and has a node.
+fn ensemble(settings: &str) -> World {
+    let mut world = world(&format!(
+        "cluster zookeeper {settings} seed=42 tickTime=500ms\n3s as worker on n1 create -e /worker ready\n"
+    ));
+    world.run_until(5 * SECOND_NS);
+    world
+}
+
+fn inside(world: &World, node: u32) -> ZookeeperView {
+    let query = Query { node: Some(Node(node)), has_logs: true, ..Query::default() };
+    let Inside::Zookeeper(inside) = Viewer::new().view(world, &query).server.unwrap().inside else {
+        panic!("it is a server of ZooKeeper");
+    };
+    inside
+}
+
+fn sheet(world: &World, node: u32, kind: SheetKind) -> Sheet {
+    inside(world, node).ensemble.into_iter().find(|sheet| sheet.kind == kind).unwrap()
+}
+
+/// The sentences of a table, each with its values in one text.
+fn remarks(sheet: &Sheet) -> Vec<(Remark, String)> {
+    sheet.remarks.iter().map(|(remark, values)| (*remark, values.join(" "))).collect()
+}
+
+fn act(world: &mut World, line: &str) {
+    enter(world, line).unwrap();
+    world.step();
+}
+
+fn step_until(world: &mut World, is_so: impl Fn(&World) -> bool) {
+    world.run_while(world.now_ns() + 30 * SECOND_NS, |world| !is_so(world));
+    assert!(is_so(world), "it has not come about in 30 s");
+}
+
+#[test]
+fn the_server_that_is_foretold_wins_and_passes_the_phases_in_their_order() {
+    let mut world = ensemble("nodes=3");
+    assert_eq!(world.leader(), Some(Node(3)));
+    assert!(
+        remarks(&sheet(&world, 1, SheetKind::Votes)).contains(&(Remark::Successor, "n3 n2".into()))
+    );
+    for line in ["crash n2", "on n1 create /a b", "crash n3", "restart n2"] {
+        typed(&mut world, line);
+    }
+    step_until(&mut world, |world| cluster_view(world).nodes[1].phase.is_some());
+    let votes = sheet(&world, 1, SheetKind::Votes);
+    assert_eq!(remarks(&votes), [(Remark::LaterZxid, "n1 n2".into())]);
+    let tones = |row: usize| votes.rows[row].iter().map(|(tone, _)| *tone).collect::<Vec<_>>();
+    assert_eq!(tones(0), [Tone::Agreed; 4]);
+    assert_eq!(tones(1), [Tone::Plain, Tone::Plain, Tone::Broken, Tone::Plain]);
+
+    let mut passed = Vec::new();
+    while world.leader() != Some(Node(1)) && world.now_ns() < 60 * SECOND_NS {
+        world.step();
+        let n1 = &cluster_view(&world).nodes[0];
+        passed.push((n1.role, n1.phase.unwrap()));
+    }
+    passed.dedup();
+    let led = [ZabPhase::Discovery, ZabPhase::Synchronization, ZabPhase::Broadcast];
+    let before = [(Role::Follower, ZabPhase::Broadcast), (Role::Candidate, ZabPhase::Election)];
+    assert_eq!(passed, [&before[..], &led.map(|phase| (Role::Leader, phase))].concat());
+    assert_eq!(remarks(&sheet(&world, 2, SheetKind::Phases))[0].0, Remark::DiffFromMemory);
+}
+
+#[test]
+fn no_winner_is_foretold_without_a_quorum_and_none_that_is_cut_off() {
+    let mut world = ensemble("nodes=3");
+    act(&mut world, "isolate n3");
+    let expected = [(Remark::HigherId, "n2 n1".into()), (Remark::CutOff, "n3".into())];
+    assert_eq!(remarks(&sheet(&world, 3, SheetKind::Votes)), expected);
+    act(&mut world, "crash n1");
+    assert_eq!(remarks(&sheet(&world, 1, SheetKind::Votes)), [(Remark::NoQuorum, "1 3".into())]);
+}
+
+#[test]
+fn a_write_that_only_the_old_leader_has_is_not_committed_and_is_cut_off() {
+    let mut world = ensemble("nodes=3");
+    typed(&mut world, "on n3 create /a b");
+    act(&mut world, "isolate n3");
+    act(&mut world, "on n3 set /a lost");
+    run_for(&mut world, 1);
+    let last = |world: &World| inside(world, 3).transactions.shown.unwrap().1;
+    let end = |world: &World| sheet(world, 3, SheetKind::Logs).rows[3].last().unwrap().0;
+    assert_eq!((last(&world).state, end(&world)), (EntryState::Uncommitted, Tone::Undecided));
+    let waiting = sheet(&world, 3, SheetKind::Proposals).rows;
+    assert_eq!((&*waiting[0][1].1, &*waiting[0][2].1), ("setData /a", "n3"));
+
+    step_until(&mut world, |world| world.leader() == Some(Node(2)));
+    assert_eq!((last(&world).state, end(&world)), (EntryState::Uncommitted, Tone::Broken));
+    run_for(&mut world, 2);
+    let trail = world.trails().last().unwrap();
+    assert_eq!((trail.ending(), trail.overwritten_in), (Some(Ending::Overwritten), Some(2)));
+    assert!(trail.steps.iter().all(|step| step.kind != TrailKind::Applied), "{trail:?}");
+}
+
+#[test]
+fn a_write_goes_from_an_observer_to_the_leader_and_only_the_disks_of_voters_count() {
+    let mut world = ensemble("nodes=4 observers=1");
+    typed(&mut world, "on n4 create /a b");
+    run_for(&mut world, 1);
+    let trail = world.trails().last().unwrap();
+    let at = |kind| {
+        let steps = trail.steps.iter().filter(move |step| step.kind == kind);
+        steps.map(|step| (step.node.unwrap().0, step.peer.map(|peer| peer.0))).collect::<Vec<_>>()
+    };
+    assert_eq!((trail.servers, at(TrailKind::Forwarded)), (3, vec![(4, Some(3))]));
+    assert_eq!((at(TrailKind::Appended).len(), at(TrailKind::Synced).len()), (4, 3));
+    assert_eq!((at(TrailKind::Committed)[0], at(TrailKind::Replied)[0]), ((3, None), (4, None)));
+    assert_eq!(at(TrailKind::Applied).len(), 4);
+}
+
+#[test]
+fn every_server_shows_where_a_session_is_and_its_time_by_the_leaders_clock() {
+    let mut world = ensemble("nodes=3");
+    let sessions = inside(&world, 2).sessions;
+    let worker = &sessions.shown[0];
+    assert_eq!(worker.client, Some(SessionClient::Named("worker".to_owned())));
+    assert_eq!((sessions.clock, worker.server), (Some(Node(3)), Some(Node(1))));
+    assert!((1..worker.timeout_ms).contains(&worker.left_ms), "{worker:?}");
+    assert!([1, 3].iter().all(|node| inside(&world, *node).sessions == sessions));
+
+    act(&mut world, "crash n1");
+    run_for(&mut world, 8);
+    let moved = &inside(&world, 1).sessions.shown[0];
+    assert_eq!((moved.id, moved.is_connected, moved.server), (worker.id, true, Some(Node(2))));
+    act(&mut world, "crash n3");
+    run_for(&mut world, 20);
+    let sessions = inside(&world, 2).sessions;
+    assert_eq!((sessions.clock, sessions.shown[0].is_connected), (None, false));
+    assert_eq!(sessions.shown[0].left_ms, worker.timeout_ms, "no clock runs");
+}

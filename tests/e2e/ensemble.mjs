@@ -1,0 +1,109 @@
+// An ensemble of ZooKeeper: from the choice in the top bar to a new leader, in its own words.
+
+import { check, moment, same, until } from "./harness.mjs";
+import { accessible, fits, onEveryScreen, picture, show } from "./looks.mjs";
+import { visit } from "./session.mjs";
+
+/** Begins a session with an ensemble, as people do, and waits for its first clients. */
+async function choose(visitor, servers) {
+  await visitor.leader();
+  const cluster = visitor.page.getByLabel("Cluster: choose another one");
+  await cluster.selectOption({ label: `ZooKeeper, ${servers} servers` });
+  await until("the ensemble on the stage", async () => (await cluster.inputValue()) === `ensemble-${servers}`);
+  await visitor.hurry();
+  await visitor.page.locator(".watches", { hasText: "NodeCreated" }).waitFor({ state: "attached" });
+}
+
+/** Fails if the screen has a word of raft. */
+async function speaksZab(page, state) {
+  const text = await page.locator("body").evaluate((body) => {
+    const labels = [...body.querySelectorAll("[aria-label], [title]")];
+    return [body.innerText, ...labels.map((one) => `${one.ariaLabel} ${one.title}`)].join(" ");
+  });
+  same(text.match(/.{0,30}\b(raft|terms?|candidate|entry|entries|standalone)\b.{0,30}/gi), null, `words of raft (${state})`);
+}
+
+async function journey(visitor) {
+  const { page } = visitor;
+  await choose(visitor, 3);
+  const leader = await visitor.leader();
+  const follower = leader === "n1" ? "n2" : "n1";
+  await page.locator(`#server-${leader}`, { hasText: "LEADING · epoch 1" }).waitFor();
+  await page.locator(".guest", { hasText: "owns /worker" }).waitFor();
+
+  await visitor.output(`on ${follower} create /greeting hello`);
+  await page.locator(".steps li", { hasText: `REQUEST to ${leader}` }).waitFor();
+  const { stages } = await visitor.call("trail");
+  const way = ["request", "forwarded", "entry", "record", "synced", "committed", "revision", "reply"];
+  same(stages.filter(({ passed }) => passed).map(({ stage }) => stage), way, "the way of the write");
+  same([1, 2, 5, 6].map((at) => stages[at].node), [follower, leader, leader, follower], "where it passes");
+
+  await visitor.output("crash leader");
+  const verdict = page.locator(".votes p", { hasText: "has the best vote" });
+  await until("two voters", async () => (await page.locator(".votes td:first-child").count()) === 2);
+  const foretold = (await verdict.innerText()).split(" ")[0];
+  await speaksZab(page, "without a leader");
+  await page.locator(`#server-${foretold}`, { hasText: "LEADING · epoch 2" }).waitFor();
+
+  await visitor.output("create /later yes");
+  await visitor.output(`restart ${leader}`);
+  await page.locator(`#server-${leader}`).click();
+  await page.locator(".phases p", { hasText: `${leader} came with` }).getByText("a DIFF of").waitFor();
+  await show(page, "Recovery");
+  await page.locator(".boot-steps", { hasText: 'create "/greeting"' }).waitFor();
+  await speaksZab(page, "recovery");
+  await show(page, "Sessions");
+  await page.getByText(`The leader ${foretold} counts the time`).waitFor();
+  await page.locator(".sessions li", { hasText: "/worker" }).getByText(/^at n\d$/).first().waitFor();
+}
+
+async function screens(visitor, screen) {
+  const { page } = visitor;
+  await choose(visitor, 5);
+  await visitor.output("create /greeting hello");
+  await visitor.call("pause");
+  for (const panel of ["Transactions", "Sessions", "Ensemble"]) {
+    await show(page, panel);
+    await moment(300);
+    await picture(visitor, screen, `ensemble-1-${panel.toLowerCase()}`);
+    await accessible(visitor, panel);
+    await speaksZab(page, panel);
+  }
+  await visitor.output("crash leader");
+  await until("a vote for another server", async () => {
+    await visitor.call("step", 8);
+    return (await page.locator(".votes-for").getAttribute("d")) !== "";
+  });
+  await picture(visitor, screen, "ensemble-2-election");
+  await accessible(visitor, "election");
+  await speaksZab(page, "election");
+  await page.setViewportSize({ width: 720, height: 450 });
+  await fits(page, `an ensemble on ${screen} at 200 %`);
+}
+
+export const ensemble = [
+  {
+    claim: "an ensemble forwards a write, elects the server that was foretold, and synchronises the old leader",
+    test: (place) => visit(place, journey),
+  },
+  {
+    claim: "an ensemble with an observer is set up in the form for a new cluster",
+    test: (place) =>
+      visit(place, async (visitor) => {
+        const { page } = visitor;
+        await visitor.leader();
+        await page.getByRole("button", { name: "Scenarios", exact: true }).click();
+        await page.locator(".menu-card").getByText("New cluster", { exact: true }).click();
+        await page.getByLabel("System", { exact: true }).selectOption("ZooKeeper");
+        await page.locator("#nodes").selectOption("4");
+        await page.getByLabel("Observers").selectOption("1");
+        const line = await page.locator(".menu-card pre").innerText();
+        check(line.startsWith("cluster zookeeper nodes=4 observers=1 "), line);
+        await page.getByRole("button", { name: "Start", exact: true }).click();
+        await until("four servers", async () => (await visitor.state()).nodes.length === 4);
+        await visitor.hurry();
+        await page.locator("#server-n4", { hasText: "OBSERVING" }).waitFor();
+      }),
+  },
+  ...onEveryScreen("an ensemble's panels fit the screen and break no accessibility rule", screens),
+];
