@@ -125,7 +125,7 @@ impl Reader<'_> {
                 format!("connected {timeout}")
             }
             ["connection", "closed", ..] | [_, "NO", "ANSWER", ..] => return,
-            [head, first, second, ..] => format!("{head} {first} {second}"),
+            [first, second, third, ..] => format!("{first} {second} {third}"),
             _ => panic!("unknown: {heard:?}"),
         };
         self.story.heard.entry(client.to_owned()).or_default().push(text);
