@@ -139,7 +139,7 @@ impl Peer {
             }
             Chore::Remove { .. } | Chore::Drain => {}
             Chore::Adopt(epoch) => {
-                io.effects.trace.push(ServerEvent::Quorum(self.epochs.set(epoch)))
+                io.effects.trace.push(ServerEvent::Quorum(self.epochs.set(epoch)));
             }
             Chore::Snapshot { is_synced } => {
                 self.running.take_snapshot(is_synced, io.disk, io.effects)?;

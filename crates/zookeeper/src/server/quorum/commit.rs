@@ -54,7 +54,7 @@ impl Peer {
         let Some((caller, submitted)) = self.running.take_submitted() else { return false };
         let leads = matches!(self.role, Role::Leading(_));
         match submitted {
-            Submitted::Change(change) => self.submit(caller, change, io),
+            Submitted::Change(change) => self.submit(&caller, change, io),
             Submitted::Revalidate { timeout_ms } if leads => {
                 let is_valid = self.revalidate(caller.session, timeout_ms, self.id, io);
                 self.running.revalidated(caller.session, is_valid, io.effects);
@@ -90,15 +90,15 @@ impl Peer {
         true
     }
 
-    fn submit(&mut self, caller: Caller, change: Change, io: &mut Io<'_>) {
-        if let Caller { connection: Some(connection), session, xid, .. } = caller {
+    fn submit(&mut self, caller: &Caller, change: Change, io: &mut Io<'_>) {
+        if let Caller { connection: Some(connection), session, xid, .. } = *caller {
             self.report(QuorumEvent::Submitted { connection, session, xid }, io);
             self.waiting.push(caller.clone(), Wait::Commit);
         }
         if matches!(self.role, Role::Leading(_)) {
-            self.propose(self.id, &caller, change, io);
+            self.propose(self.id, caller, change, io);
         } else {
-            self.forward(&caller, Some(change), io);
+            self.forward(caller, Some(change), io);
         }
     }
 

@@ -238,7 +238,7 @@ impl Peer {
             Packet::Proposal(proposal) => self.take_proposal(proposal)?,
             Packet::Commit(zxid) => self.take_commit(zxid, None, io)?,
             Packet::CommitAndActivate { zxid, leader } => {
-                self.take_commit(zxid, Some(leader), io)?
+                self.take_commit(zxid, Some(leader), io)?;
             }
             Packet::Inform(proposal) => {
                 self.take_proposal(proposal.clone())?;

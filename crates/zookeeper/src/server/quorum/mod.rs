@@ -243,8 +243,8 @@ impl Peer {
 
     /// When something is due by the clock. While it waits for the disk, only the database's own timers are.
     pub(super) fn due_ns(&self) -> u64 {
-        let own_ms = if self.chores.is_empty() { self.due_ms() } else { i64::MAX };
-        let own_ns = u64::try_from(own_ms).unwrap_or(0).saturating_mul(NANOS_PER_MILLI);
+        let timer_ms = if self.chores.is_empty() { self.due_ms() } else { i64::MAX };
+        let own_ns = u64::try_from(timer_ms).unwrap_or(0).saturating_mul(NANOS_PER_MILLI);
         own_ns.min(self.running.due_ns()).max(self.running.now_ns)
     }
 
