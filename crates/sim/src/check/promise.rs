@@ -154,7 +154,8 @@ mod tests {
 
     #[test]
     fn every_promise_is_looked_at_by_an_engine_s_checks() {
-        let looked: Vec<Promise> = ENGINES.iter().flat_map(|engine| (engine.promises)()).flatten().collect();
+        let looked: Vec<Promise> =
+            ENGINES.iter().flat_map(|engine| (engine.promises)()).flatten().collect();
         let missed: Vec<&Promise> = PROMISES.iter().filter(|one| !looked.contains(one)).collect();
         assert_eq!(missed, [] as [&Promise; 0]);
     }

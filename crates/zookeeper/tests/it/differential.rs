@@ -27,9 +27,7 @@ const CLIENTS: usize = 3;
 const USERS: [&str; 2] = ["me:secret", "you:hidden"];
 
 fn sequences() -> Numbers<u64> {
-    let Ok(text) = std::env::var("SEQUENCES") else { return 1..51 };
-    let (from, to) = text.split_once("..").expect("SEQUENCES=FROM..TO");
-    from.parse().unwrap()..to.parse().unwrap()
+    reference::range("SEQUENCES", 1..51)
 }
 
 /// Draws requests.

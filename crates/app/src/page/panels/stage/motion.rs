@@ -380,13 +380,13 @@ mod tests {
         let losses = vec![loss(1), loss(0)];
         let later = ClusterView { losses, ..cluster(5 * MS, vec![]) };
         motion.observe(&later, playing(), 40.0);
-        let seen = |motion: &Motion| -> Vec<(u64, &str)> {
+        let seen = |motion: &Motion| -> Vec<(u64, char)> {
             motion.flying().map(|(one, _)| (one.id.min(9), motion.look(one).letter)).collect()
         };
         for frame in 0..30 {
             motion.advance(40.0 + f64::from(frame) * 16.0);
         }
-        assert_eq!(seen(&motion), [(1, "✕"), (9, "✕")], "the second one arrived");
+        assert_eq!(seen(&motion), [(1, '✕'), (9, '✕')], "the second one arrived");
         for frame in 30..120 {
             motion.advance(40.0 + f64::from(frame) * 16.0);
         }

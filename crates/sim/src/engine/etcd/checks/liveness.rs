@@ -217,7 +217,8 @@ mod tests {
         }
         let serving = quorum.iter().copied().collect();
         let (mut liveness, mut found) = (Liveness { serving, ..Liveness::default() }, Found::new());
-        let alone = LeftAlone { quorum, is_clique: true, keeps_leader: true, patience_ns: PATIENCE_NS };
+        let alone =
+            LeftAlone { quorum, is_clique: true, keeps_leader: true, patience_ns: PATIENCE_NS };
         for second in 0..=12 {
             found.now_ns = second * SECOND_NS;
             if let Some(answer) = answer.filter(|_| second == 11) {

@@ -254,8 +254,7 @@ impl Request for Command {
     }
 
     fn session(&self) -> Option<engine::Watch> {
-        let needs_none =
-            matches!(self.ask, Ask::Connect(_) | Ask::Call(_)) || self.ask.is_word();
+        let needs_none = matches!(self.ask, Ask::Connect(_) | Ask::Call(_)) || self.ask.is_word();
         (!needs_none).then(|| self.own_session().into())
     }
 

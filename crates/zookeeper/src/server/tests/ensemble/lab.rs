@@ -191,7 +191,9 @@ impl Lab {
     pub(super) fn settle(&mut self) {
         loop {
             let (busy, mut has_synced) = (self.busy(), false);
-            busy.iter().for_each(|wire| self.deliver(*wire));
+            for wire in &busy {
+                self.deliver(*wire);
+            }
             for id in self.ids() {
                 has_synced |= self.sync(id);
             }

@@ -120,6 +120,18 @@ fn a_session_moves_and_its_old_connection_writes_no_more() {
 }
 
 #[test]
+fn a_session_ends_although_no_packet_could_list_its_nodes() {
+    let mut lab = Lab::new();
+    let client = lab.connect(1);
+    for letter in ["a", "b", "c", "d", "e"] {
+        lab.call(client, create(&format!("/{}", letter.repeat(500_000)), CreateMode::Ephemeral));
+    }
+    assert_eq!(lab.paths(2).len(), 5);
+    assert!(matches!(lab.call(client, Request::CloseSession), Some(Ok(_))));
+    assert_eq!((lab.serving(), lab.paths(2).len()), (vec![1, 2, 3], 0));
+}
+
+#[test]
 fn a_leader_that_is_removed_hands_over_without_an_election() {
     let mut lab = Lab::of(3, 4, |_| {}).started();
     let client = lab.connect(1);

@@ -36,7 +36,9 @@ impl Run {
         let id = self.pick(&self.lab.ids()).expect("a machine");
         let (wire, client) = (self.pick(&self.lab.busy()), self.pick(&self.clients.clone()));
         match (self.below(1000), wire, client) {
-            (0..=1, ..) => self.lab.power_cut(id, &mut |_| self.random.next_u32() % 2 == 0),
+            (0..=1, ..) => {
+                self.lab.power_cut(id, &mut |_| self.random.next_u32().is_multiple_of(2))
+            }
             (2, ..) => self.lab.kill(id),
             (3..=4, Some(wire), _) => self.lab.reset(wire),
             (5, ..) => self.lab.isolated = vec![id],
@@ -105,7 +107,8 @@ fn small(config: &mut ServerConfig) {
 fn run(seed: u64) -> usize {
     let (voters, machines) =
         [(3, 3), (5, 5), (3, 5), (2, 2)][usize::from(seed.to_le_bytes()[0] % 4)];
-    let lab = Lab::of(voters, machines, if seed % 3 == 0 { |_| {} } else { small }).started();
+    let lab =
+        Lab::of(voters, machines, if seed.is_multiple_of(3) { |_| {} } else { small }).started();
     let (random, reconfigures) = (ChaCha8Rng::seed_from_u64(seed), i64::from(machines) > voters);
     let mut run = Run { random, lab, clients: Vec::new(), digests: BTreeMap::new(), reconfigures };
     (0..8000).for_each(|number| run.step(number));
