@@ -100,7 +100,7 @@ export const ensemble = [
         const line = await page.locator(".menu-card pre").innerText();
         check(line.startsWith("cluster zookeeper nodes=4 observers=1 "), line);
         await page.getByRole("button", { name: "Start", exact: true }).click();
-        await until("four servers", async () => (await visitor.state()).nodes.length === 4);
+        await page.locator("#server-n4").waitFor();
         await visitor.hurry();
         await page.locator("#server-n4", { hasText: "OBSERVING" }).waitFor();
       }),
