@@ -305,8 +305,8 @@ impl fmt::Display for Expected {
             Expected::Linearizable => f.write_str("linearizable"),
             Expected::FailedWith { node, words } => write!(f, "failed {node} {}", quoted(words)),
             Expected::Watch(received) => write!(f, "watch {received}"),
-            Expected::Log { node, index, term } => write!(f, "log {node} {index} {term}"),
-            Expected::Committed { node, index } => write!(f, "committed {node} {index}"),
+            Expected::Log { node, index, term } => write!(f, "log {node} {} {term}", place(*index)),
+            Expected::Committed { node, index } => write!(f, "committed {node} {}", place(*index)),
             Expected::Campaigning(node) => write!(f, "campaigning {node}"),
             Expected::Apart(node) => write!(f, "apart {node}"),
             Expected::Together => f.write_str("together"),
@@ -317,6 +317,11 @@ impl fmt::Display for Expected {
             Expected::SameTree => f.write_str("same-tree"),
         }
     }
+}
+
+/// An index; in hexadecimal if it is a zxid with an epoch.
+fn place(index: u64) -> String {
+    if index >> 32 == 0 { index.to_string() } else { format!("{index:#x}") }
 }
 
 impl fmt::Display for Received {
