@@ -375,16 +375,23 @@ export const reading = [
     test: (place) =>
       visit(place, async ({ page, ...visitor }) => {
         const text = "\ufeff# Saved on Windows\r\ncluster etcd nodes=5 seed=3\r\n1s put a 1\r\n";
+        // Real files: a buffer reaches the browser as text, which takes a busy machine half a minute for the long one.
+        const folder = await mkdtemp(join(tmpdir(), "quorarium-scenarios-"));
         const open = async (name, buffer) => {
+          await writeFile(join(folder, name), buffer);
           await page.getByRole("button", { name: "Open", exact: true }).click();
-          await page.locator(".choice input").first().setInputFiles({ name, mimeType: "text/plain", buffer });
+          await page.locator(".choice input").first().setInputFiles(join(folder, name));
         };
-        await open("latin.scn", Buffer.from("# caf\u00e9\ncluster etcd nodes=5\n", "latin1"));
-        await page.getByText("not UTF-8").waitFor();
-        await open("endless.scn", Buffer.alloc(34_000_000, "#"));
-        await page.getByText("the file has 34000000 bytes").waitFor();
-        await open("mine.scn", Buffer.from(text, "utf16le"));
-        await page.locator(".cluster", { hasText: "5 servers" }).waitFor();
+        try {
+          await open("latin.scn", Buffer.from("# caf\u00e9\ncluster etcd nodes=5\n", "latin1"));
+          await page.getByText("not UTF-8").waitFor();
+          await open("endless.scn", Buffer.alloc(34_000_000, "#"));
+          await page.getByText("the file has 34000000 bytes").waitFor();
+          await open("mine.scn", Buffer.from(text, "utf16le"));
+          await page.locator(".cluster", { hasText: "5 servers" }).waitFor();
+        } finally {
+          await rm(folder, { recursive: true });
+        }
         await page.locator("#server-n5", { hasText: "not started" }).waitFor();
         await page.locator("#prompt").fill("cluster etcd nodes=2 seed=1");
         await page.locator("#prompt").press("Enter");

@@ -37,7 +37,7 @@ impl Run {
         let (wire, client) = (self.pick(&self.lab.busy()), self.pick(&self.clients.clone()));
         match (self.below(1000), wire, client) {
             (0..=1, ..) => {
-                self.lab.power_cut(id, &mut |_| self.random.next_u32().is_multiple_of(2))
+                self.lab.power_cut(id, &mut |_| self.random.next_u32().is_multiple_of(2));
             }
             (2, ..) => self.lab.kill(id),
             (3..=4, Some(wire), _) => self.lab.reset(wire),
