@@ -1,16 +1,17 @@
 //! Any order of segments, syncs, timers and crashes: one history, and what was answered is in it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 use super::super::lab::create;
-use super::lab::{Client, Lab, TICK_MS};
+use super::lab::{Client, Lab, TICK_MS, line};
 use super::reconfig;
 use crate::Zxid;
 use crate::request::{CreateMode, Reply};
-use crate::server::quorum::{QuorumEvent, ServerId};
+use crate::server::quorum::{Members, QuorumEvent, ServerId};
 use crate::server::{Cause, Message, ServerConfig};
 
 struct Run {
@@ -70,14 +71,28 @@ impl Run {
 
     /// Starts a server that is down, after what an operator does if it has refused to.
     fn restart(&mut self, id: ServerId) {
+        let list = self.list_with(id);
         let machine = self.lab.machine(id);
         let cause = machine.died_of.as_ref().map(|fatal| fatal.cause.clone());
         if let Some(ensemble) = &mut machine.config.ensemble {
             ensemble.rejoins = cause == Some(Cause::Removed);
+            if let Some(members) = list.filter(|_| ensemble.rejoins) {
+                ensemble.members = Arc::new(members);
+            }
         }
         if machine.server.is_none() && matches!(cause, None | Some(Cause::Removed)) {
             self.lab.boot(id);
         }
+    }
+
+    /// The newest configuration and this server. With an older list, removed servers could be a quorum of their own.
+    fn list_with(&self, id: ServerId) -> Option<Members> {
+        let activated = self.lab.events.iter().filter_map(|(_, event)| {
+            if let QuorumEvent::Activated(members) = event { Some(members) } else { None }
+        });
+        let newest = activated.max_by_key(|members| members.version)?;
+        let lines: Vec<String> = newest.voters().chain([id]).map(line).collect();
+        lines.join("\n").parse().ok()
     }
 
     /// Ends all faults. False if a server cannot start, as after some power cuts a real one cannot.
@@ -114,7 +129,10 @@ fn run(seed: u64) -> usize {
     (0..8000).for_each(|number| run.step(number));
     let all_run = run.heal();
     let lab = &run.lab;
-    assert!(!all_run || lab.serving() == lab.ids(), "seed {seed}: {:?} serve", lab.serving());
+    // A server that joins again has forgotten a proposed configuration, whose quorum may need it.
+    let is_undecided = |id| lab.view(id).peer().is_some_and(|peer| peer.next_members().is_some());
+    let can_serve = all_run && !lab.ids().into_iter().any(is_undecided);
+    assert!(!can_serve || lab.serving() == lab.ids(), "seed {seed}: {:?} serve", lab.serving());
     let mut leaders = BTreeMap::new();
     for (id, event) in &lab.events {
         if let QuorumEvent::Established { epoch, .. } = event {
