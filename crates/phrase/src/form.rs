@@ -35,6 +35,24 @@ pub(crate) fn english(pattern: &str) -> &str {
     pattern.split_once(CONTEXT_END).map_or(pattern, |(_, text)| text)
 }
 
+/// Measures the longest beginning of a form that fits and does not end within a sentence.
+pub(crate) fn whole_bytes(form: &str, bytes_max: usize) -> usize {
+    let (mut whole, mut depth, mut is_escaped) = (0, 0_usize, false);
+    for (at, letter) in form[..form.floor_char_boundary(bytes_max)].char_indices() {
+        match letter {
+            _ if is_escaped => is_escaped = false,
+            ESCAPE => is_escaped = true,
+            OPEN => depth += 1,
+            CLOSE => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        if depth == 0 && !is_escaped {
+            whole = at + letter.len_utf8();
+        }
+    }
+    whole
+}
+
 /// Writes a form in the language of a catalog.
 pub(crate) fn written(form: &str, catalog: Catalog) -> String {
     written_part(&mut form.chars(), catalog, 0).0

@@ -91,6 +91,25 @@ impl Phrase {
         }
     }
 
+    /// Counts what a binary format keeps of it: pattern and facts take more room than the English text.
+    pub fn stored_bytes(&self) -> usize {
+        if self.form.is_empty() {
+            self.english.len()
+        } else {
+            SERIALISED.len_utf8() + self.form.len()
+        }
+    }
+
+    /// Drops its end, so that at most so many bytes are [stored](Phrase::stored_bytes). A sentence stays whole or goes.
+    pub fn truncate(&mut self, bytes_max: usize) {
+        if self.form.is_empty() {
+            return self.english.truncate(self.english.floor_char_boundary(bytes_max));
+        }
+        let room = bytes_max.saturating_sub(SERIALISED.len_utf8());
+        self.form.truncate(form::whole_bytes(&self.form, room));
+        self.english = form::written(&self.form, Catalog::default());
+    }
+
     /// Returns it in English, whatever is spoken.
     pub fn english(&self) -> &str {
         &self.english

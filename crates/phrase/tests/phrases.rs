@@ -98,3 +98,19 @@ proptest! {
         prop_assert!(sent(&stored).len() <= form.len());
     }
 }
+
+#[test]
+fn what_is_cut_keeps_its_sentences_whole_and_fits() {
+    let mut whole = say!("{} leads", "n\u{1}é");
+    whole.push(&"é\u{3}");
+    whole.push(&say!("{} follows", "n2"));
+    let beginnings =
+        ["", "n\u{1}é leads", "n\u{1}é leadsé", "n\u{1}é leadsé\u{3}", whole.english()];
+    for bytes_max in 0..=whole.stored_bytes() {
+        let mut cut = whole.clone();
+        cut.truncate(bytes_max);
+        assert!(beginnings.contains(&cut.english()), "{cut:?}");
+        assert!(cut.stored_bytes() <= bytes_max, "{cut:?} in {bytes_max} bytes");
+        assert_eq!(postcard::to_allocvec(&cut).unwrap().len(), 1 + cut.stored_bytes());
+    }
+}
