@@ -27,6 +27,7 @@ use std::future::Future;
 use std::pin::Pin;
 
 use js_sys::{Array, BigInt, Error, Object, Promise, Reflect, Uint8Array};
+use phrase::{Phrase, Say, say};
 use sim::timeline::Mark;
 use sim::view::{Ending, Trail};
 use wasm_bindgen::prelude::*;
@@ -175,12 +176,12 @@ fn offer(api: &Object, name: &str, answer: Box<dyn Fn(JsValue) -> Coming>) -> Re
 
 /// All bytes of a file, or why not; a larger one is not read at all.
 #[expect(clippy::cast_precision_loss, reason = "limits are far below 2^53")]
-pub(crate) async fn content(file: &Blob, bytes_max: usize) -> Result<Vec<u8>, String> {
+pub(crate) async fn content(file: &Blob, bytes_max: usize) -> Result<Vec<u8>, Phrase> {
     if file.size() > bytes_max as f64 {
-        return Err(format!("the file has {} bytes, at most {bytes_max} are read", file.size()));
+        return Err(say!("the file has {} bytes, at most {bytes_max} are read", file.size()));
     }
     let buffer = JsFuture::from(file.array_buffer()).await;
-    let buffer = buffer.map_err(|error| format!("the file cannot be read: {error:?}"))?;
+    let buffer = buffer.map_err(|error| say!("the file cannot be read: {error:?}"))?;
     Ok(Uint8Array::new(&buffer).to_vec())
 }
 
@@ -205,11 +206,11 @@ fn console(result: Result<Answer, Refusal>) -> Result<JsValue, JsValue> {
     let answer = match result {
         Ok(Answer::Console(answer)) => answer,
         Ok(_) => return Err(unexpected()),
-        Err(refusal) => ConsoleAnswer { error: Some(refusal.to_string()), ..Default::default() },
+        Err(refusal) => ConsoleAnswer { error: Some(refusal.say()), ..Default::default() },
     };
-    let object = plain(&[("ok", answer.ok.into()), ("output", answer.output.into())])?;
+    let object = plain(&[("ok", answer.ok.into()), ("output", answer.output.english().into())])?;
     if let Some(error) = answer.error {
-        Reflect::set(&object, &"error".into(), &error.into())?;
+        Reflect::set(&object, &"error".into(), &error.english().into())?;
     }
     Ok(object.into())
 }
@@ -303,7 +304,7 @@ fn or_null(text: Option<&str>) -> JsValue {
 
 #[expect(clippy::needless_pass_by_value, reason = "it is the last stop of a refusal")]
 fn refused(refusal: Refusal) -> JsValue {
-    Error::new(&refusal.to_string()).into()
+    Error::new(refusal.say().english()).into()
 }
 
 fn unexpected() -> JsValue {

@@ -23,6 +23,7 @@ use gloo::render::{AnimationFrame, request_animation_frame};
 use js_sys::{ArrayBuffer, Reflect, Uint8Array};
 use line::Line;
 use ordered::Map;
+use phrase::{Phrase, say};
 pub use program::{Heard, Program};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -161,7 +162,7 @@ impl Bridge {
             self.inner.send(command);
         }
         Box::pin(async move {
-            let stopped = || Refusal::NotPossible { message: "the worker has stopped".to_string() };
+            let stopped = || Refusal::NotPossible { message: say!("the worker has stopped") };
             reply.await.unwrap_or_else(|_| Err(stopped()))
         })
     }
@@ -259,7 +260,7 @@ impl Inner {
         let lost: Vec<RequestId> = replies.iter().map(|(id, _)| *id).filter(is_lost).collect();
         drop(replies);
         for id in lost {
-            let message = "another session was opened meanwhile".to_string();
+            let message = say!("another session was opened meanwhile");
             self.reply(id, Err(Refusal::NotPossible { message }));
         }
     }
@@ -291,12 +292,14 @@ impl Inner {
                 let next = Next { line: Rc::new(line), is_awaited: leaves, asked };
                 *self.next.borrow_mut() = Some(next);
             }
-            Err(error) => self.stop(Event::Panicked { message: format!("{error:?}"), link: None }),
+            Err(error) => {
+                self.stop(Event::Panicked { message: format!("{error:?}").into(), link: None })
+            }
         }
     }
 
     /// A program cannot go on, or could not be loaded.
-    fn failed(&self, from: Speaker, message: String) {
+    fn failed(&self, from: Speaker, message: Phrase) {
         let asked = self.next.borrow().as_ref().and_then(|next| next.line.asked());
         match asked.filter(|_| !self.is_from_session(from) && !self.is_awaited()) {
             Some(id) => {
@@ -338,11 +341,12 @@ impl Inner {
 }
 
 /// What a worker's error says. A file that could not be loaded comes as an event without a message.
-pub fn why(event: &ErrorEvent) -> String {
+pub fn why(event: &ErrorEvent) -> Phrase {
     let message = Reflect::get(event, &"message".into()).ok().and_then(|text| text.as_string());
-    message.filter(|message| !message.is_empty()).unwrap_or_else(|| {
-        "A part of the page could not be loaded. Check the connection and reload.".to_owned()
-    })
+    message.filter(|message| !message.is_empty()).map_or_else(
+        || say!("A part of the page could not be loaded. Check the connection and reload."),
+        Phrase::from,
+    )
 }
 
 fn draw(picture: &ArrayBuffer) -> Option<Frame<View>> {

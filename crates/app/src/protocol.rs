@@ -15,6 +15,7 @@
 //! [`StorageStatus`] said before that the session lives in memory.
 
 use files::report::Piece;
+use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
 use sim::scenario::Node;
 use sim::timeline::{Difference, Mark};
@@ -512,7 +513,7 @@ pub enum Event {
     /// The worker met a bug of ours and stopped for good.
     Panicked {
         /// What the panic said.
-        message: String,
+        message: Phrase,
         /// Replays the run, when one could be prepared.
         link: Option<String>,
     },
@@ -552,7 +553,7 @@ pub enum Opening {
     /// The link in the address is broken; another [`Opening`] follows.
     LinkRefused {
         /// Says where and why.
-        message: String,
+        message: Phrase,
     },
     /// Nothing yet: IndexedDB would not open, [`StorageStatus`] says why, and the visitor chooses
     /// between [`Command::ContinueInMemory`], [`Command::TakeOver`] and [`Command::Begin`].
@@ -571,7 +572,7 @@ pub struct Recovery {
     /// Disk pages read.
     pub pages: u32,
     /// What was damaged, in words: store, key, and the server that will notice.
-    pub damaged: Vec<String>,
+    pub damaged: Vec<Phrase>,
     /// Whether the recorded actions were complete; without them there is no link.
     pub actions_complete: bool,
     /// An earlier release stored it in another form: its servers and their disks go on, but no
@@ -604,43 +605,43 @@ pub enum StorageStatus {
     /// in memory.
     Full {
         /// What the browser said.
-        message: String,
+        message: Phrase,
     },
     /// There is no IndexedDB here, or it would not open.
     Missing {
         /// What the browser said.
-        message: String,
+        message: Phrase,
     },
     /// IndexedDB took the session and does not any more: time stands still until the visitor plays on, or
     /// goes on in memory.
     Failing {
         /// What the browser said.
-        message: String,
+        message: Phrase,
     },
     /// The stored session cannot be opened; names the object store and the key.
     Damaged {
         /// In words.
-        message: String,
+        message: Phrase,
     },
     /// A later release stored the session: nothing of it was touched.
     Newer {
         /// In words.
-        message: String,
+        message: Phrase,
     },
 }
 
 /// In a few words, for refusals.
-impl std::fmt::Display for StorageStatus {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl Say for StorageStatus {
+    fn say(&self) -> Phrase {
         match self {
-            Self::Persistent { .. } => f.write_str("the session is in IndexedDB"),
-            Self::InMemory { .. } => f.write_str("the session is in memory alone"),
-            Self::HeldByOtherTab => f.write_str("another tab has the session"),
+            Self::Persistent { .. } => say!("the session is in IndexedDB"),
+            Self::InMemory { .. } => say!("the session is in memory alone"),
+            Self::HeldByOtherTab => say!("another tab has the session"),
             Self::Full { message }
             | Self::Missing { message }
             | Self::Failing { message }
             | Self::Damaged { message }
-            | Self::Newer { message } => f.write_str(message),
+            | Self::Newer { message } => message.clone(),
         }
     }
 }
@@ -712,9 +713,9 @@ pub struct ConsoleAnswer {
     /// Whether it was done.
     pub ok: bool,
     /// As etcdctl would print it; may have several lines.
-    pub output: String,
+    pub output: Phrase,
     /// Why not, when not `ok`.
-    pub error: Option<String>,
+    pub error: Option<Phrase>,
     /// The server that was asked.
     pub node: Option<Node>,
     /// Virtual time from the line to its answer, nanoseconds.
@@ -756,48 +757,48 @@ pub struct NodeState {
 }
 
 /// Why a command was not done. The session is as it was.
-#[derive(Debug, Clone, PartialEq, Eq, Error, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Error, Say, Serialize, Deserialize)]
 pub enum Refusal {
     /// A line that the scenario language does not know.
-    #[error("line {line}, column {column}: {message}")]
+    #[say("line {line}, column {column}: {message}")]
     Syntax {
         /// From 1.
         line: u32,
         /// From 1.
         column: u32,
         /// What was expected.
-        message: String,
+        message: Phrase,
     },
     /// A link that does not decode; names the place.
-    #[error("{message}")]
+    #[say("{message}")]
     Link {
         /// In words.
-        message: String,
+        message: Phrase,
     },
     /// Known, and not possible in this session or at this moment.
-    #[error("{message}")]
+    #[say("{message}")]
     NotPossible {
         /// In words.
-        message: String,
+        message: Phrase,
     },
     /// IndexedDB refused.
-    #[error("{message}")]
+    #[say("{message}")]
     Storage {
         /// In words.
-        message: String,
+        message: Phrase,
     },
 }
 
 impl Refusal {
     /// In words, below the only line that it can be about.
-    pub fn in_console(&self) -> String {
+    pub fn in_console(&self) -> Phrase {
         match self {
             Refusal::Syntax { line: 1, column: 1, message } => message.clone(),
-            Refusal::Syntax { line: 1, column, message } => format!("column {column}: {message}"),
+            Refusal::Syntax { line: 1, column, message } => say!("column {column}: {message}"),
             Refusal::Syntax { .. }
             | Refusal::Link { .. }
             | Refusal::NotPossible { .. }
-            | Refusal::Storage { .. } => self.to_string(),
+            | Refusal::Storage { .. } => self.say(),
         }
     }
 }

@@ -150,7 +150,13 @@ impl Answer {
         let Ended { operation, at_ns, .. } = &**ended;
         let console::Answer { ok, output, error, .. } = console::answer_of(ended);
         let (client, command) = (program_of(operation.client), operation.command.to_string());
-        Some(Answer { at_ns: *at_ns, client, command, ok, output: error.unwrap_or(output) })
+        Some(Answer {
+            at_ns: *at_ns,
+            client,
+            command,
+            ok,
+            output: error.unwrap_or(output).into_english(),
+        })
     }
 }
 
@@ -197,7 +203,7 @@ impl Expect {
             line: judgement.line,
             text: judgement.expectation.to_string(),
             ok: judgement.ok == Some(true),
-            detail: judgement.detail.clone(),
+            detail: judgement.detail.to_string(),
         }
     }
 }

@@ -54,7 +54,7 @@ pub(crate) fn read_scenario(path: &Path) -> Result<Scenario, Failure> {
         if bytes.len() > limit {
             return Err(io::Error::other(format!("a scenario has at most {TEXT_BYTES_MAX} bytes")));
         }
-        decode_text(&bytes).map_err(io::Error::other)
+        decode_text(&bytes).map_err(|why| io::Error::other(why.into_english()))
     };
     let text = read().map_err(|error| Failure::Read { path: path.to_owned(), error })?;
     Scenario::read(&text).map_err(|error| Failure::Scenario { path: path.to_owned(), error })

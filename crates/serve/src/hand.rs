@@ -149,12 +149,12 @@ pub(crate) fn unknown_client(
 
 /// The answer to a line that is done.
 pub(crate) fn done(output: String) -> Answer {
-    Answer { ok: true, output, ..Answer::default() }
+    Answer { ok: true, output: output.into(), ..Answer::default() }
 }
 
 /// The answer to a line that cannot be read.
 pub(crate) fn refused(error: &str) -> Answer {
-    Answer { error: Some(error.to_owned()), ..Answer::default() }
+    Answer { error: Some(error.into()), ..Answer::default() }
 }
 
 /// Answers a request to the hand.

@@ -7,6 +7,8 @@
 //! scenario's line without a server keeps its own rule (the first server that is up), since links rest
 //! on it.
 
+use phrase::{Phrase, say};
+
 use crate::client::{CONSOLE, Ended, Outcome};
 use crate::engine::Command;
 use crate::scenario::{
@@ -32,9 +34,9 @@ pub struct Answer {
     /// Whether it was done.
     pub ok: bool,
     /// What to print; may have several lines.
-    pub output: String,
+    pub output: Phrase,
     /// Why it was not done.
-    pub error: Option<String>,
+    pub error: Option<Phrase>,
     /// The server that was asked.
     pub node: Option<Node>,
     /// Virtual time from the line to its answer.
@@ -42,7 +44,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    fn of(output: impl Into<String>) -> Answer {
+    fn of(output: impl Into<Phrase>) -> Answer {
         Answer { ok: true, output: output.into(), ..Answer::default() }
     }
 }
@@ -78,7 +80,7 @@ pub fn answer(world: &World, performed: Performed) -> Option<Answer> {
         Fate::Waiting => return None,
         Fate::Ended(ended) => ended,
         Fate::Gone => {
-            let error = "Error: the servers were reloaded before they answered".to_owned();
+            let error = say!("Error: the servers were reloaded before they answered");
             return Some(Answer { error: Some(error), ..Answer::default() });
         }
     };
@@ -92,12 +94,13 @@ pub fn answer_of(ended: &Ended) -> Answer {
     match ended.answer.body.print(&operation.command, operation.node) {
         Ok(output) => Answer { ok: true, output, error: None, node, took_ns },
         Err(error) => {
-            let doubt = match ended.outcome {
-                Outcome::Unknown => "\nOutcome unknown: the write may or may not take effect.",
-                Outcome::Acknowledged | Outcome::Failed => "",
-            };
-            let error = Some(format!("{error}{doubt}"));
-            Answer { ok: false, output: String::new(), error, node, took_ns }
+            let error = Some(match ended.outcome {
+                Outcome::Unknown => {
+                    say!("{error}\nOutcome unknown: the write may or may not take effect.")
+                }
+                Outcome::Acknowledged | Outcome::Failed => error.into(),
+            });
+            Answer { ok: false, output: Phrase::new(), error, node, took_ns }
         }
     }
 }
@@ -107,16 +110,16 @@ fn said(action: &Action, world: &World) -> Answer {
     match action {
         Action::Fault(fault) if fault.targets().contains(&Target::Leader) => match world.leader() {
             Some(leader) => Answer::of(format!("{action} ({leader})")),
-            None => Answer::of(format!("{action}: no leader, nothing done")),
+            None => Answer::of(say!("{action}: no leader, nothing done")),
         },
         Action::Client(ClientAction { command, .. }) if command.watch().is_some() => {
-            Answer::of(format!("{command}: changes are shown as they come, until `unwatch`"))
+            Answer::of(say!("{command}: changes are shown as they come, until `unwatch`"))
         }
         Action::Expect(expectation) if expectation.within_ns == 0 => {
             match world.find(&expectation.what) {
-                Ok(()) => Answer::of(format!("{action}: it holds")),
+                Ok(()) => Answer::of(say!("{action}: it holds")),
                 Err(found) => {
-                    let error = Some(format!("{action}: it does not hold, {found}"));
+                    let error = Some(say!("{action}: it does not hold, {found}"));
                     Answer { error, ..Answer::default() }
                 }
             }
@@ -142,13 +145,13 @@ fn help(spec: &ClusterSpec, topic: &str) -> Answer {
         ("", _) => Answer::of(overview(spec)),
         (_, Some(verb)) => Answer::of(about(verb)),
         (_, None) => Answer {
-            error: Some(format!("there is no command `{topic}`; `help` lists them all")),
+            error: Some(say!("there is no command `{topic}`; `help` lists them all")),
             ..Answer::default()
         },
     }
 }
 
-fn overview(spec: &ClusterSpec) -> String {
+fn overview(spec: &ClusterSpec) -> Phrase {
     let groups = [
         Group::Client,
         Group::Load,
@@ -159,19 +162,21 @@ fn overview(spec: &ClusterSpec) -> String {
         Group::Checks,
     ];
     let is_alone = spec.nodes == 1;
-    let servers =
-        if is_alone { "Server n1".to_owned() } else { format!("Servers n1 to n{}", spec.nodes) };
-    let mut lines = vec![format!("{servers}. `help COMMAND` says more.")];
+    let mut all = if is_alone {
+        say!("Server n1. `help COMMAND` says more.")
+    } else {
+        say!("Servers n1 to n{}. `help COMMAND` says more.", spec.nodes)
+    };
     // One server has no network to cut.
     for group in groups.into_iter().filter(|group| !is_alone || *group != Group::Network) {
-        lines.push(format!("\n{}", group.title()));
+        all.push(&say!("\n\n{}", group.title()));
         for verb in verbs(spec.engine.engine()).filter(|verb| verb.group == group) {
-            lines.push(format!("  {:<15} {}", verb.name, verb.help));
+            all.push(&say!("\n  {:<15} {}", verb.name, verb.help));
         }
     }
-    lines.join("\n")
+    all
 }
 
-fn about(verb: &Verb) -> String {
-    format!("{}\n  {}\n  for example: {}", verb.usage, verb.help, verb.example)
+fn about(verb: &Verb) -> Phrase {
+    say!("{}\n  {}\n  for example: {}", verb.usage, verb.help, verb.example)
 }

@@ -15,6 +15,7 @@
 use std::cmp::Ordering;
 
 use ordered::Set;
+use phrase::{Say, Text, text};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -69,29 +70,29 @@ pub struct Head {
 }
 
 /// Why a stored head is of no use.
-#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[derive(Clone, Debug, PartialEq, Eq, Error, Say)]
 pub enum HeadError {
     /// It is larger than any head.
-    #[error("the head has {0} bytes, at most {BYTES_MAX} are read")]
+    #[say("the head has {0} bytes, at most {BYTES_MAX} are read")]
     TooLong(usize),
     /// It does not decode.
-    #[error("the head does not decode")]
+    #[say("the head does not decode")]
     Malformed,
     /// A later release wrote it.
-    #[error("a newer version of Quorarium stored it (format {0}, this version reads {FORMAT})")]
+    #[say("a newer version of Quorarium stored it (format {0}, this version reads {FORMAT})")]
     Newer(u32),
     /// Its servers run an engine that this program was built without.
-    #[error("the servers of the head are not part of this program")]
+    #[say("the servers of the head are not part of this program")]
     LeftOut,
     /// It does not fit itself, or the disks do not fit it.
-    #[error("the head tells of {told} servers, there are {found} {what}")]
+    #[say("the head tells of {told} servers, there are {found} {what}")]
     Nodes {
         /// In the cluster.
         told: u32,
         /// Counted.
         found: usize,
         /// What was counted.
-        what: &'static str,
+        what: Text,
     },
 }
 
@@ -167,11 +168,14 @@ impl Head {
                 Err(HeadError::Nodes { told, found, what })
             }
         };
-        fits(self.machines.len(), "machines")?;
+        fits(self.machines.len(), text!("counted in a head" => "machines"))?;
         if !self.machines.iter().all(MachineHead::is_sound) {
             return Err(HeadError::Malformed);
         }
-        fits(self.network.nodes().ok_or(HeadError::Malformed)?, "links")
+        fits(
+            self.network.nodes().ok_or(HeadError::Malformed)?,
+            text!("counted in a head" => "links"),
+        )
     }
 
     pub(crate) fn fits_disks(&self, disks: usize) -> Result<(), HeadError> {
@@ -180,6 +184,6 @@ impl Head {
         if disks == told as usize {
             return Ok(());
         }
-        Err(HeadError::Nodes { told, found: disks, what: "disks" })
+        Err(HeadError::Nodes { told, found: disks, what: text!("counted in a head" => "disks") })
     }
 }

@@ -1,5 +1,6 @@
 //! Expectations: polled after every event until they are true or their time is over.
 
+use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::{Expectation, Expected, print_time};
@@ -17,12 +18,12 @@ pub struct Judgement {
     /// Whether it was true in time; `None` while it may still become true.
     pub ok: Option<bool>,
     /// When it became true, or what was found instead.
-    pub detail: String,
+    pub detail: Phrase,
 }
 
 impl Judgement {
     pub(crate) fn new(line: u32, expectation: Expectation, now_ns: u64) -> Judgement {
-        Judgement { line, expectation, since_ns: now_ns, ok: None, detail: String::new() }
+        Judgement { line, expectation, since_ns: now_ns, ok: None, detail: Phrase::new() }
     }
 
     /// Whether what comes of it is a part of the run. What checks found and watches received is none:
@@ -45,13 +46,13 @@ impl Judgement {
     }
 
     /// Settles it as true, or, at its deadline, as false. Gives whether it was settled now.
-    pub(crate) fn look(&mut self, found: Result<(), String>, now_ns: u64, is_over: bool) -> bool {
+    pub(crate) fn look(&mut self, found: Result<(), Phrase>, now_ns: u64, is_over: bool) -> bool {
         match found {
             Ok(()) => {
                 self.ok = Some(true);
                 self.detail = match now_ns - self.since_ns {
-                    0 => "at once".to_owned(),
-                    waited_ns => format!("after {}", print_time(waited_ns)),
+                    0 => say!("expectation" => "at once"),
+                    waited_ns => say!("expectation" => "after {}", print_time(waited_ns)),
                 };
             }
             Err(found) if is_over => {

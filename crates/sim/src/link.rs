@@ -14,6 +14,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
+use phrase::Say;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -58,43 +59,43 @@ struct Version1 {
 }
 
 /// Why a link does not open.
-#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[derive(Clone, Debug, PartialEq, Eq, Error, Say)]
 pub enum LinkError {
     /// It is no link of ours.
-    #[error("a link begins with `{PREFIX}`")]
+    #[say("a link begins with `{PREFIX}`")]
     NotALink,
     /// It is one of a later version.
-    #[error("the link is of format `{0}`, this version reads `s1`")]
+    #[say("the link is of format `{0}`, this version reads `s1`")]
     UnknownFormat(String),
     /// It is too long.
-    #[error("the link has {bytes} characters, at most {ENCODED_BYTES_MAX} are read")]
+    #[say("the link has {bytes} characters, at most {ENCODED_BYTES_MAX} are read")]
     TooLong {
         /// Its length.
         bytes: usize,
     },
     /// It is not base64.
-    #[error("character {position} of the link is not base64url")]
+    #[say("character {position} of the link is not base64url")]
     NotBase64 {
         /// Counted from its first character, from 1.
         position: usize,
     },
     /// It was cut or changed on its way.
-    #[error("the link is incomplete or was changed (its checksum does not fit): copy it again")]
+    #[say("the link is incomplete or was changed (its checksum does not fit): copy it again")]
     Checksum,
     /// It holds more than it may.
-    #[error("the link inflates to more than {INFLATED_BYTES_MAX} bytes")]
+    #[say("the link inflates to more than {INFLATED_BYTES_MAX} bytes")]
     TooLarge,
     /// What it holds is not deflated.
-    #[error("the link's content cannot be inflated")]
+    #[say("the link's content cannot be inflated")]
     NotDeflated,
     /// What it holds is not of this format.
-    #[error("the link's content is not of format version 1")]
+    #[say("the link's content is not of format version 1")]
     Malformed,
     /// Its servers run an engine that this program was built without.
-    #[error("the link's servers are not part of this program")]
+    #[say("the link's servers are not part of this program")]
     LeftOut,
     /// The scenario that it holds is refused.
-    #[error("the link's scenario, {0}")]
+    #[say("the link's scenario, {0}")]
     Scenario(#[from] ParseError),
 }
 

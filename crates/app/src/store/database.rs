@@ -14,6 +14,7 @@ use std::future::Future;
 use std::rc::Rc;
 
 use js_sys::{Array, Function, Object, Reflect, Uint8Array};
+use phrase::say;
 use wasm_bindgen::prelude::*;
 use web_sys::{
     IdbDatabase, IdbFactory, IdbKeyRange, IdbObjectStore, IdbOpenDbRequest, IdbRequest,
@@ -202,7 +203,7 @@ pub(super) fn factory() -> Result<IdbFactory, StoreError> {
     let factory = Reflect::get(&js_sys::global(), &"indexedDB".into()).map_err(missing)?;
     factory
         .dyn_into()
-        .map_err(|_| StoreError::Missing { message: "this browser has no IndexedDB".to_string() })
+        .map_err(|_| StoreError::Missing { message: say!("this browser has no IndexedDB") })
 }
 
 fn create_stores(request: &IdbOpenDbRequest) {

@@ -1,41 +1,42 @@
 //! How the store fails, as far as a visitor can do something about it.
 
+use phrase::{Phrase, Say};
 use thiserror::Error;
 
 use super::record::Damage;
 
 /// See the module.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
 pub enum StoreError {
     /// No IndexedDB here, or it would not open.
-    #[error("IndexedDB would not open: {message}")]
+    #[say("IndexedDB would not open: {message}")]
     Missing {
         /// What the browser said.
-        message: String,
+        message: Phrase,
     },
     /// A later release changed the database.
-    #[error("a newer version of this page stored the session: {message}")]
+    #[say("a newer version of this page stored the session: {message}")]
     Newer {
         /// What the browser said.
-        message: String,
+        message: Phrase,
     },
     /// Another connection does not let go of the database.
-    #[error("IndexedDB is blocked by another tab")]
+    #[say("IndexedDB is blocked by another tab")]
     Blocked,
     /// The browser closed the connection, as some do with a page in the background.
-    #[error("the browser closed IndexedDB")]
+    #[say("the browser closed IndexedDB")]
     Closed,
     /// Somebody deleted the session, or the browser did.
-    #[error("the stored session was deleted")]
+    #[say("the stored session was deleted")]
     Deleted,
     /// No room.
-    #[error("IndexedDB is full: {message}")]
+    #[say("IndexedDB is full: {message}")]
     Full {
         /// What the browser said.
-        message: String,
+        message: Phrase,
     },
     /// Another writer opened the session: nothing of this slice was written.
-    #[error("another tab writes this session now (its epoch is {theirs}, ours is {ours})")]
+    #[say("another tab writes this session now (its epoch is {theirs}, ours is {ours})")]
     Lost {
         /// Of this writer.
         ours: u64,
@@ -43,7 +44,7 @@ pub enum StoreError {
         theirs: u64,
     },
     /// The slice before this one is not in the store: nothing of this slice was written.
-    #[error("slice {expected} should be the last one in IndexedDB, but {found} is")]
+    #[say("slice {expected} should be the last one in IndexedDB, but {found} is")]
     OutOfOrder {
         /// The slice before this one.
         expected: u64,
@@ -51,12 +52,12 @@ pub enum StoreError {
         found: u64,
     },
     /// The transaction aborted for a reason of the browser's.
-    #[error("IndexedDB aborted: {message}")]
+    #[say("IndexedDB aborted: {message}")]
     Aborted {
         /// What the browser said.
-        message: String,
+        message: Phrase,
     },
     /// A record is not what was written.
-    #[error("the stored session is damaged: {0}")]
+    #[say("the stored session is damaged: {0}")]
     Damaged(#[from] Damage),
 }

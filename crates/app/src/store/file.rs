@@ -10,6 +10,7 @@
 
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
+use phrase::Say;
 use thiserror::Error;
 
 use super::layout::Key;
@@ -29,19 +30,19 @@ pub const UNPACKED_BYTES_MAX: usize = 512 << 20;
 const LEVEL: u8 = 3;
 
 /// Why a file holds no session.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
 pub enum FileError {
     /// It begins otherwise.
-    #[error("this is no saved session")]
+    #[say("this is no saved session")]
     NotASession,
     /// A later release wrote it.
-    #[error("a newer version of Quorarium saved this session: reload the page to get that version")]
+    #[say("a newer version of Quorarium saved this session: reload the page to get that version")]
     Newer,
     /// It was cut or changed.
-    #[error("the file is incomplete or damaged: copy it again")]
+    #[say("the file is incomplete or damaged: copy it again")]
     Malformed,
     /// It holds more than it may.
-    #[error("the session has more than {} MB, the most that a file can hold", UNPACKED_BYTES_MAX >> 20)]
+    #[say("the session has more than {} MB, the most that a file can hold", UNPACKED_BYTES_MAX >> 20)]
     TooLarge,
 }
 

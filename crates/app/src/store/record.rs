@@ -6,6 +6,7 @@
 //! …       payload
 //! ```
 
+use phrase::{Phrase, Say, say};
 use thiserror::Error;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -17,18 +18,18 @@ const HEADER_BYTES: usize = 9;
 pub const PAYLOAD_BYTES_MAX: usize = super::layout::RECORD_BYTES_MAX - HEADER_BYTES;
 
 /// A record that is not what was written.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[error("{key}: {what}")]
+#[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
+#[say("{key}: {what}")]
 pub struct Damage {
     /// Store and key, as people read them.
     pub key: String,
     /// In words.
-    pub what: String,
+    pub what: Phrase,
 }
 
 impl Damage {
     /// Damage of the record at `key`.
-    pub fn at(key: Key, what: impl Into<String>) -> Self {
+    pub fn at(key: Key, what: impl Into<Phrase>) -> Self {
         Self { key: key.to_string(), what: what.into() }
     }
 }
@@ -52,15 +53,15 @@ pub fn open(key: Key, record: &[u8]) -> Result<&[u8], Damage> {
 }
 
 /// The payload of a record whatever its state, and what is wrong with it.
-pub fn inspect(record: &[u8]) -> (&[u8], Option<String>) {
+pub fn inspect(record: &[u8]) -> (&[u8], Option<Phrase>) {
     let Some((header, payload)) = record.split_first_chunk::<HEADER_BYTES>() else {
-        return (&[], Some(format!("{} bytes are no record", record.len())));
+        return (&[], Some(say!("{} bytes are no record", record.len())));
     };
     let [schema, sum @ ..] = *header;
     let what = if schema != SCHEMA {
-        Some(format!("schema {schema}, this build reads {SCHEMA}"))
+        Some(say!("schema {schema}, this build reads {SCHEMA}"))
     } else if u64::from_le_bytes(sum) != xxh3_64(payload) {
-        Some("checksum mismatch".to_string())
+        Some(say!("checksum mismatch"))
     } else {
         None
     };

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use futures_channel::oneshot;
+use phrase::say;
 use wasm_bindgen::prelude::*;
 use web_sys::{DomException, IdbRequest, IdbTransaction};
 
@@ -52,7 +53,7 @@ impl Ended {
 fn why_aborted(error: Option<DomException>) -> StoreError {
     match error {
         Some(error) => refused(error.into()),
-        None => StoreError::Aborted { message: "the transaction was aborted".to_string() },
+        None => StoreError::Aborted { message: say!("the transaction was aborted") },
     }
 }
 
@@ -73,9 +74,9 @@ pub(super) fn tell_once(tell: &Tell, outcome: Result<JsValue, StoreError>) {
 pub(super) async fn hear(
     heard: oneshot::Receiver<Result<JsValue, StoreError>>,
 ) -> Result<JsValue, StoreError> {
-    heard.await.unwrap_or_else(|_| {
-        Err(StoreError::Aborted { message: "the request was dropped".to_string() })
-    })
+    heard
+        .await
+        .unwrap_or_else(|_| Err(StoreError::Aborted { message: say!("the request was dropped") }))
 }
 
 pub(super) async fn answer(request: &IdbRequest) -> Result<JsValue, StoreError> {
@@ -123,7 +124,7 @@ fn said(error: &JsValue) -> String {
 #[expect(clippy::needless_pass_by_value, reason = "it is the last stop of an error")]
 pub(super) fn refused(error: JsValue) -> StoreError {
     let name = error.dyn_ref::<DomException>().map(DomException::name);
-    let message = said(&error);
+    let message = said(&error).into();
     match name.as_deref() {
         Some("QuotaExceededError") => StoreError::Full { message },
         Some("InvalidStateError") => StoreError::Closed,
@@ -134,5 +135,5 @@ pub(super) fn refused(error: JsValue) -> StoreError {
 
 #[expect(clippy::needless_pass_by_value, reason = "it is the last stop of an error")]
 pub(super) fn missing(error: JsValue) -> StoreError {
-    StoreError::Missing { message: said(&error) }
+    StoreError::Missing { message: said(&error).into() }
 }

@@ -7,6 +7,7 @@
 //! the branches or of the console's lines that they are lost.
 
 use ordered::Map;
+use phrase::{Phrase, Text, say, text};
 
 use super::backlog::Changes;
 use super::layout::{Address, Key, Note};
@@ -85,7 +86,7 @@ impl Writer {
     pub fn decode(record: &[u8]) -> Result<Self, Damage> {
         let payload = open(Key::Writer, record)?;
         let (Some((epoch, rest)), true) = (payload.split_first_chunk(), payload.len() == 16) else {
-            return Err(Damage::at(Key::Writer, format!("{} bytes are no writer", payload.len())));
+            return Err(Damage::at(Key::Writer, say!("{} bytes are no writer", payload.len())));
         };
         let slice = rest.try_into().expect("16 bytes less 8");
         Ok(Self { epoch: u64::from_le_bytes(*epoch), slice: u64::from_le_bytes(slice) })
@@ -176,11 +177,11 @@ impl Stored {
             slices.get_or_default(record.0.0).push(record);
         }
         if let Some(stray) = slices.keys().find(|n| **n <= self.slice || **n > last) {
-            return Err(Damage::at(Key::Slice(*stray, 0), "is not one of the last slices"));
+            return Err(Damage::at(Key::Slice(*stray, 0), text!("is not one of the last slices")));
         }
         while self.slice < last {
             let number = self.slice + 1;
-            let missing = || Damage::at(Key::Slice(number, 0), "is missing");
+            let missing = || Damage::at(Key::Slice(number, 0), text!("record" => "is missing"));
             let parts = slices.get(&number).ok_or_else(missing)?;
             self.redo_one(number, parts)?;
             self.slice = number;
@@ -193,7 +194,7 @@ impl Stored {
         let mut ends = Vec::new();
         for (part, ((_, found), record)) in (0..).zip(parts) {
             if *found != part {
-                return Err(Damage::at(Key::Slice(number, part), "is missing"));
+                return Err(Damage::at(Key::Slice(number, part), text!("record" => "is missing")));
             }
             stream.extend(inspect(record).0);
             ends.push(stream.len());
@@ -205,13 +206,20 @@ impl Stored {
         let (mut offset, mut head) = (0, None);
         while offset < stream.len() {
             let Some((read, next)) = read_entry(&stream, offset) else {
-                return Err(Damage::at(key_at(offset), format!("no entry at byte {offset}")));
+                return Err(Damage::at(key_at(offset), say!("no entry at byte {offset}")));
             };
             let key = key_at(read.offset);
             match read.entry {
-                Entry::Head => head = Some(decode(key, intact(key, "head", &read)?)?),
+                Entry::Head => {
+                    head = Some(decode(
+                        key,
+                        intact(key, text!("checksum mismatch in the head"), &read)?,
+                    )?)
+                }
                 Entry::Metadata(node) => {
-                    let metadata = intact(key, "disk metadata", &read)?.to_vec();
+                    let metadata =
+                        intact(key, text!("checksum mismatch in the disk metadata"), &read)?
+                            .to_vec();
                     self.disk(key, node)?.metadata = metadata;
                     self.loose.metadata.insert(node);
                 }
@@ -224,7 +232,7 @@ impl Stored {
             }
             offset = next;
         }
-        let cut = || Damage::at(Key::Slice(number, 0), "has no head");
+        let cut = || Damage::at(Key::Slice(number, 0), text!("has no head"));
         self.head = head.ok_or_else(cut)?;
         Ok(())
     }
@@ -233,7 +241,7 @@ impl Stored {
         usize::try_from(node)
             .ok()
             .and_then(|node| self.disks.get_mut(node))
-            .ok_or_else(|| Damage::at(key, format!("names server {node}, which is not there")))
+            .ok_or_else(|| Damage::at(key, say!("names server {node}, which is not there")))
     }
 
     fn set_page(&mut self, key: Key, address: Address, read: &ReadEntry<'_>) -> Result<(), Damage> {
@@ -255,22 +263,25 @@ impl Stored {
     }
 }
 
-fn about_page(Address { node, file, page }: Address) -> String {
-    format!("checksum mismatch in page {page} of file {file} of server {node}")
+fn about_page(Address { node, file, page }: Address) -> Phrase {
+    say!("checksum mismatch in page {page} of file {file} of server {node}")
 }
 
 fn no_session(records: &Records) -> Result<(), Damage> {
     if records.checkpoint.is_empty() && records.slices.is_empty() {
         Ok(())
     } else {
-        Err(Damage::at(Key::Writer, "is missing"))
+        Err(Damage::at(Key::Writer, text!("record" => "is missing")))
     }
 }
 
 fn page_of(address: Address, record: Option<&[u8]>) -> StoredPage {
     let key = Key::Page(address);
     let Some(record) = record else {
-        return StoredPage { bytes: Vec::new(), damage: Some(Damage::at(key, "is missing")) };
+        return StoredPage {
+            bytes: Vec::new(),
+            damage: Some(Damage::at(key, text!("record" => "is missing"))),
+        };
     };
     let (payload, what) = inspect(record);
     StoredPage { bytes: payload.to_vec(), damage: what.map(|what| Damage::at(key, what)) }
@@ -280,12 +291,12 @@ fn join_checkpoint(parts: &[(u32, Vec<u8>)]) -> Result<Checkpoint, Damage> {
     let mut stream = Vec::new();
     for (expected, (part, record)) in (0..).zip(parts) {
         if *part != expected {
-            return Err(Damage::at(Key::Checkpoint(expected), "is missing"));
+            return Err(Damage::at(Key::Checkpoint(expected), text!("record" => "is missing")));
         }
         stream.extend(open(Key::Checkpoint(*part), record)?);
     }
     if stream.is_empty() {
-        return Err(Damage::at(Key::Checkpoint(0), "is missing"));
+        return Err(Damage::at(Key::Checkpoint(0), text!("record" => "is missing")));
     }
     decode(Key::Checkpoint(0), &stream)
 }
@@ -299,38 +310,36 @@ fn join_note(note: Note, parts: &[(u32, Vec<u8>)]) -> Result<Vec<u8>, Damage> {
             break;
         }
         if *part != expected {
-            return Err(Damage::at(note.key(expected), "is missing"));
+            return Err(Damage::at(note.key(expected), text!("record" => "is missing")));
         }
         stream.extend(open(note.key(*part), record)?);
     }
     let Some((length, rest)) = stream.split_first_chunk() else { return Ok(Vec::new()) };
     let whole = rest.get(..u32::from_le_bytes(*length) as usize);
-    whole.map(<[u8]>::to_vec).ok_or_else(|| Damage::at(note.key(0), "is cut"))
+    whole.map(<[u8]>::to_vec).ok_or_else(|| Damage::at(note.key(0), text!("record" => "is cut")))
 }
 
 fn join_actions(pieces: &[(u32, Vec<u8>)], bytes: u64) -> Result<String, String> {
     let mut text = Vec::new();
     for (expected, (piece, record)) in (0..).zip(pieces) {
         if *piece != expected {
-            return Err(Damage::at(Key::Actions(expected), "is missing").to_string());
+            return Err(
+                Damage::at(Key::Actions(expected), text!("record" => "is missing")).to_string()
+            );
         }
         text.extend(open(Key::Actions(*piece), record).map_err(|damage| damage.to_string())?);
     }
     if text.len() as u64 != bytes {
         let next = u32::try_from(pieces.len()).unwrap_or(u32::MAX);
-        let what = format!("{} of {bytes} bytes of the recorded actions are there", text.len());
+        let what = say!("{} of {bytes} bytes of the recorded actions are there", text.len());
         return Err(Damage::at(Key::Actions(next), what).to_string());
     }
     String::from_utf8(text)
         .map_err(|error| Damage::at(Key::Actions(0), error.to_string()).to_string())
 }
 
-fn intact<'a>(key: Key, what: &str, read: &ReadEntry<'a>) -> Result<&'a [u8], Damage> {
-    if read.intact {
-        Ok(read.body)
-    } else {
-        Err(Damage::at(key, format!("checksum mismatch in the {what}")))
-    }
+fn intact<'a>(key: Key, mismatch: Text, read: &ReadEntry<'a>) -> Result<&'a [u8], Damage> {
+    if read.intact { Ok(read.body) } else { Err(Damage::at(key, mismatch)) }
 }
 
 fn decode<T: for<'a> serde::Deserialize<'a>>(key: Key, bytes: &[u8]) -> Result<T, Damage> {

@@ -200,7 +200,7 @@ fn a_lost_page_is_noted() {
     shelf.records.remove(&Key::Page(page(0, 0))).expect("there");
     let stored = shelf.read();
     let (address, damage) = stored.damaged_pages().next().expect("noted");
-    assert_eq!((address, damage.what.as_str()), (page(0, 0), "is missing"));
+    assert_eq!((address, damage.what.english()), (page(0, 0), "is missing"));
 }
 
 #[test]

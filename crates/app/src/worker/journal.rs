@@ -7,6 +7,7 @@
 //! What is stored is a format byte and the postcard form of the lines, branch by branch: the one on the stage first.
 
 use ordered::{Map, Set};
+use phrase::{Phrase, say};
 
 use crate::protocol::{Answer, ConsoleAnswer, ConsoleLine, Event, Refusal, RequestId};
 
@@ -82,7 +83,7 @@ impl Journal {
         let mut lines = self.branches.get(&from).cloned().unwrap_or_default();
         lines.retain(|line| line.at_ns <= at_ns);
         for line in lines.iter_mut().filter(|line| !is_answered(line, at_ns)) {
-            line.answer = Some(failed("the run went on in another branch".to_owned()));
+            line.answer = Some(failed(say!("the run went on in another branch")));
         }
         self.branches.insert(branch, lines);
         self.changes += 1;
@@ -147,7 +148,7 @@ impl Journal {
         let ids = (0..RequestId::MAX).rev();
         for (line, id) in branches.iter_mut().flatten().zip(ids) {
             line.id = id;
-            let lost = || failed("The page was closed before this was answered.".to_owned());
+            let lost = || failed(say!("The page was closed before this was answered."));
             line.answer.get_or_insert_with(lost);
         }
         Some(Journal { branches: (0..).zip(branches).collect(), ..Journal::default() })
@@ -158,24 +159,26 @@ fn is_answered(line: &ConsoleLine, at_ns: u64) -> bool {
     line.answer.as_ref().is_some_and(|answer| line.at_ns.saturating_add(answer.took_ns) <= at_ns)
 }
 
-fn failed(error: String) -> ConsoleAnswer {
+fn failed(error: Phrase) -> ConsoleAnswer {
     ConsoleAnswer { error: Some(error), ..ConsoleAnswer::default() }
 }
 
 /// About as many bytes as it takes.
 fn size(line: &ConsoleLine) -> usize {
     let answer = line.answer.as_ref();
-    let said = answer.map_or(0, |it| it.output.len() + it.error.as_ref().map_or(0, String::len));
+    let said = answer.map_or(0, |it| {
+        it.output.stored_bytes() + it.error.as_ref().map_or(0, Phrase::stored_bytes)
+    });
     line.line.len() + said + 24
 }
 
 fn shortened(line: &ConsoleLine) -> ConsoleLine {
     let mut line = line.clone();
     if let Some(ConsoleAnswer { output, .. }) = &mut line.answer
-        && output.len() > OUTPUT_BYTES_MAX
+        && output.stored_bytes() > OUTPUT_BYTES_MAX
     {
-        output.truncate(output.floor_char_boundary(OUTPUT_BYTES_MAX));
-        output.push_str("\n…");
+        output.truncate(OUTPUT_BYTES_MAX);
+        output.push(&"\n…");
     }
     line
 }
@@ -189,7 +192,7 @@ mod tests {
     }
 
     fn answer(output: &str, took_ns: u64) -> Answer {
-        let output = output.to_owned();
+        let output = output.into();
         Answer::Console(ConsoleAnswer { ok: true, output, took_ns, ..ConsoleAnswer::default() })
     }
 
@@ -199,7 +202,7 @@ mod tests {
         let Some(Event::Console(lines)) = journal.news(branch, until_ns) else { panic!("news") };
         let said = |line: ConsoleLine| {
             let answer = line.answer.map(|answer| answer.error.unwrap_or(answer.output));
-            (line.id, answer.unwrap_or_default())
+            (line.id, answer.unwrap_or_default().into_english())
         };
         lines.into_iter().map(said).collect()
     }

@@ -1,6 +1,7 @@
 //! Following a cluster that runs elsewhere (`quorarium lab --clients`). Its actions are done here at the same virtual
 //! times, so this run is that one; it must not pass the time up to which they are known. What the visitor does goes there.
 
+use phrase::say;
 use sim::World;
 use sim::scenario::{Scenario, Statement};
 
@@ -32,7 +33,7 @@ impl Live {
                 | Statement::Say(..)
                 | Statement::Comment(_)
                 | Statement::AtEnd(_) => {
-                    return Err(Refusal::NotPossible { message: "this is another run".to_owned() });
+                    return Err(Refusal::NotPossible { message: say!("this is another run") });
                 }
             }
         }

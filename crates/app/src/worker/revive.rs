@@ -6,6 +6,7 @@
 //! the `reload` action: power cut of all, restart of all.
 
 use ordered::{Map, Set};
+use phrase::{Phrase, Say, Text, say, text};
 
 use disk::{Disk, FileId, ImportError, PAGE_BYTES, PageKey};
 use sim::HeadError;
@@ -21,13 +22,13 @@ use crate::protocol::{Recovery, StorageStatus};
 use crate::store::{Backlog, Stored, StoredDisk};
 
 /// Why a stored session cannot go on.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
 pub enum ReviveError {
     /// The head.
-    #[error("the stored session: {0}")]
+    #[say("the stored session: {0}")]
     Head(#[from] HeadError),
     /// A disk, undamaged as far as checksums tell.
-    #[error("the stored disk of {node}: {error}")]
+    #[say("the stored disk of {node}: {error}")]
     Disk {
         /// Whose.
         node: Node,
@@ -38,7 +39,7 @@ pub enum ReviveError {
 
 impl From<ReviveError> for StorageStatus {
     fn from(error: ReviveError) -> StorageStatus {
-        let message = error.to_string();
+        let message = error.say();
         match error {
             ReviveError::Head(HeadError::Newer(_)) => StorageStatus::Newer { message },
             ReviveError::Head(_) | ReviveError::Disk { .. } => StorageStatus::Damaged { message },
@@ -76,10 +77,10 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let mut world = World::resume(head, disks.collect::<Result<_, _>>()?)?;
     let [branches, console] = stored.notes.map(|note| match note {
         Ok(bytes) => (bytes, None),
-        Err(damage) => (Vec::new(), Some(damage.to_string())),
+        Err(damage) => (Vec::new(), Some(damage.say())),
     });
     let lines = Journal::decode(&console.0);
-    recovery.note_lost("the console's lines", console.1, lines.is_some());
+    recovery.note_lost(text!("the console's lines"), console.1, lines.is_some());
     let journal = lines.unwrap_or_default();
     if recovery.is_taken_over {
         // The actions lead to another world than this one: they go, and the disks are written anew.
@@ -104,15 +105,15 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let mut run = Run::new(world, true);
     run.journal = journal;
     let is_read = run.bring_back(&branches.0);
-    recovery.note_lost("the branches beside the run", branches.1, is_read);
+    recovery.note_lost(text!("the branches beside the run"), branches.1, is_read);
     Ok(Revived { run, keeper, recovery })
 }
 
 impl Recovery {
     /// A note beside the run is damaged, or does not read.
-    fn note_lost(&mut self, what: &str, damage: Option<String>, is_read: bool) {
-        let why = damage.or_else(|| (!is_read).then(|| "not of this release".to_owned()));
-        self.damaged.extend(why.map(|why| format!("{what}: {why}")));
+    fn note_lost(&mut self, what: Text, damage: Option<Phrase>, is_read: bool) {
+        let why = damage.or_else(|| (!is_read).then(|| say!("not of this release")));
+        self.damaged.extend(why.map(|why| say!("{what}: {why}")));
     }
 }
 
@@ -125,8 +126,8 @@ fn reload(world: &mut World) {
     }
 }
 
-fn named(node: u32, damage: &crate::store::Damage) -> String {
-    format!("{}: {damage}", Node(node + 1))
+fn named(node: u32, damage: &crate::store::Damage) -> Phrase {
+    say!("{}: {damage}", Node(node + 1))
 }
 
 fn import(stored: &StoredDisk) -> Result<Disk, ImportError> {

@@ -4,6 +4,7 @@
 //! caller's patience is reached, so that no world, however busy, hangs the worker.
 
 use files::report::Piece;
+use phrase::{Phrase, Say, Text, say, text};
 use sim::console::{self, Entered};
 use sim::engine::Engine;
 use sim::link::Link;
@@ -262,12 +263,12 @@ impl Run {
 
     /// What a server has on its disk at the moment that is looked at.
     pub fn disk(&self, node: Node) -> Result<Answer, Refusal> {
-        let refused = |message: String| Refusal::NotPossible { message };
+        let refused = |message: Phrase| Refusal::NotPossible { message };
         if !(1..=self.world().spec().nodes).contains(&node.0) {
-            return Err(refused(format!("there is no {node}")));
+            return Err(refused(say!("server" => "there is no {node}")));
         }
         let contents = contents(self.shown(), node).map(Answer::Disk);
-        contents.map_err(|error| refused(format!("the disk of {node} cannot be read: {error}")))
+        contents.map_err(|error| refused(say!("the disk of {node} cannot be read: {error}")))
     }
 
     /// Pauses and goes a number of events further.
@@ -340,7 +341,7 @@ impl Run {
     /// Whoever waits for another moment is told that the visitor went elsewhere.
     fn give_up_goal(&mut self) {
         let id = self.goal.take().and_then(|goal| goal.id);
-        let message = || "another moment was asked for meanwhile".to_string();
+        let message = || say!("another moment was asked for meanwhile");
         self.unanswered.extend(id.map(|id| (id, Err(Refusal::NotPossible { message: message() }))));
     }
 
@@ -400,7 +401,7 @@ impl Run {
         let Some(live) = self.live.take() else { return Vec::new() };
         self.pause();
         let refusal =
-            Refusal::NotPossible { message: "the cluster is not followed any more".to_owned() };
+            Refusal::NotPossible { message: say!("the cluster is not followed any more") };
         live.outbox.into_iter().map(|(id, _)| (id, Err(refusal.clone()))).collect()
     }
 
@@ -440,7 +441,7 @@ impl Run {
     }
 
     fn leave_branch(&mut self) {
-        let unanswered = self.abandon("the run went on in another branch");
+        let unanswered = self.abandon(text!("the run went on in another branch"));
         self.unanswered.extend(unanswered);
         self.played_on = false;
     }
@@ -470,7 +471,7 @@ impl Run {
             BranchAct::Delete => self.timeline.delete(branch),
             BranchAct::Compare => false,
         };
-        let message = || "there is no such branch, or it is on the stage".to_string();
+        let message = || say!("there is no such branch, or it is on the stage");
         if is_done { Ok(Answer::Done) } else { Err(Refusal::NotPossible { message: message() }) }
     }
 
@@ -640,8 +641,8 @@ impl Run {
     }
 
     /// Console lines that will never be answered: their world leaves the stage.
-    pub fn abandon(&mut self, why: &str) -> Vec<Reply> {
-        let gone = || Refusal::NotPossible { message: why.to_string() };
+    pub fn abandon(&mut self, why: Text) -> Vec<Reply> {
+        let gone = || Refusal::NotPossible { message: why.say() };
         let ids = self.asks.drain(..).map(|ask| ask.id).chain(self.goal.take().and_then(|g| g.id));
         ids.map(|id| (id, Err(gone()))).collect()
     }
@@ -760,13 +761,13 @@ impl Run {
     pub fn show_beside(&mut self, other: Option<Other>) -> Result<Answer, Refusal> {
         let beside = other.map(|other| match other {
             Other::Branch(id) => {
-                Beside::branch(&self.timeline, id).ok_or("there is no such branch")
+                Beside::branch(&self.timeline, id).ok_or(text!("there is no such branch"))
             }
             Other::WithoutBugs => Beside::without_bugs(&self.timeline)
-                .ok_or("this run cannot be played again from its beginning"),
+                .ok_or(text!("this run cannot be played again from its beginning")),
         });
         let beside =
-            beside.transpose().map_err(|why| Refusal::NotPossible { message: why.to_owned() })?;
+            beside.transpose().map_err(|why| Refusal::NotPossible { message: why.say() })?;
         self.beside = beside.map(Box::new);
         Ok(Answer::Done)
     }
@@ -830,24 +831,24 @@ impl Run {
     pub fn link(&self) -> Result<String, Refusal> {
         let (event, fingerprint) = (self.shown().event(), self.shown().fingerprint());
         if event > MOMENT_MAX {
-            let message = format!("it has {event} events, and a link replays at most {MOMENT_MAX}");
+            let message = say!("it has {event} events, and a link replays at most {MOMENT_MAX}");
             return Err(Refusal::NotPossible { message });
         }
         if !self.world().remembers_all() {
             let message =
-                "it cannot be replayed from its actions alone, and a link carries no disks";
-            return Err(Refusal::NotPossible { message: message.to_string() });
+                say!("it cannot be replayed from its actions alone, and a link carries no disks");
+            return Err(Refusal::NotPossible { message });
         }
         Link::new(self.world().recorded(), event, Some(fingerprint), String::new())
             .encode()
-            .map_err(|error| Refusal::Link { message: error.to_string() })
+            .map_err(|error| Refusal::Link { message: error.say() })
     }
 }
 
 /// Adds the sender's words to a link.
 pub fn captioned(link: &str, caption: &Caption) -> Result<Answer, Refusal> {
     let link = Link::decode(link).and_then(|link| Link { view: caption.encode(), ..link }.encode());
-    link.map(Answer::Link).map_err(|error| Refusal::Link { message: error.to_string() })
+    link.map(Answer::Link).map_err(|error| Refusal::Link { message: error.say() })
 }
 
 fn role(role: Role) -> &'static str {
@@ -888,9 +889,7 @@ pub fn usages(engine: &'static Engine) -> Vec<Usage> {
 
 /// A line that the language does not know.
 pub fn syntax(error: &sim::scenario::ParseError) -> Refusal {
-    let whole = error.to_string();
-    let message = whole.split_once(": ").map_or(whole.as_str(), |(_, rest)| rest).to_string();
-    Refusal::Syntax { line: error.line, column: error.column, message }
+    Refusal::Syntax { line: error.line, column: error.column, message: error.message() }
 }
 
 #[cfg(test)]

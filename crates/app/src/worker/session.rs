@@ -4,6 +4,7 @@
 //! comes out. Nothing here knows of a browser, so the host's tests play whole sessions.
 
 use super::keeper::{self, Keeper, Released};
+use phrase::{Say, say, text};
 use sim::timeline::Wanted;
 
 use super::run::{Reply, Run, captioned};
@@ -25,7 +26,7 @@ const TRIES: u32 = 3;
 /// In words, for the page.
 impl From<StoreError> for StorageStatus {
     fn from(error: StoreError) -> StorageStatus {
-        let message = error.to_string();
+        let message = error.say();
         match error {
             StoreError::Lost { .. } => StorageStatus::HeldByOtherTab,
             StoreError::Full { .. } => StorageStatus::Full { message },
@@ -225,7 +226,7 @@ impl Session {
             }
             Command::Find { id, text } => {
                 if !self.run.look_for(Some(id), Wanted::read(&text)) {
-                    let message = format!("this run has no moment like `{}`", text.trim());
+                    let message = say!("this run has no moment like `{}`", text.trim());
                     self.reply((id, Err(Refusal::NotPossible { message })));
                 }
             }
@@ -260,7 +261,7 @@ impl Session {
             Command::Flushed { id } => self.flush(id),
             Command::Save { id } => {
                 let file = keeper::pack(&mut self.run).map(Answer::File);
-                let file = file.map_err(|why| Refusal::NotPossible { message: why.to_string() });
+                let file = file.map_err(|why| Refusal::NotPossible { message: why.say() });
                 self.reply((id, file));
             }
             Command::Keep { id } if !self.is_in_memory() => self.reply((id, Ok(Answer::Done))),
@@ -352,11 +353,11 @@ impl Session {
         match &mut self.keeping {
             Keeping::Store(keeper) => keeper.flush(id),
             Keeping::Memory(_) => {
-                let message = "this session is in memory alone".to_string();
+                let message = say!("this session is in memory alone");
                 self.reply((id, Err(Refusal::Storage { message })));
             }
             Keeping::Halted(_, status) => {
-                let message = status.to_string();
+                let message = status.say();
                 self.reply((id, Err(Refusal::Storage { message })));
             }
         }
@@ -400,7 +401,7 @@ impl Session {
     /// The session leaves the stage: nobody who waits is left without an answer.
     pub fn leave(&mut self) {
         self.unfollow();
-        let replies = self.run.abandon("another run was opened");
+        let replies = self.run.abandon(text!("another run was opened"));
         self.reply_all(replies);
     }
 
@@ -553,6 +554,6 @@ impl Session {
 
 /// Turns the answer of a cluster elsewhere into that of a line.
 fn forwarded(answer: Result<String, String>) -> Result<Answer, Refusal> {
-    let output = answer.map_err(|message| Refusal::NotPossible { message })?;
+    let output = answer.map_err(|why| Refusal::NotPossible { message: why.into() })?.into();
     Ok(Answer::Console(ConsoleAnswer { ok: true, output, ..ConsoleAnswer::default() }))
 }

@@ -12,6 +12,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 
 use js_sys::{Array, Promise, Uint8Array};
+use phrase::say;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
@@ -51,7 +52,7 @@ fn report_panics(scope: &DedicatedWorkerGlobalScope) {
         console_error_panic_hook::hook(panic);
         if !IS_DEAD.replace(true) {
             let link = LIFELINE.try_with(|link| link.try_borrow().ok()?.clone()).ok().flatten();
-            say(&scope, &Event::Panicked { message: panic.to_string(), link });
+            say(&scope, &Event::Panicked { message: panic.to_string().into(), link });
         }
     }));
 }
@@ -239,7 +240,7 @@ impl Shell {
             | Command::Trail { id }
             | Command::Fingerprint { id } => {
                 let message =
-                    "no session is open: choose what to do in the notice on the page".to_string();
+                    say!("no session is open: choose what to do in the notice on the page");
                 self.reply(*id, Err(Refusal::NotPossible { message }));
             }
             Command::Tab { .. }

@@ -126,7 +126,7 @@ impl Tab {
     fn output(&mut self, line: &str) -> String {
         let id = self.console(line);
         match self.answer(id) {
-            Ok(Answer::Console(answer)) => answer.error.unwrap_or(answer.output),
+            Ok(Answer::Console(answer)) => answer.error.unwrap_or(answer.output).into_english(),
             other => panic!("{line}: {other:?}"),
         }
     }
@@ -398,7 +398,7 @@ fn a_full_store_stops_the_world_until_the_visitor_chooses() {
     while tab.pending.is_empty() {
         tab.turn();
     }
-    tab.refuse_one(StoreError::Full { message: "no room".to_string() });
+    tab.refuse_one(StoreError::Full { message: "no room".into() });
     assert!(matches!(tab.statuses.last(), Some(StorageStatus::Full { .. })), "it says so");
     let event = tab.session.run().world().event();
     tab.play(100);
@@ -421,7 +421,7 @@ fn a_full_store_can_be_left_behind() {
     while tab.pending.is_empty() {
         tab.turn();
     }
-    tab.refuse_one(StoreError::Full { message: "no room".to_string() });
+    tab.refuse_one(StoreError::Full { message: "no room".into() });
     tab.command(Command::ContinueInMemory);
     let why = MemoryReason::Chosen;
     assert_eq!(tab.statuses.last(), Some(&StorageStatus::InMemory { why }));
@@ -454,7 +454,7 @@ fn a_slice_that_the_browser_aborts_is_tried_again() {
     while tab.pending.len() < 2 {
         tab.turn();
     }
-    tab.refuse_one(StoreError::Aborted { message: "a whim".to_string() });
+    tab.refuse_one(StoreError::Aborted { message: "a whim".into() });
     // The one behind it fails along with it, and that is no news.
     tab.refuse_one(StoreError::OutOfOrder { expected: 9, found: 8 });
     assert!(tab.answer(id).is_ok(), "the next one holds it all");
@@ -732,7 +732,7 @@ impl Tab {
     fn console_lines(&self) -> String {
         let said = |line: &ConsoleLine| {
             let answer = line.answer.as_ref().map(|it| it.error.as_ref().unwrap_or(&it.output));
-            format!("{}: {}\n", line.line, answer.map_or("…", |it| it.as_str()))
+            format!("{}: {}\n", line.line, answer.map_or("…", |it| it.english()))
         };
         self.lines.iter().map(said).collect()
     }

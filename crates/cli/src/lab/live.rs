@@ -35,8 +35,8 @@ fn ask(cluster: &Line, path: &str, body: &str) -> (u16, String) {
     let answer = match (path, body.parse()) {
         ("/live", Ok(known)) => cluster.since(known).map_err(str::to_owned),
         ("/do", _) => match cluster.enter(body) {
-            Some(answer) if answer.ok => Ok(answer.output),
-            Some(answer) => Err(answer.error.unwrap_or(answer.output)),
+            Some(answer) if answer.ok => Ok(answer.output.into_english()),
+            Some(answer) => Err(answer.error.unwrap_or(answer.output).into_english()),
             None => Err("the run is over".to_owned()),
         },
         _ => return (404, "there are /live with a number, and /do with a line".to_owned()),

@@ -331,8 +331,8 @@ impl fmt::Display for Version {
 }
 
 /// The text is not a release that is known here.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown version {text:?}: 3.4.0 to 3.4.45 are known")]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, phrase::Say)]
+#[say("unknown version {text:?}: 3.4.0 to 3.4.45 are known")]
 pub struct UnknownVersion {
     /// The text.
     pub text: String,

@@ -44,5 +44,5 @@ fn server(cluster: &Cluster, number: usize) -> SocketAddr {
 fn enter(cluster: &Cluster, line: &str) -> String {
     let answer = cluster.line().enter(line).unwrap();
     assert!(answer.ok, "{line}: {answer:?}");
-    answer.output
+    answer.output.into_english()
 }

@@ -7,6 +7,7 @@
 
 use std::collections::VecDeque;
 
+use phrase::{Phrase, Text, say, text};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -31,7 +32,7 @@ const CYCLE_NS: u64 = 25 * SECOND_NS;
 const SLOW_NS: u64 = 18 * SECOND_NS;
 
 /// What became of a client that died without a word. Its server knows nothing of it.
-const VANISHED: &str = "the client is gone: its server ends the session after the timeout";
+const VANISHED: Text = text!("the client is gone: its server ends the session after the timeout");
 
 /// A watch of a client.
 #[derive(Clone, Debug)]
@@ -55,7 +56,7 @@ pub struct Watcher {
     /// The last of them, oldest first.
     pub latest: VecDeque<WatchEvent>,
     /// Why it ended, in the server's words.
-    pub ended: Option<String>,
+    pub ended: Option<Phrase>,
     /// Its client is slow now and then.
     is_slow: bool,
     pub(super) timing: Timing,
@@ -72,7 +73,7 @@ pub(crate) struct WatcherHead {
     node: Node,
     next_revision: i64,
     events: u64,
-    ended: Option<String>,
+    ended: Option<Phrase>,
     is_slow: bool,
 }
 
@@ -130,9 +131,12 @@ impl Watcher {
     }
 
     /// How far it is, in words.
-    fn stands(&self) -> String {
-        let ended = self.ended.as_ref().map_or_else(String::new, |why| format!(", {why}"));
-        format!("{}: {} received{ended}", self.watch.typed(), self.events)
+    fn stands(&self) -> Phrase {
+        let (watch, events) = (self.watch.typed(), self.events);
+        match &self.ended {
+            Some(why) => say!("{watch}: {events} received, {why}"),
+            None => say!("{watch}: {events} received"),
+        }
     }
 
     fn hear(&mut self, answer: &WatchAnswer) -> Option<i64> {
@@ -239,7 +243,7 @@ impl Clients {
     }
 
     /// Whether one of the console's watches received this; if not, how each of them stands.
-    pub(crate) fn find_received(&self, wanted: &Received) -> Result<(), String> {
+    pub(crate) fn find_received(&self, wanted: &Received) -> Result<(), Phrase> {
         let own = || self.watchers.values().filter(|one| one.client == CONSOLE);
         let came = |key: &str, value: Option<&str>| {
             let wanted = digest(key.as_bytes(), value.map(str::as_bytes));
@@ -257,15 +261,15 @@ impl Clients {
         if is_there {
             return Ok(());
         }
-        let mut found: Vec<String> = own().map(Watcher::stands).collect();
+        let mut found: Vec<Phrase> = own().map(Watcher::stands).collect();
         if found.is_empty() {
-            found.push("there is no watch".to_owned());
+            found.push(say!("there is no watch"));
         }
         let (known, events) = (self.received.len(), own().map(|one| one.events).sum::<u64>());
         if events > known as u64 {
-            found.push(format!("only the last {known} events are known"));
+            found.push(say!("only the last {known} events are known"));
         }
-        Err(found.join("; "))
+        Err(Phrase::join(found, text!("; ")))
     }
 
     /// The streams to a server broke; gives when their watchers connect again.
@@ -343,8 +347,8 @@ impl Clients {
     ) -> Vec<(u64, Node)> {
         let open = self.watchers.values_mut().filter(|one| one.is_in(client, session));
         open.filter_map(|one| {
-            let why = if one.watch.is_session() { VANISHED } else { "ended by the client" };
-            one.ended = Some(why.to_owned());
+            let why = if one.watch.is_session() { VANISHED } else { text!("ended by the client") };
+            one.ended = Some(why.into());
             Some((one.stream.take()?, one.node))
         })
         .collect()
@@ -383,8 +387,8 @@ impl Clients {
 }
 
 /// Why a watch ended that asked for history that is gone.
-pub(crate) fn compacted(revision: i64) -> String {
-    format!("compacted up to revision {revision}")
+pub(crate) fn compacted(revision: i64) -> Phrase {
+    say!("compacted up to revision {revision}")
 }
 
 /// A digest of a key and its new value; none for a deletion.

@@ -4,6 +4,7 @@
 use std::fmt;
 use std::ops::Range;
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::{AnswerBody, Message, Watch, WatchAnswer, WatchEvent};
@@ -207,7 +208,7 @@ pub enum Heard {
     /// The server ended the watch.
     Ended {
         /// In these words.
-        reason: String,
+        reason: Phrase,
         /// Since history is gone up to this revision; `None` for another reason.
         compacted: Option<i64>,
     },

@@ -15,6 +15,7 @@ use std::fmt;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
+use phrase::Phrase;
 use serde::Serialize;
 
 pub(crate) use self::contract::Flags;
@@ -231,7 +232,7 @@ macro_rules! engines {
 
         impl AnswerBody {
             /// What the engine's own client prints: standard output, or its error line.
-            pub fn print(&self, command: &Command, node: Node) -> Result<String, String> {
+            pub fn print(&self, command: &Command, node: Node) -> Result<Phrase, String> {
                 match self {
                     $(AnswerBody::$variant(reply) => $module::print(command.$module(), node, reply),)*
                     AnswerBody::Error(message) | AnswerBody::Unavailable(message) => {

@@ -4,6 +4,7 @@ use std::fmt;
 
 use disk::Disk;
 use ordered::Set;
+use phrase::Phrase;
 
 use super::{Caches, Checks, Command, Layout, Memory, Server, Settings};
 use crate::bugs::{Toggle, ToggleInfo};
@@ -16,7 +17,7 @@ use crate::view::{Inside, LogView, NodeView, Query, WalView};
 use crate::world::World;
 
 /// Whether something is true of these machines; if not, what is the case instead.
-type Find = fn(&[Machine], &Expected) -> Result<(), String>;
+type Find = fn(&[Machine], &Expected) -> Result<(), Phrase>;
 
 /// What is known of an engine before any of its processes runs.
 pub struct Engine {

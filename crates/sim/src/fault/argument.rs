@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::error::Problem;
@@ -48,9 +49,9 @@ pub(super) struct FilePath(pub(super) String);
 
 impl Argument for FilePath {
     fn read(words: &mut Words, _: Context) -> Result<FilePath, Problem> {
-        let path = words.expect("a path")?;
+        let path = words.expect(text!("expected" => "a path"))?;
         if path.text.is_empty() || path.text.len() > 4_096 {
-            return Err(path.problem("not a path:", "a path of 1 to 4096 bytes"));
+            return Err(path.problem(text!("not a path:"), text!("a path of 1 to 4096 bytes")));
         }
         Ok(FilePath(path.text))
     }
@@ -66,8 +67,9 @@ pub(super) struct Times(pub(super) u32);
 
 impl Argument for Times {
     fn read(words: &mut Words, _: Context) -> Result<Times, Problem> {
-        let number =
-            words.take().map_or(Ok(1), |word| word.number_in(1, NUMBER_MAX, "a number"))?;
+        let number = words
+            .take()
+            .map_or(Ok(1), |word| word.number_in(1, NUMBER_MAX, text!("expected" => "a number")))?;
         Ok(Times(small(number)))
     }
 
@@ -77,7 +79,7 @@ impl Argument for Times {
 }
 
 macro_rules! numbers {
-    ($($(#[doc = $doc:literal])* $name:ident($number:ty), $expected:literal, $read:expr;)*) => {$(
+    ($($(#[doc = $doc:literal])* $name:ident($number:ty), $expected:expr, $read:expr;)*) => {$(
         $(#[doc = $doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
         pub(super) struct $name(pub(super) $number);
@@ -96,9 +98,9 @@ macro_rules! numbers {
 
 numbers! {
     /// A page of a file: its offset divided by 4096.
-    Page(u32), "a page", |word: Word| word.number_in(0, u64::from(u32::MAX), "a page").map(small);
+    Page(u32), text!("expected" => "a page"), |word: Word| word.number_in(0, u64::from(u32::MAX),text!("expected" => "a page")).map(small);
     /// A sector of a file: its offset divided by 512.
-    SectorNumber(u64), "a sector", |word: Word| word.number("the number of a sector: an offset over 512");
+    SectorNumber(u64), text!("expected" => "a sector"), |word: Word| word.number(text!("the number of a sector: an offset over 512"));
     /// A record of a log file, counted round.
-    RecordNumber(u32), "a number", |word: Word| word.number_in(0, NUMBER_MAX, "a number").map(small);
+    RecordNumber(u32), text!("expected" => "a number"), |word: Word| word.number_in(0, NUMBER_MAX,text!("expected" => "a number")).map(small);
 }

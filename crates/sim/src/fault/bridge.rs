@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival};
@@ -24,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "bridge",
         group: Group::Network,
         usage: "bridge SERVER",
-        help: "two halves of the cluster that meet in one server; that one hears both",
+        help: text!("two halves of the cluster that meet in one server; that one hears both"),
         example: "bridge n2",
         parse: |words, context| Ok(Action::Fault(Bridge { node: words.node(context)? }.into())),
     }),

@@ -18,6 +18,7 @@
 
 use std::fmt;
 
+use phrase::{say, text};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -80,8 +81,10 @@ pub(super) static KIND: Kind = Kind {
         name: "chaos",
         group: Group::Plans,
         usage: "chaos for=TIME [faults=all|unfired|calm|partial|[chance,]FAULT,…] [drawn]",
-        help: "breaks things at random for a time, as the seed has it, and mends everything; of \
-               the faults that a correct cluster survives each is in play with one chance in two",
+        help: text!(
+            "breaks things at random for a time, as the seed has it, and mends everything; of \
+               the faults that a correct cluster survives each is in play with one chance in two"
+        ),
         example: "chaos for=30s",
         parse,
     }),
@@ -117,17 +120,21 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let word = words.expect("`for=30s`")?;
     let (key, value) = word.key_value("`for=30s`")?;
     if key != "for" {
-        return Err(word.problem("unknown setting", "`for=`").suggest(key, ["for"]));
+        return Err(word
+            .problem(text!("problem" => "unknown setting"), "`for=`")
+            .suggest(key, ["for"]));
     }
     chaos.for_ns = value.time()?;
     if !(SECOND_NS..=FOR_NS_MAX).contains(&chaos.for_ns) {
-        return Err(value.problem("out of range:", "a time from 1s to 1h"));
+        return Err(value.problem(text!("out of range:"), text!("a time from 1s to 1h")));
     }
     if words.peek().is_some_and(|word| word != "drawn") {
         let word = words.expect("`faults=`")?;
         let (key, value) = word.key_value("`faults=loss,crash`")?;
         if key != "faults" {
-            return Err(word.problem("unknown setting", "`faults=`").suggest(key, ["faults"]));
+            return Err(word
+                .problem(text!("problem" => "unknown setting"), "`faults=`")
+                .suggest(key, ["faults"]));
         }
         chaos.faults = faults(&value, context)?;
     }
@@ -154,9 +161,9 @@ fn faults(value: &Word, context: Context) -> Result<Choice, Problem> {
     for name in list.split(',') {
         let Some(place) = known.iter().position(|one| one == name) else {
             let expected =
-                format!("`all`, `unfired`, `calm`, `partial`, or some of {}", known.join(", "));
+                say!("`all`, `unfired`, `calm`, `partial`, or some of {}", known.join(", "));
             let names = known.iter().map(String::as_str);
-            let problem = value.part(name, skip).problem("no plan draws", &expected);
+            let problem = value.part(name, skip).problem(text!("no plan draws"), &expected);
             return Err(problem.suggest(name, names));
         };
         if OF_SINGLE_MESSAGES.contains(&name) {

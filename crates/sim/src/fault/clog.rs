@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival, select};
@@ -24,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "clog",
         group: Group::Network,
         usage: "clog [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: "lets messages between servers wait until `unclog`; none is lost",
+        help: text!("lets messages between servers wait until `unclog`; none is lost"),
         example: "clog n1->n2",
         parse: |words, context| {
             let of = select::selector(words, context)?;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::crash_during::CrashDuring;
@@ -60,7 +61,7 @@ pub(super) static KIND: Kind = Kind {
         group: Group::Machines,
         usage: "crash SERVER|leader|all [torn|reordered|nameless|flushed] \
                 [at disk-operation N | during POINT [nth N]]",
-        help: "cuts the power; what was not synced is lost, or some of it",
+        help: text!("cuts the power; what was not synced is lost, or some of it"),
         example: "crash leader",
         parse,
     }),
@@ -101,9 +102,13 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     if words.take_if("at") {
         let word = words.expect("`disk-operation`")?;
         if word.text != "disk-operation" {
-            return Err(word.problem("unknown point", "`disk-operation`"));
+            return Err(word.problem(text!("problem" => "unknown point"), "`disk-operation`"));
         }
-        let number = words.expect("a number")?.number_in(1, 1_000_000, "a number")?;
+        let number = words.expect(text!("expected" => "a number"))?.number_in(
+            1,
+            1_000_000,
+            text!("expected" => "a number"),
+        )?;
         at_disk_operation = Some(crate::scenario::small(number));
         survivors = survivors.or_else(|| Survivors::take(words));
     }

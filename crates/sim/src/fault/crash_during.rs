@@ -4,6 +4,7 @@
 
 use std::fmt;
 
+use phrase::{say, text};
 use serde::{Deserialize, Serialize};
 
 use super::points::{Comes, POINTS, Point, Trigger};
@@ -145,13 +146,19 @@ impl CrashDuring {
         survivors: Option<Survivors>,
     ) -> Result<CrashDuring, Problem> {
         let names = || POINTS.iter().map(|point| point.name);
-        let expected = format!("one of {}", names().collect::<Vec<_>>().join(", "));
+        let expected = say!("expected" => "one of {}", names().collect::<Vec<_>>().join(", "));
         let word = words.expect(&expected)?;
-        let point = PointId::of(&word.text)
-            .ok_or_else(|| word.problem("unknown point", &expected).suggest(&word.text, names()))?;
+        let point = PointId::of(&word.text).ok_or_else(|| {
+            word.problem(text!("problem" => "unknown point"), &expected)
+                .suggest(&word.text, names())
+        })?;
         let mut nth = 1;
         if words.take_if("nth") {
-            nth = words.expect("a number")?.number_in(1, 1_000_000, "a number")?;
+            nth = words.expect(text!("expected" => "a number"))?.number_in(
+                1,
+                1_000_000,
+                text!("expected" => "a number"),
+            )?;
         }
         let survivors = survivors.or_else(|| Survivors::take(words)).unwrap_or_default();
         Ok(CrashDuring { target, survivors, point, nth: crate::scenario::small(nth) })

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival, select};
@@ -24,10 +25,10 @@ pub(super) static KIND: Kind = Kind {
         name: "cut",
         group: Group::Network,
         usage: "cut SERVER->SERVER|SERVER<->SERVER|SERVER",
-        help: "cuts links, one way or both; what was cut before stays so",
+        help: text!("cuts links, one way or both; what was cut before stays so"),
         example: "cut n1->n2",
         parse: |words, context| {
-            let links = select::links(&words.expect("links such as `n1->n2`")?, context)?;
+            let links = select::links(&words.expect(text!("links such as `n1->n2`"))?, context)?;
             Ok(Action::Fault(Cut { links }.into()))
         },
     }),

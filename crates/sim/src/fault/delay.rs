@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival, select};
@@ -29,8 +30,10 @@ pub(super) static KIND: Kind = Kind {
         group: Group::Network,
         usage: "delay TIME|TIME..TIME|tail:TIME [SERVER|SERVER->SERVER|SERVER<->SERVER] \
                 [kinds=KIND,…]",
-        help: "makes messages between servers slower: by a time, between two, or with a heavy \
-               tail; 0s ends it",
+        help: text!(
+            "makes messages between servers slower: by a time, between two, or with a heavy \
+               tail; 0s ends it"
+        ),
         example: "delay 200ms n3",
         parse: |words, context| {
             let delay = distribution(words)?;
@@ -43,7 +46,7 @@ pub(super) static KIND: Kind = Kind {
 
 /// A time, a span of times, or `tail:` and a time.
 pub(super) fn distribution(words: &mut Words) -> Result<Distribution, Problem> {
-    let word = words.expect("a time such as `200ms`, `10ms..50ms` or `tail:20ms`")?;
+    let word = words.expect(text!("a time such as `200ms`, `10ms..50ms` or `tail:20ms`"))?;
     if let Some(scale) = word.text.strip_prefix("tail:") {
         return word.part(scale, 5).time().map(Distribution::Tail);
     }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival, hold, select};
@@ -36,7 +37,7 @@ pub(super) static KIND: Kind = Kind {
         name: "deliver",
         group: Group::Network,
         usage: "deliver message=N | [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: "lets one message arrive now: by its number, or the oldest that waits",
+        help: text!("lets one message arrive now: by its number, or the oldest that waits"),
         example: "deliver n1->n2",
         parse: |words, context| {
             Ok(Action::Fault(Deliver { message: chosen(words, context)? }.into()))

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival};
@@ -23,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "disarm",
         group: Group::Machines,
         usage: "disarm SERVER|leader|all",
-        help: "forgets crashes that wait for a point or a disk operation",
+        help: text!("forgets crashes that wait for a point or a disk operation"),
         example: "disarm all",
         parse: |words, context| Ok(Action::Fault(Disarm { target: words.target(context)? }.into())),
     }),

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use disk::Faults;
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::argument::{Argument, FilePath, Page, RecordNumber, SectorNumber, Times};
@@ -18,7 +19,7 @@ macro_rules! disk_faults {
         $(#[doc = $doc:literal])*
         $fault:ident($($field:ident: $argument:ty),*) in $module:ident {
             line: $name:literal $usage:literal,
-            help: $help:literal,
+            help: $help:expr,
             example: $example:literal,
             survival: $survival:expr,
             draw: $draw:expr,
@@ -73,7 +74,7 @@ disk_faults! {
     /// No space is left until the disk is mended.
     DiskFull(target: Target) in full {
         line: "disk full" "SERVER|leader|all",
-        help: "leaves no space on a disk until `disk mend`; what is reserved can still be written",
+        help: text!("leaves no space on a disk until `disk mend`; what is reserved can still be written"),
         example: "n2",
         survival: Survival::Survived,
         draw: Some(draw_full),
@@ -83,7 +84,7 @@ disk_faults! {
     /// The next syncs fail, and the pages that they covered count as clean, as on Linux.
     DiskFailSync(target: Target, syncs: Times) in fail_sync {
         line: "disk fail-sync" "SERVER|leader|all [N]",
-        help: "lets the next syncs fail (one, or N); as on Linux, nothing writes what they covered any more",
+        help: text!("lets the next syncs fail (one, or N); as on Linux, nothing writes what they covered any more"),
         example: "n2",
         survival: Survival::Survived,
         draw: Some(draw_fail_sync),
@@ -93,7 +94,7 @@ disk_faults! {
     /// The next syncs of files are acknowledged and write nothing.
     DiskLie(target: Target, syncs: Times) in lie {
         line: "disk lie" "SERVER|leader|all [N]",
-        help: "acknowledges the next syncs of files (one, or N) and writes nothing",
+        help: text!("acknowledges the next syncs of files (one, or N) and writes nothing"),
         example: "n2",
         survival: Survival::NotSurvived("what was acknowledged was never written"),
         draw: None,
@@ -103,7 +104,7 @@ disk_faults! {
     /// One sector of the next sync of a file is written further on in it.
     DiskMisdirect(target: Target, by_sectors: Times) in misdirect {
         line: "disk misdirect" "SERVER|leader|all [N]",
-        help: "writes the first sector of the next sync N sectors further on (1); found when it is next read",
+        help: text!("writes the first sector of the next sync N sectors further on (1); found when it is next read"),
         example: "n2",
         survival: Survival::NotSurvived("what was acknowledged was written over something else"),
         draw: None,
@@ -113,7 +114,7 @@ disk_faults! {
     /// A sector cannot be read until it is written as a whole.
     DiskBadSector(node: Node, path: FilePath, sector: SectorNumber) in bad_sector {
         line: "disk bad-sector" "SERVER PATH SECTOR",
-        help: "makes a sector unreadable; `wal` is the newest segment of the log, `wal~1` the one before",
+        help: text!("makes a sector unreadable; `wal` is the newest segment of the log, `wal~1` the one before"),
         example: "n2 wal 0",
         survival: Survival::Survived,
         draw: Some(draw_bad_sector),
@@ -123,7 +124,7 @@ disk_faults! {
     /// An unsynced page reaches the disk ahead of older ones.
     DiskFlush(node: Node, path: FilePath, page: Page) in flush {
         line: "disk flush" "SERVER PATH PAGE",
-        help: "writes one un-synced page (4096 bytes, by number) back early; `wal` is the newest segment",
+        help: text!("writes one un-synced page (4096 bytes, by number) back early; `wal` is the newest segment"),
         example: "n2 wal 0",
         survival: Survival::Survived,
         draw: Some(draw_flush),
@@ -133,7 +134,7 @@ disk_faults! {
     /// An unsynced page counts as clean: nothing writes it, unless it is written to again.
     DiskForget(node: Node, path: FilePath, page: Page) in forget {
         line: "disk forget" "SERVER PATH PAGE",
-        help: "lets one un-synced page (4096 bytes, by number) never reach the disk, whatever is synced",
+        help: text!("lets one un-synced page (4096 bytes, by number) never reach the disk, whatever is synced"),
         example: "n2 wal 0",
         survival: Survival::NotSurvived("what was acknowledged was never written"),
         draw: None,
@@ -143,7 +144,7 @@ disk_faults! {
     /// A record of the newest log file does not read back as it was written, until the disk is mended.
     DiskRot(node: Node, record: RecordNumber) in rot {
         line: "disk rot" "SERVER RECORD",
-        help: "turns one bit over in a record of the newest log segment (the RECORD-th, counted round), until `disk mend`; found when it is next read",
+        help: text!("turns one bit over in a record of the newest log segment (the RECORD-th, counted round), until `disk mend`; found when it is next read"),
         example: "n2 7",
         survival: Survival::Survived,
         draw: Some(draw_rot),
@@ -153,7 +154,7 @@ disk_faults! {
     /// A file is deleted.
     DiskRemove(node: Node, path: FilePath) in remove {
         line: "disk remove" "SERVER PATH",
-        help: "deletes a file, as people do who want more space; a server that runs does not notice",
+        help: text!("deletes a file, as people do who want more space; a server that runs does not notice"),
         example: "n1 wal",
         survival: Survival::NotSurvived("what was in the file is gone"),
         draw: None,
@@ -163,7 +164,7 @@ disk_faults! {
     /// All faults of a disk end. What they lost stays lost.
     DiskMend(target: Target) in mend {
         line: "disk mend" "SERVER|leader|all",
-        help: "ends all faults of a disk; what they lost stays lost",
+        help: text!("ends all faults of a disk; what they lost stays lost"),
         example: "n2",
         survival: Survival::NoFault,
         draw: None,

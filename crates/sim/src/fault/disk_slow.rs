@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::delay::distribution;
@@ -27,8 +28,10 @@ pub(super) static KIND: Kind = Kind {
         name: "disk slow",
         group: Group::Disks,
         usage: "disk slow SERVER|leader|all TIME|TIME..TIME|tail:TIME",
-        help: "makes every sync take longer: by a time, between two, or with a heavy tail; 0s \
-               ends it",
+        help: text!(
+            "makes every sync take longer: by a time, between two, or with a heavy tail; 0s \
+               ends it"
+        ),
         example: "disk slow n2 200ms",
         parse: |words, context| {
             let target = words.target(context)?;

@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival, Twin, hold, select};
@@ -29,15 +30,17 @@ pub(super) static KIND: Kind = Kind {
         name: "duplicate",
         group: Group::Network,
         usage: "duplicate PERCENT [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…] · duplicate message=N",
-        help: "lets a share of the messages between servers arrive twice, or one by its number; 0% ends it. A proposal \
-               that a follower passes on is applied twice then, which a real stream never does",
+        help: text!(
+            "lets a share of the messages between servers arrive twice, or one by its number; 0% ends it. A proposal \
+               that a follower passes on is applied twice then, which a real stream never does"
+        ),
         example: "duplicate 10% kinds=append,vote",
         parse: |words, context| {
             select::refuse_on_connections("duplicate", words.column(), context)?;
             if words.peek().is_some_and(|word| word.starts_with("message=")) {
                 return Ok(Action::Fault(Twin { message: hold::message(words)? }.into()));
             }
-            let ppm = words.expect("a percentage such as `5%`")?.share()?;
+            let ppm = words.expect(text!("a percentage such as `5%`"))?.share()?;
             let of = select::selector(words, context)?;
             Ok(Action::Fault(Duplicate { ppm, of }.into()))
         },

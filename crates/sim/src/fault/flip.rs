@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::argument::{Argument, FilePath};
@@ -33,7 +34,9 @@ pub(super) static KIND: Kind = Kind {
         name: "flip",
         group: Group::Disks,
         usage: "flip SERVER PATH OFFSET [BIT]",
-        help: "turns one bit of a file over, as a rotting disk does; found when it is next read",
+        help: text!(
+            "turns one bit of a file over, as a rotting disk does; found when it is next read"
+        ),
         example: "flip n1 member/wal/0000000000000000-0000000000000000.wal 424",
         parse,
     }),
@@ -43,10 +46,14 @@ pub(super) static KIND: Kind = Kind {
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let node = words.node(context)?;
     let FilePath(path) = Argument::read(words, context)?;
-    let offset = words.expect("an offset")?.number("an offset such as `424` or `0x1a8`")?;
+    let offset = words
+        .expect(text!("expected" => "an offset"))?
+        .number(text!("an offset such as `424` or `0x1a8`"))?;
     let bit = match words.take() {
         None => 0,
-        Some(word) => u8::try_from(word.number_in(0, 7, "a bit")?).unwrap_or(0),
+        Some(word) => {
+            u8::try_from(word.number_in(0, 7, text!("expected" => "a bit"))?).unwrap_or(0)
+        }
     };
     Ok(Action::Fault(Flip { node, path, offset, bit }.into()))
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::heal_one::HealOne;
@@ -21,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
         name: "heal",
         group: Group::Network,
         usage: "heal [partition|isolate|cut|bridge|ring|loss|delay|duplicate|reorder|clog] · heal client NAME|N|all [from SERVER]",
-        help: "ends every partition, loss and delay, or those of one kind",
+        help: text!("ends every partition, loss and delay, or those of one kind"),
         example: "heal",
         parse: |words, context| match words.take() {
             None => Ok(Action::Fault(Heal.into())),

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::{say, text};
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival};
@@ -59,9 +60,8 @@ impl HealOne {
         if known {
             return Ok(HealOne::of(&word.text));
         }
-        let expected =
-            format!("nothing more, or one of {}", names().collect::<Vec<_>>().join(", "));
-        Err(word.problem("cannot heal", &expected).suggest(&word.text, names()))
+        let expected = say!("nothing more, or one of {}", names().collect::<Vec<_>>().join(", "));
+        Err(word.problem(text!("problem" => "cannot heal"), &expected).suggest(&word.text, names()))
     }
 
     fn name(self) -> &'static str {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival};
@@ -25,7 +26,7 @@ pub(super) static KIND: Kind = Kind {
         name: "hold",
         group: Group::Network,
         usage: "hold message=N",
-        help: "holds one message that is under way, by its number",
+        help: text!("holds one message that is under way, by its number"),
         example: "hold message=17",
         parse: |words, _| Ok(Action::Fault(Hold { message: message(words)? }.into())),
     }),
@@ -37,9 +38,11 @@ pub(super) fn message(words: &mut Words) -> Result<u64, Problem> {
     let word = words.expect("`message=17`")?;
     let (key, value) = word.key_value("`message=17`")?;
     if key != "message" {
-        return Err(word.problem("unknown setting", "`message=`").suggest(key, ["message"]));
+        return Err(word
+            .problem(text!("problem" => "unknown setting"), "`message=`")
+            .suggest(key, ["message"]));
     }
-    value.number("the number of a message")
+    value.number(text!("the number of a message"))
 }
 
 impl Strike for Hold {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival};
@@ -24,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "isolate",
         group: Group::Network,
         usage: "isolate SERVER|leader · isolate client NAME|N|all [from SERVER]",
-        help: "cuts one server off from the others, or a client from the servers",
+        help: text!("cuts one server off from the others, or a client from the servers"),
         example: "isolate leader",
         parse: |words, context| {
             if words.take_if("client") {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival};
@@ -27,7 +28,7 @@ pub(super) static KIND: Kind =
 
 /// Reads what follows `isolate client` or `heal client`.
 pub(super) fn parse(words: &mut Words, context: Context, heals: bool) -> Result<Action, Problem> {
-    let who = Who::of(&words.expect("a client's name or number, or `all`")?.text);
+    let who = Who::of(&words.expect(text!("a client's name or number, or `all`"))?.text);
     let from = if words.take_if("from") { words.target(context)? } else { Target::All };
     Ok(Action::Fault(IsolateClient { who, from, heals }.into()))
 }

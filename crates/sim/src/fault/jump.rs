@@ -8,6 +8,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, Kind, Strike, Survival};
@@ -36,7 +37,7 @@ pub(super) static KIND: Kind = Kind {
         name: "jump",
         group: Group::Machines,
         usage: "jump SERVER|leader|all +TIME|-TIME",
-        help: "sets a clock forward or back",
+        help: text!("sets a clock forward or back"),
         example: "jump n2 +1.5s",
         parse,
     }),
@@ -45,10 +46,12 @@ pub(super) static KIND: Kind = Kind {
 
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let target = words.target(context)?;
-    let word = words.expect("`+` or `-` and a time, such as `+1.5s`")?;
+    let word = words.expect(text!("`+` or `-` and a time, such as `+1.5s`"))?;
     let is_back = word.text.starts_with('-');
     let time = word.text.strip_prefix(['+', '-']);
-    let time = time.ok_or_else(|| word.problem("no sign:", "`+` or `-` and a time"))?;
+    let time = time.ok_or_else(|| {
+        word.problem(text!("problem" => "no sign:"), text!("`+` or `-` and a time"))
+    })?;
     let by_ns = word.part(time, 1).time()?;
     Ok(Action::Fault(Jump { target, by_ns, is_back }.into()))
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, Kind, Restart, Strike, Survival};
@@ -23,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "kill",
         group: Group::Machines,
         usage: "kill SERVER|leader|all",
-        help: "ends a server as `kill -9` does; its machine and what it wrote stay",
+        help: text!("ends a server as `kill -9` does; its machine and what it wrote stay"),
         example: "kill n2",
         parse: |words, context| Ok(Action::Fault(Kill { target: words.target(context)? }.into())),
     }),

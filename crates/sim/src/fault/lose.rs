@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::deliver::{Chosen, chosen};
@@ -24,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "lose",
         group: Group::Network,
         usage: "lose message=N | [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: "loses one message: by its number, or the oldest that waits",
+        help: text!("loses one message: by its number, or the oldest that waits"),
         example: "lose message=17",
         parse: |words, context| Ok(Action::Fault(Lose { message: chosen(words, context)? }.into())),
     }),

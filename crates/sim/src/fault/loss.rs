@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival, select};
@@ -26,10 +27,10 @@ pub(super) static KIND: Kind = Kind {
         name: "loss",
         group: Group::Network,
         usage: "loss PERCENT [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: "loses a share of the messages between servers; 0% ends it",
+        help: text!("loses a share of the messages between servers; 0% ends it"),
         example: "loss 5%",
         parse: |words, context| {
-            let ppm = words.expect("a percentage such as `5%`")?.share()?;
+            let ppm = words.expect(text!("a percentage such as `5%`"))?.share()?;
             let of = select::selector(words, context)?;
             Ok(Action::Fault(Loss { ppm, of }.into()))
         },

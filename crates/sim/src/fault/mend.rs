@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival, select};
@@ -24,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "mend",
         group: Group::Network,
         usage: "mend [SERVER->SERVER|SERVER<->SERVER|SERVER]",
-        help: "makes links whole that `cut` had cut",
+        help: text!("makes links whole that `cut` had cut"),
         example: "mend n1->n2",
         parse: |words, context| {
             let links = select::optional_links(words, context)?;

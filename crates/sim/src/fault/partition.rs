@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival};
@@ -26,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
         name: "partition",
         group: Group::Network,
         usage: "partition SERVERS | SERVERS [| SERVERS]…",
-        help: "cuts the network between groups of servers",
+        help: text!("cuts the network between groups of servers"),
         example: "partition n1 | n2 n3",
         parse,
     }),
@@ -76,14 +77,16 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
         }
     }
     if groups.len() < 2 || groups.iter().any(Vec::is_empty) {
-        return Err(Problem::new(start, "not two groups of servers", "`n1 | n2 n3`"));
+        return Err(Problem::new(start, text!("not two groups of servers"), "`n1 | n2 n3`"));
     }
     Ok(Action::Fault(Partition { groups }.into()))
 }
 
 fn add(groups: &mut [Vec<Node>], node: Node, name: &Word) -> Result<(), Problem> {
     if groups.iter().any(|group| group.contains(&node)) {
-        return Err(name.problem("named twice:", "each server in one group"));
+        return Err(
+            name.problem(text!("problem" => "named twice:"), text!("each server in one group"))
+        );
     }
     if let Some(group) = groups.last_mut() {
         group.push(node);

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, Kind, Resume, Strike, Survival};
@@ -23,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "pause",
         group: Group::Machines,
         usage: "pause SERVER|leader|all",
-        help: "lets a server stand still; what comes to it waits until `resume`",
+        help: text!("lets a server stand still; what comes to it waits until `resume`"),
         example: "pause leader",
         parse: |words, context| Ok(Action::Fault(Pause { target: words.target(context)? }.into())),
     }),

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, Kind, Strike, Survival};
@@ -20,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
         name: "reload",
         group: Group::Machines,
         usage: "reload",
-        help: "power cut of all servers, restart of all: what a reload of the page does",
+        help: text!("power cut of all servers, restart of all: what a reload of the page does"),
         example: "reload",
         parse: |_, _| Ok(Action::Fault(Reload.into())),
     }),

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival, select};
@@ -31,12 +32,16 @@ pub(super) static KIND: Kind = Kind {
         name: "reorder",
         group: Group::Network,
         usage: "reorder PERCENT [by TIME] [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: "lets later messages pass a share of them, by up to a time (20ms); 0% ends it",
+        help: text!("lets later messages pass a share of them, by up to a time (20ms); 0% ends it"),
         example: "reorder 10% by 50ms",
         parse: |words, context| {
             select::refuse_on_connections("reorder", words.column(), context)?;
-            let ppm = words.expect("a percentage such as `5%`")?.share()?;
-            let by_ns = if words.take_if("by") { words.expect("a time")?.time()? } else { BY_NS };
+            let ppm = words.expect(text!("a percentage such as `5%`"))?.share()?;
+            let by_ns = if words.take_if("by") {
+                words.expect(text!("expected" => "a time"))?.time()?
+            } else {
+                BY_NS
+            };
             let of = select::selector(words, context)?;
             Ok(Action::Fault(Reorder { ppm, by_ns, of }.into()))
         },

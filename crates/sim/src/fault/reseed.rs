@@ -3,6 +3,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival};
@@ -27,7 +28,7 @@ pub(super) static KIND: Kind = Kind {
         name: "reseed",
         group: Group::Plans,
         usage: "reseed N",
-        help: "draws everything that is left to chance from another seed, from now on",
+        help: text!("draws everything that is left to chance from another seed, from now on"),
         example: "reseed 7",
         parse,
     }),
@@ -35,8 +36,8 @@ pub(super) static KIND: Kind = Kind {
 };
 
 fn parse(words: &mut Words, _: Context) -> Result<Action, Problem> {
-    let word = words.expect("a seed: a whole number")?;
-    let seed = small(word.number_in(1, u32::MAX.into(), "a seed")?);
+    let word = words.expect(text!("a seed: a whole number"))?;
+    let seed = small(word.number_in(1, u32::MAX.into(), text!("expected" => "a seed"))?);
     Ok(Action::Fault(Reseed { seed }.into()))
 }
 

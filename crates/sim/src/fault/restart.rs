@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, RestartAlone, RestartExisting, Strike, Survival};
@@ -26,7 +27,9 @@ pub(super) static KIND: Kind = Kind {
         name: "restart",
         group: Group::Machines,
         usage: "restart SERVER|all [existing|force-new-cluster]",
-        help: "starts a server again from its disk; a member of an etcd cluster also after `wipe`, as the member that it was (`existing`), or without the others (`force-new-cluster`); a removed member of an ensemble with its first list of servers (`existing`)",
+        help: text!(
+            "starts a server again from its disk; a member of an etcd cluster also after `wipe`, as the member that it was (`existing`), or without the others (`force-new-cluster`); a removed member of an ensemble with its first list of servers (`existing`)"
+        ),
         example: "restart n2",
         parse,
     }),

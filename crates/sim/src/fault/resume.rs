@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival};
@@ -23,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "resume",
         group: Group::Machines,
         usage: "resume SERVER|all",
-        help: "lets a paused server go on",
+        help: text!("lets a paused server go on"),
         example: "resume all",
         parse: |words, context| Ok(Action::Fault(Resume { target: words.target(context)? }.into())),
     }),

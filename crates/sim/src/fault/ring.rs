@@ -4,6 +4,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, HealOne, Kind, Strike, Survival};
@@ -29,7 +30,7 @@ pub(super) static KIND: Kind = Kind {
         name: "ring",
         group: Group::Network,
         usage: "ring [SERVER…]",
-        help: "lets every server hear a majority, each a different one",
+        help: text!("lets every server hear a majority, each a different one"),
         example: "ring",
         parse,
     }),
@@ -53,12 +54,16 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     while let Some(word) = words.take() {
         let node = word.node(context)?;
         if order.contains(&node) {
-            return Err(word.problem("named twice:", "each server once"));
+            return Err(word.problem(text!("problem" => "named twice:"), text!("each server once")));
         }
         order.push(node);
     }
     if order.len() == 1 {
-        return Err(Problem::new(column, "no ring of one", "all that are members, or none"));
+        return Err(Problem::new(
+            column,
+            text!("no ring of one"),
+            text!("all that are members, or none"),
+        ));
     }
     Ok(Action::Fault(Ring { order }.into()))
 }

@@ -1,5 +1,7 @@
 //! Words that several faults read: links, kinds of messages, shares.
 
+use phrase::{say, text};
+
 use super::super::network::{Kinds, Links, MessageKind, Selector};
 use crate::scenario::error::Problem;
 use crate::scenario::node::Context;
@@ -14,20 +16,22 @@ pub(super) fn refuse_on_connections(
     if !context.has_connections() {
         return Ok(());
     }
-    let what = format!("no `{name}` in an ensemble: TCP delivers once and in order");
-    Err(Problem::new(column, what, "`loss`, which breaks connections, `delay` or `clog`"))
+    let what = say!("no `{name}` in an ensemble: TCP delivers once and in order");
+    Err(Problem::new(column, what, text!("`loss`, which breaks connections, `delay` or `clog`")))
 }
 
 /// Links if any are named, then `kinds=` if there is one.
 pub(super) fn selector(words: &mut Words, context: Context) -> Result<Selector, Problem> {
     let mut of = Selector::default();
     if words.peek().is_some_and(|word| !word.starts_with("kinds=")) {
-        of.links = links(&words.expect("a link")?, context)?;
+        of.links = links(&words.expect(text!("expected" => "a link"))?, context)?;
     }
     if let Some(word) = words.take() {
         let (key, value) = word.key_value("`kinds=append,vote`")?;
         if key != "kinds" {
-            return Err(word.problem("unknown setting", "`kinds=`").suggest(key, ["kinds"]));
+            return Err(word
+                .problem(text!("problem" => "unknown setting"), "`kinds=`")
+                .suggest(key, ["kinds"]));
         }
         of.kinds = kinds(&value)?;
     }
@@ -49,7 +53,10 @@ pub(super) fn links(word: &Word, context: Context) -> Result<Links, Problem> {
     let skip = u32::try_from(one.chars().count() + arrow).unwrap_or(0);
     let (one, other) = (word.part(one, 0).node(context)?, word.part(other, skip).node(context)?);
     if one == other {
-        return Err(word.problem("a server has no link to itself:", "two servers: `n1->n2`"));
+        return Err(word.problem(
+            text!("a server has no link to itself:"),
+            text!("expected" => "two servers: `n1->n2`"),
+        ));
     }
     Ok(if two_way { Links::Between(one, other) } else { Links::From(one, other) })
 }
@@ -62,11 +69,13 @@ fn kinds(value: &Word) -> Result<Kinds, Problem> {
         let word = value.part(name, skip);
         let found = MessageKind::ALL.iter().find(|(_, known)| *known == name);
         let Some((kind, _)) = found else {
-            let expected = format!("some of {}", names().collect::<Vec<_>>().join(","));
-            return Err(word.problem("unknown kind of message", &expected).suggest(name, names()));
+            let expected = say!("expected" => "some of {}", names().collect::<Vec<_>>().join(","));
+            return Err(word
+                .problem(text!("unknown kind of message"), &expected)
+                .suggest(name, names()));
         };
         if !kinds.insert(*kind) {
-            return Err(word.problem("named twice:", "each kind once"));
+            return Err(word.problem(text!("problem" => "named twice:"), text!("each kind once")));
         }
         skip += u32::try_from(name.chars().count() + 1).unwrap_or(0);
     }

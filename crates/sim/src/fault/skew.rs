@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, Kind, Strike, Survival};
@@ -29,7 +30,9 @@ pub(super) static KIND: Kind = Kind {
         name: "skew",
         group: Group::Machines,
         usage: "skew SERVER|leader|all RATE",
-        help: "lets a clock run so many times as fast, as a fraction from 1/10 to 10; 1 ends it",
+        help: text!(
+            "lets a clock run so many times as fast, as a fraction from 1/10 to 10; 1 ends it"
+        ),
         example: "skew n2 11/10",
         parse,
     }),
@@ -38,13 +41,14 @@ pub(super) static KIND: Kind = Kind {
 
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let target = words.target(context)?;
-    let expected = "a rate such as `11/10` or `1`, from 1/10 to 10";
+    let expected = text!("a rate such as `11/10` or `1`, from 1/10 to 10");
     let word = words.expect(expected)?;
     let (over, under) = word.text.split_once('/').unwrap_or((&word.text, "1"));
     let skip = u32::try_from(over.chars().count() + 1).unwrap_or(0);
-    let over = word.part(over, 0).number_in(1, 1_000, "a number")?;
-    let under = word.part(under, skip).number_in(1, 1_000, "a number")?;
-    let rate = Rate::new(over, under).ok_or_else(|| word.problem("out of range:", expected))?;
+    let over = word.part(over, 0).number_in(1, 1_000, text!("expected" => "a number"))?;
+    let under = word.part(under, skip).number_in(1, 1_000, text!("expected" => "a number"))?;
+    let rate =
+        Rate::new(over, under).ok_or_else(|| word.problem(text!("out of range:"), expected))?;
     Ok(Action::Fault(Skew { target, rate }.into()))
 }
 

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Draw, Kind, Restart, Strike, Survival};
@@ -23,7 +24,9 @@ pub(super) static KIND: Kind = Kind {
         name: "stop",
         group: Group::Machines,
         usage: "stop SERVER|leader|all",
-        help: "ends a server as `systemctl stop` does; a leader hands its leadership over first",
+        help: text!(
+            "ends a server as `systemctl stop` does; a leader hands its leadership over first"
+        ),
         example: "stop leader",
         parse: |words, context| Ok(Action::Fault(Stop { target: words.target(context)? }.into())),
     }),

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival, select};
@@ -24,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "unclog",
         group: Group::Network,
         usage: "unclog [SERVER|SERVER->SERVER|SERVER<->SERVER]",
-        help: "ends a clog: what waited arrives in its order",
+        help: text!("ends a clog: what waited arrives in its order"),
         example: "unclog n1->n2",
         parse: |words, context| {
             let links = select::optional_links(words, context)?;

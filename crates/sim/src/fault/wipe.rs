@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Kind, Strike, Survival};
@@ -23,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "wipe",
         group: Group::Machines,
         usage: "wipe SERVER|leader|all",
-        help: "cuts the power and puts an empty disk into the machine; see `restart`",
+        help: text!("cuts the power and puts an empty disk into the machine; see `restart`"),
         example: "wipe n2",
         parse: |words, context| Ok(Action::Fault(Wipe { target: words.target(context)? }.into())),
     }),

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use phrase::{Phrase, Text, say, text};
+
 use super::error::Problem;
 use super::word::{Word, Words, quoted};
 
@@ -57,9 +59,13 @@ impl Arguments {
     }
 
     /// The value of an option that must be given.
-    pub(crate) fn required_value(&self, name: &str, what: &str) -> Result<&Word, Problem> {
+    pub(crate) fn required_value(
+        &self,
+        name: &str,
+        what: impl Into<Phrase>,
+    ) -> Result<&Word, Problem> {
         let value = self.value(name).filter(|value| !value.text.is_empty());
-        value.ok_or_else(|| Problem::new(self.end_column, "the line ends too early", what))
+        value.ok_or_else(|| Problem::new(self.end_column, text!("the line ends too early"), what))
     }
 
     /// A whole number; 0 when it is not given.
@@ -75,7 +81,7 @@ impl Arguments {
             let names: Vec<&str> = known.iter().map(|(text, _)| *text).collect();
             let expected = names.iter().filter(|name| !name.is_empty()).copied();
             let expected = expected.collect::<Vec<_>>().join(", ");
-            word.problem("unknown word", &expected).suggest(&word.text, names)
+            word.problem(text!("problem" => "unknown word"), &expected).suggest(&word.text, names)
         })
     }
 
@@ -85,21 +91,21 @@ impl Arguments {
     }
 
     /// The `index`-th plain word, which must be there.
-    pub(crate) fn required(&self, index: usize, what: &str) -> Result<&Word, Problem> {
+    pub(crate) fn required(&self, index: usize, what: impl Into<Phrase>) -> Result<&Word, Problem> {
         self.plain
             .get(index)
-            .ok_or_else(|| Problem::new(self.end_column, "the line ends too early", what))
+            .ok_or_else(|| Problem::new(self.end_column, text!("the line ends too early"), what))
     }
 
     /// All plain words as texts: `required` of them must be there, more than the names may not.
     pub(crate) fn plain<const N: usize>(
         self,
         required: usize,
-        names: [&str; N],
+        names: [Text; N],
     ) -> Result<[Option<String>; N], Problem> {
         if self.plain.len() < required {
             let expected = names[self.plain.len()];
-            return Err(Problem::new(self.end_column, "the line ends too early", expected));
+            return Err(Problem::new(self.end_column, text!("the line ends too early"), expected));
         }
         self.at_most(N)?;
         let mut plain = self.plain.into_iter().map(|word| word.text);
@@ -109,7 +115,9 @@ impl Arguments {
     /// Refuses plain words beyond so many.
     pub(crate) fn at_most(&self, words: usize) -> Result<(), Problem> {
         match self.plain.get(words) {
-            Some(word) => Err(word.problem("one word too many:", "the end of the line")),
+            Some(word) => {
+                Err(word.problem(text!("one word too many:"), text!("the end of the line")))
+            }
             None => Ok(()),
         }
     }
@@ -128,12 +136,15 @@ fn read_option(
     if !flags.contains(&name.as_str()) && !valued.contains(&name.as_str()) {
         let all = || flags.iter().chain(valued).copied();
         let expected = all().collect::<Vec<_>>().join(", ");
-        let expected = if expected.is_empty() { "no option".to_owned() } else { expected };
-        return Err(word.problem("unknown option", &expected).suggest(&name, all()));
+        let expected =
+            if expected.is_empty() { say!("expected" => "no option") } else { expected.into() };
+        return Err(word
+            .problem(text!("problem" => "unknown option"), &expected)
+            .suggest(&name, all()));
     }
     let value = match value {
         None if valued.contains(&name.as_str()) => {
-            Some(words.expect(&format!("a value for `{name}`"))?)
+            Some(words.expect(say!("a value for `{name}`"))?)
         }
         value => value,
     };
@@ -142,7 +153,7 @@ fn read_option(
 
 /// A whole number that is not negative.
 pub(crate) fn natural(word: &Word) -> Result<i64, Problem> {
-    let number = word.number_in(0, i64::MAX.unsigned_abs(), "a number")?;
+    let number = word.number_in(0, i64::MAX.unsigned_abs(), text!("expected" => "a number"))?;
     Ok(number.cast_signed())
 }
 

@@ -1,5 +1,7 @@
 //! `bug ID`: a known bug, switched on.
 
+use phrase::{say, text};
+
 use super::Action;
 use super::error::Problem;
 use super::node::Context;
@@ -12,13 +14,13 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "bug",
     group: Group::Checks,
     usage: "bug ID",
-    help: "switches a known bug on, for every server from its next start",
+    help: text!("switches a known bug on, for every server from its next start"),
     example: "bug vote-not-persisted",
     parse,
 }];
 
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
-    let word = words.expect("a bug, such as `vote-not-persisted`")?;
+    let word = words.expect(text!("a bug, such as `vote-not-persisted`"))?;
     let ids = || toggles().map(|info| info.id);
     let is_of_others = |toggle: &Toggle| {
         let others = ENGINES.iter().filter(|engine| engine.name != context.engine.name);
@@ -27,10 +29,10 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let found = Toggle::find(&word.text);
     if found.as_ref().is_some_and(is_of_others) {
         let name = context.engine.name;
-        return Err(word.problem("a bug of other servers:", &format!("a bug of {name}'s")));
+        return Err(word.problem(text!("a bug of other servers:"), say!("a bug of {name}'s")));
     }
     found.map(Action::Bug).ok_or_else(|| {
-        word.problem("there is no bug", "a known bug, such as `vote-not-persisted`")
+        word.problem(text!("there is no bug"), text!("a known bug, such as `vote-not-persisted`"))
             .suggest(&word.text, ids())
     })
 }

@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::Serialize;
 
 use super::Action;
@@ -27,7 +28,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "on",
     group: Group::Client,
     usage: "on SERVER|leader COMMAND",
-    help: "sends a client command to one server",
+    help: text!("sends a client command to one server"),
     example: "on n2 get greeting --consistency=s",
     parse,
 }];
@@ -36,9 +37,11 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let target = words.one_target(context)?;
     let column = words.column();
     match command(words, context)? {
-        Action::Client(ClientAction { on: Some(_), .. }) => {
-            Err(Problem::new(column, "the server is named twice", "one server"))
-        }
+        Action::Client(ClientAction { on: Some(_), .. }) => Err(Problem::new(
+            column,
+            text!("the server is named twice"),
+            text!("expected" => "one server"),
+        )),
         Action::Client(action) => Ok(Action::Client(ClientAction { on: Some(target), ..action })),
         other @ (Action::Load(_)
         | Action::Fault(_)
@@ -50,11 +53,11 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
 
 /// Reads a command of the engine's clients.
 pub(super) fn command(words: &mut Words, context: Context) -> Result<Action, Problem> {
-    let expected = "a client command such as `put` or `get`";
+    let expected = text!("a client command such as `put` or `get`");
     let verb = words.expect(expected)?;
     let known = || context.engine.verbs.iter().copied().flatten();
     let found = known().find(|known| known.name == verb.text).ok_or_else(|| {
-        verb.problem("not a client command:", expected)
+        verb.problem(text!("not a client command:"), expected)
             .suggest(&verb.text, known().map(|known| known.name))
     })?;
     (found.parse)(words, context)

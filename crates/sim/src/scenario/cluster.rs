@@ -9,6 +9,7 @@
 
 use std::fmt;
 
+use phrase::{Phrase, say, text};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -125,10 +126,13 @@ impl ClusterSpec {
     /// Reads what follows the word `cluster`.
     pub(super) fn parse(words: &mut Words) -> Result<ClusterSpec, Problem> {
         let names = || ENGINES.iter().map(|engine| engine.name);
-        let known = || format!("`{}`", names().collect::<Vec<_>>().join("` or `"));
-        let word = words.expect(&known())?;
+        let quoted = || names().map(|name| format!("`{name}`"));
+        let known = || Phrase::join(quoted(), text!("between choices" => " or "));
+        let word = words.expect(known())?;
         let engine = ENGINES.iter().find(|engine| engine.name == word.text);
-        let unknown = || word.problem("unknown engine", &known()).suggest(&word.text, names());
+        let unknown = || {
+            word.problem(text!("problem" => "unknown engine"), known()).suggest(&word.text, names())
+        };
         let mut spec = ClusterSpec::of((engine.ok_or_else(unknown)?.usual)());
         let settings = words.settings("`nodes=3`")?;
         for (name, value, word) in &settings {
@@ -138,8 +142,8 @@ impl ClusterSpec {
             spec.members = Count::of(spec.nodes);
         }
         if spec.members.high > spec.nodes {
-            let what = format!("{} members on {} machines", spec.members.high, spec.nodes);
-            return Err(Problem::new(word.column, what, "at most as many members as nodes"));
+            let what = say!("{} members on {} machines", spec.members.high, spec.nodes);
+            return Err(Problem::new(word.column, what, text!("at most as many members as nodes")));
         }
         spec.engine.flags().check(spec.nodes, word.column)?;
         Ok(spec)
@@ -176,15 +180,19 @@ impl ClusterSpec {
         match key {
             "nodes" => {
                 let most = self.engine.engine().nodes_max;
-                self.nodes = small(value.number_in(1, most.into(), "a number")?);
+                self.nodes =
+                    small(value.number_in(1, most.into(), text!("expected" => "a number"))?);
             }
             "members" => self.members = count(value)?,
-            "seed" => self.seed = value.number("a seed: a whole number")?,
+            "seed" => self.seed = value.number(text!("a seed: a whole number"))?,
             "tick" => self.tick_ns = value.time()?.clamp(MILLISECOND_NS, 10 * SECOND_NS),
             _ if HAS_ENSEMBLES && Some(key) == self.engine.engine().tick_key => {
                 self.tick_ns = time_or_milliseconds(value)?.clamp(MILLISECOND_NS, 10 * SECOND_NS);
             }
-            "election" => self.election_ticks = small(value.number_in(2, 1_000, "ticks")?),
+            "election" => {
+                self.election_ticks =
+                    small(value.number_in(2, 1_000, text!("expected" => "ticks"))?)
+            }
             "latency" => self.latency = span(value)?,
             "sync" => self.sync = span(value)?,
             _ if self.engine.flags_mut().set(key, value)? => {}
@@ -210,28 +218,35 @@ pub(crate) fn yes_or_no(word: &Word) -> Result<bool, Problem> {
     match word.text.as_str() {
         "true" => Ok(true),
         "false" => Ok(false),
-        _ => Err(word.problem("neither yes nor no:", "`true` or `false`")),
+        _ => {
+            Err(word
+                .problem(text!("neither yes nor no:"), text!("expected" => "`true` or `false`")))
+        }
     }
 }
 
 /// A time; a bare number is one of milliseconds, as in the files of real servers.
 pub(crate) fn time_or_milliseconds(word: &Word) -> Result<u64, Problem> {
     if word.text.bytes().all(|byte| byte.is_ascii_digit()) {
-        return Ok(word.number_in(1, 3_600_000, "milliseconds")? * MILLISECOND_NS);
+        return Ok(
+            word.number_in(1, 3_600_000, text!("expected" => "milliseconds"))? * MILLISECOND_NS
+        );
     }
     word.time_from(MILLISECOND_NS)
 }
 
 /// `3`, or `1..5` with both ends included.
 fn count(word: &Word) -> Result<Count, Problem> {
-    let number = |part: Word| part.number_in(1, u64::from(NODES_MAX), "a number").map(small);
+    let number = |part: Word| {
+        part.number_in(1, u64::from(NODES_MAX), text!("expected" => "a number")).map(small)
+    };
     let Some((low, high)) = word.text.split_once("..") else {
         return number(word.part(&word.text, 0)).map(Count::of);
     };
     let skip = small(low.chars().count() as u64 + 2);
     let count = Count { low: number(word.part(low, 0))?, high: number(word.part(high, skip))? };
     if count.low > count.high {
-        return Err(word.problem("an empty range:", "a range such as `1..5`"));
+        return Err(word.problem(text!("an empty range:"), text!("a range such as `1..5`")));
     }
     Ok(count)
 }

@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::Serialize;
 
 use super::error::Problem;
@@ -94,7 +95,7 @@ impl fmt::Display for Condition {
 
 impl Runs {
     fn parse(words: &mut Words) -> Result<Runs, Problem> {
-        let word = words.one_of(&["broken", "fixed"], "no run is")?;
+        let word = words.one_of(&["broken", "fixed"], text!("no run is"))?;
         Ok(if word == "broken" { Runs::Broken } else { Runs::Fixed })
     }
 
@@ -110,11 +111,15 @@ impl Runs {
 
 impl Look {
     fn parse(words: &mut Words, context: Context) -> Result<Look, Problem> {
-        let panel = words.one_of(&PANELS, "there is no panel")?;
+        let panel = words.one_of(&PANELS, text!("there is no panel"))?;
         let node = words.node(context)?;
         let is_number = |word: &str| word.starts_with(|c: char| c.is_ascii_digit());
         let index = if words.peek().is_some_and(is_number) {
-            Some(words.expect("an index")?.number_in(0, u64::MAX, "an index")?)
+            Some(words.expect(text!("expected" => "an index"))?.number_in(
+                0,
+                u64::MAX,
+                text!("expected" => "an index"),
+            )?)
         } else {
             None
         };

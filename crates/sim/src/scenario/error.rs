@@ -1,35 +1,36 @@
 //! What is wrong with a scenario, and where.
 
-use std::fmt;
-
+use phrase::{Phrase, Say, say, text};
 use serde::{Deserialize, Serialize};
 
 /// A line that could not be read: the place, what stood there, what was expected.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Say, Serialize, Deserialize)]
+#[say("line {line}, column {column}: {message}", message = self.message())]
 pub struct ParseError {
     /// Line number, from 1.
     pub line: u32,
     /// Column of the offending word in characters, from 1.
     pub column: u32,
     /// What is wrong, as half a sentence: ``unknown command `crsh` ``.
-    pub problem: String,
+    pub problem: Phrase,
     /// What would have been right at this place.
-    pub expected: String,
+    pub expected: Phrase,
     /// Known words nearest to the one that stood there, best first.
     pub suggestions: Vec<String>,
 }
 
-impl fmt::Display for ParseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}, column {}: {}", self.line, self.column, self.problem)?;
-        if !self.expected.is_empty() {
-            write!(f, "; expected {}", self.expected)?;
-        }
-        match self.suggestions.as_slice() {
-            [] => Ok(()),
-            [one] => write!(f, "; did you mean `{one}`?"),
-            [first, second, ..] => write!(f, "; did you mean `{first}` or `{second}`?"),
-        }
+impl ParseError {
+    /// Says what is wrong without its place, for whoever shows that in another way.
+    pub fn message(&self) -> Phrase {
+        let expected =
+            (!self.expected.is_empty()).then(|| say!("syntax" => "expected {}", self.expected));
+        let suggested = match self.suggestions.as_slice() {
+            [] => None,
+            [one] => Some(say!("did you mean `{one}`?")),
+            [first, second, ..] => Some(say!("did you mean `{first}` or `{second}`?")),
+        };
+        let clauses = [Some(&self.problem), expected.as_ref(), suggested.as_ref()];
+        Phrase::join(clauses.into_iter().flatten(), text!("; "))
     }
 }
 
@@ -39,13 +40,13 @@ impl std::error::Error for ParseError {}
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Problem {
     pub(crate) column: u32,
-    pub(crate) what: String,
-    pub(crate) expected: String,
+    pub(crate) what: Phrase,
+    pub(crate) expected: Phrase,
     pub(crate) suggestions: Vec<String>,
 }
 
 impl Problem {
-    pub(crate) fn new(column: u32, what: impl Into<String>, expected: impl Into<String>) -> Self {
+    pub(crate) fn new(column: u32, what: impl Into<Phrase>, expected: impl Into<Phrase>) -> Self {
         Problem { column, what: what.into(), expected: expected.into(), suggestions: Vec::new() }
     }
 

@@ -4,6 +4,7 @@
 
 use std::fmt;
 
+use phrase::{Text, say, text};
 use serde::{Deserialize, Serialize};
 
 use super::Action;
@@ -166,36 +167,40 @@ pub(super) const VERBS: &[Verb] = &[Verb {
             expect acknowledged N · expect ready SERVER · \
             expect synced SERVER diff|trunc|snap · expect epoch N · expect same-tree · \
             expect … [within TIME]",
-    help: "says what should be true, now or within a time",
+    help: text!("says what should be true, now or within a time"),
     example: "expect leader within 3s",
     parse,
 }];
 
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let what = parse_what(words, context)?;
-    let within_ns =
-        if words.take_if("within") { words.expect("a time such as `3s`")?.time()? } else { 0 };
+    let within_ns = if words.take_if("within") {
+        words.expect(text!("a time such as `3s`"))?.time()?
+    } else {
+        0
+    };
     Ok(Action::Expect(Expectation { what, within_ns }))
 }
 
 /// Reads what should be true.
 pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected, Problem> {
     let column = words.column();
-    Ok(match words.one_of(&WHAT, "cannot expect")?.as_str() {
+    Ok(match words.one_of(&WHAT, text!("problem" => "cannot expect"))?.as_str() {
         what @ ("synced" | "epoch" | "same-tree") if !context.has_connections() => {
-            let problem = format!("only an ensemble of ZooKeeper has `{what}`");
+            let problem = say!("only an ensemble of ZooKeeper has `{what}`");
             return Err(Problem::new(
                 column,
                 problem,
-                "`cluster zookeeper nodes=3` as the first line",
+                text!("`cluster zookeeper nodes=3` as the first line"),
             ));
         }
         "synced" => {
             let node = words.node(context)?;
-            let by = words.one_of(&["diff", "trunc", "snap"], "no server is synchronised by")?;
+            let by =
+                words.one_of(&["diff", "trunc", "snap"], text!("no server is synchronised by"))?;
             Expected::Synced { node, by }
         }
-        "epoch" => Expected::Epoch(number(words, "an epoch")?),
+        "epoch" => Expected::Epoch(number(words, text!("expected" => "an epoch"))?),
         "same-tree" => Expected::SameTree,
         "leader" if is_last(words) => Expected::Leader(None),
         "leader" => Expected::Leader(Some(words.node(context)?)),
@@ -203,7 +208,7 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
             let (key, value) = key_value(words)?;
             Expected::Value { key, value }
         }
-        "absent" => Expected::Absent { key: words.expect("a key")?.text },
+        "absent" => Expected::Absent { key: words.expect(text!("expected" => "a key"))?.text },
         "revision" => Expected::Revision(revision(words)?),
         "up" => Expected::Up(words.node(context)?),
         "down" => Expected::Down(words.node(context)?),
@@ -212,7 +217,7 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
             if is_last(words) {
                 Expected::Failed(node)
             } else {
-                Expected::FailedWith { node, words: words.expect("its last words")?.text }
+                Expected::FailedWith { node, words: words.expect(text!("its last words"))?.text }
             }
         }
         "watch" => Expected::Watch(received(words)?),
@@ -223,17 +228,18 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
             let node = words.node(context)?;
             Expected::Log {
                 node,
-                index: number(words, "an index")?,
-                term: number(words, "a term")?,
+                index: number(words, text!("expected" => "an index"))?,
+                term: number(words, text!("expected" => "a term"))?,
             }
         }
-        "committed" => {
-            Expected::Committed { node: words.node(context)?, index: number(words, "an index")? }
-        }
+        "committed" => Expected::Committed {
+            node: words.node(context)?,
+            index: number(words, text!("expected" => "an index"))?,
+        },
         "campaigning" => Expected::Campaigning(words.node(context)?),
         "apart" => Expected::Apart(words.node(context)?),
         "together" => Expected::Together,
-        "acknowledged" => Expected::Acknowledged(number(words, "a number of operations")?),
+        "acknowledged" => Expected::Acknowledged(number(words, text!("a number of operations"))?),
         _ => Expected::Ready(words.node(context)?),
     })
 }
@@ -243,38 +249,45 @@ fn is_last(words: &Words) -> bool {
     words.peek().is_none_or(|word| NEXT.contains(&word))
 }
 
-fn number(words: &mut Words, what: &str) -> Result<u64, Problem> {
+fn number(words: &mut Words, what: Text) -> Result<u64, Problem> {
     words.expect(what)?.number_in(0, 1 << 62, what)
 }
 
 fn key_value(words: &mut Words) -> Result<(String, String), Problem> {
-    Ok((words.expect("a key")?.text, words.expect("a value")?.text))
+    Ok((
+        words.expect(text!("expected" => "a key"))?.text,
+        words.expect(text!("expected" => "a value"))?.text,
+    ))
 }
 
 fn revision(words: &mut Words) -> Result<i64, Problem> {
-    let revision = words.expect("a revision")?.number_in(0, 1 << 62, "a revision")?;
+    let revision = words.expect(text!("expected" => "a revision"))?.number_in(
+        0,
+        1 << 62,
+        text!("expected" => "a revision"),
+    )?;
     Ok(revision.cast_signed())
 }
 
 fn received(words: &mut Words) -> Result<Received, Problem> {
-    Ok(match words.one_of(&RECEIVED, "a watch does not receive")?.as_str() {
+    Ok(match words.one_of(&RECEIVED, text!("a watch does not receive"))?.as_str() {
         "put" => {
             let (key, value) = key_value(words)?;
             Received::Put { key, value }
         }
-        "del" => Received::Delete { key: words.expect("a key")?.text },
+        "del" => Received::Delete { key: words.expect(text!("expected" => "a key"))?.text },
         "revision" => Received::Revision(revision(words)?),
         _ => Received::Compacted(revision(words)?),
     })
 }
 
 fn violation(words: &mut Words) -> Result<Expected, Problem> {
-    let word = words.expect("a promise such as `R7`")?;
+    let word = words.expect(text!("a promise such as `R7`"))?;
     let ids = || PROMISES.iter().map(|promise| promise.id());
     match Promise::find(&word.text) {
         Some(promise) => Ok(Expected::Violation(promise.id().to_owned())),
         None => Err(word
-            .problem("there is no promise", "a promise such as `R7`")
+            .problem(text!("there is no promise"), text!("a promise such as `R7`"))
             .suggest(&word.text, ids())),
     }
 }

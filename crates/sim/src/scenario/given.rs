@@ -5,6 +5,8 @@
 
 use std::fmt;
 
+use phrase::{say, text};
+
 use super::cluster::{ClusterSpec, small};
 use super::error::Problem;
 use super::node::Node;
@@ -29,25 +31,31 @@ impl GivenLog {
     pub(super) fn parse(words: &mut Words, cluster: &ClusterSpec) -> Result<GivenLog, Problem> {
         let verb = words.expect("`log n1 1 1 2`")?;
         if cluster.engine.engine().write_past.is_none() {
-            return Err(verb.problem("only etcd's servers can begin with a", "a command"));
+            return Err(verb.problem(
+                text!("only etcd's servers can begin with a"),
+                text!("expected" => "a command"),
+            ));
         }
-        let word = words.expect("a server such as `n1`")?;
+        let word = words.expect(text!("a server such as `n1`"))?;
         let node = word.node(cluster.context())?;
         if node.0 > cluster.members.low {
-            let expected = "a server that the cluster begins with";
-            return Err(word.problem("not always a member from the beginning:", expected));
+            let expected = text!("a server that the cluster begins with");
+            return Err(word.problem(text!("not always a member from the beginning:"), expected));
         }
         if cluster.logs.iter().any(|log| log.node == node) {
-            return Err(word.problem("a second log of", "one `log` line for each server"));
+            return Err(
+                word.problem(text!("a second log of"), text!("one `log` line for each server"))
+            );
         }
         let mut terms: Vec<(u32, Word)> = Vec::new();
         while terms.is_empty() || !words.is_empty() {
             let lowest = terms.last().map_or(1, |(last, _)| *last);
-            let word = words.expect("the terms of its entries, such as `1 1 2`")?;
-            let term = small(word.number_in(lowest.into(), TERM_MAX, "a term")?);
+            let word = words.expect(text!("the terms of its entries, such as `1 1 2`"))?;
+            let term =
+                small(word.number_in(lowest.into(), TERM_MAX, text!("expected" => "a term"))?);
             if terms.len() == GIVEN_ENTRIES_MAX {
-                let expected = format!("at most {GIVEN_ENTRIES_MAX}");
-                return Err(Problem::new(word.column, "too many entries", expected));
+                let expected = say!("expected" => "at most {GIVEN_ENTRIES_MAX}");
+                return Err(Problem::new(word.column, text!("too many entries"), expected));
             }
             terms.push((term, word));
         }
@@ -61,8 +69,8 @@ impl GivenLog {
         let same = terms.iter().zip(&self.terms).take_while(is_same).count();
         let shared = terms[same..].iter().find(|(term, _)| self.terms[same..].contains(term));
         let Some((term, word)) = shared else { return Ok(()) };
-        let what = format!("{} has entries of term {term} after others", self.node);
-        let expected = "logs that are the same up to the first entry of a term in both";
+        let what = say!("{} has entries of term {term} after others", self.node);
+        let expected = text!("logs that are the same up to the first entry of a term in both");
         Err(Problem::new(word.column, what, expected))
     }
 }

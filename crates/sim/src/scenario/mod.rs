@@ -40,6 +40,7 @@ pub(crate) mod word;
 
 use std::fmt;
 
+use phrase::{say, text};
 use serde::Serialize;
 
 pub use crate::fault::Fault;
@@ -147,8 +148,10 @@ impl Scenario {
         is_pasted: bool,
     ) -> Result<Scenario, ParseError> {
         if text.len() > TEXT_BYTES_MAX {
-            let problem = format!("the text has {} bytes", text.len());
-            return Err(Problem::new(1, problem, format!("at most {TEXT_BYTES_MAX}")).at_line(1));
+            let problem = say!("the text has {} bytes", text.len());
+            return Err(
+                Problem::new(1, problem, say!("expected" => "at most {TEXT_BYTES_MAX}")).at_line(1)
+            );
         }
         let mut reader = Reader::default();
         for (index, line) in lines.enumerate() {
@@ -186,7 +189,12 @@ impl Scenario {
 /// Reads one command as typed in the console: without a time.
 pub fn parse_command(text: &str, context: Context) -> Result<Action, ParseError> {
     if text.len() > LINE_BYTES_MAX {
-        return Err(Problem::new(1, "the line is too long", "a command").at_line(1));
+        return Err(Problem::new(
+            1,
+            text!("the line is too long"),
+            text!("expected" => "a command"),
+        )
+        .at_line(1));
     }
     Words::split(text)
         .and_then(|mut words| verb::parse_action(&mut words, context))
@@ -208,7 +216,11 @@ impl Reader {
     fn line(&mut self, number: u32, text: &str) -> Result<(), Problem> {
         self.number = number;
         if number as usize > LINES_MAX {
-            return Err(Problem::new(1, "too many lines", format!("at most {LINES_MAX}")));
+            return Err(Problem::new(
+                1,
+                text!("too many lines"),
+                say!("expected" => "at most {LINES_MAX}"),
+            ));
         }
         if let Some(comment) = text.trim_start().strip_prefix('#') {
             self.comment(comment.trim());
@@ -217,8 +229,8 @@ impl Reader {
         if text.len() > LINE_BYTES_MAX {
             return Err(Problem::new(
                 1,
-                "the line is too long",
-                format!("at most {LINE_BYTES_MAX} bytes"),
+                text!("the line is too long"),
+                say!("at most {LINE_BYTES_MAX} bytes"),
             ));
         }
         let mut words = Words::split(text)?;
@@ -254,7 +266,7 @@ impl Reader {
     fn cluster(&mut self, words: &mut Words) -> Result<(), Problem> {
         let word = words.expect("`cluster etcd nodes=3 seed=1`")?;
         if word.text != "cluster" {
-            return Err(word.problem("no cluster before", ENGINES[0].usage));
+            return Err(word.problem(text!("no cluster before"), ENGINES[0].usage));
         }
         self.cluster = Some(ClusterSpec::parse(words)?);
         Ok(())
@@ -263,18 +275,26 @@ impl Reader {
     fn statement(&mut self, words: &mut Words, context: Context) -> Result<Statement, Problem> {
         let column = words.column();
         if self.ended && words.peek() != Some("expect") {
-            let expected = "only `expect` lines without a time, judged at the end";
-            return Err(Problem::new(column, "a line after `end`", expected));
+            let expected = text!("only `expect` lines without a time, judged at the end");
+            return Err(Problem::new(column, text!("a line after `end`"), expected));
         }
         let at_ns = self.time(words)?;
         let at_or_last_ns = at_ns.unwrap_or(self.last_ns);
         self.last_ns = at_or_last_ns;
         if words.peek() == Some("cluster") {
-            return Err(Problem::new(words.column(), "a second cluster", "a command"));
+            return Err(Problem::new(
+                words.column(),
+                text!("a second cluster"),
+                text!("expected" => "a command"),
+            ));
         }
         if words.peek() == Some("log") {
-            let expected = "`log` lines without a time, before the first command";
-            return Err(Problem::new(words.column(), "servers begin with their logs", expected));
+            let expected = text!("`log` lines without a time, before the first command");
+            return Err(Problem::new(
+                words.column(),
+                text!("servers begin with their logs"),
+                expected,
+            ));
         }
         if words.take_if("end") {
             words.finish()?;
@@ -286,8 +306,8 @@ impl Reader {
             return self.say(at_or_last_ns, cue, remark, column);
         }
         if !cue.is_empty() {
-            let expected = "`note`, `ask` or `meanwhile`";
-            return Err(words.expect(expected)?.problem("a cue without words:", expected));
+            let expected = text!("expected" => "`note`, `ask` or `meanwhile`");
+            return Err(words.expect(expected)?.problem(text!("a cue without words:"), expected));
         }
         match verb::parse_action(words, context)? {
             Action::Expect(expectation) if at_ns.is_none() => Ok(Statement::AtEnd(expectation)),
@@ -309,8 +329,8 @@ impl Reader {
         column: u32,
     ) -> Result<Statement, Problem> {
         if matches!(remark, Remark::Meanwhile(_)) && (!cue.when.is_empty() || cue.look.is_some()) {
-            let expected = "`when` and `look` before `note` or `ask`";
-            return Err(Problem::new(column, "`meanwhile` waits for nothing", expected));
+            let expected = text!("`when` and `look` before `note` or `ask`");
+            return Err(Problem::new(column, text!("`meanwhile` waits for nothing"), expected));
         }
         let is_question = |line: &Line| {
             let Statement::Say(at_ns, said, remark) = &line.statement else { return false };
@@ -319,8 +339,8 @@ impl Reader {
         };
         let is_timed = matches!(remark, Remark::Ask(_)) && cue.when.is_empty();
         if is_timed && self.lines.iter().rev().any(is_question) {
-            let what = "a second question at the same time";
-            return Err(Problem::new(column, what, "one question at a time"));
+            let what = text!("a second question at the same time");
+            return Err(Problem::new(column, what, text!("one question at a time")));
         }
         Ok(Statement::Say(now_ns, Box::new(cue), remark))
     }
@@ -329,20 +349,20 @@ impl Reader {
         if !words.peek().is_some_and(|word| word.starts_with(|c: char| c.is_ascii_digit())) {
             return Ok(None);
         }
-        let word = words.expect("a time")?;
+        let word = words.expect(text!("expected" => "a time"))?;
         let at_ns = word.time()?;
         if at_ns < self.last_ns {
-            let expected =
-                format!("{} or later: times do not go backwards", print_time(self.last_ns));
-            return Err(word.problem("too early:", &expected));
+            let expected = say!("{} or later: times do not go backwards", print_time(self.last_ns));
+            return Err(word.problem(text!("problem" => "too early:"), &expected));
         }
         Ok(Some(at_ns))
     }
 
     fn finish(self) -> Result<Scenario, ParseError> {
         let Reader { heading, cluster, lines, number, .. } = self;
-        let missing =
-            || Problem::new(1, "there is no cluster", ENGINES[0].usage).at_line(number.max(1));
+        let missing = || {
+            Problem::new(1, text!("there is no cluster"), ENGINES[0].usage).at_line(number.max(1))
+        };
         Ok(Scenario { heading, cluster: cluster.ok_or_else(missing)?, lines })
     }
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::{say, text};
 use serde::{Deserialize, Serialize};
 
 use super::error::Problem;
@@ -76,29 +77,32 @@ impl Word {
     }
 
     pub(crate) fn node(&self, context: Context) -> Result<Node, Problem> {
-        let expected = format!("a server from n1 to n{}", context.nodes);
+        let expected = || say!("a server from n1 to n{}", context.nodes);
         let digits = self.text.strip_prefix('n').filter(|digits| !digits.starts_with(['0', '+']));
         digits
             .and_then(|digits| digits.parse().ok())
             .filter(|number| (1..=context.nodes).contains(number))
             .map(Node)
-            .ok_or_else(|| self.problem("no such server:", &expected))
+            .ok_or_else(|| self.problem(text!("no such server:"), expected()))
     }
 }
 
 impl Words {
     pub(crate) fn node(&mut self, context: Context) -> Result<Node, Problem> {
-        self.expect("a server such as `n1`")?.node(context)
+        self.expect(text!("a server such as `n1`"))?.node(context)
     }
 
     pub(crate) fn target(&mut self, context: Context) -> Result<Target, Problem> {
-        let word = self.expect("a server such as `n1`, `leader` or `all`")?;
+        let word = self.expect(text!("a server such as `n1`, `leader` or `all`"))?;
         match word.text.as_str() {
             "leader" => Ok(Target::Leader),
             "all" => Ok(Target::All),
             _ if word.is_node_name() => word.node(context).map(Target::Node),
             _ => Err(word
-                .problem("no such server:", "a server such as `n1`, `leader` or `all`")
+                .problem(
+                    text!("no such server:"),
+                    text!("a server such as `n1`, `leader` or `all`"),
+                )
                 .suggest(&word.text, ["leader", "all"])),
         }
     }
@@ -107,7 +111,11 @@ impl Words {
     pub(crate) fn one_target(&mut self, context: Context) -> Result<Target, Problem> {
         let column = self.column();
         match self.target(context)? {
-            Target::All => Err(Problem::new(column, "`all` does not fit here", "`n1` or `leader`")),
+            Target::All => Err(Problem::new(
+                column,
+                text!("`all` does not fit here"),
+                text!("expected" => "`n1` or `leader`"),
+            )),
             target @ (Target::Node(_) | Target::Leader) => Ok(target),
         }
     }

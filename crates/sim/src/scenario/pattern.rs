@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::error::Problem;
@@ -23,10 +24,10 @@ pub struct KeyPattern {
 
 impl KeyPattern {
     pub(crate) fn parse(word: &Word) -> Result<KeyPattern, Problem> {
-        let expected = "a key such as `user/{0..99}`";
+        let expected = text!("a key such as `user/{0..99}`");
         let text = word.text.as_str();
         if text.is_empty() || text.len() > 1_024 {
-            return Err(word.problem("not a key of 1 to 1024 bytes:", expected));
+            return Err(word.problem(text!("not a key of 1 to 1024 bytes:"), expected));
         }
         let Some((prefix, rest)) = text.split_once('{') else {
             return Ok(KeyPattern { prefix: text.to_owned(), range: None, suffix: String::new() });
@@ -36,7 +37,8 @@ impl KeyPattern {
             let bounds = (low.parse().ok()?, high.parse().ok()?);
             (bounds.0 <= bounds.1).then_some((bounds, suffix))
         });
-        let (bounds, suffix) = range.ok_or_else(|| word.problem("not a range in", expected))?;
+        let (bounds, suffix) =
+            range.ok_or_else(|| word.problem(text!("not a range in"), expected))?;
         Ok(KeyPattern { prefix: prefix.to_owned(), range: Some(bounds), suffix: suffix.to_owned() })
     }
 }

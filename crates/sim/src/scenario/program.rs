@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::Serialize;
 
 use super::error::Problem;
@@ -48,18 +49,21 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "client",
     group: Group::Client,
     usage: "client N on SERVER [timeout=T] COMMAND · client N cancel REQUEST · client N close",
-    help: "what a program did that was connected while `quorarium serve` ran",
+    help: text!("what a program did that was connected while `quorarium serve` ran"),
     example: "client 3 on n1 timeout=5s get /greeting",
     parse,
 }];
 
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
-    let number = words.expect("a client's number")?;
-    let client = number.number_in(0, u64::from(PROGRAMS_MAX) - 1, "a number")?;
+    let number = words.expect(text!("a client's number"))?;
+    let client =
+        number.number_in(0, u64::from(PROGRAMS_MAX) - 1, text!("expected" => "a number"))?;
     let client = super::small(client);
-    let verb = words.one_of(&["on", "cancel", "close"], "a program does not")?;
+    let verb = words.one_of(&["on", "cancel", "close"], text!("a program does not"))?;
     let does = match verb.as_str() {
-        "cancel" => Does::Cancel(words.expect("a request's id")?.number("a request's id")?),
+        "cancel" => {
+            Does::Cancel(words.expect(text!("a request's id"))?.number(text!("a request's id"))?)
+        }
         "close" => Does::Close,
         _ => ask(words, context)?,
     };
@@ -70,7 +74,7 @@ fn ask(words: &mut Words, context: Context) -> Result<Does, Problem> {
     let on = words.node(context)?;
     let mut timeout_ns = None;
     if words.peek().is_some_and(|word| word.starts_with("timeout=")) {
-        let word = words.expect("a time")?;
+        let word = words.expect(text!("expected" => "a time"))?;
         timeout_ns = Some(word.key_value("`timeout=5s`")?.1.time()?);
     }
     let column = words.column();
@@ -81,7 +85,7 @@ fn ask(words: &mut Words, context: Context) -> Result<Does, Problem> {
     {
         return Ok(Does::Ask { on, timeout_ns, command });
     }
-    Err(Problem::new(column, "no program sends this", "one request"))
+    Err(Problem::new(column, text!("no program sends this"), text!("expected" => "one request")))
 }
 
 impl fmt::Display for Program {

@@ -3,6 +3,7 @@
 //! `250ms`, `2.314000001s`, `1.5us`, `2m`; `16B`, `64MB`, `4KiB`; `5%`, `0.25%`.
 //! Inside there are only integers: nanoseconds, bytes, parts per million.
 
+use phrase::{say, text};
 use winnow::Parser;
 use winnow::ascii::digit1;
 use winnow::combinator::{opt, preceded};
@@ -100,15 +101,22 @@ fn decimal(amount: u64, scale: u64) -> String {
 impl Word {
     pub(crate) fn time(&self) -> Result<u64, Problem> {
         parse_time(&self.text).ok_or_else(|| {
-            self.problem("not a time:", "a time such as `250ms` or `2.5s`, up to 720h")
+            self.problem(
+                text!("not a time:"),
+                text!("a time such as `250ms` or `2.5s`, up to 720h"),
+            )
         })
     }
 
     /// A time that is long enough.
     pub(crate) fn time_from(&self, least_ns: u64) -> Result<u64, Problem> {
-        let expected = || format!("{} or longer", print_time(least_ns));
+        let expected = || say!("expected" => "{} or longer", print_time(least_ns));
         let time_ns = self.time()?;
-        if time_ns < least_ns { Err(self.problem("too short:", &expected())) } else { Ok(time_ns) }
+        if time_ns < least_ns {
+            Err(self.problem(text!("problem" => "too short:"), expected()))
+        } else {
+            Ok(time_ns)
+        }
     }
 
     /// `LOW..HIGH` or one time for both.
@@ -116,22 +124,29 @@ impl Word {
         let (low, high) = self.text.split_once("..").unwrap_or((&self.text, &self.text));
         let bounds = parse_time(low).zip(parse_time(high)).filter(|(low, high)| low <= high);
         bounds.ok_or_else(|| {
-            self.problem("not a span of time:", "`LOW..HIGH` such as `1ms..3ms`, or one time")
+            self.problem(
+                text!("not a span of time:"),
+                text!("`LOW..HIGH` such as `1ms..3ms`, or one time"),
+            )
         })
     }
 
     pub(crate) fn size(&self, bytes_max: u64) -> Result<u64, Problem> {
-        let expected = format!("a size such as `16B` or `4KiB`, up to {}", print_size(bytes_max));
+        let expected = || say!("a size such as `16B` or `4KiB`, up to {}", print_size(bytes_max));
         scaled(&self.text, SIZE_UNITS)
             .filter(|bytes| *bytes <= bytes_max)
-            .ok_or_else(|| self.problem("not a size:", &expected))
+            .ok_or_else(|| self.problem(text!("not a size:"), expected()))
     }
 
     /// A size that is large enough.
     pub(crate) fn size_in(&self, least: u64, bytes_max: u64) -> Result<u64, Problem> {
-        let expected = || format!("{} or more", print_size(least));
+        let expected = || say!("expected" => "{} or more", print_size(least));
         let bytes = self.size(bytes_max)?;
-        if bytes < least { Err(self.problem("too small:", &expected())) } else { Ok(bytes) }
+        if bytes < least {
+            Err(self.problem(text!("problem" => "too small:"), expected()))
+        } else {
+            Ok(bytes)
+        }
     }
 
     /// A percentage as parts per million.
@@ -140,7 +155,10 @@ impl Word {
             .filter(|ppm| *ppm <= 1_000_000)
             .and_then(|ppm| u32::try_from(ppm).ok())
             .ok_or_else(|| {
-                self.problem("not a percentage:", "a percentage such as `5%` or `0.25%`")
+                self.problem(
+                    text!("not a percentage:"),
+                    text!("a percentage such as `5%` or `0.25%`"),
+                )
             })
     }
 }

@@ -4,6 +4,7 @@
 
 use std::fmt;
 
+use phrase::{say, text};
 use serde::Serialize;
 
 use super::error::Problem;
@@ -54,7 +55,7 @@ impl Remark {
 
 /// The rest of the line, quoted or not.
 fn sentence(words: &mut Words) -> Result<String, Problem> {
-    let mut text = words.expect("a sentence")?.text;
+    let mut text = words.expect(text!("expected" => "a sentence"))?.text;
     while let Some(word) = words.take() {
         text.extend([" ", &word.text]);
     }
@@ -63,22 +64,24 @@ fn sentence(words: &mut Words) -> Result<String, Problem> {
 
 impl Question {
     fn parse(words: &mut Words) -> Result<Question, Problem> {
-        let text = words.expect("a question in quotes and its answers")?.text;
+        let text = words.expect(text!("a question in quotes and its answers"))?.text;
         let (mut answers, mut right) = (Vec::new(), None);
         while answers.len() < 2 || right.is_none() && !words.is_empty() {
-            let word = words.expect("at least two answers, such as `yes no`")?;
+            let word = words.expect(text!("at least two answers, such as `yes no`"))?;
             if let Some(answer) = word.text.strip_prefix(RIGHT) {
                 let known = || answers.iter().map(String::as_str);
                 right = answers.iter().position(|one| one == answer);
                 if right.is_none() {
-                    let problem = word.problem("it is none of the answers:", "one of them");
+                    let problem =
+                        word.problem(text!("it is none of the answers:"), text!("one of them"));
                     return Err(problem.suggest(answer, known()));
                 }
             } else if answers.contains(&word.text) {
-                return Err(word.problem("the same answer twice:", "another one"));
+                return Err(word
+                    .problem(text!("the same answer twice:"), text!("expected" => "another one")));
             } else if answers.len() == ANSWERS_MAX {
-                let expected = format!("at most {ANSWERS_MAX} answers");
-                return Err(word.problem("one answer too many:", &expected));
+                let expected = say!("at most {ANSWERS_MAX} answers");
+                return Err(word.problem(text!("one answer too many:"), &expected));
             } else {
                 answers.push(word.text);
             }

@@ -5,6 +5,8 @@
 //! what the keyboard has, but only in a line that does not parse otherwise: in any other they are what
 //! the visitor means. Links carry canonical text, which needs none of this.
 
+use phrase::{Phrase, say};
+
 use super::error::ParseError;
 use super::verb::OF_SCENARIO;
 use super::{Action, Context, Scenario, parse_command};
@@ -12,7 +14,7 @@ use super::{Action, Context, Scenario, parse_command};
 const MARK: char = '\u{feff}';
 
 /// The text of a file. An error says what encoding it may have instead.
-pub fn decode_text(bytes: &[u8]) -> Result<String, String> {
+pub fn decode_text(bytes: &[u8]) -> Result<String, Phrase> {
     let is_wide = |high: usize, low: usize| {
         // The first letter of a scenario is one of ASCII.
         bytes.len().is_multiple_of(2) && bytes.get(high) == Some(&0) && bytes.get(low) != Some(&0)
@@ -25,7 +27,7 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, String> {
     }
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let place = error.valid_up_to();
-        format!(
+        say!(
             "byte {place} is {:#04x}, which is not UTF-8: the text has another encoding, such as \
              Windows-1252; save it as UTF-8",
             bytes[place]
@@ -34,13 +36,12 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-fn wide(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> {
+fn wide(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Phrase> {
     if !bytes.len().is_multiple_of(2) {
-        return Err("it begins as UTF-16 and ends within a letter; save it as UTF-8".to_owned());
+        return Err(say!("it begins as UTF-16 and ends within a letter; save it as UTF-8"));
     }
     let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
-    String::from_utf16(&units)
-        .map_err(|_| "it begins as UTF-16 and is not; save it as UTF-8".to_owned())
+    String::from_utf16(&units).map_err(|_| say!("it begins as UTF-16 and is not; save it as UTF-8"))
 }
 
 /// The lines of a text, whatever ends them.

@@ -4,6 +4,8 @@
 //! [engine](Engine). A fault's verb stands in the fault's own file
 //! ([`KINDS`]), the grammar of a workload in the workloads' table.
 
+use phrase::{Text, text};
+
 use super::error::Problem;
 use super::node::Context;
 use super::word::Words;
@@ -22,7 +24,7 @@ pub struct Verb {
     /// Its grammar, on one line.
     pub usage: &'static str,
     /// What it does, in half a sentence.
-    pub help: &'static str,
+    pub help: Text,
     /// A line that can be typed.
     pub example: &'static str,
     pub(crate) parse: fn(&mut Words, Context) -> Result<Action, Problem>,
@@ -49,15 +51,15 @@ pub enum Group {
 
 impl Group {
     /// The heading in `help`.
-    pub fn title(self) -> &'static str {
+    pub fn title(self) -> Text {
         match self {
-            Group::Client => "Ask a server",
-            Group::Load => "Load",
-            Group::Machines => "Machines",
-            Group::Network => "Network",
-            Group::Disks => "Disks",
-            Group::Plans => "Plans",
-            Group::Checks => "Checks",
+            Group::Client => text!("commands" => "Ask a server"),
+            Group::Load => text!("commands" => "Load"),
+            Group::Machines => text!("commands" => "Machines"),
+            Group::Network => text!("commands" => "Network"),
+            Group::Disks => text!("commands" => "Disks"),
+            Group::Plans => text!("commands" => "Plans"),
+            Group::Checks => text!("commands" => "Checks"),
         }
     }
 }
@@ -88,7 +90,7 @@ pub(super) const OF_SCENARIO: [&str; 6] = ["cluster", "log", "note", "ask", "mea
 
 /// Reads one command, without a time, to its end.
 pub(super) fn parse_action(words: &mut Words, context: Context) -> Result<Action, Problem> {
-    let mut word = words.expect("a command")?;
+    let mut word = words.expect(text!("expected" => "a command"))?;
     // A few verbs have two words: `disk full`.
     if find(context.engine, &word.text).is_none()
         && let Some(second) = words.peek()
@@ -98,17 +100,20 @@ pub(super) fn parse_action(words: &mut Words, context: Context) -> Result<Action
         words.take();
     }
     if OF_SCENARIO.contains(&word.text.as_str()) {
-        return Err(word.problem("only a scenario has", "a command, or a whole scenario to open"));
+        return Err(word.problem(
+            text!("only a scenario has"),
+            text!("a command, or a whole scenario to open"),
+        ));
     }
     let Some(verb) = find(context.engine, &word.text) else {
         let names = verbs(context.engine).map(|verb| verb.name).chain(OF_SCENARIO);
         return Err(word
-            .problem("unknown command", "one that `help` lists")
+            .problem(text!("problem" => "unknown command"), text!("one that `help` lists"))
             .suggest(&word.text, names));
     };
     let action = (verb.parse)(words, context).map_err(|mut problem| {
         if problem.expected.is_empty() {
-            verb.usage.clone_into(&mut problem.expected);
+            problem.expected = verb.usage.into();
         }
         problem
     })?;

@@ -1,6 +1,7 @@
 //! A line as words with columns. Finding where words begin and end is winnow's part, taking the
 //! quotes off is shlex's, so quoting in the console is what people know from their shell.
 
+use phrase::{Phrase, Text, say, text};
 use winnow::Parser;
 use winnow::ascii::space0;
 use winnow::combinator::{alt, delimited, preceded, repeat};
@@ -9,6 +10,8 @@ use winnow::stream::LocatingSlice;
 use winnow::token::{any, none_of, take_till};
 
 use super::error::Problem;
+
+const NOT_A_NUMBER: Text = text!("not a number:");
 
 /// One word without its quotes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,7 +76,9 @@ impl Words {
         while let Some(word) = self.take() {
             let (name, value) = word.key_value(example)?;
             if settings.iter().any(|(earlier, ..)| earlier == name) {
-                return Err(word.problem("given twice:", "each setting once"));
+                return Err(
+                    word.problem(text!("problem" => "given twice:"), text!("each setting once"))
+                );
             }
             settings.push((name.to_owned(), value, word));
         }
@@ -84,8 +89,12 @@ impl Words {
     pub(crate) fn split(line: &str) -> Result<Words, Problem> {
         if let Some((byte, found)) = line.char_indices().find(|(_, c)| c.is_control() && *c != '\t')
         {
-            let problem = format!("control character U+{:04X}", u32::from(found));
-            return Err(Problem::new(Columns::of(line).at(byte), problem, "printable text"));
+            let problem = say!("control character U+{:04X}", u32::from(found));
+            return Err(Problem::new(
+                Columns::of(line).at(byte),
+                problem,
+                text!("expected" => "printable text"),
+            ));
         }
         let mut input = LocatingSlice::new(line);
         let mut columns = Columns::of(line);
@@ -96,7 +105,9 @@ impl Words {
                 break;
             }
             let column = columns.at(line.len() - input.len());
-            let unclosed = || Problem::new(column, "a quote that is not closed", "a closing quote");
+            let unclosed = || {
+                Problem::new(column, text!("a quote that is not closed"), text!("a closing quote"))
+            };
             let raw = raw_word(&mut input).map_err(|_| unclosed())?;
             if !input.is_empty() && !input.starts_with([' ', '\t']) {
                 return Err(unclosed());
@@ -125,14 +136,14 @@ impl Words {
     }
 
     /// The next word, or a problem that says what is missing.
-    pub(crate) fn expect(&mut self, expected: &str) -> Result<Word, Problem> {
+    pub(crate) fn expect(&mut self, expected: impl Into<Phrase>) -> Result<Word, Problem> {
         let column = self.column();
-        self.take().ok_or_else(|| Problem::new(column, "the line ends too early", expected))
+        self.take().ok_or_else(|| Problem::new(column, text!("the line ends too early"), expected))
     }
 
     /// The next word, which must be one of a few; `problem` says what another one is.
-    pub(crate) fn one_of(&mut self, known: &[&str], problem: &str) -> Result<String, Problem> {
-        let expected = format!("one of {}", known.join(", "));
+    pub(crate) fn one_of(&mut self, known: &[&str], problem: Text) -> Result<String, Problem> {
+        let expected = say!("expected" => "one of {}", known.join(", "));
         let word = self.expect(&expected)?;
         if known.contains(&word.text.as_str()) {
             return Ok(word.text);
@@ -154,8 +165,8 @@ impl Words {
         match self.words.front() {
             None => Ok(()),
             Some(word) => {
-                let problem = format!("`{}` is one word too many", shorten(&word.text));
-                Err(Problem::new(word.column, problem, "the end of the line"))
+                let problem = say!("`{}` is one word too many", shorten(&word.text));
+                Err(Problem::new(word.column, problem, text!("the end of the line")))
             }
         }
     }
@@ -163,8 +174,13 @@ impl Words {
 
 impl Word {
     /// A problem with this word.
-    pub(crate) fn problem(&self, what: &str, expected: &str) -> Problem {
-        Problem::new(self.column, format!("{what} `{}`", shorten(&self.text)), expected)
+    pub(crate) fn problem(&self, what: Text, expected: impl Into<Phrase>) -> Problem {
+        Problem::new(self.column, self.after(what), expected)
+    }
+
+    /// Quotes the word after what is wrong with it, which a translation makes a clause that ends in a colon.
+    fn after(&self, what: Text) -> Phrase {
+        say!("problem" => "{what} `{word}`", word = shorten(&self.text))
     }
 
     /// A part of this word as one, `skip` characters into it.
@@ -177,7 +193,7 @@ impl Word {
         let (key, value) = self
             .text
             .split_once('=')
-            .ok_or_else(|| self.problem("not a `key=value` pair:", expected))?;
+            .ok_or_else(|| self.problem(text!("not a `key=value` pair:"), expected))?;
         let skip = u32::try_from(key.chars().count() + 1).unwrap_or(u32::MAX);
         let value = Word { text: value.to_owned(), column: self.column.saturating_add(skip) };
         Ok((key, value))
@@ -185,31 +201,32 @@ impl Word {
 
     /// The problem with a setting of which none of that name is known.
     pub(crate) fn unknown_setting(&self, name: &str, known: &[&str]) -> Problem {
-        let expected = format!("one of {}", known.join(", "));
-        self.problem("unknown setting", &expected).suggest(name, known.iter().copied())
+        let expected = say!("expected" => "one of {}", known.join(", "));
+        self.problem(text!("problem" => "unknown setting"), &expected)
+            .suggest(name, known.iter().copied())
     }
 
     /// A whole number, decimal or `0x…`.
-    pub(crate) fn number(&self, expected: &str) -> Result<u64, Problem> {
-        let parsed = match self.text.strip_prefix("0x") {
-            Some(hex) => u64::from_str_radix(hex, 16),
-            None if self.text.starts_with('+') => {
-                return Err(self.problem("not a number:", expected));
-            }
-            None => self.text.parse(),
-        };
-        parsed.map_err(|_| self.problem("not a number:", expected))
+    pub(crate) fn number(&self, expected: Text) -> Result<u64, Problem> {
+        self.digits().ok_or_else(|| self.problem(NOT_A_NUMBER, expected))
+    }
+
+    fn digits(&self) -> Option<u64> {
+        match self.text.strip_prefix("0x") {
+            Some(hex) => u64::from_str_radix(hex, 16).ok(),
+            None if self.text.starts_with('+') => None,
+            None => self.text.parse().ok(),
+        }
     }
 
     /// A whole number within bounds.
-    pub(crate) fn number_in(&self, low: u64, high: u64, what: &str) -> Result<u64, Problem> {
-        let expected = format!("{what} from {low} to {high}");
-        let number = self.number(&expected)?;
-        if (low..=high).contains(&number) {
-            Ok(number)
-        } else {
-            Err(self.problem("out of range:", &expected))
-        }
+    pub(crate) fn number_in(&self, low: u64, high: u64, what: Text) -> Result<u64, Problem> {
+        let problem = match self.digits() {
+            Some(number) if (low..=high).contains(&number) => return Ok(number),
+            Some(_) => text!("out of range:"),
+            None => NOT_A_NUMBER,
+        };
+        Err(self.problem(problem, say!("expected" => "{what} from {low} to {high}")))
     }
 }
 

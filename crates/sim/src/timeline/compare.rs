@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use disk::Disk;
 use ordered::Map;
+use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::Node;
@@ -21,31 +22,31 @@ const FILE_BYTES_MAX: u64 = 64 << 20;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Difference {
     /// What it is about: `n1`, `key a`, `n1 member/snap/db`, `clients`.
-    pub what: String,
+    pub what: Phrase,
     /// How it is at one moment; nothing if it is not there.
-    pub here: String,
+    pub here: Phrase,
     /// The same at the other one.
-    pub there: String,
+    pub there: Phrase,
 }
 
 /// Everything that differs; nothing if the worlds are equal as far as one can see.
 pub fn compare(here: &World, there: &World) -> Vec<Difference> {
     let mut found = Vec::new();
-    let mut differs = |what: &str, here: String, there: String| {
+    let mut differs = |what: Phrase, here: Phrase, there: Phrase| {
         if here != there {
-            found.push(Difference { what: what.to_owned(), here, there });
+            found.push(Difference { what, here, there });
         }
     };
     let [ours, theirs] = [here, there].map(servers);
     let nodes = (1..=ours.len().max(theirs.len())).map(|number| Node::at(number - 1));
     for node in nodes.clone() {
         let [one, other] = [&ours, &theirs].map(|servers| said(servers.get(node.index())));
-        differs(&node.to_string(), one, other);
+        differs(node.to_string().into(), one, other);
     }
     let [one, other] = [&ours, &theirs].map(|servers| keys(servers));
     for key in one.keys().chain(other.keys().filter(|key| !one.contains_key(*key))) {
-        let value = |keys: &Map<&str, String>| keys.get(key).cloned().unwrap_or_default();
-        differs(&format!("key {key}"), value(&one), value(&other));
+        let value = |keys: &Map<&str, String>| keys.get(key).map(Phrase::from).unwrap_or_default();
+        differs(format!("key {key}").into(), value(&one), value(&other));
     }
     for node in nodes {
         let [one, other] = [&ours, &theirs].map(|servers| files(servers.get(node.index())));
@@ -55,21 +56,28 @@ pub fn compare(here: &World, there: &World) -> Vec<Difference> {
                 let end = (*one).max(*other).min(FILE_BYTES_MAX);
                 changed(&here.machine(node).disk, &there.machine(node).disk, path, end)
             });
-            let [size, other] = [one, other]
-                .map(|file| file.map_or_else(String::new, |bytes| format!("{bytes} bytes")));
-            let at = range.map_or_else(String::new, |Range { start, end }| {
-                format!("; other bytes from {start} to {end}")
-            });
-            differs(&format!("{node} {}", path.trim_start_matches('/')), size + &at, other);
+            let what = format!("{node} {}", path.trim_start_matches('/'));
+            differs(what.into(), size(one.copied(), range), size(other.copied(), None));
         }
     }
     let told = |world: &World| {
         let operations = world.operations();
         let (acknowledged, unknown) = (operations.acknowledged, operations.unknown);
-        format!("{acknowledged} acknowledged, {} failed, {unknown} unknown", operations.failed)
+        say!("{acknowledged} acknowledged, {} failed, {unknown} unknown", operations.failed)
     };
-    differs("clients", told(here), told(there));
+    differs(say!("compared" => "clients"), told(here), told(there));
     found
+}
+
+/// Says how large a file is, if it is there, and where it has other bytes than its counterpart.
+fn size(bytes: Option<u64>, changed: Option<Range<u64>>) -> Phrase {
+    match (bytes, changed) {
+        (None, _) => Phrase::new(),
+        (Some(bytes), None) => say!("{bytes} bytes"),
+        (Some(bytes), Some(Range { start, end })) => {
+            say!("{bytes} bytes; other bytes from {start} to {end}")
+        }
+    }
 }
 
 /// All servers in depth.
@@ -83,22 +91,22 @@ fn servers(world: &World) -> Vec<ServerView> {
     (1..=world.spec().nodes).map(Node).filter_map(view).collect()
 }
 
-fn said(server: Option<&ServerView>) -> String {
+fn said(server: Option<&ServerView>) -> Phrase {
     let Some(NodeView { condition, role, phase, term, commit, last_index, revision, .. }) =
         server.map(|server| &server.summary)
     else {
-        return String::new();
+        return Phrase::new();
     };
     let role = match condition {
-        Condition::Up => format!("{role:?}").to_ascii_lowercase(),
-        Condition::Booting => "booting".to_owned(),
-        Condition::Down | Condition::Failed { .. } => "down".to_owned(),
+        Condition::Up => format!("{role:?}").to_ascii_lowercase().into(),
+        Condition::Booting => say!("compared" => "booting"),
+        Condition::Down | Condition::Failed { .. } => say!("compared" => "down"),
     };
     if matches!(server.map(|server| &server.inside), Some(Inside::Zookeeper(_))) {
-        let role = if *phase == Some(ZabPhase::Election) { "looking" } else { &role };
-        return format!("{role}, epoch {term}, log {last_index:#x}, committed {commit:#x}");
+        let role = if *phase == Some(ZabPhase::Election) { "looking".into() } else { role };
+        return say!("{role}, epoch {term}, log {last_index:#x}, committed {commit:#x}");
     }
-    format!("{role}, term {term}, log {last_index}, commit {commit}, revision {revision}")
+    say!("{role}, term {term}, log {last_index}, commit {commit}, revision {revision}")
 }
 
 /// The keys of the server that knows most, with their values.

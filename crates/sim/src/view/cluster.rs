@@ -1,5 +1,6 @@
 //! The stage: servers, messages in flight, clients, the recent past.
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::ensemble::ZabPhase;
@@ -293,7 +294,7 @@ pub struct WatcherView {
     /// The last of them as etcdctl prints them, oldest first; at most 16.
     pub latest: Vec<String>,
     /// Why it ended.
-    pub ended: Option<String>,
+    pub ended: Option<Phrase>,
 }
 
 /// A client's operation.
@@ -353,5 +354,5 @@ pub struct ExpectationView {
     /// `None` while it may still become true.
     pub ok: Option<bool>,
     /// What was found instead, or when it became true.
-    pub detail: String,
+    pub detail: Phrase,
 }

@@ -20,6 +20,7 @@ mod quota;
 use std::fmt;
 
 use ordered::Map;
+use phrase::{Phrase, say, text};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -107,11 +108,12 @@ pub(crate) trait Stored: Running + Clone {
 
 macro_rules! workloads {
     (
+        help: $help:expr,
         $(#[doc = $first_doc:literal])*
-        $first:ident($first_payload:ident) = $first_module:ident $first_usage:literal $first_help:literal,
+        $first:ident($first_payload:ident) = $first_module:ident $first_usage:literal,
         $(
             $(#[doc = $doc:literal])*
-            $variant:ident($payload:ident) = $module:ident $usage:literal $help:literal,
+            $variant:ident($payload:ident) = $module:ident $usage:literal,
         )*
     ) => {
         /// Starts or stops load.
@@ -125,9 +127,7 @@ macro_rules! workloads {
         }
 
         const NAMES: &[&str] = &[stringify!($first_module), $(stringify!($module),)* "stop"];
-        const EXPECTED: &str = concat!(
-            "`", stringify!($first_module), "`", $(", `", stringify!($module), "`",)* " or `stop`"
-        );
+        const LOADS: &str = concat!("`", stringify!($first_module), "`", $(", `", stringify!($module), "`",)*);
 
         pub(crate) const VERBS: &[Verb] = &[Verb {
             name: "load",
@@ -137,25 +137,25 @@ macro_rules! workloads {
                 $("load ", stringify!($module), " ", $usage, " · ",)*
                 "load stop"
             ),
-            help: concat!("works on its own: ", $first_help, $("; ", $help,)*),
+            help: $help,
             example: "load put key=user/{0..99} value=16B rate=200/s",
             parse,
         }];
 
         fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
-            let word = words.expect(EXPECTED)?;
+            let word = words.expect(or_stop(LOADS))?;
             let is_of_any = [stringify!($first_module), "stop"].contains(&word.text.as_str());
             let is_known = NAMES.contains(&word.text.as_str());
             if is_known && !is_of_any && !context.engine.loads.contains(&word.text.as_str()) {
-                let expected = concat!("`", stringify!($first_module), "` or `stop`");
-                return Err(word.problem("these servers have no such load", expected));
+                let expected = or_stop(concat!("`", stringify!($first_module), "`"));
+                return Err(word.problem(text!("these servers have no such load"), expected));
             }
             let command = match word.text.as_str() {
                 "stop" => LoadCommand::Stop,
                 stringify!($first_module) => LoadCommand::$first(Workload::parse(words)?),
                 $(stringify!($module) => LoadCommand::$variant(Workload::parse(words)?),)*
                 _ => {
-                    let problem = word.problem("unknown load", EXPECTED);
+                    let problem = word.problem(text!("problem" => "unknown load"), or_stop(LOADS));
                     return Err(problem.suggest(&word.text, NAMES.iter().copied()));
                 }
             };
@@ -237,19 +237,17 @@ macro_rules! workloads {
 
 /// The table. Loads of an engine that a program may be built without come last.
 macro_rules! table {
-    ($($last:tt)*) => {
+    (help: $help:expr, $($last:tt)*) => {
         workloads! {
+            help: $help,
             /// Starts one more load beside those that run.
-            Start(Load) = put "key=PATTERN value=SIZE rate=N/s [for=T | count=N]"
-                "puts at an even rate",
+            Start(Load) = put "key=PATTERN value=SIZE rate=N/s [for=T | count=N]",
             /// Starts one more mixed load beside those that run.
             Mix(Mix) = mix "[clients=N] [key=PATTERN] [keys=even|zipf] [value=SIZE] [think=T..T | rate=N/s] \
                 [timeout=T] [retries=N] [put=W] [get=W] [stale=W] [old=W] [range=W] [del=W] [txn=W] [lease=W] \
-                [compact=W] [watches=N] [slow=N] [future=N] [silence=T] [for=T | count=N]"
-                "clients that each do a mix of operations",
+                [compact=W] [watches=N] [slow=N] [future=N] [silence=T] [for=T | count=N]",
             /// Lets one more operator change the cluster.
-            Operator(Operator) = operator "[think=T..T] [hurry=true] [defrag=true] [for=T | count=N]"
-                "an operator who changes members",
+            Operator(Operator) = operator "[think=T..T] [hurry=true] [defrag=true] [for=T | count=N]",
             $($last)*
         }
     };
@@ -257,13 +255,25 @@ macro_rules! table {
 
 #[cfg(feature = "zookeeper")]
 table! {
+    help: text!(
+        "works on its own: puts at an even rate; clients that each do a mix of operations; \
+        an operator who changes members; clients that read, watch and write nodes, and come and go"
+    ),
     /// Starts one more load of clients with sessions.
-    Sessions(Sessions) = sessions "[clients=N] [key=PATTERN] [value=SIZE] [think=T..T] [for=T | count=N]"
-        "clients that read, watch and write nodes, and come and go",
+    Sessions(Sessions) = sessions "[clients=N] [key=PATTERN] [value=SIZE] [think=T..T] [for=T | count=N]",
 }
 
 #[cfg(not(feature = "zookeeper"))]
-table! {}
+table! {
+    help: text!(
+        "works on its own: puts at an even rate; clients that each do a mix of operations; \
+        an operator who changes members"
+    ),
+}
+
+fn or_stop(loads: &str) -> Phrase {
+    say!("expected" => "{loads} or `stop`")
+}
 
 /// All workloads that run, by their first client.
 #[derive(Clone, Debug, Default)]

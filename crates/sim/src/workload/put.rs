@@ -6,6 +6,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{LoadCommand, LoadEnd, Quota, Running, Stored, Workload};
@@ -74,7 +75,7 @@ pub(crate) fn parse_rate(word: &Word) -> Result<u32, Problem> {
         text: word.text.strip_suffix("/s").unwrap_or(&word.text).to_owned(),
         column: word.column,
     };
-    number.number_in(1, RATE_MAX, "operations a second").map(small)
+    number.number_in(1, RATE_MAX, text!("operations a second")).map(small)
 }
 
 impl Load {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::error::Problem;
@@ -23,11 +24,16 @@ impl LoadEnd {
     /// Takes `for=` or `count=`, one of them.
     pub(crate) fn set(&mut self, name: &str, value: &Word, word: &Word) -> Result<(), Problem> {
         if *self != LoadEnd::Never {
-            return Err(word.problem("a second end:", "either `for=` or `count=`"));
+            return Err(word.problem(
+                text!("a second end:"),
+                text!("expected" => "either `for=` or `count=`"),
+            ));
         }
         *self = match name {
             "for" => LoadEnd::For(value.time()?),
-            _ => LoadEnd::Count(value.number_in(1, 100_000_000, "a number")?),
+            _ => {
+                LoadEnd::Count(value.number_in(1, 100_000_000, text!("expected" => "a number"))?)
+            }
         };
         Ok(())
     }

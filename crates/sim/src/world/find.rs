@@ -1,5 +1,7 @@
 //! Finding out: who is up, who leads, whether something is true.
 
+use phrase::{Phrase, say, text};
+
 use super::World;
 use crate::check::{Promise, State};
 use crate::client::CONSOLE;
@@ -92,17 +94,17 @@ impl World {
     }
 
     /// Whether it is true now; if not, what is the case instead.
-    pub(crate) fn find(&self, expected: &Expected) -> Result<(), String> {
+    pub(crate) fn find(&self, expected: &Expected) -> Result<(), Phrase> {
         match expected {
             Expected::Leader(wanted) => self.find_leader(*wanted),
             Expected::Value { key, value } => match self.value(key)? {
                 Some(found) if found == value.as_bytes() => Ok(()),
-                Some(found) => Err(format!("it is {:?}", String::from_utf8_lossy(&found))),
-                None => Err("there is no such key".to_owned()),
+                Some(found) => Err(say!("value" => "it is {:?}", String::from_utf8_lossy(&found))),
+                None => Err(say!("there is no such key")),
             },
             Expected::Absent { key } => match self.value(key)? {
                 None => Ok(()),
-                Some(found) => Err(format!("it is {:?}", String::from_utf8_lossy(&found))),
+                Some(found) => Err(say!("value" => "it is {:?}", String::from_utf8_lossy(&found))),
             },
             Expected::Revision(wanted) => self.find_revision(*wanted),
             Expected::Up(node) => self.find_power(*node, &|power| matches!(power, Power::On(_))),
@@ -113,28 +115,28 @@ impl World {
             Expected::Violation(check) => self.find_violation(check),
             Expected::NoViolation => match self.checks.found().violations() {
                 [] => Ok(()),
-                [first, ..] => Err(format!("{}: {}", first.promise.id(), first.detail)),
+                [first, ..] => Err(say!("{}: {}", first.promise.id(), first.detail)),
             },
-            Expected::Linearizable => self.checks.linearizable(),
+            Expected::Linearizable => Ok(self.checks.linearizable()?),
             Expected::Log { .. } | Expected::Committed { .. } if self.has_connections() => {
                 self.find_in_ensemble(expected)
             }
             Expected::Log { node, index, term } => {
                 match self.checks.term_of(*node, *index).filter(|term| *term > 0) {
                     Some(found) if found == *term => Ok(()),
-                    Some(found) => Err(format!("entry {index} of {node} is of term {found}")),
-                    None => Err(format!("{node} has no entry {index}")),
+                    Some(found) => Err(say!("entry {index} of {node} is of term {found}")),
+                    None => Err(say!("{node} has no entry {index}")),
                 }
             }
             Expected::Committed { node, index } => match self.status(*node) {
                 Some(status) if status.commit >= *index => Ok(()),
-                Some(status) => Err(format!("{node} has committed up to {}", status.commit)),
-                None => Err(format!("{node} does not run")),
+                Some(status) => Err(say!("{node} has committed up to {}", status.commit)),
+                None => Err(say!("{node} does not run")),
             },
             Expected::Campaigning(node) => {
                 let role = self.status(*node).map(|status| status.role);
                 let asks = matches!(role, Some(Role::Candidate | Role::PreCandidate));
-                if asks { Ok(()) } else { Err(format!("{node} does not ask for votes")) }
+                if asks { Ok(()) } else { Err(say!("{node} does not ask for votes")) }
             }
             Expected::Apart(node) => {
                 let is_cut = |other: Node| other != *node && !self.hear(*node, other);
@@ -142,37 +144,37 @@ impl World {
                 if others.into_iter().any(is_cut) {
                     Ok(())
                 } else {
-                    Err(format!("{node} hears every other server"))
+                    Err(say!("{node} hears every other server"))
                 }
             }
-            Expected::Together if !self.network.is_whole() => Err("the network is cut".to_owned()),
+            Expected::Together if !self.network.is_whole() => Err(say!("the network is cut")),
             Expected::Together => Ok(()),
             Expected::Acknowledged(wanted) => match self.clients.operations().acknowledged {
                 found if found >= *wanted => Ok(()),
-                found => Err(format!("{found} were acknowledged")),
+                found => Err(say!("{found} were acknowledged")),
             },
             Expected::Synced { .. } | Expected::Epoch(_) | Expected::SameTree => {
                 self.find_in_ensemble(expected)
             }
             Expected::Ready(node) => match self.status(*node) {
                 Some(status) if !status.is_booting => Ok(()),
-                Some(_) => Err(format!("{node} still reads its disk")),
+                Some(_) => Err(say!("{node} still reads its disk")),
                 None => self.find_power(*node, &|power| matches!(power, Power::On(_))),
             },
         }
     }
 
-    fn find_in_ensemble(&self, expected: &Expected) -> Result<(), String> {
-        let find = self.spec.engine.engine().find.ok_or("this is no ensemble")?;
+    fn find_in_ensemble(&self, expected: &Expected) -> Result<(), Phrase> {
+        let find = self.spec.engine.engine().find.ok_or(text!("this is no ensemble"))?;
         find(&self.machines, expected)
     }
 
-    fn find_violation(&self, check: &str) -> Result<(), String> {
-        let promise = Promise::find(check).ok_or("there is no such check")?;
+    fn find_violation(&self, check: &str) -> Result<(), Phrase> {
+        let promise = Promise::find(check).ok_or(text!("there is no such check"))?;
         match self.checks.found().state(promise) {
             State::Broken { .. } => Ok(()),
-            State::Holds { .. } => Err("it holds".to_owned()),
-            State::Unknown { why } => Err(why),
+            State::Holds { .. } => Err(say!("promise" => "it holds")),
+            State::Unknown { why } => Err(why.into()),
         }
     }
 
@@ -268,44 +270,40 @@ impl World {
         if with.len() > without.len() { with } else { without }
     }
 
-    fn find_leader(&self, wanted: Option<Node>) -> Result<(), String> {
+    fn find_leader(&self, wanted: Option<Node>) -> Result<(), Phrase> {
         match (self.leader(), wanted) {
             (Some(_), None) => Ok(()),
             (Some(leader), Some(wanted)) if leader == wanted => Ok(()),
-            (Some(leader), Some(_)) => Err(format!("{leader} leads")),
-            (None, _) => Err("nobody leads".to_owned()),
+            (Some(leader), Some(_)) => Err(say!("{leader} leads")),
+            (None, _) => Err(say!("nobody leads")),
         }
     }
 
-    fn value(&self, key: &str) -> Result<Option<Vec<u8>>, String> {
-        let witness = self.witness().ok_or("no server is up")?;
-        let server = self.machine(witness).server().ok_or("no server is up")?;
+    fn value(&self, key: &str) -> Result<Option<Vec<u8>>, Phrase> {
+        let witness = self.witness().ok_or(text!("no server is up"))?;
+        let server = self.machine(witness).server().ok_or(text!("no server is up"))?;
         Ok(server.value(key.as_bytes()))
     }
 
-    fn find_revision(&self, wanted: i64) -> Result<(), String> {
-        let witness = self.witness().ok_or("no server is up")?;
+    fn find_revision(&self, wanted: i64) -> Result<(), Phrase> {
+        let witness = self.witness().ok_or(text!("no server is up"))?;
         let revision = self.status(witness).map_or(0, |status| status.revision);
-        if revision == wanted {
-            Ok(())
-        } else {
-            Err(format!("{witness} is at revision {revision}"))
-        }
+        if revision == wanted { Ok(()) } else { Err(say!("{witness} is at revision {revision}")) }
     }
 
-    fn find_failed(&self, node: Node, words: &str) -> Result<(), String> {
+    fn find_failed(&self, node: Node, words: &str) -> Result<(), Phrase> {
         self.find_power(
             node,
             &|power| matches!(power, Power::Failed(fatal) if fatal.reason.contains(words)),
         )
     }
 
-    fn find_power(&self, node: Node, is_it: &dyn Fn(&Power) -> bool) -> Result<(), String> {
+    fn find_power(&self, node: Node, is_it: &dyn Fn(&Power) -> bool) -> Result<(), Phrase> {
         match self.machine(node).power() {
             power if is_it(power) => Ok(()),
-            Power::On(_) => Err(format!("{node} is up")),
-            Power::Off => Err(format!("{node} is down")),
-            Power::Failed(fatal) => Err(format!("{node} exited: {}", fatal.reason)),
+            Power::On(_) => Err(say!("{node} is up")),
+            Power::Off => Err(say!("{node} is down")),
+            Power::Failed(fatal) => Err(say!("{node} exited: {}", fatal.reason)),
         }
     }
 }

@@ -14,7 +14,7 @@ use crate::support::{command, run_for, scenario, typed, world};
 
 fn told(world: &mut World, line: &str) -> String {
     let answer = typed(world, line);
-    answer.error.unwrap_or(answer.output)
+    answer.error.unwrap_or(answer.output).into_english()
 }
 
 /// Runs a scenario; gives what the watches of the console printed, each line under its command, and what servers warned
@@ -233,7 +233,7 @@ fn a_read_that_waits_while_the_leader_changes_is_asked_again() {
     world.run_scenario(&scenario, scenario.ends_ns(), &mut |_| {});
     let read = world.clients().console_ended().next_back().expect("it was answered");
     let printed = read.answer.body.print(&read.operation.command, read.operation.node);
-    assert_eq!(printed, Ok("k\nv".to_owned()));
+    assert_eq!(printed, Ok("k\nv".into()));
 }
 
 #[test]

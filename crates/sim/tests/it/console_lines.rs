@@ -34,7 +34,7 @@ fn a_session_reads_as_with_etcdctl() {
     ] {
         let answer = typed(&mut world, line);
         assert_eq!(
-            (answer.output.as_str(), answer.error, answer.ok),
+            (answer.output.english(), answer.error, answer.ok),
             (printed, None, true),
             "{line}"
         );
@@ -73,7 +73,11 @@ fn the_raft_log_of_one_server_is_worked_on_by_hand() {
         let answer = typed(&mut world, line);
         let found =
             if answer.ok { Ok(answer.output) } else { Err(answer.error.unwrap_or_default()) };
-        assert_eq!(found, printed.map_err(|why| format!("Error: {why}")), "{line}");
+        assert_eq!(
+            found,
+            printed.map(Into::into).map_err(|why| format!("Error: {why}").into()),
+            "{line}"
+        );
     }
     let twice = enter(&mut world, "on n1 snapshot take n2").unwrap_err().to_string();
     assert!(twice.contains("the server is named twice"), "{twice}");
@@ -221,7 +225,7 @@ fn a_line_without_a_server_goes_to_one_that_hears_a_majority_and_is_recorded_wit
     let mut world = serving();
     typed(&mut world, "partition n1 | n2 n3");
     let answer = typed(&mut world, "put a 1");
-    assert_eq!((answer.output.as_str(), answer.node), ("OK", Some(Node(2))), "{answer:?}");
+    assert_eq!((answer.output.english(), answer.node), ("OK", Some(Node(2))), "{answer:?}");
     assert!(world.recorded().to_string().contains(" on n2 put a 1\n"), "{}", world.recorded());
     typed(&mut world, "heal");
     typed(&mut world, "pause n1");

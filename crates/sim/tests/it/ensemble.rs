@@ -24,7 +24,7 @@ fn ensemble(settings: &str) -> World {
 /// Types a line, and gives what zkCli prints of the answer.
 fn told(world: &mut World, line: &str) -> String {
     let answer = typed(world, line);
-    answer.error.unwrap_or(answer.output)
+    answer.error.unwrap_or(answer.output).into_english()
 }
 
 fn run_for_ms(world: &mut World, ms: u64) {

@@ -10,7 +10,7 @@ fn judged(lines: &str) -> Vec<(bool, String)> {
     let mut world = World::of_scenario(&scenario);
     world.run_scenario(&scenario, scenario.ends_ns(), &mut |_| {});
     let judgements = world.judgements().iter();
-    judgements.map(|one| (one.ok == Some(true), one.detail.clone())).collect()
+    judgements.map(|one| (one.ok == Some(true), one.detail.to_string())).collect()
 }
 
 #[test]

@@ -169,7 +169,7 @@ fn last_operation(world: &World) -> (Outcome, String) {
     let ended = world.clients().ended().next_back().expect("one ended");
     let command = &ended.operation.command;
     let printed = ended.answer.body.print(command, ended.operation.node);
-    (ended.outcome, printed.unwrap_or_else(|error| error))
+    (ended.outcome, printed.map_or_else(|error| error, phrase::Phrase::into_english))
 }
 
 #[test]

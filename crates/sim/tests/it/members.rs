@@ -8,7 +8,7 @@ use sim::view::Condition;
 fn done(world: &mut World, line: &str) -> String {
     let answer = typed(world, line);
     assert_eq!(answer.error, None, "{line}");
-    answer.output
+    answer.output.into_english()
 }
 
 /// Four machines, three of them members, long enough in touch for a change: etcd wants 5 s.
@@ -97,7 +97,7 @@ fn member_update_is_refused_as_by_a_real_server() {
         ("member update n4 --peer-urls=http://n4:2380", "etcdserver: member not found"),
         ("member update n2 --peer-urls=http://n1:2380", "etcdserver: Peer URLs already exists"),
     ] {
-        assert_eq!(typed(&mut world, line).error, Some(format!("Error: {error}")), "{line}");
+        assert_eq!(typed(&mut world, line).error, Some(format!("Error: {error}").into()), "{line}");
     }
 }
 

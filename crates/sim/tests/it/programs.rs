@@ -27,7 +27,7 @@ fn heard(world: &mut World, line: &str, within_ns: u64) -> Vec<Delivery> {
 fn answer(deliveries: &[Delivery]) -> String {
     let [Delivery::Answer(ended)] = deliveries else { panic!("one answer, not {deliveries:?}") };
     let printed = ended.answer.body.print(&ended.operation.command, ended.operation.node);
-    printed.unwrap_or_else(|error| error)
+    printed.map_or_else(|error| error, phrase::Phrase::into_english)
 }
 
 /// A follower, which is not the leader's neighbour by chance: any will do.

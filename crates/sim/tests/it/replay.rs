@@ -245,7 +245,7 @@ fn what_watches_received_before_a_reload_is_no_part_of_the_run() {
         world.perform(command("expect watch put a 1 within 3s"));
         run_for(world, 5);
     }
-    let of = |world: &World| (world.judgements()[0].ok, world.judgements()[0].detail.clone());
+    let of = |world: &World| (world.judgements()[0].ok, world.judgements()[0].detail.to_string());
     assert_eq!(of(&lived).0, Some(true));
     let found = "watch a: 1 received; only the last 0 events are known";
     assert_eq!(of(&resumed), (Some(false), found.to_owned()));

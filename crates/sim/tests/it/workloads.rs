@@ -282,7 +282,7 @@ fn a_database_at_its_quota_takes_no_more_writes_until_the_alarm_is_gone() {
         .clients()
         .console_ended()
         .map(|ended| sim::console::answer_of(ended))
-        .map(|answer| answer.error.unwrap_or(answer.output))
+        .map(|answer| answer.error.unwrap_or(answer.output).into_english())
         .collect();
     let [put, alarms] = &answers[..] else { panic!("{answers:?}") };
     assert_eq!(put, "Error: etcdserver: mvcc: database space exceeded");

@@ -12,7 +12,7 @@ use crate::support::{Store, command, run_for, scenario, seeds, typed, world};
 /// Types a line, and gives what zkCli prints of the answer.
 fn told(world: &mut World, line: &str) -> String {
     let answer = typed(world, line);
-    answer.error.unwrap_or(answer.output)
+    answer.error.unwrap_or(answer.output).into_english()
 }
 
 fn server() -> World {
@@ -130,7 +130,7 @@ fn a_client_hears_of_a_change_before_it_sees_it() {
             let last = world.clients().console_ended().next_back();
             let printed =
                 last.map(|one| one.answer.body.print(&one.operation.command, one.operation.node));
-            has_seen |= printed == Some(Ok("new".to_owned()));
+            has_seen |= printed == Some(Ok("new".into()));
             assert!(has_heard || !has_seen, "seed {seed}");
         }
         told_first += u32::from(has_heard && has_seen);

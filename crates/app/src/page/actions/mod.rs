@@ -145,7 +145,7 @@ impl Actions {
 
     /// Asks for something and waits for the answer.
     pub(crate) fn request(&self, command: impl FnOnce(RequestId) -> Command) -> Coming {
-        let refusal = || Refusal::NotPossible { message: words::NO_WORKER.to_owned() };
+        let refusal = || Refusal::NotPossible { message: words::NO_WORKER.into() };
         match &self.worker {
             Some(worker) => worker.request(command),
             None => Box::pin(std::future::ready(Err(refusal()))),

@@ -40,7 +40,7 @@ fn start(actions: &Actions, search: Search) {
         Heard::Error(event) => {
             event.prevent_default();
             heard.dispatch(PageEvent::Search(None));
-            heard.dispatch(PageEvent::Refused(bridge::why(&event)));
+            heard.dispatch(PageEvent::Refused(bridge::why(&event).to_string()));
         }
     });
     match program {

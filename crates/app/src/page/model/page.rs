@@ -445,7 +445,9 @@ impl Page {
             }
             Event::Console(lines) => self.console_mut().heard(lines),
             Event::Storage(status) => self.storage = Some(status),
-            Event::Panicked { message, link } => self.worker = Worker::Stopped { message, link },
+            Event::Panicked { message, link } => {
+                self.worker = Worker::Stopped { message: message.to_string(), link }
+            }
             // Between the bridge and its programs.
             Event::HandOver { .. } | Event::Home(_) => {}
         }
@@ -571,7 +573,7 @@ impl Page {
             }
             // Below a line of the console its refusal stands already.
             Err(refusal) if !self.console.knows(id) => {
-                self.refusal = Some(refusal.in_console());
+                self.refusal = Some(refusal.in_console().to_string());
             }
             Ok(_) | Err(_) => {}
         }

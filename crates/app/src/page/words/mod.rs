@@ -326,11 +326,13 @@ pub(crate) fn storage(status: &StorageStatus) -> (String, String, &'static str) 
             format!("This browser offers no storage here: {message}"),
             "trouble",
         ),
-        StorageStatus::Failing { message } => ("not saving".into(), message.clone(), "trouble"),
+        StorageStatus::Failing { message } => ("not saving".into(), message.to_string(), "trouble"),
         StorageStatus::Damaged { message } => {
             ("damaged".into(), format!("The stored session cannot be opened: {message}"), "trouble")
         }
-        StorageStatus::Newer { message } => ("newer session".into(), message.clone(), "trouble"),
+        StorageStatus::Newer { message } => {
+            ("newer session".into(), message.to_string(), "trouble")
+        }
     }
 }
 

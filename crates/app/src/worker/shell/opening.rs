@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use phrase::{Phrase, Say, say, text};
 use sim::HeadError;
 use sim::engine::is_left_out;
 use sim::link::{Link, LinkError};
@@ -58,7 +59,7 @@ struct Found {
 
 impl From<StorageStatus> for NotOpened {
     fn from(status: StorageStatus) -> NotOpened {
-        Refusal::Storage { message: status.to_string() }.into()
+        Refusal::Storage { message: status.say() }.into()
     }
 }
 
@@ -72,7 +73,7 @@ impl Shell {
                 }
                 Err(LinkRefusal::Decode(LinkError::LeftOut)) => return Err(NotOpened::LeftOut),
                 Err(error) => {
-                    let message = error.to_string();
+                    let message = error.say();
                     self.say(&Event::Opened(Opening::LinkRefused { message }));
                 }
             }
@@ -98,7 +99,7 @@ impl Shell {
             let link = read_link(text.trim()).map_err(|error| match error {
                 LinkRefusal::Decode(LinkError::LeftOut) => NotOpened::LeftOut,
                 error @ (LinkRefusal::Decode(_) | LinkRefusal::TooLate(_)) => {
-                    Refusal::Link { message: error.to_string() }.into()
+                    Refusal::Link { message: error.say() }.into()
                 }
             })?;
             self.close().await;
@@ -325,7 +326,7 @@ impl Shell {
     /// A store without a session: at this place if there is none, and otherwise at a new one.
     async fn new_store(self: &Rc<Self>, place: Option<u32>) -> Result<Store, StorageStatus> {
         if self.is_embedded.get() {
-            let message = "a page inside another one stores nothing".to_owned();
+            let message = say!("a page inside another one stores nothing");
             return Err(StorageStatus::Missing { message });
         }
         let list = registry::list().await?;
@@ -468,11 +469,11 @@ fn stored(records: &Records) -> Result<Option<Result<Revived, LeftOut>>, Storage
 }
 
 /// The session of a file, or why there is none.
-fn read_file(file: &[u8]) -> Result<Result<Revived, LeftOut>, String> {
-    let records = file::unpack(file).map_err(|error| error.to_string())?;
-    let stored = Stored::from_records(&records).map_err(|damage| damage.to_string())?;
-    let stored = stored.ok_or("the file is empty")?;
-    known(revive(stored)).map_err(|error| error.to_string())
+fn read_file(file: &[u8]) -> Result<Result<Revived, LeftOut>, Phrase> {
+    let records = file::unpack(file).map_err(|error| error.say())?;
+    let stored = Stored::from_records(&records).map_err(|damage| damage.say())?;
+    let stored = stored.ok_or(text!("the file is empty"))?;
+    known(revive(stored)).map_err(|error| error.say())
 }
 
 /// That its servers are not part of this program is no fault of a session.
@@ -498,10 +499,10 @@ fn read_link(text: &str) -> Result<Link, LinkRefusal> {
     Ok(link)
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Say)]
 enum LinkRefusal {
-    #[error(transparent)]
+    #[say("{0}")]
     Decode(#[from] LinkError),
-    #[error("the link's moment is event {0}, at most {MOMENT_MAX} events are replayed")]
+    #[say("the link's moment is event {0}, at most {MOMENT_MAX} events are replayed")]
     TooLate(u64),
 }

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use phrase::Say;
 use wasm_bindgen_futures::spawn_local;
 
 use super::Shell;
@@ -76,7 +77,7 @@ impl Shell {
             SessionAct::Save => {
                 let records = records(number).await.map_err(failed)?;
                 let file = file::pack_records(&records.into_pairs()).map(Answer::File);
-                let refused = |why: FileError| Refusal::NotPossible { message: why.to_string() };
+                let refused = |why: FileError| Refusal::NotPossible { message: why.say() };
                 return Ok(file.map_err(refused)?);
             }
             SessionAct::Delete => {

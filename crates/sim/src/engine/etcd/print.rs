@@ -7,6 +7,7 @@ use ::etcd::request::{
     OperationReply, PutReply, RangeReply, Reply, RequestError, SnapshotReply, StatusReply,
     TxnReply,
 };
+use phrase::{Phrase, say};
 
 use crate::engine::etcd::{
     Command, LeaseCommand, Maintenance, MemberCommand, Print, Txn, TxnRequest,
@@ -14,8 +15,8 @@ use crate::engine::etcd::{
 use crate::scenario::Node;
 
 /// What etcdctl prints: standard output, or its error line.
-pub(crate) fn print(command: &Command, node: Node, reply: &Reply) -> Result<String, String> {
-    Ok(match reply {
+pub(crate) fn print(command: &Command, node: Node, reply: &Reply) -> Result<Phrase, String> {
+    Ok(Phrase::from(match reply {
         Reply::Put(reply) => put(reply),
         Reply::Range(_) if is_health(command) => {
             format!("{node}:2379 is healthy: successfully committed proposal")
@@ -52,17 +53,23 @@ pub(crate) fn print(command: &Command, node: Node, reply: &Reply) -> Result<Stri
         Reply::Hash(reply) => format!("{node}:2379, {}", reply.hash),
         Reply::Alarm(reply) => lines(reply.alarms.iter().map(ToString::to_string)),
         Reply::Defragment => format!("Finished defragmenting etcd member[{node}:2379]"),
-        Reply::Snapshot(reply) => return snapshot(reply),
+        Reply::Snapshot(reply) => snapshot(reply)?,
         Reply::Auth { items, .. } if items.is_empty() => "OK".to_owned(),
         Reply::Auth { items, .. } => {
             let lines: Vec<String> = items.iter().map(|item| crate::view::excerpt(item)).collect();
             lines.join("\n")
         }
-        Reply::Log { index } if *command == Command::Maintenance(Maintenance::SnapshotTake) => {
-            format!("{node} saved a snapshot at index {index}")
-        }
-        Reply::Log { index } => format!("{node} compacted its raft log up to index {index}"),
-    })
+        Reply::Log { index } => return Ok(of_log(command, node, *index)),
+    }))
+}
+
+/// `etcdctl` has no such commands, so these are the laboratory's own words.
+fn of_log(command: &Command, node: Node, index: u64) -> Phrase {
+    if *command == Command::Maintenance(Maintenance::SnapshotTake) {
+        say!("{node} saved a snapshot at index {index}")
+    } else {
+        say!("{node} compacted its raft log up to index {index}")
+    }
 }
 
 fn is_health(command: &Command) -> bool {

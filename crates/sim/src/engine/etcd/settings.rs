@@ -6,6 +6,7 @@
 use std::fmt;
 
 use ::etcd::server::{Auth, Retention, UnknownVersion, Version};
+use phrase::text;
 
 use crate::engine::Flags;
 use crate::rng::{Consumer, Stream};
@@ -178,15 +179,18 @@ impl Flags for Settings {
             "pre-vote" => self.pre_vote = pre_vote(value)?,
             "version" => self.version = version(value)?,
             "snapshot-count" => {
-                self.snapshot_count = value.number_in(0, ENTRIES_MAX, "a number of entries")?;
+                self.snapshot_count =
+                    value.number_in(0, ENTRIES_MAX, text!("a number of entries"))?;
             }
             "catch-up" => {
-                self.catch_up_entries = value.number_in(0, ENTRIES_MAX, "a number of entries")?;
+                self.catch_up_entries =
+                    value.number_in(0, ENTRIES_MAX, text!("a number of entries"))?;
             }
             "batch-interval" => self.batch_interval_ns = value.time_from(MILLISECOND_NS)?,
             "compaction-batch" => {
                 let most = u64::from(COMPACTION_BATCH_MAX);
-                self.compaction_batch = small(value.number_in(1, most, "a number of revisions")?);
+                self.compaction_batch =
+                    small(value.number_in(1, most, text!("a number of revisions"))?);
             }
             "quota" => self.quota_bytes = value.size_in(QUOTA_BYTES_MIN, QUOTA_BYTES_MAX)?,
             "initial-corrupt-check" => self.initial_corrupt_check = yes_or_no(value)?,
@@ -195,7 +199,9 @@ impl Flags for Settings {
             }
             "auto-compaction" => self.auto_compaction = Some(retention(value)?),
             "auth-token" if value.text == "simple" && AUTH.is_some() => self.has_auth = true,
-            "auth-token" => return Err(value.problem("no such tokens:", "`auth-token=simple`")),
+            "auth-token" => {
+                return Err(value.problem(text!("no such tokens:"), "`auth-token=simple`"));
+            }
             "watch-progress" => self.watch_progress_ns = value.time_from(INTERVAL_NS_MIN)?,
             "lease-checkpoint" => {
                 self.lease_checkpoint_ns = Some(value.time_from(INTERVAL_NS_MIN)?);
@@ -247,7 +253,7 @@ fn retention(word: &Word) -> Result<Retention, Problem> {
     if !word.text.bytes().all(|byte| byte.is_ascii_digit()) {
         return word.time_from(SECOND_NS).map(Retention::Period);
     }
-    let kept = word.number_in(1, REVISIONS_MAX, "a number of revisions")?;
+    let kept = word.number_in(1, REVISIONS_MAX, text!("a number of revisions"))?;
     Ok(Retention::Revisions(kept.cast_signed()))
 }
 
@@ -260,15 +266,15 @@ fn print_retention(retention: Retention) -> String {
 
 fn pre_vote(word: &Word) -> Result<PreVote, Problem> {
     let found = PreVote::WORDS.iter().find(|(_, one)| *one == word.text);
-    let expected = "`true`, `false`, `mixed` or `any`";
+    let expected = text!("expected" => "`true`, `false`, `mixed` or `any`");
     found
         .map(|(pre_vote, _)| *pre_vote)
-        .ok_or_else(|| word.problem("neither yes nor no:", expected))
+        .ok_or_else(|| word.problem(text!("neither yes nor no:"), expected))
 }
 
 fn version(word: &Word) -> Result<Version, Problem> {
     let known = |error: UnknownVersion| {
-        Problem::new(word.column, error.to_string(), "one of these, such as `3.4.34`")
+        Problem::new(word.column, &error, text!("one of these, such as `3.4.34`"))
     };
     word.text.parse().map_err(known)
 }

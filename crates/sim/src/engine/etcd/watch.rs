@@ -29,7 +29,7 @@ impl Telling for WatchResponse {
     fn heard(&self) -> Heard {
         if self.canceled {
             return match self.compact_revision {
-                0 => Heard::Ended { reason: self.cancel_reason.clone(), compacted: None },
+                0 => Heard::Ended { reason: self.cancel_reason.as_str().into(), compacted: None },
                 revision => Heard::Ended { reason: compacted(revision), compacted: Some(revision) },
             };
         }

@@ -5,6 +5,7 @@ use ::zookeeper::server::quorum::{Member, PeerState, PeerView, ServerId, ZabStat
 use ::zookeeper::server::{Phase, View};
 use ::zookeeper::tree::CONFIG;
 use ::zookeeper::{Zxid, txnlog};
+use phrase::{Phrase, say, text};
 
 use super::layout::LOG_DIR;
 use crate::machine::{Machine, Role, ServerStatus};
@@ -51,7 +52,7 @@ pub(super) fn status(peer: PeerView<'_>, nodes: u32, own: Node) -> ServerStatus 
 
 /// Whether one of the things is true that only an ensemble has; if not, what is the case instead.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the world finds out the rest")]
-pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), String> {
+pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), Phrase> {
     let running = || machines.iter().filter_map(|one| Some((one.node(), view(one)?)));
     match expected {
         Expected::Synced { node, by } => find_synced(*node, view(&machines[node.index()]), by),
@@ -60,9 +61,9 @@ pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), Stri
             // Before it serves, its tree may have transactions that nobody has committed.
             let view = view(&machines[node.index()]).filter(|view| serving(*view).is_some());
             let database = view.and_then(View::database);
-            match database.ok_or_else(|| format!("{node} does not serve clients"))?.last_processed {
+            match database.ok_or_else(|| say!("{node} does not serve clients"))?.last_processed {
                 last if last.0 >= index.cast_signed() => Ok(()),
-                last => Err(format!("{node} has committed up to {last}")),
+                last => Err(say!("{node} has committed up to {last}")),
             }
         }
         Expected::Epoch(wanted) => {
@@ -70,8 +71,8 @@ pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), Stri
             let leaders = peers.filter(|peer| peer.state() == PeerState::Leading);
             match leaders.map(PeerView::current_epoch).max() {
                 Some(found) if found == wanted.cast_signed() => Ok(()),
-                Some(found) => Err(format!("the epoch is {found}")),
-                None => Err("nobody leads".to_owned()),
+                Some(found) => Err(say!("the epoch is {found}")),
+                None => Err(say!("nobody leads")),
             }
         }
         _ => find_same_tree(&running().collect::<Vec<_>>()),
@@ -86,41 +87,41 @@ fn serving(view: View<'_>) -> Option<PeerView<'_>> {
     view.peer().filter(|_| view.phase() == Phase::Serving)
 }
 
-fn find_synced(node: Node, view: Option<View<'_>>, by: &str) -> Result<(), String> {
-    let view = view.ok_or_else(|| format!("{node} does not run"))?;
-    let peer = serving(view).ok_or_else(|| format!("{node} does not serve clients"))?;
+fn find_synced(node: Node, view: Option<View<'_>>, by: &str) -> Result<(), Phrase> {
+    let view = view.ok_or_else(|| say!("{node} does not run"))?;
+    let peer = serving(view).ok_or_else(|| say!("{node} does not serve clients"))?;
     match peer.last_sync() {
         Some(kind) if kind.name().eq_ignore_ascii_case(by) => Ok(()),
-        Some(kind) => Err(format!("{node} was synchronised by {}", kind.name())),
-        None => Err(format!("{node} leads")),
+        Some(kind) => Err(say!("{node} was synchronised by {}", kind.name())),
+        None => Err(say!("{node} leads")),
     }
 }
 
 /// Looks at the files, so a server that is down has a log too.
-fn find_logged(machine: &Machine, zxid: u64, epoch: u64) -> Result<(), String> {
+fn find_logged(machine: &Machine, zxid: u64, epoch: u64) -> Result<(), Phrase> {
     let (node, zxid) = (machine.node(), Zxid(zxid.cast_signed()));
     if zxid.epoch() != epoch.cast_signed() {
-        return Err(format!("{zxid} is of epoch {}", zxid.epoch()));
+        return Err(say!("{zxid} is of epoch {}", zxid.epoch()));
     }
     match txnlog::contains(&machine.disk, LOG_DIR, zxid) {
         Ok(true) => Ok(()),
-        Ok(false) => Err(format!("the log of {node} has no transaction {zxid}")),
-        Err(error) => Err(format!("the log of {node} cannot be read: {error}")),
+        Ok(false) => Err(say!("the log of {node} has no transaction {zxid}")),
+        Err(error) => Err(say!("the log of {node} cannot be read: {error}")),
     }
 }
 
-fn find_same_tree(running: &[(Node, View<'_>)]) -> Result<(), String> {
+fn find_same_tree(running: &[(Node, View<'_>)]) -> Result<(), Phrase> {
     let states = running.iter().map(|(node, view)| {
-        let database = view.database().ok_or_else(|| format!("{node} still reads its disk"))?;
+        let database = view.database().ok_or_else(|| say!("{node} still reads its disk"))?;
         Ok((*node, position(*view, database), database))
     });
-    let states = states.collect::<Result<Vec<_>, String>>()?;
-    let (first, at, database) = *states.first().ok_or("no server is up")?;
+    let states = states.collect::<Result<Vec<_>, Phrase>>()?;
+    let (first, at, database) = *states.first().ok_or(text!("no server is up"))?;
     if let Some((node, other, _)) = states.iter().find(|(_, other, _)| *other != at) {
-        return Err(format!("{first} is at {at}, {node} at {other}"));
+        return Err(say!("{first} is at {at}, {node} at {other}"));
     }
     states[1..].iter().try_for_each(|(node, _, other)| match difference(database, other) {
-        Some(what) => Err(format!("{first} and {node} differ in {what} at {at}")),
+        Some(what) => Err(say!("{first} and {node} differ in {what} at {at}")),
         None => Ok(()),
     })
 }
@@ -133,7 +134,7 @@ fn position(view: View<'_>, database: &Database) -> Zxid {
 }
 
 /// The first path at which two trees differ. Each server sets the node of the configuration by itself.
-fn difference(one: &Database, other: &Database) -> Option<String> {
+fn difference(one: &Database, other: &Database) -> Option<Phrase> {
     let [mut ours, mut theirs] = [&one.tree, &other.tree].map(|tree| {
         let nodes = tree.nodes().filter(|(path, _)| *path != CONFIG);
         nodes.map(|(path, node)| (path, &node.data, node.stat, tree.acl(node)))
@@ -141,10 +142,10 @@ fn difference(one: &Database, other: &Database) -> Option<String> {
     loop {
         let pair = [ours.next(), theirs.next()];
         let Some(path) = pair.iter().flatten().map(|(path, ..)| *path).min() else {
-            return (one.sessions != other.sessions).then(|| "their sessions".to_owned());
+            return (one.sessions != other.sessions).then(|| say!("their sessions"));
         };
         if pair[0] != pair[1] {
-            return Some(if path.is_empty() { "/" } else { path }.to_owned());
+            return Some(if path.is_empty() { "/" } else { path }.into());
         }
     }
 }

@@ -11,6 +11,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::command::{Ask, Command, Create, Look};
@@ -70,11 +71,15 @@ impl Workload for Sessions {
         let mut load = Sessions::default();
         for (name, value, word) in words.settings("`clients=3`")? {
             match name.as_str() {
-                "clients" => load.clients = small(value.number_in(1, CLIENTS_MAX, "clients")?),
+                "clients" => {
+                    load.clients =
+                        small(value.number_in(1, CLIENTS_MAX, text!("expected" => "clients"))?)
+                }
                 "key" => {
                     load.key = KeyPattern::parse(&value)?;
                     if !::zookeeper::request::is_valid_path(&load.first_path()) {
-                        return Err(value.problem("not a path:", "a path such as `/k/{0..9}`"));
+                        return Err(value
+                            .problem(text!("not a path:"), text!("a path such as `/k/{0..9}`")));
                     }
                 }
                 "value" => load.value_bytes = small(value.size(VALUE_BYTES_MAX)?),

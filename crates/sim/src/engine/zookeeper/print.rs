@@ -2,6 +2,7 @@
 
 use ::zookeeper::request::{OperationResult, Reply as Answer};
 use ::zookeeper::{Acl, ClientStat, Code};
+use phrase::Phrase;
 
 use super::command::{Ask, Command};
 use crate::scenario::Node;
@@ -25,8 +26,8 @@ pub enum Reply {
 }
 
 /// What zkCli prints: standard output, or its error line.
-pub(crate) fn print(command: &Command, _: Node, reply: &Reply) -> Result<String, String> {
-    match reply {
+pub(crate) fn print(command: &Command, _: Node, reply: &Reply) -> Result<Phrase, String> {
+    let printed = match reply {
         Reply::Answer(answer) if matches!(command.ask, Ask::Reconfig(_)) => {
             let answer = answered(answer, is_with_stat(&command.ask));
             Ok(format!("Committed new configuration:\n{answer}"))
@@ -35,7 +36,8 @@ pub(crate) fn print(command: &Command, _: Node, reply: &Reply) -> Result<String,
         Reply::Text(text) => Ok(text.clone()),
         Reply::Failed(code) => Err(failed(&command.ask, *code)),
         Reply::Refused(why) => Err(why.clone()),
-    }
+    };
+    printed.map(Phrase::from)
 }
 
 /// Gives nothing: every message of a client keeps its session alive.

@@ -7,6 +7,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use ::zookeeper::server::{EventKind, WatchEvent};
+use phrase::{say, text};
 use serde::Serialize;
 
 use super::socket::Frame;
@@ -127,11 +128,13 @@ impl Session {
             Arguments::read(words, &[], &["-t", "--session", "--watched", "--auth", "--xid"])?;
         arguments.at_most(0)?;
         let timeout_ms = arguments.value("-t").map_or(Ok(TIMEOUT_MS), timeout_ms)?;
-        let id = |word: &Word| word.number("a session's number").map(u64::cast_signed);
+        let id = |word: &Word| word.number(text!("a session's number")).map(u64::cast_signed);
         let id = arguments.value("--session").map_or(Ok(0), id)?;
         let watched = arguments.values("--watched").map(watched).collect::<Result<_, _>>()?;
         let auth = arguments.values("--auth").map(auth).collect::<Result<_, _>>()?;
-        let xid = |word: &Word| word.number_in(0, i32::MAX.unsigned_abs().into(), "an xid");
+        let xid = |word: &Word| {
+            word.number_in(0, i32::MAX.unsigned_abs().into(), text!("expected" => "an xid"))
+        };
         let last_xid = small(arguments.value("--xid").map_or(Ok(0), xid)?).cast_signed();
         Ok(Session { client: None, timeout_ms, id, watched, auth, last_xid })
     }
@@ -220,7 +223,7 @@ pub(super) fn nanoseconds(ms: i32) -> u64 {
 fn timeout_ms(word: &Word) -> Result<i32, Problem> {
     let ms = word.time()? / MILLISECOND_NS;
     let ms = i32::try_from(ms).ok().filter(|ms| (1..=TIMEOUT_MS_MAX).contains(ms));
-    ms.ok_or_else(|| word.problem("no timeout of a session:", "from 1ms to 1h"))
+    ms.ok_or_else(|| word.problem(text!("no timeout of a session:"), text!("from 1ms to 1h")))
 }
 
 fn watched(word: &Word) -> Result<Watched, Problem> {
@@ -229,13 +232,17 @@ fn watched(word: &Word) -> Result<Watched, Problem> {
         let (_, kind) = WatchedKind::NAMES.iter().find(|(known, _)| *known == name)?;
         Some(Watched { kind: *kind, path: path.to_owned() })
     });
-    found.ok_or_else(|| word.problem("nothing that is watched:", "`data:/path` or the like"))
+    found.ok_or_else(|| {
+        word.problem(text!("nothing that is watched:"), text!("`data:/path` or the like"))
+    })
 }
 
 fn auth(word: &Word) -> Result<(String, String), Problem> {
     let parts =
         word.text.split_once(':').map(|(scheme, rest)| (scheme.to_owned(), rest.to_owned()));
-    parts.ok_or_else(|| word.problem("invalid credentials:", "`digest:user:password`"))
+    parts.ok_or_else(|| {
+        word.problem(text!("problem" => "invalid credentials:"), "`digest:user:password`")
+    })
 }
 
 /// The line that begins it.
@@ -363,8 +370,8 @@ pub enum Told {
 impl Telling for Told {
     fn heard(&self) -> Heard {
         let reason = match self {
-            Told::Expired { session } => format!("session {session:#x} has expired"),
-            Told::Closed => "closed by the client".to_owned(),
+            Told::Expired { session } => say!("session {session:#x} has expired"),
+            Told::Closed => say!("closed by the client"),
             Told::Connected { .. } => return Heard::Changes { is_first: true, up_to: None },
             Told::Watching(_)
             | Told::NotWatching { .. }

@@ -2,6 +2,7 @@
 
 use ::zookeeper::server::ServerConfig;
 use ::zookeeper::server::quorum::{EnsembleConfig, Members};
+use phrase::{say, text};
 
 use super::ensemble::member;
 use crate::engine::Flags;
@@ -160,7 +161,7 @@ impl Flags for Settings {
     fn set(&mut self, key: &str, value: &Word) -> Result<bool, Problem> {
         match key {
             "snapCount" => {
-                let what = "a number of transactions";
+                let what = text!("a number of transactions");
                 self.snapshot_count =
                     value.number_in(SNAPSHOT_COUNT_MIN, SNAPSHOT_COUNT_MAX, what)?;
             }
@@ -176,13 +177,20 @@ impl Flags for Settings {
             "enforceQuota" => self.enforces_quota = yes_or_no(value)?,
             "skipACL" => self.skips_acl = switch(value)?,
             "observers" => {
-                self.observers = small(value.number_in(0, NODES_MAX.into(), "a number")?);
+                self.observers =
+                    small(value.number_in(0, NODES_MAX.into(), text!("expected" => "a number"))?);
             }
-            "initLimit" => self.init_limit = small(value.number_in(1, LIMIT_TICKS_MAX, "ticks")?),
-            "syncLimit" => self.sync_limit = small(value.number_in(1, LIMIT_TICKS_MAX, "ticks")?),
+            "initLimit" => {
+                self.init_limit =
+                    small(value.number_in(1, LIMIT_TICKS_MAX, text!("expected" => "ticks"))?)
+            }
+            "syncLimit" => {
+                self.sync_limit =
+                    small(value.number_in(1, LIMIT_TICKS_MAX, text!("expected" => "ticks"))?)
+            }
             "cnxTimeout" => self.dial_timeout_ns = time_or_milliseconds(value)?,
             "commitLogCount" => {
-                let what = "a number of transactions";
+                let what = text!("a number of transactions");
                 self.commit_log_count = small(value.number_in(1, COMMIT_LOG_COUNT_MAX, what)?);
             }
             "reconfigEnabled" => self.is_reconfig_enabled = yes_or_no(value)?,
@@ -195,8 +203,8 @@ impl Flags for Settings {
         if self.observers < nodes {
             return Ok(());
         }
-        let what = format!("observers={} leaves no voter among nodes={nodes}", self.observers);
-        Err(Problem::new(column, what, "fewer observers than nodes"))
+        let what = say!("observers={} leaves no voter among nodes={nodes}", self.observers);
+        Err(Problem::new(column, what, text!("fewer observers than nodes")))
     }
 
     fn printed(&self) -> Vec<(&'static str, String)> {

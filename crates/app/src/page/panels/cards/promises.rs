@@ -81,7 +81,7 @@ fn expectation(actions: &Actions, expectation: &ExpectationView) -> Html {
     html! {
         <li data-kind={kind}>
             <b class={kind}>{ mark }</b>
-            <span>{ &expectation.text }{ " " }<span class="quiet">{ &expectation.detail }</span></span>
+            <span>{ &expectation.text }{ " " }<span class="quiet">{ expectation.detail.to_string() }</span></span>
             if expectation.ok == Some(false) { <span class="choices">{ search::choices(actions, &fate) }</span> }
         </li>
     }

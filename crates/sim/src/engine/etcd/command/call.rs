@@ -5,6 +5,7 @@ use std::fmt;
 use ::etcd::request::{AlarmAction, Asked, Call, Request};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use phrase::{say, text};
 
 use super::{Command, client};
 use crate::scenario::arguments::{Arguments, flag};
@@ -16,7 +17,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "call",
     group: Group::Client,
     usage: "call METHOD MESSAGE [--hasleader] [--token=TOKEN]",
-    help: "sends a message of gRPC, in base64, as a program did",
+    help: text!("sends a message of gRPC, in base64, as a program did"),
     example: "call KV/Put CgFhEgEx",
     parse: |words, _| client(words, call),
 }];
@@ -24,18 +25,24 @@ pub(super) const VERBS: &[Verb] = &[Verb {
 fn call(words: &mut Words) -> Result<Command, Problem> {
     let arguments = Arguments::read(words, &["--hasleader"], &["--token"])?;
     arguments.at_most(2)?;
-    let method = arguments.required(0, "a method such as `KV/Put`")?;
-    let message = arguments.required(1, "a message in base64; an empty one is ''")?;
+    let method = arguments.required(0, text!("a method such as `KV/Put`"))?;
+    let message = arguments.required(1, text!("a message in base64; an empty one is ''"))?;
     let bytes = STANDARD.decode(&message.text);
-    let bytes = bytes.map_err(|_| message.problem("not base64:", "a message in base64"))?;
+    let bytes = bytes.map_err(|_| {
+        message.problem(text!("problem" => "not base64:"), text!("a message in base64"))
+    })?;
     if !Call::methods().any(|known| known == method.text) {
-        let problem = method.problem("unknown method", "a method of etcd's API");
+        let problem =
+            method.problem(text!("problem" => "unknown method"), text!("a method of etcd's API"));
         return Err(problem.suggest(&method.text, Call::methods()));
     }
     let call = Call::new(&method.text, bytes.into(), arguments.has("--hasleader"));
     let token = arguments.value("--token").map_or("", |word| &word.text);
     call.map(|call| Command::Call(call.signed(token))).map_err(|error| {
-        message.problem("servers refuse", &format!("a message that they take ({error})"))
+        message.problem(
+            text!("problem" => "servers refuse"),
+            say!("a message that they take ({error})"),
+        )
     })
 }
 

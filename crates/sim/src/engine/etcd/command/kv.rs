@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::lease::lease_of;
@@ -127,7 +128,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "put KEY VALUE [--lease ID] [--prev-kv] · put KEY --ignore-value · \
                 put KEY VALUE --ignore-lease",
-        help: "writes a value; acknowledged once a majority holds it",
+        help: text!("writes a value; acknowledged once a majority holds it"),
         example: "put greeting hello",
         parse: |words, _| client(words, |words| put(words).map(Command::Put)),
     },
@@ -137,7 +138,7 @@ pub(super) const VERBS: &[Verb] = &[
         usage: "get KEY [RANGE_END] [--prefix|--from-key] [--rev N] [--consistency=l|s] \
                 [--limit N] [--order=ASCEND|DESCEND] [--sort-by=KEY|CREATE|MODIFY|VALUE|VERSION] \
                 [--keys-only|--print-value-only|--count-only]",
-        help: "reads keys, now or as of a revision",
+        help: text!("reads keys, now or as of a revision"),
         example: "get greeting --rev 2",
         parse: |words, _| client(words, |words| get(words).map(Command::Get)),
     },
@@ -145,7 +146,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "del",
         group: Group::Client,
         usage: "del KEY [RANGE_END] [--prefix|--from-key] [--prev-kv]",
-        help: "deletes keys; their history stays until it is compacted",
+        help: text!("deletes keys; their history stays until it is compacted"),
         example: "del user/ --prefix",
         parse: |words, _| client(words, |words| delete(words).map(Command::Delete)),
     },
@@ -153,7 +154,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "compact",
         group: Group::Client,
         usage: "compact REVISION [--physical]",
-        help: "forgets what was overwritten before a revision",
+        help: text!("forgets what was overwritten before a revision"),
         example: "compact 3",
         parse: |words, _| client(words, compact),
     },
@@ -161,7 +162,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "compaction",
         group: Group::Client,
         usage: "compaction REVISION [--physical]",
-        help: "the same as compact",
+        help: text!("the same as compact"),
         example: "compaction 3 --physical",
         parse: |words, _| client(words, compact),
     },
@@ -178,11 +179,12 @@ pub(super) fn put(words: &mut Words) -> Result<Put, Problem> {
         ..Put::default()
     };
     if put.ignore_value {
-        let [key] = arguments.plain(1, ["a key"])?;
+        let [key] = arguments.plain(1, [text!("expected" => "a key")])?;
         put.key = key.unwrap_or_default();
         return Ok(put);
     }
-    let [key, value] = arguments.plain(2, ["a key", "a value"])?;
+    let [key, value] =
+        arguments.plain(2, [text!("expected" => "a key"), text!("expected" => "a value")])?;
     put.key = key.unwrap_or_default();
     put.value = value.unwrap_or_default();
     Ok(put)
@@ -231,9 +233,13 @@ pub(super) fn keys(arguments: Arguments) -> Result<Keys, Problem> {
     if (prefix || from_key)
         && let Some(word) = arguments.word(1)
     {
-        return Err(word.problem("a range end beside `--prefix` or `--from-key`:", "one of them"));
+        return Err(word.problem(
+            text!("a range end beside `--prefix` or `--from-key`:"),
+            text!("one of them"),
+        ));
     }
-    let [key, end] = arguments.plain(1, ["a key", "the end of the range"])?;
+    let [key, end] =
+        arguments.plain(1, [text!("expected" => "a key"), text!("the end of the range")])?;
     let until = match (prefix, from_key, end) {
         (true, _, _) => Until::Prefix,
         (false, true, _) => Until::FromKey,
@@ -246,7 +252,7 @@ pub(super) fn keys(arguments: Arguments) -> Result<Keys, Problem> {
 fn compact(words: &mut Words) -> Result<Command, Problem> {
     let arguments = Arguments::read(words, &["--physical"], &[])?;
     let physical = arguments.has("--physical");
-    let revision = natural(arguments.required(0, "a revision")?)?;
+    let revision = natural(arguments.required(0, text!("expected" => "a revision"))?)?;
     arguments.at_most(1)?;
     Ok(Command::Compact { revision, physical })
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::{Text, text};
 use serde::{Deserialize, Serialize};
 
 use super::{Command, client};
@@ -44,14 +45,16 @@ pub enum LeaseCommand {
 }
 
 const NAMES: [&str; 5] = ["grant", "revoke", "keep-alive", "timetolive", "list"];
-const ID: &str = "a lease's id in hexadecimal";
+const ID: Text = text!("a lease's id in hexadecimal");
 
 pub(super) const VERBS: &[Verb] = &[Verb {
     name: "lease",
     group: Group::Client,
     usage: "lease grant TTL [--id ID] · lease revoke ID · lease keep-alive ID [--once] · \
             lease timetolive ID [--keys] · lease list",
-    help: "keys attached to a lease go when it does; a lease that nobody keeps alive expires",
+    help: text!(
+        "keys attached to a lease go when it does; a lease that nobody keeps alive expires"
+    ),
     example: "lease grant 10 --id 1f",
     parse: |words, _| client(words, |words| lease(words).map(Command::Lease)),
 }];
@@ -69,8 +72,9 @@ fn lease(words: &mut Words) -> Result<LeaseCommand, Problem> {
     let id = || lease_id(arguments.required(0, ID)?);
     let command = match name.text.as_str() {
         "grant" => {
-            let ttl = arguments.required(0, "seconds")?;
-            let ttl_s = ttl.number_in(1, 9_000_000_000, "seconds")?.cast_signed();
+            let ttl = arguments.required(0, text!("expected" => "seconds"))?;
+            let ttl_s =
+                ttl.number_in(1, 9_000_000_000, text!("expected" => "seconds"))?.cast_signed();
             LeaseCommand::Grant { ttl_s, id: lease_of(&arguments, "--id")? }
         }
         "revoke" => LeaseCommand::Revoke { id: id()? },
@@ -78,7 +82,9 @@ fn lease(words: &mut Words) -> Result<LeaseCommand, Problem> {
         "timetolive" => LeaseCommand::TimeToLive { id: id()?, keys: arguments.has("--keys") },
         "list" => LeaseCommand::List,
         _ => {
-            return Err(name.problem("unknown command", &expected).suggest(&name.text, NAMES));
+            return Err(name
+                .problem(text!("problem" => "unknown command"), &expected)
+                .suggest(&name.text, NAMES));
         }
     };
     arguments.at_most(usize::from(command != LeaseCommand::List))?;
@@ -92,10 +98,9 @@ pub(super) fn lease_of(arguments: &Arguments, option: &str) -> Result<i64, Probl
 
 /// A lease's id: hexadecimal, as etcdctl writes it.
 fn lease_id(word: &Word) -> Result<i64, Problem> {
-    i64::from_str_radix(&word.text, 16)
-        .ok()
-        .filter(|id| *id > 0)
-        .ok_or_else(|| word.problem("not a lease:", "its id in hexadecimal, such as `1f2e`"))
+    i64::from_str_radix(&word.text, 16).ok().filter(|id| *id > 0).ok_or_else(|| {
+        word.problem(text!("not a lease:"), text!("its id in hexadecimal, such as `1f2e`"))
+    })
 }
 
 impl fmt::Display for LeaseCommand {

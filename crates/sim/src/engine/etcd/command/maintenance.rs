@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Command, client};
@@ -48,7 +49,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "endpoint",
         group: Group::Client,
         usage: "endpoint status · endpoint health · endpoint hashkv [--rev N]",
-        help: "what one server says of itself",
+        help: text!("what one server says of itself"),
         example: "on n2 endpoint status",
         parse: |words, _| client(words, |words| endpoint(words).map(Command::Maintenance)),
     },
@@ -56,7 +57,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "alarm",
         group: Group::Client,
         usage: "alarm list · alarm disarm",
-        help: "alarms that members raised: no space, corrupt data",
+        help: text!("alarms that members raised: no space, corrupt data"),
         example: "alarm list",
         parse: |words, _| client(words, |words| alarm(words).map(Command::Maintenance)),
     },
@@ -64,7 +65,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "defrag",
         group: Group::Client,
         usage: "defrag",
-        help: "one server writes its database anew, without free pages; it waits meanwhile",
+        help: text!("one server writes its database anew, without free pages; it waits meanwhile"),
         example: "on n2 defrag",
         parse: |words, _| client(words, |_| Ok(Command::Maintenance(Maintenance::Defrag))),
     },
@@ -72,7 +73,9 @@ pub(super) const VERBS: &[Verb] = &[
         name: "snapshot",
         group: Group::Client,
         usage: "snapshot save · snapshot take SERVER|leader",
-        help: "save reads a whole database from one server; take makes a server snapshot its state now",
+        help: text!(
+            "save reads a whole database from one server; take makes a server snapshot its state now"
+        ),
         example: "snapshot take n2",
         parse: snapshot,
     },
@@ -80,7 +83,9 @@ pub(super) const VERBS: &[Verb] = &[
         name: "raft",
         group: Group::Client,
         usage: "raft compact SERVER|leader INDEX",
-        help: "drops a server's raft entries from memory up to an index that a snapshot covers",
+        help: text!(
+            "drops a server's raft entries from memory up to an index that a snapshot covers"
+        ),
         example: "raft compact n2 40",
         parse: log,
     },
@@ -114,7 +119,8 @@ fn snapshot(words: &mut Words, context: Context) -> Result<Action, Problem> {
 fn log(words: &mut Words, context: Context) -> Result<Action, Problem> {
     sub_command(words, &[("compact", Maintenance::LogCompact { index: 0 })])?;
     let on = server(words, context)?;
-    let index = words.expect("the index of an entry")?.number("the index of an entry")?;
+    let index =
+        words.expect(text!("the index of an entry"))?.number(text!("the index of an entry"))?;
     Ok(on_server(on, Maintenance::LogCompact { index }))
 }
 
@@ -138,7 +144,9 @@ fn sub_command<const N: usize>(
     let word = words.expect(&expected)?;
     match known.iter().find(|(name, _)| *name == word.text) {
         Some((_, command)) => Ok(command.clone()),
-        None => Err(word.problem("unknown command", &expected).suggest(&word.text, names)),
+        None => Err(word
+            .problem(text!("problem" => "unknown command"), &expected)
+            .suggest(&word.text, names)),
     }
 }
 

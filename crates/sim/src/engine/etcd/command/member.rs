@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::{Command, client_of};
@@ -59,7 +60,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "member list · member add SERVER [--learner] · member remove SERVER · \
                 member promote SERVER · member update SERVER|ID --peer-urls=URL[,URL]…",
-        help: "lists the members of the cluster, or changes who they are",
+        help: text!("lists the members of the cluster, or changes who they are"),
         example: "member list",
         parse: |words, context| {
             client_of(words, context, |words, context| member(words, context).map(Command::Member))
@@ -69,7 +70,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "move-leader",
         group: Group::Client,
         usage: "move-leader SERVER",
-        help: "the leader hands over to another server",
+        help: text!("the leader hands over to another server"),
         example: "on leader move-leader n2",
         parse: |words, context| {
             client_of(words, context, |words, context| words.node(context).map(Command::MoveLeader))
@@ -91,19 +92,23 @@ fn member(words: &mut Words, context: Context) -> Result<MemberCommand, Problem>
         "remove" => MemberCommand::Remove { node: words.node(context)? },
         "promote" => MemberCommand::Promote { node: words.node(context)? },
         "update" => update(words, context)?,
-        _ => return Err(name.problem("unknown command", &expected).suggest(&name.text, NAMES)),
+        _ => {
+            return Err(name
+                .problem(text!("problem" => "unknown command"), &expected)
+                .suggest(&name.text, NAMES));
+        }
     })
 }
 
 fn update(words: &mut Words, context: Context) -> Result<MemberCommand, Problem> {
     let arguments = Arguments::read(words, &[], &["--peer-urls"])?;
     arguments.at_most(1)?;
-    let expected = "a server such as `n2`, or a member's id as `member list` shows it";
+    let expected = text!("a server such as `n2`, or a member's id as `member list` shows it");
     let word = arguments.required(0, expected)?;
     let member = match u64::from_str_radix(&word.text, 16) {
         Ok(id) => MemberName::Id(id),
         Err(_) if word.is_node_name() => MemberName::Node(word.node(context)?),
-        Err(_) => return Err(word.problem("no such member:", expected)),
+        Err(_) => return Err(word.problem(text!("no such member:"), expected)),
     };
     let urls = arguments.required_value("--peer-urls", "`--peer-urls=http://n2:2380`")?;
     Ok(MemberCommand::Update { member, peer_urls: urls.text.clone() })

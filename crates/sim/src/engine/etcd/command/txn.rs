@@ -8,6 +8,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 use winnow::Parser;
 use winnow::ascii::space0;
@@ -86,7 +87,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "txn",
     group: Group::Client,
     usage: "txn [if 'COMPARE'…] [then 'REQUEST'…] [else 'REQUEST'…]",
-    help: "compares, then does one of two lists of put, get and del as one step",
+    help: text!("compares, then does one of two lists of put, get and del as one step"),
     example: "txn if 'create(\"k\") = \"0\"' then 'put k first' else 'get k'",
     parse: |words, _| client(words, |words| txn(words).map(Command::Txn)),
 }];
@@ -103,7 +104,10 @@ fn txn(words: &mut Words) -> Result<Txn, Problem> {
         txn.failure = until(words, &[], request)?;
     }
     match words.take() {
-        Some(word) => Err(word.problem("not part of a transaction:", "`if`, `then` or `else`")),
+        Some(word) => Err(word.problem(
+            text!("not part of a transaction:"),
+            text!("expected" => "`if`, `then` or `else`"),
+        )),
         None => Ok(txn),
     }
 }
@@ -115,14 +119,14 @@ fn until<T>(
 ) -> Result<Vec<T>, Problem> {
     let mut items = Vec::new();
     while words.peek().is_some_and(|word| !ends.contains(&word)) {
-        let word = words.expect("a quoted comparison or request")?;
+        let word = words.expect(text!("a quoted comparison or request"))?;
         items.push(read(&word)?);
     }
     Ok(items)
 }
 
 fn request(word: &Word) -> Result<TxnRequest, Problem> {
-    let expected = "`put …`, `get …` or `del …` in quotes";
+    let expected = text!("`put …`, `get …` or `del …` in quotes");
     let inside = |mut problem: Problem| {
         problem.column = word.column;
         problem
@@ -133,14 +137,14 @@ fn request(word: &Word) -> Result<TxnRequest, Problem> {
         "put" => kv::put(&mut words).map(TxnRequest::Put),
         "get" => kv::get(&mut words).map(TxnRequest::Get),
         "del" => kv::delete(&mut words).map(TxnRequest::Delete),
-        _ => Err(verb.problem("not a request of a transaction:", expected)),
+        _ => Err(verb.problem(text!("not a request of a transaction:"), expected)),
     };
     request.map_err(inside)
 }
 
 fn compare(word: &Word) -> Result<Compare, Problem> {
-    let expected = "a comparison such as `mod(\"key\") > \"0\"` in quotes";
-    let wrong = || word.problem("not a comparison:", expected);
+    let expected = text!("a comparison such as `mod(\"key\") > \"0\"` in quotes");
+    let wrong = || word.problem(text!("not a comparison:"), expected);
     let mut input = word.text.as_str();
     let (target, key, result, value) =
         parts.parse_next(&mut input).ok().filter(|_| input.is_empty()).ok_or_else(wrong)?;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use super::kv::{Keys, keys};
@@ -35,7 +36,9 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "watch KEY [RANGE_END] [--prefix|--from-key] [--rev N] [--prev-kv] \
                 [--progress-notify] [--no-put] [--no-delete]",
-        help: "tells every change of some keys; goes on at another server when its own is gone",
+        help: text!(
+            "tells every change of some keys; goes on at another server when its own is gone"
+        ),
         example: "watch user/ --prefix --rev 2",
         parse: |words, _| client(words, |words| watch(words).map(Command::Watch)),
     },
@@ -43,7 +46,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "unwatch",
         group: Group::Client,
         usage: "unwatch",
-        help: "ends the watches of the console",
+        help: text!("ends the watches of the console"),
         example: "unwatch",
         parse: |words, _| client(words, |_| Ok(Command::Unwatch)),
     },

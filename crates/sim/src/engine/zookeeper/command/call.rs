@@ -6,6 +6,7 @@ use std::sync::Arc;
 use ::zookeeper::wire::Call;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use phrase::text;
 
 use super::{Ask, client};
 use crate::scenario::error::Problem;
@@ -19,20 +20,22 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "call",
     group: Group::Client,
     usage: "call TYPE FRAME",
-    help: "sends a frame of the client protocol, in base64, as a program did",
+    help: text!("sends a frame of the client protocol, in base64, as a program did"),
     example: "client 1 on n1 call getData AAAAAQAAAAQAAAACL2EA",
     parse: |words, _| client(words, parse),
 }];
 
 fn parse(words: &mut Words) -> Result<Ask, Problem> {
-    let name = words.expect("`connect`, or a type of request such as `getData`")?;
-    let expected = "a frame in base64, without its length";
+    let name = words.expect(text!("`connect`, or a type of request such as `getData`"))?;
+    let expected = text!("a frame in base64, without its length");
     let frame = words.expect(expected)?;
-    let bytes = STANDARD.decode(&frame.text).map_err(|_| frame.problem("not base64:", expected))?;
+    let bytes = STANDARD
+        .decode(&frame.text)
+        .map_err(|_| frame.problem(text!("problem" => "not base64:"), expected))?;
     let read = if name.text == "connect" { Call::first } else { Call::request };
     let call = read(bytes.into());
     if call.name() != name.text {
-        return Err(name.problem("the frame is not of type", &format!("`{}`", call.name())));
+        return Err(name.problem(text!("the frame is not of type"), &format!("`{}`", call.name())));
     }
     Ok(Ask::Call(Arc::new(call)))
 }

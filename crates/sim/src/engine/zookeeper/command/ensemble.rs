@@ -4,6 +4,7 @@ use std::fmt;
 
 use ::zookeeper::request::Reconfig as Request;
 use ::zookeeper::tree::CONFIG;
+use phrase::text;
 
 use super::{Ask, Command, Look, client};
 use crate::engine::zookeeper::ensemble::{CLIENT_PORT, member};
@@ -19,7 +20,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "config",
         group: Group::Client,
         usage: "config [-s] [-w]",
-        help: "prints the servers of the ensemble and the version of that list",
+        help: text!("prints the servers of the ensemble and the version of that list"),
         example: "config",
         parse: |words, _| client(words, config),
     },
@@ -27,8 +28,10 @@ pub(super) const VERBS: &[Verb] = &[
         name: "reconfig",
         group: Group::Client,
         usage: "reconfig [-s] [-v VERSION] [-add SERVER,…] [-remove SERVER,…] · reconfig [-s] [-v VERSION] -members SERVER,…",
-        help: "changes the servers of an ensemble with `reconfigEnabled=true skipACL=true`; a server is `n4`, \
-               `n4:observer` or a line of the configuration",
+        help: text!(
+            "changes the servers of an ensemble with `reconfigEnabled=true skipACL=true`; a server is `n4`, \
+               `n4:observer` or a line of the configuration"
+        ),
         example: "reconfig -add n1:participant",
         parse: reconfig,
     },
@@ -79,8 +82,16 @@ fn reconfig(words: &mut Words, context: Context) -> Result<Action, Problem> {
     };
     let is_incremental = !reconfig.joining.is_empty() || !reconfig.leaving.is_empty();
     if is_incremental != reconfig.members.is_empty() {
-        let what = if is_incremental { "two kinds of change" } else { "no change" };
-        return Err(Problem::new(column, what, "`-add` and `-remove`, or `-members`"));
+        let what = if is_incremental {
+            text!("two kinds of change")
+        } else {
+            text!("problem" => "no change")
+        };
+        return Err(Problem::new(
+            column,
+            what,
+            text!("expected" => "`-add` and `-remove`, or `-members`"),
+        ));
     }
     let command = Command { client: None, ask: Ask::Reconfig(reconfig) };
     Ok(Action::Client(ClientAction { on: None, command: command.into() }))
@@ -89,7 +100,9 @@ fn reconfig(words: &mut Words, context: Context) -> Result<Action, Problem> {
 fn version(word: &Word) -> Result<i64, Problem> {
     let digits = word.text.strip_prefix("0x").unwrap_or(&word.text);
     let parsed = i64::from_str_radix(digits, 16).ok().filter(|version| *version >= 0);
-    parsed.ok_or_else(|| word.problem("not a version:", "a hexadecimal number such as `100000000`"))
+    parsed.ok_or_else(|| {
+        word.problem(text!("not a version:"), text!("a hexadecimal number such as `100000000`"))
+    })
 }
 
 fn servers<'a>(
@@ -116,7 +129,10 @@ fn server(word: &Word, context: Context) -> Result<Named, Problem> {
     let node = word.part(name, 0).node(context)?;
     match role {
         "participant" | "observer" => Ok(Named::Machine { node, is_observer: role == "observer" }),
-        _ => Err(word.problem("unknown role in", "`n4`, `n4:participant` or `n4:observer`")),
+        _ => Err(word.problem(
+            text!("unknown role in"),
+            text!("expected" => "`n4`, `n4:participant` or `n4:observer`"),
+        )),
     }
 }
 

@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use ::zookeeper::Acl;
 use ::zookeeper::wire::Call;
+use phrase::text;
 
 pub use ensemble::Reconfig;
 pub use quota::Limit;
@@ -198,14 +199,14 @@ fn path(word: &Word) -> Result<String, Problem> {
     if ::zookeeper::request::is_valid_path(&word.text) {
         Ok(word.text.clone())
     } else {
-        Err(word.problem("not a path:", "a path such as `/app/config`"))
+        Err(word.problem(text!("not a path:"), text!("a path such as `/app/config`")))
     }
 }
 
 /// The first plain word, which is the only one.
 fn only_path(arguments: &Arguments) -> Result<String, Problem> {
     arguments.at_most(1)?;
-    path(arguments.required(0, "a path")?)
+    path(arguments.required(0, text!("expected" => "a path"))?)
 }
 
 /// `-v N`; -1 without it.
@@ -214,9 +215,9 @@ fn version(arguments: &Arguments) -> Result<i32, Problem> {
 }
 
 fn version_of(word: &Word) -> Result<i32, Problem> {
-    let expected = "a version: a whole number, or -1 for any";
+    let expected = text!("a version: a whole number, or -1 for any");
     let parsed = word.text.parse().ok().filter(|version| *version >= -1);
-    parsed.ok_or_else(|| word.problem("not a version:", expected))
+    parsed.ok_or_else(|| word.problem(text!("not a version:"), expected))
 }
 
 impl From<Command> for engine::Command {

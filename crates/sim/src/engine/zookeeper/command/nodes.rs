@@ -1,5 +1,7 @@
 //! Nodes: `create`, `get`, `set`, `ls`, `stat`, `delete`, `deleteall`, `multi`.
 
+use phrase::{Text, say, text};
+
 use super::others::acl;
 use super::{Ask, Create, Look, client, only_path, path, version, version_of};
 use crate::scenario::arguments::Arguments;
@@ -15,7 +17,9 @@ pub(super) const VERBS: &[Verb] = &[
         name: "create",
         group: Group::Client,
         usage: "create [-s] [-e] [-c] [-t MILLISECONDS] PATH [DATA] [ACL]",
-        help: "creates a node: -s numbered, -e until the session ends, -c a container, -t with a time to live",
+        help: text!(
+            "creates a node: -s numbered, -e until the session ends, -c a container, -t with a time to live"
+        ),
         example: "create -e /workers/a ready",
         parse: |words, _| client(words, create),
     },
@@ -23,7 +27,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "get",
         group: Group::Client,
         usage: "get [-s] [-w] PATH",
-        help: "reads a node's data: -s with its stat, -w tells of its next change",
+        help: text!("reads a node's data: -s with its stat, -w tells of its next change"),
         example: "get -s /config",
         parse: |words, _| client(words, |words| look(words).map(Ask::Get)),
     },
@@ -31,7 +35,9 @@ pub(super) const VERBS: &[Verb] = &[
         name: "set",
         group: Group::Client,
         usage: "set [-p] [-s] [-v VERSION] PATH DATA",
-        help: "sets a node's data: -v only if it has that version, -p creates what is missing",
+        help: text!(
+            "sets a node's data: -v only if it has that version, -p creates what is missing"
+        ),
         example: "set -v 3 /config on",
         parse: |words, _| client(words, set),
     },
@@ -39,7 +45,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "ls",
         group: Group::Client,
         usage: "ls [-s] [-w] [-R] PATH",
-        help: "lists a node's children, with -R everything below it",
+        help: text!("lists a node's children, with -R everything below it"),
         example: "ls -R /",
         parse: |words, _| client(words, list),
     },
@@ -47,7 +53,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "stat",
         group: Group::Client,
         usage: "stat [-w] PATH",
-        help: "tells what the server records of a node: zxids, times, versions, owner",
+        help: text!("tells what the server records of a node: zxids, times, versions, owner"),
         example: "stat /config",
         parse: |words, _| client(words, |words| look(words).map(Ask::Stat)),
     },
@@ -55,7 +61,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "delete",
         group: Group::Client,
         usage: "delete [-v VERSION] PATH",
-        help: "deletes a node that has no children",
+        help: text!("deletes a node that has no children"),
         example: "delete /config",
         parse: |words, _| client(words, delete),
     },
@@ -63,7 +69,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "deleteall",
         group: Group::Client,
         usage: "deleteall PATH",
-        help: "deletes a node and everything below it, as one transaction",
+        help: text!("deletes a node and everything below it, as one transaction"),
         example: "deleteall /workers",
         parse: |words, _| client(words, |words| only(words).map(Ask::DeleteAll)),
     },
@@ -71,7 +77,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "multi",
         group: Group::Client,
         usage: "multi 'create …' 'set …' 'delete …' 'check PATH VERSION'",
-        help: "does all of these as one transaction, or none",
+        help: text!("does all of these as one transaction, or none"),
         example: "multi 'check /config 3' 'set /config on' 'create /log/change on'",
         parse: |words, _| client(words, multi),
     },
@@ -100,7 +106,7 @@ fn create(words: &mut Words) -> Result<Ask, Problem> {
     let arguments = Arguments::read(words, &["-s", "-e", "-c"], &["-t"])?;
     arguments.at_most(3)?;
     let has = |name| arguments.has(name);
-    let word = arguments.required(0, "a path")?;
+    let word = arguments.required(0, text!("expected" => "a path"))?;
     // A numbered node may have no name but its number.
     let is_nameless = has("-s") && word.text.len() > 1 && word.text.ends_with('/');
     let path = if is_nameless {
@@ -112,20 +118,20 @@ fn create(words: &mut Words) -> Result<Ask, Problem> {
     let ttl_ms = match arguments.value("-t") {
         Some(word) => {
             let most = ::zookeeper::Owner::TTL_MS_MAX.unsigned_abs();
-            word.number_in(1, most, "milliseconds")?.cast_signed()
+            word.number_in(1, most, text!("expected" => "milliseconds"))?.cast_signed()
         }
         None => 0,
     };
     // As zkCli says it.
     if has("-c") && (has("-s") || has("-e")) {
-        let what = "-c cannot be combined with -s or -e";
-        return Err(Problem::new(1, what, "containers are neither numbered nor ephemeral"));
+        let what = text!("-c cannot be combined with -s or -e");
+        return Err(Problem::new(1, what, text!("containers are neither numbered nor ephemeral")));
     }
     if ttl_ms > 0 && (has("-e") || has("-c")) {
         return Err(Problem::new(
             1,
-            "TTLs cannot be used with Ephemeral or Container znodes",
-            "one of them",
+            text!("TTLs cannot be used with Ephemeral or Container znodes"),
+            text!("one of them"),
         ));
     }
     Ok(Ask::Create(Create {
@@ -143,8 +149,8 @@ fn set(words: &mut Words) -> Result<Ask, Problem> {
     let arguments = Arguments::read(words, &["-p", "-s"], &["-v"])?;
     arguments.at_most(2)?;
     Ok(Ask::Set {
-        path: path(arguments.required(0, "a path")?)?,
-        data: arguments.required(1, "the node's new data")?.text.clone(),
+        path: path(arguments.required(0, text!("expected" => "a path"))?)?,
+        data: arguments.required(1, text!("the node's new data"))?.text.clone(),
         version: version(&arguments)?,
         stat: arguments.has("-s"),
         creates: arguments.has("-p"),
@@ -159,25 +165,28 @@ fn delete(words: &mut Words) -> Result<Ask, Problem> {
 fn check(words: &mut Words) -> Result<Ask, Problem> {
     let arguments = Arguments::read(words, &[], &[])?;
     arguments.at_most(2)?;
-    let version = version_of(arguments.required(1, "a version")?)?;
-    Ok(Ask::Check { path: path(arguments.required(0, "a path")?)?, version })
+    let version = version_of(arguments.required(1, text!("expected" => "a version"))?)?;
+    Ok(Ask::Check { path: path(arguments.required(0, text!("expected" => "a path"))?)?, version })
 }
 
 fn multi(words: &mut Words) -> Result<Ask, Problem> {
     let mut requests = Vec::new();
     while let Some(word) = words.take() {
         if requests.len() == REQUESTS_MAX {
-            return Err(word.problem("too many:", &format!("at most {REQUESTS_MAX}")));
+            return Err(word.problem(
+                text!("problem" => "too many:"),
+                say!("expected" => "at most {REQUESTS_MAX}"),
+            ));
         }
         requests.push(request(&word)?);
     }
     if requests.is_empty() {
-        return Err(Problem::new(words.column(), "the line ends too early", REQUEST));
+        return Err(Problem::new(words.column(), text!("the line ends too early"), REQUEST));
     }
     Ok(Ask::Multi(requests))
 }
 
-const REQUEST: &str = "`create …`, `set …`, `delete …` or `check …` in quotes";
+const REQUEST: Text = text!("`create …`, `set …`, `delete …` or `check …` in quotes");
 
 fn request(word: &Word) -> Result<Ask, Problem> {
     let inside = |mut problem: Problem| {
@@ -191,7 +200,7 @@ fn request(word: &Word) -> Result<Ask, Problem> {
         "set" => set(&mut words),
         "delete" => delete(&mut words),
         "check" => check(&mut words),
-        _ => Err(verb.problem("not a request of a `multi`:", REQUEST)),
+        _ => Err(verb.problem(text!("not a request of a `multi`:"), REQUEST)),
     };
     request.map_err(inside)
 }

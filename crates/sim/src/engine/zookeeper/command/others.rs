@@ -1,6 +1,7 @@
 //! Access lists, watches and what a server tells of itself.
 
 use ::zookeeper::Acl;
+use phrase::{Text, text};
 
 use super::nodes::{look, only};
 use super::{Ask, client, only_path, path, version};
@@ -9,14 +10,15 @@ use crate::scenario::error::Problem;
 use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::{Word, Words};
 
-const ACL: &str = "an access list such as `world:anyone:cdrwa` or `auth::r,ip:10.0.0.0/8:rw`";
+const ACL: Text =
+    text!("an access list such as `world:anyone:cdrwa` or `auth::r,ip:10.0.0.0/8:rw`");
 
 pub(super) const VERBS: &[Verb] = &[
     Verb {
         name: "getAcl",
         group: Group::Client,
         usage: "getAcl [-s] PATH",
-        help: "tells who may do what with a node",
+        help: text!("tells who may do what with a node"),
         example: "getAcl /config",
         parse: |words, _| client(words, |words| look(words).map(Ask::GetAcl)),
     },
@@ -24,7 +26,9 @@ pub(super) const VERBS: &[Verb] = &[
         name: "setAcl",
         group: Group::Client,
         usage: "setAcl [-s] [-v VERSION] PATH ACL",
-        help: "says who may do what with a node: c create, d delete children, r read, w write, a this command",
+        help: text!(
+            "says who may do what with a node: c create, d delete children, r read, w write, a this command"
+        ),
         example: "setAcl /config world:anyone:r",
         parse: |words, _| client(words, set_acl),
     },
@@ -32,7 +36,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "addauth",
         group: Group::Client,
         usage: "addauth digest USER:PASSWORD",
-        help: "says who the client is, for access lists",
+        help: text!("says who the client is, for access lists"),
         example: "addauth digest ann:secret",
         parse: |words, _| client(words, add_auth),
     },
@@ -40,7 +44,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "whoami",
         group: Group::Client,
         usage: "whoami",
-        help: "tells who the server takes the client for",
+        help: text!("tells who the server takes the client for"),
         example: "whoami",
         parse: |words, _| client(words, |_| Ok(Ask::WhoAmI)),
     },
@@ -48,7 +52,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "sync",
         group: Group::Client,
         usage: "sync PATH",
-        help: "waits until the server has applied what was written before",
+        help: text!("waits until the server has applied what was written before"),
         example: "sync /",
         parse: |words, _| client(words, |words| only(words).map(Ask::Sync)),
     },
@@ -56,7 +60,9 @@ pub(super) const VERBS: &[Verb] = &[
         name: "addWatch",
         group: Group::Client,
         usage: "addWatch [-m PERSISTENT|PERSISTENT_RECURSIVE] PATH",
-        help: "tells of every change of a node and of what is below it, until `removewatches`",
+        help: text!(
+            "tells of every change of a node and of what is below it, until `removewatches`"
+        ),
         example: "addWatch /config",
         parse: |words, _| client(words, add_watch),
     },
@@ -64,7 +70,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "removewatches",
         group: Group::Client,
         usage: "removewatches PATH",
-        help: "removes the client's watches of a node",
+        help: text!("removes the client's watches of a node"),
         example: "removewatches /config",
         parse: |words, _| client(words, |words| only(words).map(Ask::RemoveWatches)),
     },
@@ -72,7 +78,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "getEphemerals",
         group: Group::Client,
         usage: "getEphemerals [PREFIX]",
-        help: "lists the nodes that end with the client's session",
+        help: text!("lists the nodes that end with the client's session"),
         example: "getEphemerals /workers",
         parse: |words, _| client(words, ephemerals),
     },
@@ -80,7 +86,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "getAllChildrenNumber",
         group: Group::Client,
         usage: "getAllChildrenNumber PATH",
-        help: "counts the nodes below one",
+        help: text!("counts the nodes below one"),
         example: "getAllChildrenNumber /",
         parse: |words, _| client(words, |words| only(words).map(Ask::Count)),
     },
@@ -88,7 +94,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "mntr",
         group: Group::Client,
         usage: "mntr",
-        help: "the server's numbers, as monitoring reads them",
+        help: text!("the server's numbers, as monitoring reads them"),
         example: "mntr",
         parse: |words, _| client(words, |_| Ok(Ask::Monitor)),
     },
@@ -96,7 +102,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "srvr",
         group: Group::Client,
         usage: "srvr",
-        help: "the server's role and last zxid",
+        help: text!("the server's role and last zxid"),
         example: "srvr",
         parse: |words, _| client(words, |_| Ok(Ask::Summary)),
     },
@@ -104,7 +110,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "conf",
         group: Group::Client,
         usage: "conf",
-        help: "the server's settings",
+        help: text!("the server's settings"),
         example: "conf",
         parse: |words, _| client(words, |_| Ok(Ask::Settings)),
     },
@@ -112,7 +118,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "dump",
         group: Group::Client,
         usage: "dump",
-        help: "the server's sessions with their ephemeral nodes",
+        help: text!("the server's sessions with their ephemeral nodes"),
         example: "dump",
         parse: |words, _| client(words, |_| Ok(Ask::Dump)),
     },
@@ -122,7 +128,7 @@ fn set_acl(words: &mut Words) -> Result<Ask, Problem> {
     let arguments = Arguments::read(words, &["-s"], &["-v"])?;
     arguments.at_most(2)?;
     Ok(Ask::SetAcl {
-        path: path(arguments.required(0, "a path")?)?,
+        path: path(arguments.required(0, text!("expected" => "a path"))?)?,
         acl: acl(arguments.required(1, ACL)?)?,
         version: version(&arguments)?,
         stat: arguments.has("-s"),
@@ -132,7 +138,7 @@ fn set_acl(words: &mut Words) -> Result<Ask, Problem> {
 fn add_auth(words: &mut Words) -> Result<Ask, Problem> {
     let arguments = Arguments::read(words, &[], &[])?;
     let [scheme, credentials] =
-        arguments.plain(1, ["a scheme such as `digest`", "`user:password`"])?;
+        arguments.plain(1, [text!("a scheme such as `digest`"), Text::of("`user:password`")])?;
     Ok(Ask::AddAuth {
         scheme: scheme.unwrap_or_default(),
         credentials: credentials.unwrap_or_default(),
@@ -171,7 +177,7 @@ pub(super) fn acl(word: &Word) -> Result<Vec<Acl>, Problem> {
         Some(Acl { perms, scheme: scheme.to_owned(), id: id.to_owned() })
     };
     let all: Option<Vec<Acl>> = word.text.split(',').map(one).collect();
-    all.ok_or_else(|| word.problem("not an access list:", ACL))
+    all.ok_or_else(|| word.problem(text!("not an access list:"), ACL))
 }
 
 pub(super) fn print_acl(acl: &[Acl]) -> String {

@@ -1,5 +1,7 @@
 //! Quotas: `setquota`, `listquota`, `delquota`.
 
+use phrase::text;
+
 use super::nodes::only;
 use super::{Ask, client, only_path};
 use crate::scenario::arguments::Arguments;
@@ -64,7 +66,9 @@ pub(super) const VERBS: &[Verb] = &[
         name: "setquota",
         group: Group::Client,
         usage: "setquota -n|-b|-N|-B NUMBER PATH",
-        help: "limits the nodes (-n) or the bytes (-b) below a node; -N and -B are enforced if the server does so",
+        help: text!(
+            "limits the nodes (-n) or the bytes (-b) below a node; -N and -B are enforced if the server does so"
+        ),
         example: "setquota -n 10 /workers",
         parse: |words, _| client(words, set),
     },
@@ -72,7 +76,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "listquota",
         group: Group::Client,
         usage: "listquota PATH",
-        help: "tells a node's quota and what is counted",
+        help: text!("tells a node's quota and what is counted"),
         example: "listquota /workers",
         parse: |words, _| client(words, |words| only(words).map(Ask::ListQuota)),
     },
@@ -80,7 +84,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "delquota",
         group: Group::Client,
         usage: "delquota PATH",
-        help: "removes a node's quota",
+        help: text!("removes a node's quota"),
         example: "delquota /workers",
         parse: |words, _| client(words, |words| only(words).map(Ask::DeleteQuota)),
     },
@@ -92,8 +96,13 @@ fn set(words: &mut Words) -> Result<Ask, Problem> {
     let given =
         Limit::ALL.into_iter().find_map(|limit| Some((limit, arguments.value(limit.option())?)));
     let (limit, most) = given.ok_or_else(|| {
-        Problem::new(column, "a quota without a limit", "`-n`, `-b`, `-N` or `-B` with a number")
+        Problem::new(
+            column,
+            text!("a quota without a limit"),
+            text!("`-n`, `-b`, `-N` or `-B` with a number"),
+        )
     })?;
-    let most = most.number_in(0, i64::MAX.unsigned_abs(), "a number")?.cast_signed();
+    let most =
+        most.number_in(0, i64::MAX.unsigned_abs(), text!("expected" => "a number"))?.cast_signed();
     Ok(Ask::SetQuota { path: only_path(&arguments)?, limit, most })
 }

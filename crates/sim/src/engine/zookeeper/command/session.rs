@@ -1,5 +1,7 @@
 //! Sessions: `connect`, `close`, `vanish`, and `as` for further clients.
 
+use phrase::text;
+
 use super::{Ask, Command, client};
 use crate::engine;
 use crate::engine::zookeeper::session::Session;
@@ -14,7 +16,9 @@ pub(super) const VERBS: &[Verb] = &[
         name: "connect",
         group: Group::Client,
         usage: "connect [-t TIMEOUT]",
-        help: "begins a session with a timeout of its own; without it the first command begins one of 10 s",
+        help: text!(
+            "begins a session with a timeout of its own; without it the first command begins one of 10 s"
+        ),
         example: "connect -t 4s",
         parse: |words, _| client(words, |words| Session::parse(words).map(Ask::Connect)),
     },
@@ -22,7 +26,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "close",
         group: Group::Client,
         usage: "close",
-        help: "ends the session, and its ephemeral nodes at once",
+        help: text!("ends the session, and its ephemeral nodes at once"),
         example: "close",
         parse: |words, _| client(words, |_| Ok(Ask::Close)),
     },
@@ -30,7 +34,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "vanish",
         group: Group::Client,
         usage: "vanish",
-        help: "the client dies without a word: its session ends when its timeout has passed",
+        help: text!("the client dies without a word: its session ends when its timeout has passed"),
         example: "as worker vanish",
         parse: |words, _| client(words, |_| Ok(Ask::Vanish)),
     },
@@ -38,20 +42,20 @@ pub(super) const VERBS: &[Verb] = &[
         name: "as",
         group: Group::Client,
         usage: "as NAME [on SERVER] COMMAND",
-        help: "another client asks, in a session of its own",
+        help: text!("another client asks, in a session of its own"),
         example: "as worker create -e /workers/b ready",
         parse: other_client,
     },
 ];
 
 fn other_client(words: &mut Words, context: Context) -> Result<Action, Problem> {
-    let name = words.expect("a name for the client")?;
+    let name = words.expect(text!("a name for the client"))?;
     let on = words.take_if("on").then(|| words.one_target(context)).transpose()?;
-    let expected = "a client command such as `create` or `get`";
+    let expected = text!("a client command such as `create` or `get`");
     let verb = words.expect(expected)?;
     let known = || super::FAMILIES.iter().copied().flatten().filter(|known| known.name != "as");
     let found = known().find(|known| known.name == verb.text).ok_or_else(|| {
-        verb.problem("not a client command:", expected)
+        verb.problem(text!("not a client command:"), expected)
             .suggest(&verb.text, known().map(|known| known.name))
     })?;
     let action = (found.parse)(words, context)?;

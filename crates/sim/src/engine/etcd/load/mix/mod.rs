@@ -16,6 +16,7 @@ mod zipf;
 
 use std::fmt;
 
+use phrase::text;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::etcd::{Keys, Until};
@@ -142,7 +143,8 @@ impl Workload for Mix {
         for (name, value, word) in words.settings("`clients=3`")? {
             match Weights::NAMES.iter().position(|known| *known == name) {
                 Some(place) => {
-                    let weight = small(value.number_in(0, 1_000, "a weight")?);
+                    let weight =
+                        small(value.number_in(0, 1_000, text!("expected" => "a weight"))?);
                     weights.get_or_insert(([0; 9], word)).0[place] = weight;
                 }
                 None => mix.set(&name, &value, &word)?,
@@ -151,7 +153,10 @@ impl Workload for Mix {
         mix.weights = match weights {
             None => Weights::of([1; 9]),
             Some((weights, word)) if weights == [0; 9] => {
-                return Err(word.problem("nothing to do:", "a weight above 0 for some operation"));
+                return Err(word.problem(
+                    text!("nothing to do:"),
+                    text!("a weight above 0 for some operation"),
+                ));
             }
             Some((weights, _)) => Weights::of(weights),
         };
@@ -191,13 +196,20 @@ impl Mix {
     fn set(&mut self, name: &str, value: &Word, word: &Word) -> Result<(), Problem> {
         match name {
             "clients" => {
-                self.clients = small(value.number_in(1, u64::from(CLIENTS_MAX), "clients")?);
+                self.clients = small(value.number_in(
+                    1,
+                    u64::from(CLIENTS_MAX),
+                    text!("expected" => "clients"),
+                )?);
             }
             "key" => self.key = KeyPattern::parse(value)?,
             "keys" => self.distribution = distribution(value)?,
             "value" => self.value_bytes = small(value.size(VALUE_BYTES_MAX)?),
             "think" | "rate" if self.pace != THINKS => {
-                return Err(word.problem("a second pace:", "either `think=` or `rate=`"));
+                return Err(word.problem(
+                    text!("a second pace:"),
+                    text!("expected" => "either `think=` or `rate=`"),
+                ));
             }
             "think" => {
                 let (low_ns, high_ns) = value.time_span()?;
@@ -207,19 +219,32 @@ impl Mix {
             "timeout" => {
                 self.timeout_ns = value.time()?;
                 if !(MILLISECOND_NS..=TIMEOUT_MAX_NS).contains(&self.timeout_ns) {
-                    return Err(value.problem("out of range:", "a time from 1ms to 60s"));
+                    return Err(
+                        value.problem(text!("out of range:"), text!("a time from 1ms to 60s"))
+                    );
                 }
             }
             "retries" => {
-                self.retries = small(value.number_in(0, u64::from(RETRIES_MAX), "retries")?);
+                self.retries = small(value.number_in(
+                    0,
+                    u64::from(RETRIES_MAX),
+                    text!("expected" => "retries"),
+                )?);
             }
-            "watches" => self.watches = small(value.number_in(0, 64, "watches")?),
-            "slow" => self.slow_watches = small(value.number_in(0, 64, "watches")?),
-            "future" => self.future_watches = small(value.number_in(0, 64, "watches")?),
+            "watches" => {
+                self.watches = small(value.number_in(0, 64, text!("expected" => "watches"))?)
+            }
+            "slow" => {
+                self.slow_watches = small(value.number_in(0, 64, text!("expected" => "watches"))?)
+            }
+            "future" => {
+                self.future_watches =
+                    small(value.number_in(0, 64, text!("expected" => "watches"))?)
+            }
             "silence" => {
                 self.silence_ns = value.time()?;
                 if self.silence_ns >= CYCLE_NS {
-                    return Err(value.problem("out of range:", "a time below 10s"));
+                    return Err(value.problem(text!("out of range:"), text!("a time below 10s")));
                 }
             }
             "for" | "count" => self.until.set(name, value, word)?,
@@ -251,7 +276,10 @@ fn distribution(word: &Word) -> Result<Distribution, Problem> {
         "even" => Ok(Distribution::Even),
         "zipf" => Ok(Distribution::Zipf),
         _ => Err(word
-            .problem("unknown distribution", "`even` or `zipf`")
+            .problem(
+                text!("problem" => "unknown distribution"),
+                text!("expected" => "`even` or `zipf`"),
+            )
             .suggest(&word.text, ["even", "zipf"])),
     }
 }
