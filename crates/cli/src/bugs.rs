@@ -28,7 +28,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let rows = toggles().map(|info| Row {
         id: info.id,
         number: info.number,
-        title: info.title,
+        title: info.title.english(),
         promise: info.promise.id(),
     });
     let mut output = Output::new();

@@ -63,7 +63,7 @@ impl Row {
             term: Some(violation.term).filter(|term| *term > 0),
             revision: Some(violation.revision).filter(|revision| *revision > 0),
             records: violation.records.iter().map(Record::of).collect(),
-            detail: violation.detail.clone(),
+            detail: violation.detail.to_string(),
             link: link.ok(),
             without_link,
         }

@@ -6,6 +6,7 @@
 //! servers' own; numbers and ids are used once in all of them.
 
 use ordered::Set;
+use phrase::{Text, text};
 use serde::{Deserialize, Serialize};
 
 use crate::check::Promise;
@@ -24,7 +25,7 @@ pub struct ToggleInfo {
     /// Its stable number.
     pub number: u16,
     /// What goes wrong.
-    pub title: &'static str,
+    pub title: Text,
     /// The promise that catches it.
     pub promise: Promise,
 }
@@ -33,7 +34,7 @@ pub struct ToggleInfo {
 const RETRIES: ToggleInfo = ToggleInfo {
     id: "retry-without-deduplication",
     number: 36,
-    title: "a client that got no answer sends its write again",
+    title: text!("a client that got no answer sends its write again"),
     promise: Promise::AtMostOnce,
 };
 

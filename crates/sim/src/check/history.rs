@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use ordered::{Set, SharedList, SharedMap};
+use phrase::say;
 
 use super::linearizability::{Bounds, Operation, Start, Verdict, decide_from};
 use super::{Asked, Found, Promise};
@@ -137,7 +138,7 @@ impl History {
     ) {
         let promise = Promise::Linearizable;
         if self.left_out > 0 {
-            found.undecided(promise, format!("more than {OPERATIONS_MAX} operations"));
+            found.undecided(promise, say!("more than {OPERATIONS_MAX} operations"));
             return;
         }
         let operations = translate(&self.operations);
@@ -149,12 +150,13 @@ impl History {
             Verdict::Ok => found.looked(promise),
             Verdict::Unknown(why) => found.undecided(promise, why),
             Verdict::Broken(_) if self.goes_on => {
-                let why =
-                    "no order explains all answers; a lease of before this world was resumed may";
-                found.undecided(promise, why.to_owned());
+                let why = say!(
+                    "no order explains all answers; a lease of before this world was resumed may"
+                );
+                found.undecided(promise, why);
             }
             Verdict::Broken(window) => {
-                let detail = format!(
+                let detail = say!(
                     "no order of operations explains what request {} got; the shortest part of \
                      the history without one has {} operations",
                     window.last,

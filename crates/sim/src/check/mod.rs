@@ -29,6 +29,8 @@ pub use promise::{PROMISES, Promise, PromiseGroup, PromiseInfo};
 pub use told::{Asked, LeftAlone, WatchOpened};
 pub use violation::{Found, RecordPlace, State, Violation};
 
+use phrase::{Phrase, say};
+
 use crate::client::Operation;
 use crate::engine::{Command, Message, WatchAnswer};
 use crate::machine::{Answer, Effects, Excuse, Fatal, Machine};
@@ -129,8 +131,8 @@ pub trait Judge {
     // ---- what a world asks ----
 
     /// Whether an order explains what clients saw so far.
-    fn linearizable(&self) -> Result<(), String> {
-        Err("nobody looks at this".to_owned())
+    fn linearizable(&self) -> Result<(), Phrase> {
+        Err(say!("nobody looks at this"))
     }
 
     /// The term of the entry that a server's log has at an index; of one that is down, had last.

@@ -2,6 +2,8 @@
 
 use std::collections::VecDeque;
 
+use phrase::{Phrase, say};
+
 use crate::scenario::{Node, Target, print_time};
 
 /// Faults and starts that are remembered.
@@ -14,7 +16,7 @@ const REPORTED: usize = 5;
 struct Event {
     at_ns: u64,
     /// The scenario line of a fault, or `start 2 of n1`.
-    what: String,
+    what: Phrase,
     /// The servers that it names.
     targets: Vec<Target>,
     /// The leader at that time.
@@ -39,7 +41,7 @@ impl Past {
     pub(crate) fn push(
         &mut self,
         at_ns: u64,
-        what: String,
+        what: Phrase,
         targets: Vec<Target>,
         leader: Option<Node>,
     ) {
@@ -50,12 +52,12 @@ impl Past {
     }
 
     /// The last events that concern a server: `crash n2 torn at 3s, start 2 of n2 at 4s`.
-    pub(crate) fn of(&self, node: Node) -> String {
+    pub(crate) fn of(&self, node: Node) -> Phrase {
         let its = self.0.iter().rev().filter(|event| event.concerns(node)).take(REPORTED);
-        let mut texts: Vec<String> =
-            its.map(|event| format!("{} at {}", event.what, print_time(event.at_ns))).collect();
+        let mut texts: Vec<Phrase> =
+            its.map(|event| say!("an event" => "{what} at {time}", what = event.what, time = print_time(event.at_ns))).collect();
         texts.reverse();
-        if texts.is_empty() { "nothing".to_owned() } else { texts.join(", ") }
+        if texts.is_empty() { say!("events before" => "nothing") } else { Phrase::list(texts) }
     }
 }
 
@@ -76,12 +78,12 @@ mod tests {
             ("crash leader", vec![Target::Leader]),
         ];
         for (second, (what, targets)) in (1..).zip(faults) {
-            past.push(second * 1_000_000_000, what.to_owned(), targets, Some(Node(2)));
+            past.push(second * 1_000_000_000, what.into(), targets, Some(Node(2)));
         }
         assert_eq!(past.of(Node(1)), "kill n1 at 1s, kill all at 3s, cut n2->n1 at 4s");
         assert_eq!(past.of(Node(2)), "kill all at 3s, cut n2->n1 at 4s, crash leader at 5s");
         for _ in 0..KEPT {
-            past.push(9_000_000_000, "pause n3".to_owned(), vec![Target::Node(Node(3))], None);
+            past.push(9_000_000_000, "pause n3".into(), vec![Target::Node(Node(3))], None);
         }
         assert_eq!(past.of(Node(1)), "nothing", "that was long ago");
         assert_eq!(past.of(Node(3)).matches("pause").count(), REPORTED);

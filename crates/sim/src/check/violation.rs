@@ -1,5 +1,6 @@
 //! What was found: broken promises, and which promises were looked at.
 
+use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
 
 use super::promise::{PROMISES, Promise};
@@ -30,7 +31,7 @@ pub struct Violation {
     /// Where the servers involved wrote that entry, as far as they did, or the term and vote.
     pub records: Vec<RecordPlace>,
     /// What was found, in words.
-    pub detail: String,
+    pub detail: Phrase,
 }
 
 /// Where a server wrote an entry: bytes of a file of its log, which may have other records too.
@@ -62,7 +63,7 @@ pub enum State {
     /// It is not known whether it was kept.
     Unknown {
         /// Why.
-        why: String,
+        why: Phrase,
     },
 }
 
@@ -70,7 +71,7 @@ pub enum State {
 struct Tally {
     looked: u64,
     broken: u64,
-    undecided: Option<String>,
+    undecided: Option<Phrase>,
 }
 
 /// Everything that checks found so far.
@@ -103,7 +104,7 @@ impl Found {
         holds: bool,
         nodes: &[Node],
         index: u64,
-        detail: impl FnOnce() -> String,
+        detail: impl FnOnce() -> Phrase,
     ) {
         if holds {
             self.looked(promise);
@@ -120,7 +121,7 @@ impl Found {
         nodes: &[Node],
         index: u64,
         requests: &[u64],
-        detail: String,
+        detail: Phrase,
     ) {
         self.broken_at((self.event, self.now_ns), promise, nodes, index, requests, detail);
     }
@@ -134,7 +135,7 @@ impl Found {
         nodes: &[Node],
         index: u64,
         requests: &[u64],
-        detail: String,
+        detail: Phrase,
     ) {
         let tally = &mut self.tallies[promise.place()];
         if tally.undecided.is_some() {
@@ -165,7 +166,7 @@ impl Found {
         holds: bool,
         nodes: &[Node],
         revision: i64,
-        detail: impl FnOnce() -> String,
+        detail: impl FnOnce() -> Phrase,
     ) {
         let before = self.violations.len();
         self.look(promise, holds, nodes, 0, detail);
@@ -181,7 +182,7 @@ impl Found {
         holds: bool,
         nodes: &[Node],
         record: impl FnOnce() -> Option<RecordPlace>,
-        detail: impl FnOnce() -> String,
+        detail: impl FnOnce() -> Phrase,
     ) {
         let before = self.violations.len();
         self.look(promise, holds, nodes, 0, detail);
@@ -205,7 +206,7 @@ impl Found {
     }
 
     /// Marks a promise as unknown for the rest of the run, whatever is found later.
-    pub(crate) fn undecided(&mut self, promise: Promise, why: String) {
+    pub(crate) fn undecided(&mut self, promise: Promise, why: Phrase) {
         self.tallies[promise.place()].undecided.get_or_insert(why);
     }
 
@@ -224,7 +225,7 @@ impl Found {
         let Tally { looked, broken, undecided } = &self.tallies[promise.place()];
         match (broken, undecided, looked) {
             (0, Some(why), _) => State::Unknown { why: why.clone() },
-            (0, None, 0) => State::Unknown { why: "there was nothing to look at".to_owned() },
+            (0, None, 0) => State::Unknown { why: say!("there was nothing to look at") },
             (0, None, &looked) => State::Holds { looked },
             (&times, ..) => State::Broken { times },
         }
@@ -240,10 +241,10 @@ impl Found {
     }
 
     /// Promises of which somebody should know that they were not decided, with the reason.
-    pub fn undecided_ones(&self) -> impl Iterator<Item = (Promise, &str)> {
+    pub fn undecided_ones(&self) -> impl Iterator<Item = (Promise, &Phrase)> {
         let reason = |promise: &Promise| {
             let tally = &self.tallies[promise.place()];
-            let why = tally.undecided.as_deref().filter(|_| tally.broken == 0);
+            let why = tally.undecided.as_ref().filter(|_| tally.broken == 0);
             why.map(|why| (*promise, why))
         };
         PROMISES.iter().filter_map(reason)

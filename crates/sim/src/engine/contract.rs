@@ -251,10 +251,10 @@ pub trait Packet {
     fn acknowledges(&self, index: u64) -> bool;
 
     /// Its name, its term (0 for none) and a few words.
-    fn words(&self) -> (String, u64, String);
+    fn words(&self) -> (String, u64, Phrase);
 
     /// Its letter and its caption on the stage, if its kind does not say enough.
-    fn sign(&self) -> Option<(char, String)> {
+    fn sign(&self) -> Option<(char, Phrase)> {
         None
     }
 
@@ -323,7 +323,7 @@ pub trait Event {
     }
 
     /// What people want to read of it.
-    fn words(&self) -> Option<(Tone, String)>;
+    fn words(&self) -> Option<(Tone, Phrase)>;
 
     /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
     fn source(&self) -> &'static str;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use disk::Disk;
 use ordered::Set;
-use phrase::Phrase;
+use phrase::{Phrase, Text};
 
 use super::{Caches, Checks, Command, Layout, Memory, Server, Settings};
 use crate::bugs::{Toggle, ToggleInfo};
@@ -47,7 +47,7 @@ pub struct Engine {
     /// The command that keeps alive what has this number, if its clients have such things.
     pub(crate) renewal: Option<fn(i64) -> Command>,
     /// What joins a client to a server for as long as it listens.
-    pub(crate) stream: &'static str,
+    pub(crate) stream: Text,
     /// What its clients say when there is no answer.
     pub(crate) no_answer: NoAnswer,
     /// Kinds of load that only its clients have.

@@ -101,7 +101,7 @@ fn finish(mut world: World, scenario: &Scenario, seed: u64, until_broken: &[Prom
         announced: broken.filter(|promise| world.announces(*promise)).collect(),
         unmet: unmet.cloned().collect(),
         operations,
-        undecided: found.undecided_ones().map(|(one, why)| (one, why.to_owned())).collect(),
+        undecided: found.undecided_ones().map(|(one, why)| (one, why.to_string())).collect(),
         looked: found.looked_at().collect(),
         drawn: world.faults_drawn().clone(),
         fired: world.faults_fired(),

@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use disk::{Disk, DiskError, Ticket};
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::{Answer, ServerStatus};
@@ -209,7 +210,7 @@ pub struct Fatal {
     pub blames: Blame,
     /// The file and the offset at which it stopped reading. A real server does not say that, and no head keeps it.
     #[serde(skip)]
-    pub place: Option<String>,
+    pub place: Option<Phrase>,
 }
 
 /// What ended a process.

@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use phrase::say;
+
 use crate::check::Violation;
 use crate::trace::{Mark, MarkKind};
 use crate::world::World;
@@ -143,6 +145,6 @@ fn mark_of(violation: &Violation) -> Mark {
         at_ns: violation.virtual_ns,
         kind: MarkKind::Violation,
         node: violation.nodes.first().copied(),
-        text: format!("breaks {}: {}", violation.promise.id(), violation.detail),
+        text: say!("breaks {}: {}", violation.promise.id(), violation.detail),
     }
 }

@@ -1,5 +1,6 @@
 //! Marks: what happened in a run that people want to go back to.
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::{Record, TraceEvent};
@@ -17,7 +18,7 @@ pub struct Mark {
     /// The server that it is about.
     pub node: Option<Node>,
     /// In words, without the server.
-    pub text: String,
+    pub text: Phrase,
 }
 
 /// What happened.
@@ -62,7 +63,7 @@ impl Mark {
     pub(crate) fn of(record: &Record) -> Option<Mark> {
         let kind = kind(&record.what)?;
         let (node, text) = if let TraceEvent::Acted(action) = &record.what {
-            (None, action.to_string())
+            (None, action.to_string().into())
         } else {
             crate::view::said_of(&record.what)?
         };

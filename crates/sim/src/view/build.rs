@@ -136,7 +136,7 @@ fn promises(world: &World) -> Vec<PromiseView> {
     let found = world.checks().found();
     let view = |promise: &Promise| PromiseView {
         id: promise.id().to_owned(),
-        says: promise.info().says.to_owned(),
+        says: promise.info().says.into(),
         state: found.state(*promise),
     };
     world.checks().promises().iter().map(view).collect()
@@ -253,7 +253,7 @@ fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {
         source: String::new(),
         kind: operation.command.verb().to_owned(),
         term: 0,
-        label: operation.command.to_string(),
+        label: operation.command.to_string().into(),
         sign: None,
         sent_ns,
         arrives_ns,

@@ -104,7 +104,7 @@ pub struct PromiseView {
     /// `R1`.
     pub id: String,
     /// The promise.
-    pub says: String,
+    pub says: Phrase,
     /// Kept, broken, or unknown and why.
     pub state: State,
 }
@@ -225,9 +225,9 @@ pub struct MessageView {
     /// Raft term; 0 for clients.
     pub term: u64,
     /// What it says, in a few words.
-    pub label: String,
+    pub label: Phrase,
     /// Its letter and what is written next to it on the stage, if its class does not say enough.
-    pub sign: Option<(char, String)>,
+    pub sign: Option<(char, Phrase)>,
     /// When it left.
     pub sent_ns: u64,
     /// When it arrives, if nothing stops it.
@@ -341,7 +341,7 @@ pub struct LogLine {
     /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
     pub source: String,
     /// In words.
-    pub text: String,
+    pub text: Phrase,
 }
 
 /// An `expect` and what came of it.

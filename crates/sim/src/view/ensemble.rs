@@ -1,8 +1,9 @@
 //! The protocol of a ZooKeeper ensemble as a few tables.
 //!
 //! The tables are ready to be drawn, since every visitor loads the page, and only those of an ensemble load the program that
-//! fills them. Cells contain names and numbers alone; titles and sentences are the page's.
+//! fills them. Cells contain names, numbers and terms alone; titles and sentences are the page's.
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::Tone;
@@ -26,9 +27,9 @@ pub struct Sheet {
     /// What it shows.
     pub kind: SheetKind,
     /// The first cell of a row names it.
-    pub rows: Vec<Vec<(Tone, String)>>,
+    pub rows: Vec<Vec<(Tone, Phrase)>>,
     /// Sentences below it, each with the names and numbers in it.
-    pub remarks: Vec<(Remark, Vec<String>)>,
+    pub remarks: Vec<(Remark, Vec<Phrase>)>,
 }
 
 /// What a table shows, and its columns after the first.

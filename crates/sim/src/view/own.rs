@@ -1,5 +1,6 @@
 //! What a server of ZooKeeper has: transactions, nodes, sessions and snapshots.
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::ensemble::Sheet;
@@ -165,5 +166,5 @@ pub struct ZnodeView {
     /// How many children it has.
     pub children: i32,
     /// When the server deletes it by itself: a container, or a node with a time to live.
-    pub ends: Option<String>,
+    pub ends: Option<Phrase>,
 }

@@ -1,5 +1,6 @@
 //! How a server started last: what it read, step by step, and what it had after each of them.
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::Query;
@@ -55,7 +56,7 @@ pub struct StepView {
     /// What kind of step.
     pub kind: StepKind,
     /// What was read and decided.
-    pub says: String,
+    pub says: Phrase,
 }
 
 /// Steps that look different.
@@ -75,7 +76,7 @@ pub enum StepKind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recovered {
     /// What the step says.
-    pub says: String,
+    pub says: Phrase,
     /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
     pub source: String,
     /// The record that was read, as it was then.

@@ -1,6 +1,7 @@
 //! One server in depth: its log on the disk, its files, and what only servers of its engine have.
 
 use files::report::Piece;
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::cluster::NodeView;
@@ -147,9 +148,9 @@ pub struct EntryView {
     /// Term.
     pub term: u64,
     /// `put`, `empty`, `conf change` …
-    pub kind: String,
+    pub kind: Phrase,
     /// What it does.
-    pub summary: String,
+    pub summary: Phrase,
     /// Length of its data.
     pub bytes: u64,
     /// How far it has come.
@@ -183,7 +184,7 @@ pub struct DamageView {
     /// The offset in it.
     pub offset: u64,
     /// What is wrong there.
-    pub why: String,
+    pub why: Phrase,
 }
 
 /// A segment file.

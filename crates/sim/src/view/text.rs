@@ -1,5 +1,7 @@
 //! The world in words: messages and events.
 
+use phrase::{Phrase, Text, say};
+
 use super::cluster::{LogLine, MessageClass};
 use crate::client::Outcome;
 use crate::engine::{Engine, Message, Part, Tone};
@@ -16,7 +18,7 @@ pub(super) fn log_lines(trace: &Trace, lines: usize, engine: &Engine) -> Vec<Log
 
 /// Whether people want to read of it.
 pub(crate) fn is_notable(what: &TraceEvent) -> bool {
-    words(what, "").is_some()
+    words(what, Text::of("")).is_some()
 }
 
 fn line(record: &Record, engine: &Engine) -> Option<LogLine> {
@@ -37,12 +39,12 @@ fn source_of(what: &TraceEvent) -> &'static str {
 }
 
 /// Who it is about and what people read of it.
-pub fn said_of(what: &TraceEvent) -> Option<(Option<Node>, String)> {
-    words(what, "").map(|Words { node, text, .. }| (node, text))
+pub fn said_of(what: &TraceEvent) -> Option<(Option<Node>, Phrase)> {
+    words(what, Text::of("")).map(|Words { node, text, .. }| (node, text))
 }
 
 /// What a message is called, and a few words about it.
-pub fn message_words(message: &Message) -> (String, String) {
+pub fn message_words(message: &Message) -> (String, Phrase) {
     let (name, _, says) = message.words();
     (name, says)
 }
@@ -50,47 +52,47 @@ pub fn message_words(message: &Message) -> (String, String) {
 struct Words {
     node: Option<Node>,
     tone: Tone,
-    text: String,
+    text: Phrase,
 }
 
 #[expect(clippy::unnecessary_wraps, reason = "it stands beside arms that have nothing to say")]
-fn of(node: Node, tone: Tone, text: impl Into<String>) -> Option<Words> {
-    Some(Words { node: Some(node), tone, text: text.into() })
+fn of(node: Node, tone: Tone, text: Phrase) -> Option<Words> {
+    Some(Words { node: Some(node), tone, text })
 }
 
 /// What people want to read of an event; most are for the fingerprint alone. A client listens on a `stream`.
-fn words(what: &TraceEvent, stream: &str) -> Option<Words> {
+fn words(what: &TraceEvent, stream: Text) -> Option<Words> {
     match what {
         TraceEvent::Acted(action) => acted(action),
         TraceEvent::Told(node, event) => {
             event.words().and_then(|(tone, text)| of(*node, tone, text))
         }
-        TraceEvent::Booted(node, 1) => of(*node, Tone::Plain, "starts"),
+        TraceEvent::Booted(node, 1) => of(*node, Tone::Plain, say!("a server" => "starts")),
         TraceEvent::Booted(node, boots) => {
-            of(*node, Tone::Plain, format!("starts again, boot {boots}"))
+            of(*node, Tone::Plain, say!("starts again, boot {boots}"))
         }
         TraceEvent::PowerCut { node, survived, lost } => {
             of(*node, Tone::Broken, power_cut(*survived, *lost))
         }
-        TraceEvent::Died(node, reason) => of(*node, Tone::Broken, format!("exits: {reason}")),
+        TraceEvent::Died(node, reason) => of(*node, Tone::Broken, say!("exits: {reason}")),
         TraceEvent::Flipped { node, ok: true } => {
-            of(*node, Tone::Broken, "a bit flips on the disk")
+            of(*node, Tone::Broken, say!("a bit flips on the disk"))
         }
         TraceEvent::DiskTouched { node, ok: false } => {
-            of(*node, Tone::Plain, "there is no such place on the disk")
+            of(*node, Tone::Plain, say!("there is no such place on the disk"))
         }
         TraceEvent::Flipped { node, ok: false } => {
-            of(*node, Tone::Plain, "there is no such byte to flip")
+            of(*node, Tone::Plain, say!("there is no such byte to flip"))
         }
         TraceEvent::Ended { request, outcome: Outcome::Unknown, .. } => Some(Words {
             node: None,
             tone: Tone::Undecided,
-            text: format!("request {request}: no reply, outcome unknown"),
+            text: say!("request {request}: no reply, outcome unknown"),
         }),
         TraceEvent::WatchBroken { watcher } => Some(Words {
             node: None,
             tone: Tone::Plain,
-            text: format!("{stream} {watcher} has lost its server and looks for another"),
+            text: say!("{stream} {watcher} has lost its server and looks for another"),
         }),
         TraceEvent::Ticked(_)
         | TraceEvent::SyncIssued(..)
@@ -110,13 +112,13 @@ fn words(what: &TraceEvent, stream: &str) -> Option<Words> {
     }
 }
 
-fn power_cut(survived: u64, lost: u64) -> String {
+fn power_cut(survived: u64, lost: u64) -> Phrase {
     match (survived, lost) {
-        (0, 0) => "loses power; everything was synced".to_owned(),
-        (0, 1) => "loses power; 1 disk write had not been synced".to_owned(),
-        (0, lost) => format!("loses power; {lost} disk writes had not been synced"),
+        (0, 0) => say!("loses power; everything was synced"),
+        (0, 1) => say!("loses power; 1 disk write had not been synced"),
+        (0, lost) => say!("loses power; {lost} disk writes had not been synced"),
         (survived, lost) => {
-            format!("loses power; {lost} of {} unsynced disk writes are gone", survived + lost)
+            say!("loses power; {lost} of {} unsynced disk writes are gone", survived + lost)
         }
     }
 }
@@ -129,11 +131,11 @@ fn acted(action: &Action) -> Option<Words> {
         Action::Bug(_) => Tone::Broken,
         Action::Fault(_) => Tone::Agreed,
     };
-    Some(Words { node: None, tone, text: action.to_string() })
+    Some(Words { node: None, tone, text: action.to_string().into() })
 }
 
 /// Class, kind, term and a few words.
-pub(super) fn message(message: &Message) -> (MessageClass, String, u64, String) {
+pub(super) fn message(message: &Message) -> (MessageClass, String, u64, Phrase) {
     let (name, term, label) = message.words();
     let class = match message.part() {
         Some(Part::Response) => MessageClass::AppendResponse,

@@ -117,7 +117,7 @@ impl World {
                 [] => Ok(()),
                 [first, ..] => Err(say!("{}: {}", first.promise.id(), first.detail)),
             },
-            Expected::Linearizable => Ok(self.checks.linearizable()?),
+            Expected::Linearizable => self.checks.linearizable(),
             Expected::Log { .. } | Expected::Committed { .. } if self.has_connections() => {
                 self.find_in_ensemble(expected)
             }
@@ -174,7 +174,7 @@ impl World {
         match self.checks.found().state(promise) {
             State::Broken { .. } => Ok(()),
             State::Holds { .. } => Err(say!("promise" => "it holds")),
-            State::Unknown { why } => Err(why.into()),
+            State::Unknown { why } => Err(why),
         }
     }
 

@@ -148,7 +148,7 @@ fn a_watch_that_misses_a_deletion_is_reported_in_words_of_etcd() {
     let violations = world.checks().found().violations();
     let missed = violations.iter().find(|one| one.promise == Promise::WatchReliable);
     assert_eq!(
-        missed.map(|one| one.detail.as_str()),
+        missed.map(|one| one.detail.english()),
         Some(
             "`watch --rev 3 color` at n1 receives events after revision 2 up to 4 without revision \
              3, the deletion of color"

@@ -26,6 +26,7 @@ mod search;
 mod witness;
 
 use ordered::{Map, Set};
+use phrase::Phrase;
 
 pub(super) use search::Start;
 use search::{Search, Stop};
@@ -135,7 +136,7 @@ pub enum Verdict {
     /// There is none.
     Broken(Window),
     /// The bounds did not suffice.
-    Unknown(String),
+    Unknown(Phrase),
 }
 
 /// Decides a history that begins with no key.

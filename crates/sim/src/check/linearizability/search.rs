@@ -1,6 +1,7 @@
 //! The search over one part of a history: see the module above.
 
 use ordered::Map;
+use phrase::{Phrase, say};
 use std::collections::VecDeque;
 
 use super::{Branch, Key, Operation, Sees, Value};
@@ -20,7 +21,7 @@ pub(super) enum Stop {
     /// Nothing explains the return of this operation.
     Broken(u64),
     /// It would use too much.
-    OutOfBounds(String),
+    OutOfBounds(Phrase),
 }
 
 /// A value that may be anything.
@@ -229,13 +230,13 @@ impl<'a> Search<'a> {
         if configurations <= self.bytes_max / bytes {
             return Ok(());
         }
-        Err(Stop::OutOfBounds(format!("more than {} bytes of configurations", self.bytes_max)))
+        Err(Stop::OutOfBounds(say!("more than {} bytes of configurations", self.bytes_max)))
     }
 
     /// The states that an operation can leave behind.
     fn after(&mut self, state: &[Value], place: usize) -> Result<Vec<Vec<Value>>, Stop> {
         let Some(left) = self.steps_left.checked_sub(1) else {
-            return Err(Stop::OutOfBounds("too many steps".to_owned()));
+            return Err(Stop::OutOfBounds(say!("too many steps")));
         };
         *self.steps_left = left;
         let branches = &self.operations[place].branches;

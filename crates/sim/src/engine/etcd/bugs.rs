@@ -2,6 +2,7 @@
 
 use ::etcd::bugs::{Bug as EtcdBug, Bugs};
 use ordered::Set;
+use phrase::text;
 use raft::Bug as RaftBug;
 
 use crate::bugs::{Toggle, ToggleInfo};
@@ -17,7 +18,7 @@ enum Rule {
 use Rule::{Core, Server};
 
 macro_rules! toggles {
-    ($($number:literal $id:literal $promise:ident [$($rule:expr),*] $title:literal;)*) => {
+    ($($number:literal $id:literal $promise:ident [$($rule:expr),*] $title:expr;)*) => {
         /// All of them, by number.
         pub(super) const TOGGLES: &[ToggleInfo] = &[$(ToggleInfo {
             id: $id,
@@ -33,47 +34,47 @@ macro_rules! toggles {
 
 toggles! {
     1 "commit-prior-term" R10 [Core(RaftBug::CommitPriorTerm)]
-        "a leader commits an entry of an earlier term by counting replicas (Raft paper, figure 8)";
+        text!("a leader commits an entry of an earlier term by counting replicas (Raft paper, figure 8)");
     2 "vote-not-persisted" R8 [Core(RaftBug::VoteNotPersisted)]
-        "the vote is not made durable";
+        text!("the vote is not made durable");
     3 "vote-without-log-check" R11 [Core(RaftBug::VoteWithoutLogCheck)]
-        "votes are granted to candidates whose log is behind";
+        text!("votes are granted to candidates whose log is behind");
     4 "acknowledge-before-fsync" R7 [Server(EtcdBug::AcknowledgeBeforeSync)]
-        "a follower answers an append before its own fsync is done";
+        text!("a follower answers an append before its own fsync is done");
     5 "change-before-commit" C2 [Core(RaftBug::ChangeBeforeCommit)]
-        "a new leader proposes a change of members at once (raft-dev, 2015)";
+        text!("a new leader proposes a change of members at once (raft-dev, 2015)");
     7 "removed-server-campaigns" C6 [Core(RaftBug::VoteInLease), Server(EtcdBug::RemovedHeard)]
-        "a removed server that missed the news deposes leaders (Raft thesis 4.2.3)";
+        text!("a removed server that missed the news deposes leaders (Raft thesis 4.2.3)");
     8 "pre-vote-unanswered" Liveness [Core(RaftBug::PreVoteUnanswered)]
-        "a pre-vote of a lower term is dropped silently (etcd 8243, 8501)";
+        text!("a pre-vote of a lower term is dropped silently (etcd 8243, 8501)");
     10 "read-before-commit" Replay [Core(RaftBug::ReadBeforeCommit)]
-        "a new leader serves reads before it committed in its term (etcd 7331)";
+        text!("a new leader serves reads before it committed in its term (etcd 7331)");
     12 "lease-read" Replay [Server(EtcdBug::ReadByLease)]
-        "a leader serves reads by a lease that a slow clock outlives";
+        text!("a leader serves reads by a lease that a slow clock outlives");
     13 "local-read" Replay [Core(RaftBug::ReadWithoutQuorum)]
-        "a leader serves reads without asking a quorum, also when it hears of none any more";
+        text!("a leader serves reads without asking a quorum, also when it hears of none any more");
     16 "snapshot-without-configuration" C5 [Core(RaftBug::SnapshotWithoutConfiguration)]
-        "a snapshot's configuration is not taken over";
+        text!("a snapshot's configuration is not taken over");
     17 "own-append-not-awaited" W1 [Core(RaftBug::OwnAppendNotAwaited)]
-        "a leader commits before its own append is durable (etcd 14370)";
+        text!("a leader commits before its own append is durable (etcd 14370)");
     18 "index-apart-from-data" M2 [Server(EtcdBug::IndexApartFromData)]
-        "the consistent index is committed before the data that it counts (etcd 13766)";
+        text!("the consistent index is committed before the data that it counts (etcd 13766)");
     21 "cut-at-any-damage" W3 [Server(EtcdBug::CutAtAnyDamage)]
-        "the log is cut at any checksum error, not only at a torn tail";
+        text!("the log is cut at any checksum error, not only at a torn tail");
     23 "segment-name-not-synced" W6 [Server(EtcdBug::SegmentNameNotSynced)]
-        "the log's directory is not synced after a segment was cut (etcd 6368)";
+        text!("the log's directory is not synced after a segment was cut (etcd 6368)");
     24 "snapshot-name-not-synced" W7 [Server(EtcdBug::SnapshotNameNotSynced)]
-        "the directory of snapshots is not synced after one was saved (etcd 22340)";
+        text!("the directory of snapshots is not synced after one was saved (etcd 22340)");
     25 "fsync-retried" W5 [Server(EtcdBug::SyncRetried)]
-        "an fsync that failed is called again, and its success believed";
+        text!("an fsync that failed is called again, and its success believed");
     27 "revision-goes-back" M1 [Server(EtcdBug::ScheduledRevisionForgotten)]
-        "a crash during a compaction at a tombstone takes revisions back (etcd 17780)";
+        text!("a crash during a compaction at a tombstone takes revisions back (etcd 17780)");
     28 "tombstone-removed" M4 [Server(EtcdBug::TombstoneRemoved)]
-        "a compaction removes the tombstone at its revision (etcd 18089)";
+        text!("a compaction removes the tombstone at its revision (etcd 18089)");
     31 "slow-watcher-skips" WatchReliable [Server(EtcdBug::SlowWatcherSkips)]
-        "a watch that fell below the compact revision goes on at the present (etcd 17529)";
+        text!("a watch that fell below the compact revision goes on at the present (etcd 17529)");
     34 "former-leader-revokes" L2 [Server(EtcdBug::FormerLeaderRevokes)]
-        "a leader that was replaced goes on to revoke leases (etcd 15247)";
+        text!("a leader that was replaced goes on to revoke leases (etcd 15247)");
 }
 
 /// What servers are to break, of these toggles.

@@ -2,6 +2,7 @@
 
 use ::etcd::server::{MemberChange, MemberChangeKind, ServerEvent as Event};
 use ::etcd::wal::SegmentName;
+use phrase::{Phrase, say};
 use raft::Role;
 
 use crate::engine::{self, LogStep, RecordPlace, Tone, Warning};
@@ -53,7 +54,7 @@ impl engine::Event for Event {
         !matches!(self, Event::Warned(_))
     }
 
-    fn words(&self) -> Option<(Tone, String)> {
+    fn words(&self) -> Option<(Tone, Phrase)> {
         words(self)
     }
 
@@ -74,30 +75,29 @@ impl engine::Event for Event {
     }
 }
 
-fn words(event: &Event) -> Option<(Tone, String)> {
+fn words(event: &Event) -> Option<(Tone, Phrase)> {
     Some(match event {
-        Event::Repaired { segment } => (Tone::Agreed, format!("cuts a torn record off {segment}")),
-        Event::Booted { replayed_entries, last_index, .. } if *replayed_entries > 0 => (
-            Tone::Agreed,
-            format!("replays {replayed_entries} log entries, up to index {last_index}"),
-        ),
+        Event::Repaired { segment } => (Tone::Agreed, say!("cuts a torn record off {segment}")),
+        Event::Booted { replayed_entries, last_index, .. } if *replayed_entries > 0 => {
+            (Tone::Agreed, say!("replays {replayed_entries} log entries, up to index {last_index}"))
+        }
         Event::BecameRole { role: Role::Leader, term } => {
-            (Tone::Agreed, format!("is elected leader in term {term}"))
+            (Tone::Agreed, say!("is elected leader in term {term}"))
         }
         Event::BecameRole { role: Role::Candidate, term } => {
-            (Tone::Undecided, format!("campaigns in term {term}"))
+            (Tone::Undecided, say!("campaigns in term {term}"))
         }
         Event::BecameRole { role: Role::PreCandidate, .. } => {
-            (Tone::Undecided, "starts a pre-vote".to_owned())
+            (Tone::Undecided, say!("starts a pre-vote"))
         }
         Event::CorruptionFound { member } => (
             Tone::Broken,
-            format!("finds another KV hash on member {member:x} and raises the CORRUPT alarm"),
+            say!("finds another KV hash on member {member:x} and raises the CORRUPT alarm"),
         ),
-        Event::Warned(warning) => (Tone::Undecided, format!("warns: {warning}")),
-        Event::SegmentCut { segment } => (Tone::Plain, format!("starts WAL segment {segment}")),
+        Event::Warned(warning) => (Tone::Undecided, say!("warns: {warning}")),
+        Event::SegmentCut { segment } => (Tone::Plain, say!("starts WAL segment {segment}")),
         Event::CompactionFinished { revision } => {
-            (Tone::Plain, format!("finished the compaction at revision {revision}"))
+            (Tone::Plain, say!("finished the compaction at revision {revision}"))
         }
         Event::Applied { change: Some(change), .. } => (Tone::Agreed, words_of_change(change)),
         Event::CompactionBatch { .. }
@@ -125,53 +125,53 @@ fn words(event: &Event) -> Option<(Tone, String)> {
     })
 }
 
-fn words_of_change(change: &MemberChange) -> String {
+fn words_of_change(change: &MemberChange) -> Phrase {
     let MemberChange { kind, member } = change;
     match kind {
-        MemberChangeKind::Added => format!("adds {member} as a voter"),
-        MemberChangeKind::AddedLearner => format!("adds {member} as a learner"),
-        MemberChangeKind::Promoted => format!("promotes {member} to a voter"),
-        MemberChangeKind::Updated => format!("updates the peer URLs of {member}"),
-        MemberChangeKind::Removed => format!("removes {member} from the cluster"),
+        MemberChangeKind::Added => say!("adds {member} as a voter"),
+        MemberChangeKind::AddedLearner => say!("adds {member} as a learner"),
+        MemberChangeKind::Promoted => say!("promotes {member} to a voter"),
+        MemberChangeKind::Updated => say!("updates the peer URLs of {member}"),
+        MemberChangeKind::Removed => say!("removes {member} from the cluster"),
     }
 }
 
 /// What a server does with snapshots, and what it gives up for them.
 #[allow(clippy::wildcard_enum_match_arm, reason = "the caller has sorted the events")]
-fn words_of_snapshot(event: &Event) -> Option<(Tone, String)> {
+fn words_of_snapshot(event: &Event) -> Option<(Tone, Phrase)> {
     let (tone, text) = match event {
         Event::SnapshotLoaded { index, .. } => {
-            (Tone::Agreed, format!("loads its snapshot at index {index}"))
+            (Tone::Agreed, say!("loads its snapshot at index {index}"))
         }
         Event::SnapshotBroken { file, reason } => {
-            (Tone::Broken, format!("renames the damaged {file} to .broken: {reason}"))
+            (Tone::Broken, say!("renames the damaged {file} to .broken: {reason}"))
         }
-        Event::OrphanRemoved { file } => (Tone::Plain, format!("removes the orphaned {file}")),
+        Event::OrphanRemoved { file } => (Tone::Plain, say!("removes the orphaned {file}")),
         Event::SnapshotTaken { index, .. } => {
-            (Tone::Plain, format!("takes a snapshot at index {index}"))
+            (Tone::Plain, say!("takes a snapshot at index {index}"))
         }
         Event::SnapshotSaved { index, .. } => {
-            (Tone::Agreed, format!("saved its snapshot at index {index}"))
+            (Tone::Agreed, say!("saved its snapshot at index {index}"))
         }
         Event::LogCompacted { index } => {
-            (Tone::Plain, format!("compacts its raft log in memory up to index {index}"))
+            (Tone::Plain, say!("compacts its raft log in memory up to index {index}"))
         }
-        Event::FilePurged { file } => (Tone::Plain, format!("purges {file}")),
+        Event::FilePurged { file } => (Tone::Plain, say!("purges {file}")),
         Event::SnapshotSent { index, bytes, .. } => {
-            (Tone::Undecided, format!("sends a snapshot at index {index}, {bytes} bytes"))
+            (Tone::Undecided, say!("sends a snapshot at index {index}, {bytes} bytes"))
         }
         Event::SnapshotSendEnded { ok: true, .. } => {
-            (Tone::Agreed, "has its snapshot delivered".to_owned())
+            (Tone::Agreed, say!("has its snapshot delivered"))
         }
         Event::SnapshotSendEnded { ok: false, .. } => {
-            (Tone::Broken, "fails to send its snapshot".to_owned())
+            (Tone::Broken, say!("fails to send its snapshot"))
         }
         Event::SnapshotReceived { index, .. } => {
-            (Tone::Undecided, format!("receives a snapshot at index {index}"))
+            (Tone::Undecided, say!("receives a snapshot at index {index}"))
         }
         Event::SnapshotInstalled { index, revision } => (
             Tone::Agreed,
-            format!("restores the leader's snapshot at index {index}, revision {revision}"),
+            say!("restores the leader's snapshot at index {index}, revision {revision}"),
         ),
         _ => return None,
     };

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use ::etcd::server::{HashMessage, SnapshotMessage, SnapshotStatus};
+use phrase::Phrase;
 use raft::MessageType;
 use serde::Serialize;
 
@@ -134,7 +135,7 @@ impl Packet for Message {
         })
     }
 
-    fn words(&self) -> (String, u64, String) {
+    fn words(&self) -> (String, u64, Phrase) {
         words::message(self)
     }
 

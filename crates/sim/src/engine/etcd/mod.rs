@@ -48,6 +48,8 @@ pub use view::{
     wal_row_without_fields,
 };
 
+use phrase::text;
+
 use super::{Engine, NoAnswer};
 use crate::scenario::{MILLISECOND_NS, NODES_MAX};
 
@@ -65,7 +67,7 @@ pub(super) static ENGINE: Engine = Engine {
     verbs: command::FAMILIES,
     write: |key, value, _| Command::Put(Put { key, value, ..Put::default() }).into(),
     renewal: Some(|id| Command::Lease(LeaseCommand::KeepAlive { id, once: false }).into()),
-    stream: "watch",
+    stream: text!("what a client listens on" => "watch"),
     no_answer: NoAnswer {
         refused: "connection refused",
         broken: "error reading from server: EOF",

@@ -4,21 +4,22 @@ use ::etcd::membership::promote_context;
 use ::etcd::proto::LoggedRequest;
 use ::etcd::server::{HashMessage, HashSays, SnapshotMessage};
 use bytes::Bytes;
+use phrase::{Phrase, say};
 use raft::{ConfChange, ConfChangeType};
 
 use super::Message;
 use crate::view::excerpt;
 
 /// Name, term and a few words.
-pub(super) fn message(message: &Message) -> (String, u64, String) {
+pub(super) fn message(message: &Message) -> (String, u64, Phrase) {
     let message = match message {
         Message::Raft(message) => message,
         Message::Dial(_) => {
-            let label = "reconnects its stream".to_owned();
+            let label = say!("reconnects its stream");
             return ("Dial".to_owned(), 0, label);
         }
         Message::Removed(_) => {
-            let label = "410 Gone: the member was removed".to_owned();
+            let label = say!("410 Gone: the member was removed");
             return ("Removed".to_owned(), 0, label);
         }
         Message::Snapshot(snapshot) => {
@@ -27,8 +28,9 @@ pub(super) fn message(message: &Message) -> (String, u64, String) {
             return (kind, snapshot.message.term, label);
         }
         Message::SnapshotStatus(status) => {
-            let label = if status.is_saved { "snapshot saved" } else { "snapshot refused" };
-            return ("SnapStatus".to_owned(), 0, label.to_owned());
+            let label =
+                if status.is_saved { say!("snapshot saved") } else { say!("snapshot refused") };
+            return ("SnapStatus".to_owned(), 0, label);
         }
         Message::Hash(message) => {
             let (kind, label) = hash_label(message);
@@ -38,44 +40,46 @@ pub(super) fn message(message: &Message) -> (String, u64, String) {
     (message.msg_type.name().to_owned(), message.term, label(message))
 }
 
-fn hash_label(message: &HashMessage) -> (&'static str, String) {
+fn hash_label(message: &HashMessage) -> (&'static str, Phrase) {
     let revision = message.revision;
     match message.says {
-        HashSays::Ask => ("HashKV", format!("hash of the history up to revision {revision}?")),
-        HashSays::Is(found) => ("HashKVResp", format!("{:08x}", found.hash)),
-        HashSays::Refused => ("HashKVResp", format!("no hash of revision {revision}")),
+        HashSays::Ask => ("HashKV", say!("hash of the history up to revision {revision}?")),
+        HashSays::Is(found) => ("HashKVResp", format!("{:08x}", found.hash).into()),
+        HashSays::Refused => ("HashKVResp", say!("no hash of revision {revision}")),
     }
 }
 
-fn snapshot_label(snapshot: &SnapshotMessage) -> String {
+fn snapshot_label(snapshot: &SnapshotMessage) -> Phrase {
     let index = snapshot.message.snapshot().map_or(0, |snapshot| snapshot.metadata.index);
-    format!("entries up to {index}, {} bytes of backend", snapshot.database.len())
+    say!("entries up to {index}, {} bytes of backend", snapshot.database.len())
 }
 
-fn label(message: &raft::Message) -> String {
+fn label(message: &raft::Message) -> Phrase {
     use raft::MessageType as Type;
-    let answer = if message.reject { "no" } else { "yes" };
     match message.msg_type {
         Type::App => match &message.entries[..] {
             [] => {
-                format!("after {}/{}, commit {}", message.log_term, message.index, message.commit)
+                say!("after {}/{}, commit {}", message.log_term, message.index, message.commit)
             }
-            [one] => format!("entry {}/{}", one.term, one.index),
-            [first, .., last] => format!("entries {} to {}", first.index, last.index),
+            [one] => say!("entry {}/{}", one.term, one.index),
+            [first, .., last] => say!("entries {} to {}", first.index, last.index),
         },
         // A follower of 3.4 names its last entry, and its leader then goes back one by one.
-        Type::AppResp if message.reject => format!(
+        Type::AppResp if message.reject => say!(
             "rejected at index {}, hint {}/{} as since 3.5",
-            message.index, message.log_term, message.reject_hint
+            message.index,
+            message.log_term,
+            message.reject_hint
         ),
-        Type::AppResp => format!("appended up to index {}", message.index),
+        Type::AppResp => say!("appended up to index {}", message.index),
         Type::Vote | Type::PreVote => {
-            format!("term {}, log ends {}/{}", message.term, message.log_term, message.index)
+            say!("term {}, log ends {}/{}", message.term, message.log_term, message.index)
         }
-        Type::VoteResp | Type::PreVoteResp => format!("{answer}, term {}", message.term),
-        Type::Heartbeat => format!("term {}, commit {}", message.term, message.commit),
-        Type::Prop => format!("{} to propose", message.entries.len()),
-        Type::ReadIndexResp => format!("read at {}", message.index),
+        Type::VoteResp | Type::PreVoteResp if message.reject => say!("no, term {}", message.term),
+        Type::VoteResp | Type::PreVoteResp => say!("yes, term {}", message.term),
+        Type::Heartbeat => say!("term {}, commit {}", message.term, message.commit),
+        Type::Prop => say!("{} to propose", message.entries.len()),
+        Type::ReadIndexResp => say!("read at {}", message.index),
         Type::Hup
         | Type::Beat
         | Type::Snap
@@ -90,43 +94,44 @@ fn label(message: &raft::Message) -> String {
         | Type::StorageAppendResp
         | Type::StorageApply
         | Type::StorageApplyResp
-        | Type::ForgetLeader => format!("term {}", message.term),
+        | Type::ForgetLeader => say!("term {}", message.term),
     }
 }
 
 /// Kind and summary of an entry: `put`, `put user/7 = 42`.
-pub(crate) fn logged(entry_type: i32, data: Option<&Bytes>) -> (String, String) {
+pub(crate) fn logged(entry_type: i32, data: Option<&Bytes>) -> (Phrase, Phrase) {
     let nothing = Bytes::new();
     let data = data.unwrap_or(&nothing);
-    let (kind, summary) = match entry_type {
+    let summary = match entry_type {
         0 => return request(data),
-        1 => ("conf change", conf_change(data)),
-        _ => ("conf change", "a change of members".to_owned()),
+        1 => conf_change(data),
+        _ => say!("a change of members"),
     };
-    (kind.to_owned(), summary)
+    (say!("kind of entry" => "conf change"), summary)
 }
 
-fn conf_change(data: &Bytes) -> String {
+fn conf_change(data: &Bytes) -> Phrase {
     let Ok(ConfChange { change_type, node_id, context, .. }) = ConfChange::decode(data) else {
-        return "a change of members".to_owned();
+        return say!("a change of members");
     };
-    let what = match change_type {
+    match change_type {
         ConfChangeType::AddNode if context == promote_context(node_id).as_bytes() => {
-            "promote member"
+            say!("promote member {node_id:x}")
         }
-        ConfChangeType::AddNode => "add member",
-        ConfChangeType::AddLearnerNode => "add learner",
-        ConfChangeType::UpdateNode => "update member",
-        ConfChangeType::RemoveNode => "remove member",
-    };
-    format!("{what} {node_id:x}")
+        ConfChangeType::AddNode => say!("add member {node_id:x}"),
+        ConfChangeType::AddLearnerNode => say!("add learner {node_id:x}"),
+        ConfChangeType::UpdateNode => say!("update member {node_id:x}"),
+        ConfChangeType::RemoveNode => say!("remove member {node_id:x}"),
+    }
 }
 
-fn request(data: &Bytes) -> (String, String) {
-    let said = |kind: &str, summary: String| (kind.to_owned(), summary);
+fn request(data: &Bytes) -> (Phrase, Phrase) {
+    let said = |kind: &str, summary: String| (kind.into(), summary.into());
     let Ok(logged) = LoggedRequest::decode(data) else { return said("?", excerpt(data)) };
     let request = match &logged {
-        LoggedRequest::Empty => return said("empty", "a new leader's first entry".to_owned()),
+        LoggedRequest::Empty => {
+            return (say!("kind of entry" => "empty"), say!("a new leader's first entry"));
+        }
         LoggedRequest::V2(_) => return said("v2", logged.to_string()),
         LoggedRequest::V3(request) => request,
     };
@@ -134,14 +139,14 @@ fn request(data: &Bytes) -> (String, String) {
         return said("put", format!("put {} = {}", excerpt(&put.key), excerpt(&put.value)));
     }
     if let Some(delete) = &request.delete_range {
-        let end = match delete.range_end.len() {
-            0 => String::new(),
-            _ => format!(" up to {}", excerpt(&delete.range_end)),
-        };
-        return said("delete", format!("delete {}{end}", excerpt(&delete.key)));
+        let (key, end) = (excerpt(&delete.key), excerpt(&delete.range_end));
+        if delete.range_end.is_empty() {
+            return said("delete", format!("delete {key}"));
+        }
+        return ("delete".into(), say!("delete {key} up to {end}"));
     }
     if let Some(compaction) = &request.compaction {
         return said("compact", format!("compact {}", compaction.revision));
     }
-    said("request", excerpt(logged.to_string().as_bytes()))
+    (say!("kind of entry" => "request"), excerpt(logged.to_string().as_bytes()).into())
 }

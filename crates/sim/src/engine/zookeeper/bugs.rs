@@ -3,6 +3,7 @@
 use ::zookeeper::server::ServerConfig;
 use ::zookeeper::server::quorum::Bug;
 use ordered::Set;
+use phrase::text;
 
 use crate::bugs::{Toggle, ToggleInfo};
 use crate::check::Promise;
@@ -19,7 +20,7 @@ enum Mistake {
 use Mistake::{CountsHalfMulti, ForgetsAcls, Member};
 
 macro_rules! toggles {
-    ($($number:literal $id:literal $promise:ident [$mistake:expr] $title:literal;)*) => {
+    ($($number:literal $id:literal $promise:ident [$mistake:expr] $title:expr;)*) => {
         /// All of them, by number.
         pub(super) const TOGGLES: &[ToggleInfo] = &[$(ToggleInfo {
             id: $id,
@@ -35,33 +36,33 @@ macro_rules! toggles {
 
 toggles! {
     37 "epoch-before-transactions" W1 [Member(Bug::EpochBeforeTransactions)]
-        "a follower writes currentEpoch before the transactions of a DIFF (ZOOKEEPER-4643)";
+        text!("a follower writes currentEpoch before the transactions of a DIFF (ZOOKEEPER-4643)");
     39 "snap-not-saved" Z1 [Member(Bug::SnapNotSaved)]
-        "the tree of a SNAP stays unsaved if the leader is gone before NEWLEADER (ZOOKEEPER-3642)";
+        text!("the tree of a SNAP stays unsaved if the leader is gone before NEWLEADER (ZOOKEEPER-3642)");
     40 "fuzzy-snapshot-forgets-acls" Z1 [ForgetsAcls]
-        "a replay over a fuzzy snapshot forgets access lists that are newer than it (ZOOKEEPER-4846)";
+        text!("a replay over a fuzzy snapshot forgets access lists that are newer than it (ZOOKEEPER-4846)");
     41 "snapshot-with-half-a-multi" Z4 [CountsHalfMulti]
-        "a snapshot that begins within a `multi` counts as one with all of it (ZOOKEEPER-3127)";
+        text!("a snapshot that begins within a `multi` counts as one with all of it (ZOOKEEPER-3127)");
     42 "votes-ignore-epoch" Z7 [Member(Bug::VotesIgnoreEpoch)]
-        "the election compares zxids and not epochs (ZOOKEEPER-1154)";
+        text!("the election compares zxids and not epochs (ZOOKEEPER-1154)");
     43 "votes-differ-by-round" Liveness [Member(Bug::VotesDifferByRound)]
-        "votes for an established leader differ if their rounds do (ZOOKEEPER-1732)";
+        text!("votes for an established leader differ if their rounds do (ZOOKEEPER-1732)");
     44 "dial-holds-up-votes" Liveness [Member(Bug::DialHoldsUpVotes)]
-        "no vote is sent while a silent server is being dialled (ZOOKEEPER-2164)";
+        text!("no vote is sent while a silent server is being dialled (ZOOKEEPER-2164)");
     45 "epoch-in-memory-first" Z8 [Member(Bug::EpochInMemoryFirst)]
-        "an epoch is in memory before it is in its file (ZOOKEEPER-2307)";
+        text!("an epoch is in memory before it is in its file (ZOOKEEPER-2307)");
     46 "diff-moves-last-zxid" Z7 [Member(Bug::DiffMovesLastZxid)]
-        "a learner's last zxid moves with the packet DIFF, before the transactions (ZOOKEEPER-2355)";
+        text!("a learner's last zxid moves with the packet DIFF, before the transactions (ZOOKEEPER-2355)");
     47 "diff-across-gap" Z7 [Member(Bug::DiffAcrossGap)]
-        "the leader sends a DIFF across a gap in its log (ZOOKEEPER-2418)";
+        text!("the leader sends a DIFF across a gap in its log (ZOOKEEPER-2418)");
     48 "check-is-proposed" Liveness [Member(Bug::CheckIsProposed)]
-        "`check` outside of a `multi` is proposed, and no follower can read it (ZOOKEEPER-2623)";
+        text!("`check` outside of a `multi` is proposed, and no follower can read it (ZOOKEEPER-2623)");
     49 "commit-before-uptodate" Liveness [Member(Bug::CommitBeforeUpToDate)]
-        "a follower fails on a COMMIT between NEWLEADER and UPTODATE (ZOOKEEPER-4394)";
+        text!("a follower fails on a COMMIT between NEWLEADER and UPTODATE (ZOOKEEPER-4394)");
     50 "ack-before-transactions" R7 [Member(Bug::AckBeforeTransactions)]
-        "a follower acknowledges NEWLEADER before the transactions of a DIFF are durable (up to 3.8.4)";
+        text!("a follower acknowledges NEWLEADER before the transactions of a DIFF are durable (up to 3.8.4)");
     51 "leaves-while-logging" Z8 [Member(Bug::LeavesWhileLogging)]
-        "a server that leaves its role reads the end of its log while that is being written (ZOOKEEPER-4712)";
+        text!("a server that leaves its role reads the end of its log while that is being written (ZOOKEEPER-4712)");
 }
 
 /// Makes a server's settings those of one with these bugs.

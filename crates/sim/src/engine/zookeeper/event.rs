@@ -4,6 +4,7 @@ use ::zookeeper::request::LENGTH_MAX;
 use ::zookeeper::server::quorum::QuorumEvent;
 use ::zookeeper::server::{ConnectionId, ServerEvent};
 use ::zookeeper::{FileKind, Zxid};
+use phrase::{Phrase, say};
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -129,30 +130,31 @@ impl engine::Event for Event {
     }
 
     fn warning(&self) -> Option<Warning> {
-        if let What::Server(event) = &self.what { warning(event) } else { None }
+        let What::Server(event) = &self.what else { return None };
+        warning(event).map(|(kind, text)| Warning { kind, text: text.into_english() })
     }
 
-    fn words(&self) -> Option<(Tone, String)> {
+    fn words(&self) -> Option<(Tone, Phrase)> {
         if let What::Server(event) = &self.what { words(event) } else { None }
     }
 }
 
-/// As the log of a real server has it.
-fn warning(event: &ServerEvent) -> Option<Warning> {
+/// Its kind, and its line as the log of a real server has it.
+fn warning(event: &ServerEvent) -> Option<(&'static str, Phrase)> {
     if let ServerEvent::SlowSync { took_ms, written_bytes, file_bytes } = event {
-        let text = format!(
+        let text = say!(
             "fsync-ing the write ahead log in SyncThread:0 took {took_ms}ms which will adversely effect \
              operation latency. File size is {file_bytes} bytes ({written_bytes} written, the rest is \
              preallocated: the disk is slow, not the file too large)"
         );
-        return Some(Warning { kind: "fsync", text });
+        return Some(("fsync", text));
     }
     let ServerEvent::RequestTooLong { length } = event else { return None };
     let text = format!(
         "Len error. A message with advertised length of {length} is either a malformed message or too \
          large to process (length is greater than jute.maxbuffer={LENGTH_MAX})"
     );
-    Some(Warning { kind: "length", text })
+    Some(("length", text.into()))
 }
 
 /// Returns the key of an event in the table of ZooKeeper's functions.
@@ -179,46 +181,47 @@ pub(super) fn source(event: &ServerEvent) -> &'static str {
     }
 }
 
-pub(super) fn words(event: &ServerEvent) -> Option<(Tone, String)> {
+pub(super) fn words(event: &ServerEvent) -> Option<(Tone, Phrase)> {
     Some(match event {
         ServerEvent::EmptyLogRemoved { file } => {
-            (Tone::Agreed, format!("removes {file}, which has no header"))
+            (Tone::Agreed, say!("removes {file}, which has no header"))
         }
         ServerEvent::SnapshotUnreadable { file, reason } => {
-            (Tone::Broken, format!("cannot read {file} and goes on with an older one: {reason}"))
+            (Tone::Broken, say!("cannot read {file} and goes on with an older one: {reason}"))
         }
         ServerEvent::DigestMismatch { zxid } => {
-            (Tone::Broken, format!("has another tree than was logged after transaction {zxid}"))
+            (Tone::Broken, say!("has another tree than was logged after transaction {zxid}"))
         }
         ServerEvent::Restored { snapshot: None, .. } => {
-            (Tone::Plain, "finds an empty data directory".to_owned())
+            (Tone::Plain, say!("finds an empty data directory"))
         }
         ServerEvent::Restored { snapshot: Some(snapshot), replayed, last } => {
-            let replayed = match replayed {
-                0 => "no transaction of the log follows it".to_owned(),
-                1 => format!("replays 1 transaction, {last}"),
-                _ => format!("replays {replayed} transactions, up to {last}"),
+            let file = format!("snapshot.{:x}", snapshot.0);
+            let text = match replayed {
+                0 => say!("reads {file}, and no transaction of the log follows it"),
+                1 => say!("reads {file}, and replays 1 transaction, {last}"),
+                _ => say!("reads {file}, and replays {replayed} transactions, up to {last}"),
             };
-            (Tone::Agreed, format!("reads snapshot.{:x}, and {replayed}", snapshot.0))
+            (Tone::Agreed, text)
         }
-        ServerEvent::Ready => (Tone::Agreed, "serves clients".to_owned()),
-        ServerEvent::LogRolled => (Tone::Plain, "begins a new file of the log".to_owned()),
+        ServerEvent::Ready => (Tone::Agreed, say!("serves clients")),
+        ServerEvent::LogRolled => (Tone::Plain, say!("begins a new file of the log")),
         ServerEvent::SnapshotBegun { zxid } => {
-            (Tone::Plain, format!("begins a snapshot at transaction {zxid}"))
+            (Tone::Plain, say!("begins a snapshot at transaction {zxid}"))
         }
-        ServerEvent::SnapshotTaken { file, .. } => (Tone::Agreed, format!("has written {file}")),
+        ServerEvent::SnapshotTaken { file, .. } => (Tone::Agreed, say!("has written {file}")),
         ServerEvent::SnapshotSkipped => {
-            (Tone::Plain, "skips a snapshot: the last one is still being written".to_owned())
+            (Tone::Plain, say!("skips a snapshot: the last one is still being written"))
         }
         ServerEvent::SessionExpired { session } => {
-            (Tone::Broken, format!("ends session {session:#x}: its client was not heard of"))
+            (Tone::Broken, say!("ends session {session:#x}: its client was not heard of"))
         }
         ServerEvent::ContainerExpired { path } => {
-            (Tone::Plain, format!("deletes {path}: its time is over"))
+            (Tone::Plain, say!("deletes {path}: its time is over"))
         }
         ServerEvent::SlowSync { .. } | ServerEvent::RequestTooLong { .. } => {
-            let Warning { text, .. } = warning(event)?;
-            (Tone::Broken, format!("warns: {text}"))
+            let (_, text) = warning(event)?;
+            (Tone::Broken, say!("warns: {text}"))
         }
         ServerEvent::Prepared { .. }
         | ServerEvent::Appended { .. }

@@ -4,9 +4,10 @@ use ::zookeeper::Zxid;
 use ::zookeeper::server::quorum::{
     Body, Forwarded, Notification, Packet as QuorumPacket, Port, Proposal, Segment,
 };
+use phrase::{Phrase, say, text};
 use serde::Serialize;
 
-use super::quorum::{counted, name_of, vote};
+use super::quorum::{name_of, vote};
 use crate::engine::{self, Ending, Flag, Packet, Part};
 use crate::machine::Milestone;
 use crate::network::MessageKind;
@@ -102,7 +103,7 @@ impl Packet for Message {
         self.packet() == Some(&QuorumPacket::Ack(Zxid(index.cast_signed())))
     }
 
-    fn sign(&self) -> Option<(char, String)> {
+    fn sign(&self) -> Option<(char, Phrase)> {
         super::view::stage::sign(&self.segment)
     }
 
@@ -110,20 +111,20 @@ impl Packet for Message {
         super::view::sources::of_body(&self.segment.body)
     }
 
-    fn words(&self) -> (String, u64, String) {
-        let port = match self.segment.port {
-            Port::Election => "election",
-            Port::Quorum => "quorum",
+    fn words(&self) -> (String, u64, Phrase) {
+        let (port, connection) = match self.segment.port {
+            Port::Election => (text!("the election port"), text!("the election connection")),
+            Port::Quorum => (text!("the quorum port"), text!("the quorum connection")),
         };
         let (name, epoch, words) = match &self.segment.body {
-            Body::Connect => ("SYN", 0, format!("dials the {port} port")),
-            Body::Accept => ("SYN-ACK", 0, format!("accepts the {port} connection")),
-            Body::Refuse => ("RST", 0, format!("the {port} port is closed")),
-            Body::Close => ("FIN", 0, format!("closes the {port} connection")),
-            Body::Reset => ("RST", 0, format!("the {port} connection is broken")),
-            Body::Hello => ("HELLO", 0, format!("sid {}", self.from.0)),
+            Body::Connect => ("SYN", 0, say!("network" => "dials {port}")),
+            Body::Accept => ("SYN-ACK", 0, say!("network" => "accepts {connection}")),
+            Body::Refuse => ("RST", 0, say!("network" => "{port} is closed")),
+            Body::Close => ("FIN", 0, say!("network" => "closes {connection}")),
+            Body::Reset => ("RST", 0, say!("network" => "{connection} is broken")),
+            Body::Hello => ("HELLO", 0, format!("sid {}", self.from.0).into()),
             Body::Notification(Notification { state, vote: own, round, .. }) => {
-                let words = format!("{}, round {round}: {}", state.name(), vote(*own));
+                let words = say!("{}, round {round}: {}", state.name(), vote(*own));
                 ("NOTIFICATION", own.epoch, words)
             }
             Body::Packet(packet) => (packet.name(), packet.zxid().0 >> 32, contents(packet)),
@@ -169,47 +170,49 @@ fn proposal(packet: &QuorumPacket) -> Option<&Proposal> {
 }
 
 /// What is in a packet, in a few words.
-fn contents(packet: &QuorumPacket) -> String {
+fn contents(packet: &QuorumPacket) -> Phrase {
     let zxid = packet.zxid();
     match packet {
         QuorumPacket::LearnerInfo { accepted_epoch, .. } => {
-            format!("acceptedEpoch {accepted_epoch}")
+            format!("acceptedEpoch {accepted_epoch}").into()
         }
-        QuorumPacket::LeaderInfo { epoch } => format!("new epoch {epoch}"),
+        QuorumPacket::LeaderInfo { epoch } => say!("new epoch {epoch}"),
         QuorumPacket::AckEpoch { current_epoch: -1, .. } => {
-            format!("epoch accepted before, last zxid {zxid}")
+            say!("epoch accepted before, last zxid {zxid}")
         }
         QuorumPacket::AckEpoch { current_epoch, .. } => {
-            format!("currentEpoch {current_epoch}, last zxid {zxid}")
+            say!("currentEpoch {current_epoch}, last zxid {zxid}")
         }
-        QuorumPacket::Diff(_) => format!("up to {zxid}"),
-        QuorumPacket::Trunc(_) => format!("cut the log after {zxid}"),
+        QuorumPacket::Diff(_) => say!("DIFF" => "up to {zxid}"),
+        QuorumPacket::Trunc(_) => say!("cut the log after {zxid}"),
         QuorumPacket::Snap { snapshot, .. } => {
-            format!("the tree at {zxid}, {} bytes", snapshot.len())
+            say!("the tree at {zxid}, {} bytes", snapshot.len())
         }
-        QuorumPacket::NewLeader { .. } => format!("{zxid}, the start of epoch {}", zxid.0 >> 32),
-        QuorumPacket::UpToDate => "serve clients".to_owned(),
+        QuorumPacket::NewLeader { .. } => say!("{zxid}, the start of epoch {}", zxid.0 >> 32),
+        QuorumPacket::UpToDate => say!("serve clients"),
         QuorumPacket::Proposal(proposal) | QuorumPacket::Inform(proposal) => {
             let txn = &proposal.0.txn;
-            format!("{zxid} {}", operation(txn.name(), txn.path()))
+            format!("{zxid} {}", operation(txn.name(), txn.path())).into()
         }
-        QuorumPacket::Ack(_) | QuorumPacket::Commit(_) => zxid.to_string(),
+        QuorumPacket::Ack(_) | QuorumPacket::Commit(_) => zxid.to_string().into(),
         QuorumPacket::CommitAndActivate { leader, .. }
         | QuorumPacket::InformAndActivate { leader, .. } => {
-            format!("{zxid} reconfig, {} leads", name_of(*leader))
+            say!("{zxid} reconfig, {} leads", name_of(*leader))
         }
-        QuorumPacket::Ping(_) => format!("last proposed {zxid}"),
-        QuorumPacket::Pong { sessions, .. } => {
-            format!("has heard from {}", counted(sessions.len(), "session"))
-        }
+        QuorumPacket::Ping(_) => say!("last proposed {zxid}"),
+        QuorumPacket::Pong { sessions, .. } => match sessions.len() {
+            1 => say!("has heard from 1 session"),
+            count => say!("has heard from {count} sessions"),
+        },
         QuorumPacket::Request(request @ Forwarded { session, .. }) => {
-            format!("{} of session {session:#x}", operation(request.name(), request.path()))
+            say!("{} of session {session:#x}", operation(request.name(), request.path()))
         }
-        QuorumPacket::Revalidate { session, .. } => format!("is session {session:#x} alive?"),
-        QuorumPacket::Revalidated { session, is_valid } => {
-            format!("session {session:#x} {}", if *is_valid { "is alive" } else { "has expired" })
+        QuorumPacket::Revalidate { session, .. } => say!("is session {session:#x} alive?"),
+        QuorumPacket::Revalidated { session, is_valid: true } => {
+            say!("session {session:#x} is alive")
         }
-        QuorumPacket::Sync => "all earlier proposals are committed".to_owned(),
+        QuorumPacket::Revalidated { session, .. } => say!("session {session:#x} has expired"),
+        QuorumPacket::Sync => say!("all earlier proposals are committed"),
     }
 }
 

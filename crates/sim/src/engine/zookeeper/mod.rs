@@ -36,6 +36,8 @@ pub use socket::Frame;
 pub(crate) use view::Cache;
 pub use words::{NOT_SERVING, dump, monitor, settings as print_settings, summary};
 
+use phrase::text;
+
 use super::{Engine, NoAnswer};
 use crate::scenario::SECOND_NS;
 
@@ -56,7 +58,7 @@ pub(super) static ENGINE: Engine = Engine {
     verbs: command::FAMILIES,
     write: command::write,
     renewal: None,
-    stream: "connection",
+    stream: text!("what a client listens on" => "connection"),
     no_answer: NoAnswer { refused: LOSS, broken: LOSS, late: LOSS },
     loads: &["sessions"],
     toggles: bugs::TOGGLES,

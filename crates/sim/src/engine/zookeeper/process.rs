@@ -19,6 +19,7 @@ use ::zookeeper::txnlog::EndKind;
 use ::zookeeper::{Code, FileKind, Zxid};
 use disk::{Disk, DiskError};
 use ordered::{Map, Set};
+use phrase::{Phrase, say};
 
 use super::command::Ask;
 use super::connection::{Client, Connection, OWN_XID, connect, remembered, said, to_remember};
@@ -350,9 +351,9 @@ fn reply(effects: &mut Effects, request: u64, zxid: Option<Zxid>, reply: Reply) 
 }
 
 /// Where in its files a server stopped reading.
-fn place(cause: &Cause) -> Option<String> {
+fn place(cause: &Cause) -> Option<Phrase> {
     let Cause::Files(RestoreError::Log { file, end }) = cause else { return None };
-    Some(format!("{file} at offset {}", end.offset))
+    Some(say!("{file} at offset {offset}", offset = end.offset))
 }
 
 /// Whether there is a newer file of the log. The newest one may lack its header after a power cut: the server removes it.
@@ -553,6 +554,6 @@ mod tests {
         };
         assert_eq!(died("log.1").0, Blame::Header);
         assert_eq!(died("log.a").0, Blame::Nothing, "that is the newest one");
-        assert_eq!(died("log.a").1, Some(format!("{LOG_DIR}/log.a at offset 0")));
+        assert_eq!(died("log.a").1, Some(format!("{LOG_DIR}/log.a at offset 0").into()));
     }
 }

@@ -19,6 +19,7 @@ use disk::{Disk, FileId};
 use files::DataFile;
 use files::report::{Field, Piece};
 use ordered::Map;
+use phrase::{Phrase, say};
 
 use super::checks::Fate;
 use super::layout::LOG_DIR;
@@ -158,7 +159,7 @@ impl Log {
             if let Err(kind) = &record.what {
                 // Zeros after a record are the end of the file to a server, whatever follows them.
                 if *kind != EndKind::Zeros {
-                    let (file, why) = (self.files[part].name.clone(), kind.to_string());
+                    let (file, why) = (self.files[part].name.clone(), say!("{kind}"));
                     self.damage.get_or_insert(DamageView { file, offset, why });
                 }
                 // It may be the record that is being written.
@@ -208,7 +209,7 @@ impl Log {
         self.record(disk, place, |record| {
             let (kind, summary) = said(record);
             let (index, term) = (number(zxid), zxid.epoch().cast_unsigned());
-            EntryView { index, term, kind, summary, bytes: record.length, state }
+            EntryView { index, term, kind: kind.into(), summary, bytes: record.length, state }
         })
     }
 
@@ -310,7 +311,7 @@ impl Log {
                     offset: place.offset,
                     length: place.length,
                     kind,
-                    summary,
+                    summary: summary.into_english(),
                     bytes,
                     fields: fields.collect(),
                     ..Piece::default()
@@ -362,14 +363,21 @@ fn header(bytes: Vec<u8>) -> Piece {
     };
     let magic = Field { ok: Some(bytes.starts_with(b"ZKLG")), ..Field::new("magic", 0..4) };
     let fields = vec![magic.text_of(&bytes[..4]), number("version", 4, 8), number("dbid", 8, 16)];
-    let (kind, summary) = ("header".to_owned(), "FileHeader: no checksum covers it".to_owned());
-    Piece { length: HEADER_BYTES, kind, summary, bytes, fields, ..Piece::default() }
+    let (kind, summary) = ("header".to_owned(), say!("FileHeader: no checksum covers it"));
+    Piece {
+        length: HEADER_BYTES,
+        kind,
+        summary: summary.into_english(),
+        bytes,
+        fields,
+        ..Piece::default()
+    }
 }
 
 /// What kind of transaction a record has, and what that does.
-fn said(record: &Record<'_>) -> (String, String) {
+fn said(record: &Record<'_>) -> (String, Phrase) {
     match &record.what {
-        Ok(logged) => (logged.txn.name().to_owned(), logged.txn.to_string()),
-        Err(kind) => ("?".to_owned(), kind.to_string()),
+        Ok(logged) => (logged.txn.name().to_owned(), logged.txn.to_string().into()),
+        Err(kind) => ("?".to_owned(), say!("{kind}")),
     }
 }

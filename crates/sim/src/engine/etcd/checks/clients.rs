@@ -7,6 +7,7 @@
 
 use etcd::request::{KeyValue, Range, RangeReply, Reply, Request, RequestError};
 use ordered::{SharedMap, SharedSet};
+use phrase::{Phrase, say};
 
 use super::facts::replay::{Placed, Replay, Replayed};
 use super::facts::told::Told;
@@ -116,7 +117,7 @@ impl Clients {
     fn took_effect(&mut self, node: Node, replayed: &Replayed, found: &mut Found) {
         let Replayed { placed: Placed { index, effect }, request, twin, .. } = *replayed;
         if let Some(before) = twin.filter(|_| effect.modified) {
-            let detail = format!("entries {before} and {index} are one proposal");
+            let detail = say!("entries {before} and {index} are one proposal");
             found.broken(Promise::AtMostOnce, &[node], index, request.as_slice(), detail);
         }
         let Some(request) = request.filter(|_| effect.modified) else { return };
@@ -126,7 +127,7 @@ impl Clients {
             return self.is_denied(node, index, request, found);
         }
         found.look(Promise::AtMostOnce, first.is_none(), &[node], index, || {
-            format!(
+            say!(
                 "request {request} asks again for what request {} did; both took effect",
                 first.unwrap_or(operation)
             )
@@ -137,7 +138,7 @@ impl Clients {
     /// A client was told that it did not happen.
     fn is_denied(&self, node: Node, index: u64, request: u64, found: &mut Found) {
         if self.denied.contains(&request) {
-            let detail = format!("request {request} failed, and took effect in entry {index}");
+            let detail = say!("request {request} failed, and took effect in entry {index}");
             found.broken(Promise::Replay, &[node], index, &[request], detail);
         }
     }
@@ -152,7 +153,7 @@ struct Look<'a> {
 }
 
 impl Look<'_> {
-    fn report(&self, promise: Promise, holds: bool, found: &mut Found, say: impl Fn() -> String) {
+    fn report(&self, promise: Promise, holds: bool, found: &mut Found, say: impl Fn() -> Phrase) {
         if holds {
             found.looked(promise);
         } else {
@@ -165,10 +166,11 @@ impl Look<'_> {
         let promise = if range.serializable { Promise::Serializable } else { Promise::Replay };
         let is_fresh = range.serializable || revision >= floor.revision;
         self.report(promise, is_fresh, found, || {
-            format!(
+            say!(
                 "{} answers a linearizable read at revision {revision}; revision {} was known to a \
                  client before it was asked",
-                self.node, floor.revision
+                self.node,
+                floor.revision
             )
         });
         let is_past = range.revision > 0;
@@ -176,7 +178,7 @@ impl Look<'_> {
         if is_past && !range.serializable && floor.compact_revision > 0 {
             let holds = at >= floor.compact_revision;
             self.report(Promise::M3, holds, found, || {
-                format!("{} reads at {at}, below the compact revision", self.node)
+                say!("{} reads at {at}, below the compact revision", self.node)
             });
         }
         let promise = if is_past { Promise::M3 } else { promise };
@@ -216,7 +218,7 @@ impl Look<'_> {
             };
             let answered: Vec<String> = reply.kvs.iter().take(4).map(shown).collect();
             let right: Vec<String> = expected.iter().take(4).map(|kv| shown(kv)).collect();
-            format!(
+            say!(
                 "{} answers [{}] as of revision {at}; the log says [{}]",
                 self.node,
                 answered.join(" "),
@@ -231,10 +233,7 @@ impl Look<'_> {
                 let (answered, right) = wrong.map_or_else(Default::default, |(one, other)| {
                     (describe::pair(one), describe::pair(other))
                 });
-                format!(
-                    "{} answers {answered} as of revision {at}; the log says {right}",
-                    self.node
-                )
+                say!("{} answers {answered} as of revision {at}; the log says {right}", self.node)
             });
         }
     }
@@ -245,7 +244,7 @@ impl Look<'_> {
             let compact = self.replay.model.compact_revision();
             self.report(Promise::M3, range.revision < compact, found, || {
                 let at = range.revision;
-                format!("{} calls {at} compacted; the compact revision is {compact}", self.node)
+                say!("{} calls {at} compacted; the compact revision is {compact}", self.node)
             });
         }
     }
@@ -256,7 +255,7 @@ impl Look<'_> {
         let Some(revision) = reply.revision().filter(|_| is_write) else { return };
         let floor = self.floor;
         let Some(Placed { index, effect }) = self.replay.placed(self.request) else {
-            let detail = format!("{} acknowledges a write that is not committed", self.node);
+            let detail = say!("{} acknowledges a write that is not committed", self.node);
             found.broken(Promise::Replay, &[self.node], 0, &[self.request], detail);
             return;
         };
@@ -274,14 +273,17 @@ impl Look<'_> {
             && is_later
             && succeeded == effect.succeeded;
         self.report(Promise::Replay, holds, found, || {
-            format!(
+            say!(
                 "{} answers revision {revision}, {deleted} deleted; entry {index} makes revision \
                  {}, {} deleted, and revision {} was known before",
-                self.node, effect.revision, effect.deleted, floor.revision
+                self.node,
+                effect.revision,
+                effect.deleted,
+                floor.revision
             )
         });
         self.report(Promise::Replay, Told::of(reply).fits(effect.told), found, || {
-            format!("{} tells other keys than those that entry {index} finds", self.node)
+            say!("{} tells other keys than those that entry {index} finds", self.node)
         });
     }
 }

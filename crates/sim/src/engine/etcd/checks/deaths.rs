@@ -1,5 +1,7 @@
 //! No server dies without a reason: `fatal`.
 
+use phrase::say;
+
 use super::facts::{Facts, News};
 use super::{Check, Step};
 use crate::check::{Found, Promise};
@@ -21,7 +23,7 @@ impl Check for Deaths {
         if by_disk || is_removed || fatal.blames == Blame::Signal {
             return;
         }
-        let detail = format!("{node}: {}; before that: {}", fatal.reason, facts.past.of(node));
+        let detail = say!("{node}: {}; before that: {}", fatal.reason, facts.past.of(node));
         found.broken(Promise::Fatal, &[node], 0, &[], detail);
     }
 

@@ -1,51 +1,50 @@
 //! How violations name keys, changes and members: in etcd's terms, not as Rust prints its types.
 
 use etcd::request::KeyValue;
+use phrase::{Phrase, say};
 use raft::ConfState;
 
 use super::facts::shadow::Shadows;
 
 /// `a=1 (created at 2, modified at 5, version 3)`.
-pub(super) fn pair(kv: &KeyValue) -> String {
+pub(super) fn pair(kv: &KeyValue) -> Phrase {
     let (key, value) = (String::from_utf8_lossy(&kv.key), String::from_utf8_lossy(&kv.value));
     let KeyValue { create_revision, mod_revision, version, .. } = kv;
-    format!(
+    say!(
         "{key}={value} (created at {create_revision}, modified at {mod_revision}, version {version})"
     )
 }
 
 /// The same, or `no value`.
-pub(super) fn value(kv: Option<&KeyValue>) -> String {
-    kv.map_or_else(|| "no value".to_owned(), pair)
+pub(super) fn value(kv: Option<&KeyValue>) -> Phrase {
+    kv.map_or_else(|| say!("in a violation" => "no value"), pair)
 }
 
 /// `revision 3, the deletion of a`.
-pub(super) fn change(revision: i64, key: &[u8], is_put: bool) -> String {
-    let kind = if is_put { "put" } else { "deletion" };
-    format!("revision {revision}, the {kind} of {}", String::from_utf8_lossy(key))
+pub(super) fn change(revision: i64, key: &[u8], is_put: bool) -> Phrase {
+    let key = String::from_utf8_lossy(key);
+    if is_put {
+        say!("revision {revision}, the put of {key}")
+    } else {
+        say!("revision {revision}, the deletion of {key}")
+    }
 }
 
 /// `voters n1 n2 n3, learners n4`. A member that no machine has any more goes by its id.
-pub(super) fn members(shadows: &Shadows, conf: &ConfState) -> String {
+pub(super) fn members(shadows: &Shadows, conf: &ConfState) -> Phrase {
+    let name = |id: &u64| match shadows.of_member(*id) {
+        Some(shadow) => shadow.node.to_string(),
+        None => format!("{id:x}"),
+    };
+    let names =
+        |ids: &[u64]| (!ids.is_empty()).then(|| ids.iter().map(name).collect::<Vec<_>>().join(" "));
     let lists = [
-        ("voters", &conf.voters),
-        (", outgoing", &conf.voters_outgoing),
-        (", learners", &conf.learners),
-        (", next learners", &conf.learners_next),
+        names(&conf.voters).map(|names| say!("voters {names}")),
+        names(&conf.voters_outgoing).map(|names| say!("members" => "outgoing {names}")),
+        names(&conf.learners).map(|names| say!("learners {names}")),
+        names(&conf.learners_next).map(|names| say!("next learners {names}")),
     ];
-    let mut text = String::new();
-    for (title, ids) in lists.into_iter().filter(|(_, ids)| !ids.is_empty()) {
-        text += title;
-        for id in ids {
-            let name = match shadows.of_member(*id) {
-                Some(shadow) => shadow.node.to_string(),
-                None => format!("{id:x}"),
-            };
-            text += " ";
-            text += &name;
-        }
-    }
-    text
+    Phrase::list(lists.into_iter().flatten())
 }
 
 #[cfg(test)]

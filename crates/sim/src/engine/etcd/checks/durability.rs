@@ -7,6 +7,7 @@ use disk::Disk;
 use etcd::server::ServerEvent as EtcdEvent;
 use etcd::snap::SnapName;
 use etcd::wal::{Decoder, Segment, WalError};
+use phrase::{Phrase, say, text};
 use raft::MessageType;
 
 use super::facts::durable::segments;
@@ -67,7 +68,7 @@ impl Check for Durability {
             Some(true) => return found.looked(Promise::W1),
             Some(false) => {}
         }
-        let detail = format!(
+        let detail = say!(
             "{node} acknowledges a write in entry {index}, which is durable on {}",
             list(shadows, is_durable)
         );
@@ -88,10 +89,13 @@ impl Durability {
         let Recovered { synced, holds, died_booting } = recovered;
         let detail = || {
             let last = shadow.log.last_index();
-            let cut = if shadow.repaired { ", cut by its repair" } else { "" };
-            format!(
-                "{node} had synced its log up to {synced} and came up with one up to {last}{cut}"
-            )
+            if shadow.repaired {
+                say!(
+                    "{node} had synced its log up to {synced} and came up with one up to {last}, cut by its repair"
+                )
+            } else {
+                say!("{node} had synced its log up to {synced} and came up with one up to {last}")
+            }
         };
         // A flipped bit by hand may take entries with it; a server that goes on with less must not.
         let promise = if shadow.repaired { Promise::W3 } else { Promise::W2 };
@@ -108,7 +112,7 @@ impl Durability {
         let has = |shadow: &Shadow| shadow.is_durable(&shadows.committed, index);
         let Some(is_left) = facts.configurations.quorum_could(shadows, index, has) else { return };
         found.look(Promise::W1, is_left, &[node], index, || {
-            format!(
+            say!(
                 "entry {index} was acknowledged; after {node} recovered it is left on {}",
                 list(shadows, has)
             )
@@ -124,13 +128,13 @@ fn claimed(shadow: &Shadow, batch: Option<&Batch>, disk: &Disk, found: &mut Foun
     };
     let (node, index, path) = (shadow.node, batch.last_index(), &batch.path);
     let (promise, why) = if !disk.is_name_durable(path) {
-        (Promise::W6, "the name of its file is not")
+        (Promise::W6, text!("the name of its file is not"))
     } else if shadow.sync_failed {
-        (Promise::W5, "its fsync had failed")
+        (Promise::W5, text!("its fsync had failed"))
     } else {
-        (Promise::W1, "its bytes are not")
+        (Promise::W1, text!("its bytes are not"))
     };
-    let detail = format!("{node} takes its log up to {index} for durable; {why} ({path})");
+    let detail = say!("{node} takes its log up to {index} for durable; {why} ({path})");
     found.broken(promise, &[node], index, &[], detail);
 }
 
@@ -153,7 +157,7 @@ fn snapshot_is_durable(node: Node, event: &EtcdEvent, disk: &Disk, found: &mut F
     };
     let holds = paths.map(|entry| format!("{SNAP_DIR}/{}", entry.name)).any(is_durable);
     found.look(Promise::W7, holds, &[node], index, || {
-        format!(
+        say!(
             "{node} has a record of a snapshot at entry {index}; the snapshot's file is not durable"
         )
     });
@@ -173,7 +177,7 @@ fn says_nothing(shadow: &Shadow, step: &Step<'_>, found: &mut Found) {
     let told = step.messages().find(|(_, message)| acknowledges(message));
     let index = told.map_or(0, |(_, message)| message.index);
     found.look(Promise::W5, told.is_none(), &[node], index, || {
-        format!("{node} acknowledges its log up to {index} after an fsync of it failed")
+        say!("{node} acknowledges its log up to {index} after an fsync of it failed")
     });
 }
 
@@ -193,7 +197,7 @@ fn chain(node: Node, disk: &Disk, found: &mut Found) {
     };
     let breaks = matches!(error, Some(WalError::ChainCrc { .. }));
     found.look(Promise::W4, !breaks, &[node], 0, || {
-        error.map_or_else(String::new, |error| format!("{node}: {error}"))
+        error.map_or_else(Phrase::new, |error| say!("{node}: {error}"))
     });
 }
 

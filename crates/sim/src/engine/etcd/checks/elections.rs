@@ -2,6 +2,7 @@
 
 use disk::Disk;
 use ordered::Map;
+use phrase::say;
 use raft::{ConfState, HardState, MessageType};
 
 use super::facts::durable::{self, Place};
@@ -71,7 +72,7 @@ impl Elections {
         let (term, node) = (shadow.now.term, shadow.node);
         let first = *self.leaders.get_or_insert_with(term, || node);
         found.look(Promise::R1, first == node, &[first, node], 0, || {
-            format!("{first} and {node} both lead in term {term}")
+            say!("{first} and {node} both lead in term {term}")
         });
     }
 
@@ -88,7 +89,7 @@ impl Elections {
             granted.push(*id);
             found.look(Promise::R11, own >= vote.last, &[node, voter], own.1, || {
                 let ((own_term, own_index), (term_of, index_of)) = (own, vote.last);
-                format!(
+                say!(
                     "{node} leads in term {term} with a log that ended at {own_term}/{own_index}; \
                      {voter} voted for it with one that ended at {term_of}/{index_of}"
                 )
@@ -101,7 +102,7 @@ impl Elections {
         };
         let holds = wins(&conf.voters) && wins(&conf.voters_outgoing);
         found.look(Promise::C4, holds, &[node], 0, || {
-            format!("{node} leads in term {term} without the votes of a quorum of voters")
+            say!("{node} leads in term {term} without the votes of a quorum of voters")
         });
     }
 
@@ -113,13 +114,8 @@ impl Elections {
         let is_excused = shadow.excuses.contains(&Excuse::Lost);
         let record = || hard_state_record(shadow.node, disk);
         found.look_at_record(Promise::R8, holds || is_excused, &[shadow.node], record, || {
-            let describe = |state: HardState| format!("term {} vote {:x}", state.term, state.vote);
-            format!(
-                "{} had {} durable and came up with {}",
-                shadow.node,
-                describe(had),
-                describe(has)
-            )
+            let describe = |state: HardState| say!("term {} vote {:x}", state.term, state.vote);
+            say!("{} had {} durable and came up with {}", shadow.node, describe(had), describe(has))
         });
     }
 
@@ -150,7 +146,7 @@ impl Elections {
             let first = *self.votes.get_or_insert_with((term, shadow.member_id), || vote);
             let nodes = [node, first.to, to];
             found.look_at_record(Promise::R8, first.to == to, &nodes, record, || {
-                format!("{node} voted for {} and for {to} in term {term}", first.to)
+                say!("{node} voted for {} and for {to} in term {term}", first.to)
             });
         }
         let is_needed = |state: &HardState| {
@@ -163,12 +159,13 @@ impl Elections {
         *known = durable::hard_state(step.disk()).map_or_else(HardState::default, |one| one.0);
         found.look_at_record(Promise::R8, is_needed(known), &[node, to], record, || {
             let (msg_type, HardState { term: has, vote, .. }) = (message.msg_type, known);
-            format!(
+            say!(
                 "{node} sends {msg_type} of term {term} to {to}; durable are term {has} and a vote \
                  for {}",
-                shadows
-                    .of_member(*vote)
-                    .map_or("nobody".to_owned(), |shadow| shadow.node.to_string())
+                shadows.of_member(*vote).map_or_else(
+                    || say!("no server" => "nobody"),
+                    |shadow| shadow.node.to_string().into()
+                )
             )
         });
     }
@@ -194,10 +191,10 @@ fn leader_is_complete(shadows: &Shadows, shadow: &Shadow, found: &mut Found) {
     found.look(Promise::R4, holds, &[node], index, || {
         let has = shadow.log.term(index);
         let committed = shadows.committed.term(index);
-        format!(
+        say!(
             "{node} leads in term {term}; entry {index} of term {committed} is committed, and in \
              its log there is {}",
-            if has == 0 { "none".to_owned() } else { format!("another, of term {has}") }
+            if has == 0 { say!("no entry" => "none") } else { say!("another, of term {has}") }
         )
     });
 }
@@ -218,7 +215,7 @@ fn is_for(shadows: &Shadows, state: &HardState, to: Node) -> bool {
 fn campaigned(shadow: &Shadow, found: &mut Found) {
     let (node, now) = (shadow.node, shadow.now);
     if let Some(index) = unapplied_change(shadow, now) {
-        let detail = format!(
+        let detail = say!(
             "{node} campaigns at term {} and has not applied the change of members in entry {index}, \
              which is committed",
             now.term

@@ -1,6 +1,7 @@
 //! What the checks are told by a world, and asked.
 
 use ::etcd::server::FOUNDATION;
+use phrase::{Phrase, say};
 
 use super::explain::explain;
 use super::facts::configurations::has_quorum;
@@ -66,8 +67,8 @@ impl Judge for Checks {
     fn resumed(&mut self, drawn: &FaultNames) {
         self.every.history.goes_on();
         if !drawn.is_empty() {
-            let why = "a fault of before this world was resumed may be the reason of a death";
-            self.found.undecided(Promise::Fatal, why.to_owned());
+            let why = say!("a fault of before this world was resumed may be the reason of a death");
+            self.found.undecided(Promise::Fatal, why);
         }
     }
 
@@ -86,7 +87,7 @@ impl Judge for Checks {
 
     fn booted(&mut self, machine: &Machine) {
         let (node, boots) = (machine.node(), machine.boots());
-        let (start, its) = (format!("start {boots} of {node}"), vec![Target::Node(node)]);
+        let (start, its) = (say!("start {boots} of {node}"), vec![Target::Node(node)]);
         self.facts.past.push(self.found.now_ns, start, its, None);
         self.facts.shadows.of_mut(node).booted(boots, machine.member_id());
         self.every.disturbed();
@@ -142,7 +143,12 @@ impl Judge for Checks {
     /// A fault strikes or ends; reports leave out what mends.
     fn struck(&mut self, fault: &Fault, leader: Option<Node>) {
         if fault.breaks() {
-            self.facts.past.push(self.found.now_ns, fault.to_string(), fault.targets(), leader);
+            self.facts.past.push(
+                self.found.now_ns,
+                fault.to_string().into(),
+                fault.targets(),
+                leader,
+            );
         }
         self.every.disturbed();
     }
@@ -153,7 +159,7 @@ impl Judge for Checks {
         if let Some(news) = self.facts.follow(&step) {
             if let Some(why) = news.lost {
                 for promise in PROMISES.iter().filter(|promise| needs_replay(**promise)) {
-                    self.found.undecided(*promise, why.to_owned());
+                    self.found.undecided(*promise, why.into());
                 }
             }
             self.look(|every, facts, found| every.stepped(facts, &step, &news, found));
@@ -267,7 +273,7 @@ impl Judge for Checks {
     }
 
     /// Whether an order explains what clients saw so far.
-    fn linearizable(&self) -> Result<(), String> {
+    fn linearizable(&self) -> Result<(), Phrase> {
         let mut found = Found::new();
         self.every.history.decide(&mut found);
         match (found.violations().first(), found.state(Promise::Linearizable)) {

@@ -5,6 +5,7 @@
 //! wins. A server that comes back from elsewhere may bring a later term along, so nothing is judged
 //! soon after a disturbance either.
 
+use phrase::say;
 use raft::MessageType;
 
 use super::facts::Facts;
@@ -79,9 +80,9 @@ fn judge(facts: &Facts, deposed: Leader, found: &mut Found) {
     }
     let next = facts.shadows.iter().find(|one| one.now.leads());
     let next = next.map_or_else(
-        || "no server leads".to_owned(),
-        |next| format!("{} leads in term {}", next.node, next.now.term),
+        || say!("no server leads"),
+        |next| say!("{} leads in term {}", next.node, next.now.term),
     );
-    let detail = format!("{node} led in term {term} and a quorum heard it; now {next}");
+    let detail = say!("{node} led in term {term} and a quorum heard it; now {next}");
     found.broken(Promise::StableLeader, &[node], 0, &[], detail);
 }

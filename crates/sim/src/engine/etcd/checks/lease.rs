@@ -8,6 +8,7 @@ use etcd::mvcc::{Backend, KeyRange, RangeOptions, Store};
 use etcd::request::{LeaseKeepAliveReply, LeaseTimeToLiveReply, Reply, Request};
 use etcd::server::{ServerEvent as EtcdEvent, View};
 use ordered::{Map, SharedMap, SharedSet};
+use phrase::say;
 
 use super::facts::model::Checkpoints;
 use super::facts::replay::{Placed, Replayed};
@@ -187,11 +188,17 @@ impl Leases {
         }
         let Some(Own { node, leads, term: of_term, clock }) = own else { return };
         found.look(Promise::L2, leads && of_term == term, &[node], index, || {
-            let part = if leads { "leads" } else { "does not lead" };
-            format!(
-                "{node} {part} in term {of_term} when it finds lease {lease:x} expired; entry \
-                 {index} of term {term} ends it"
-            )
+            if leads {
+                say!(
+                    "{node} leads in term {of_term} when it finds lease {lease:x} expired; \
+                     entry {index} of term {term} ends it"
+                )
+            } else {
+                say!(
+                    "{node} does not lead in term {of_term} when it finds lease {lease:x} \
+                     expired; entry {index} of term {term} ends it"
+                )
+            }
         });
         let ttl = self.ttls.get(&lease).copied().unwrap_or(0);
         let started_ns = clock.started_ns.get(&lease).copied();
@@ -201,7 +208,7 @@ impl Leases {
         let lived_ns = clock.now_ns.saturating_sub(since_ns);
         let holds = lived_ns / SECOND_NS >= due_s.unsigned_abs();
         found.look(Promise::L1, holds, &[node], index, || {
-            format!(
+            say!(
                 "{node} ends lease {lease:x} of {ttl} s, of which {due_s} were left, in entry \
                  {index}, {} ms after it last gave it its time, by its clock",
                 lived_ns / 1_000_000
@@ -225,7 +232,7 @@ impl Leases {
         }
         found.look(Promise::L6, late.is_none(), &[node], 0, || {
             let (lease, ttl_s, ends_ns) = late.unwrap_or_default();
-            format!(
+            say!(
                 "{node} leads undisturbed and has not ended lease {lease:x} of {ttl_s} s, whose time was over {} ms \
                  ago by its clock",
                 (clock.now_ns - ends_ns) / 1_000_000
@@ -270,10 +277,13 @@ impl Leases {
         if is_there {
             return found.looked(Promise::L4);
         }
-        let why = ended.map_or("was never granted".to_owned(), |ended| {
-            format!("was ended by entry {ended}, which was committed before that was asked")
-        });
-        let detail = format!("{node} keeps lease {lease:x} alive; it {why}");
+        let detail = match ended {
+            None => say!("{node} keeps lease {lease:x} alive; it was never granted"),
+            Some(ended) => say!(
+                "{node} keeps lease {lease:x} alive; it was ended by entry {ended}, which was committed \
+                 before that was asked"
+            ),
+        };
         found.broken(Promise::L4, &[node], ended.unwrap_or(0), &[request], detail);
     }
 
@@ -295,9 +305,10 @@ impl Leases {
             }
             return;
         }
-        let detail = format!(
+        let detail = say!(
             "{node} says that lease {lease:x} of {} s, of which {had} were left, has {} s left",
-            reply.granted_ttl, reply.ttl
+            reply.granted_ttl,
+            reply.ttl
         );
         found.broken(Promise::L5, &[node], 0, &[answered.request], detail);
     }
@@ -329,7 +340,7 @@ fn keys_are_gone<B: Backend>(
     let left = result.kvs.iter().find(|kv| kv.lease == lease);
     found.look(Promise::L3, left.is_none(), &[node], index, || {
         let key = left.map_or_else(Default::default, |kv| String::from_utf8_lossy(kv.key));
-        format!("{node} ended lease {lease:x} at revision {revision}; {key} still hangs on it")
+        say!("{node} ended lease {lease:x} at revision {revision}; {key} still hangs on it")
     });
 }
 

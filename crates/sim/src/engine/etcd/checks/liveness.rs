@@ -14,6 +14,7 @@
 use etcd::request::{Request, RequestError};
 use etcd::server::ServerEvent as EtcdEvent;
 use ordered::Set;
+use phrase::{Phrase, say};
 
 use super::facts::shadow::{Shadow, Shadows};
 use super::facts::{Facts, News};
@@ -83,14 +84,14 @@ impl Check for Liveness {
             return;
         }
         let stuck = match leader {
-            None => Some("nobody leads".to_owned()),
+            None => Some(say!("nobody leads")),
             Some(leader) => self.stuck(leader, shadows),
         };
         let since = crate::scenario::print_time(self.since_ns);
         match stuck {
             None => found.looked(Promise::Liveness),
             Some(stuck) => {
-                let detail = format!("left alone since {since}: {stuck}");
+                let detail = say!("left alone since {since}: {stuck}");
                 let request = self.hung.filter(|_| self.is_served).or(self.unserved);
                 found.broken(Promise::Liveness, &self.quorum, 0, request.as_slice(), detail);
             }
@@ -153,24 +154,24 @@ impl Liveness {
         due_ns.max(settled_ns.min(due_ns + patience_ns))
     }
 
-    fn stuck(&self, leader: &Shadow, shadows: &Shadows) -> Option<String> {
+    fn stuck(&self, leader: &Shadow, shadows: &Shadows) -> Option<Phrase> {
         let (now, node) = (leader.now, leader.node);
         if leader.log.term(now.commit) != now.term {
-            return Some(format!("{node} leads in term {} and has committed nothing", now.term));
+            return Some(say!("{node} leads in term {} and has committed nothing", now.term));
         }
         if now.commit < self.last_index {
-            return Some(format!("{node} has not committed entry {}", self.last_index));
+            return Some(say!("{node} has not committed entry {}", self.last_index));
         }
         let follows = |one: &&Shadow| one.now.term == now.term && one.now.lead == now.lead;
         let all = self.quorum.iter().map(|node| shadows.of(*node)).filter(follows);
         if let Some(behind) = all.into_iter().find(|one| one.now.applied < self.last_index) {
-            return Some(format!("{} has not applied entry {}", behind.node, self.last_index));
+            return Some(say!("{} has not applied entry {}", behind.node, self.last_index));
         }
         if let Some(hung) = self.hung.filter(|_| self.is_served) {
-            return Some(format!("{node} leads and answers others, but never request {hung}"));
+            return Some(say!("{node} leads and answers others, but never request {hung}"));
         }
         let unserved = self.unserved.filter(|_| !self.is_served)?;
-        Some(format!("{node} leads, and no write is answered, such as request {unserved}"))
+        Some(say!("{node} leads, and no write is answered, such as request {unserved}"))
     }
 
     fn begin(&mut self, shadows: &Shadows, now_ns: u64) {
@@ -231,7 +232,7 @@ mod tests {
             liveness.left_alone(&facts, &alone, &mut found);
         }
         assert!(found.looked_at().eq([Promise::Liveness]), "their time is over");
-        found.violations().iter().map(|one| one.detail.clone()).collect()
+        found.violations().iter().map(|one| one.detail.to_string()).collect()
     }
 
     #[test]

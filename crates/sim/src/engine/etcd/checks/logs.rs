@@ -1,6 +1,7 @@
 //! What is in the logs and what is committed: R2, R3, R5, R6, R7, R9, R10.
 
 use ordered::SharedMap;
+use phrase::say;
 use raft::ConfState;
 
 use super::facts::shadow::{Log, Shadow, Shadows, list};
@@ -61,10 +62,11 @@ impl Logs {
                 }
                 Some(&chain) => {
                     found.look(Promise::R3, chain == written.chain, &[shadow.node], index, || {
-                        format!(
+                        say!(
                             "{} has an entry {index} of term {} that differs from another log's \
                              there, in itself or in what is before it",
-                            shadow.node, written.term
+                            shadow.node,
+                            written.term
                         )
                     });
                 }
@@ -80,7 +82,7 @@ fn only_appended(shadow: &Shadow, found: &mut Found) {
     if leads_on && (shadow.cut_to.is_some() || now.last_index != before.last_index) {
         let holds = shadow.cut_to.is_none() && now.last_index >= before.last_index;
         found.look(Promise::R2, holds, &[node], before.last_index, || {
-            format!("{node} leads in term {} and overwrote its own log", now.term)
+            say!("{node} leads in term {} and overwrote its own log", now.term)
         });
     }
 }
@@ -96,9 +98,14 @@ fn went_on(shadow: &Shadow, found: &mut Found) {
         && now.applied <= now.commit
         && now.sentinel <= now.commit;
     found.look(Promise::R9, holds, &[node], now.commit, || {
-        format!(
+        say!(
             "{node} was at term {} commit {}, and is at term {} commit {} applied {} snapshot {}",
-            before.term, before.commit, now.term, now.commit, now.applied, now.sentinel
+            before.term,
+            before.commit,
+            now.term,
+            now.commit,
+            now.applied,
+            now.sentinel
         )
     });
 }
@@ -112,7 +119,7 @@ fn is_committed_prefix(shadow: &Shadow, committed: &Log, before: u64, found: &mu
     }
     found.look(Promise::R5, log.agrees(committed, known), &[*node], known, || {
         let first = first_difference(log, committed, known);
-        format!(
+        say!(
             "{node} takes {} for committed; its entry {first} is of term {}, and one of term {} is \
              committed there",
             now.commit,
@@ -134,7 +141,7 @@ fn commits_own_term(shadow: &Shadow, found: &mut Found) {
         return;
     }
     found.look(Promise::R10, of == now.term, &[node], now.commit, || {
-        format!("{node} leads in term {} and commits entry {} of term {of}", now.term, now.commit)
+        say!("{node} leads in term {} and commits entry {} of term {of}", now.term, now.commit)
     });
 }
 
@@ -147,7 +154,7 @@ fn commit_is_durable(facts: &Facts, leader: &Shadow, found: &mut Found) {
     let Some(has_quorum) = configurations.quorum_could(shadows, index, is_durable) else { return };
     let holds = index <= now.last_index && has_quorum;
     found.look(Promise::R7, holds, &[node], index, || {
-        format!("{node} commits up to {index}, which is durable on {}", list(shadows, is_durable))
+        say!("{node} commits up to {index}, which is durable on {}", list(shadows, is_durable))
     });
 }
 
@@ -167,7 +174,7 @@ fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, found: &mut Fou
         |shadow: &Shadow| shadow.is_unknown || shadow.holds().agrees(&shadows.committed, index);
     let holds = every_quorum_has_one(shadows, conf, holds_it);
     found.look(Promise::R6, holds, &[node], index, || {
-        format!("up to {index} is committed; of all servers {} hold that", list(shadows, holds_it))
+        say!("up to {index} is committed; of all servers {} hold that", list(shadows, holds_it))
     });
 }
 

@@ -2,6 +2,7 @@
 
 use etcd::server::{ServerEvent as EtcdEvent, View};
 use ordered::Map;
+use phrase::say;
 use raft::{ConfState, MessageType};
 
 use super::facts::configurations::Configurations;
@@ -55,10 +56,12 @@ impl Check for Membership {
         if now.term == before.term {
             return found.looked(Promise::C6);
         }
-        let detail = format!(
+        let detail = say!(
             "{from} was removed; its campaign moves {to} from term {}, in which it hears of its \
              leader {}, to term {}",
-            before.term, leader.node, now.term
+            before.term,
+            leader.node,
+            now.term
         );
         found.broken(Promise::C6, &[from, to, leader.node], removal, &[], detail);
     }
@@ -92,10 +95,11 @@ impl Membership {
             // Raft's word for applied is handed out, which is what is committed: a store may be busy.
             // What it committed in this step may have come before the proposal.
             found.look(Promise::C2, now.commit >= inherited, &[node], index, || {
-                format!(
+                say!(
                     "{node} leads in term {} and proposes a change in entry {index}; it inherited \
                      entries up to {inherited} and has committed them up to {}",
-                    now.term, now.commit
+                    now.term,
+                    now.commit
                 )
             });
         }
@@ -110,7 +114,7 @@ fn came_into_force(node: Node, index: u64, facts: &Facts, found: &mut Found) {
     let (Some(before), Some(conf)) = (before, now) else { return };
     found.look(Promise::C1, intersect(before, conf), &[node], index, || {
         let (before, now) = (describe::members(shadows, before), describe::members(shadows, conf));
-        format!("entry {index} replaces the configuration {before} by {now}")
+        say!("entry {index} replaces the configuration {before} by {now}")
     });
 }
 
@@ -124,7 +128,7 @@ fn installed(facts: &Facts, shadow: &Shadow, machine: &Machine, found: &mut Foun
     found.look(Promise::C5, conf.is_equivalent(expected), &[node, leader], change, || {
         let has = describe::members(&facts.shadows, &conf);
         let expected = describe::members(&facts.shadows, expected);
-        format!(
+        say!(
             "{node} installed a snapshot and has the configuration {has} at entry {applied}; in \
              force there is {expected}"
         )
@@ -138,7 +142,7 @@ fn leaves(node: Node, snapshot: &raft::Snapshot, facts: &Facts, found: &mut Foun
     found.look(Promise::C5, conf.is_equivalent(expected), &[node], change, || {
         let has = describe::members(&facts.shadows, conf);
         let expected = describe::members(&facts.shadows, expected);
-        format!("the snapshot at entry {index} contains the configuration {has}; in force there was {expected}")
+        say!("the snapshot at entry {index} contains the configuration {has}; in force there was {expected}")
     });
 }
 

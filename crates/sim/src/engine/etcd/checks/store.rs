@@ -10,6 +10,7 @@ use etcd::mvcc::{DiskBackend, KeyRange, RangeOptions, Revision, Store};
 use etcd::request::KeyValue;
 use etcd::server::{ServerEvent as EtcdEvent, View};
 use ordered::Map;
+use phrase::say;
 
 use super::facts::model::Model;
 use super::facts::replay::Replay;
@@ -85,7 +86,7 @@ impl Stores {
             return;
         };
         found.look(Promise::M2, revision == expected, &[node], index, || {
-            format!(
+            say!(
                 "{node} takes up a store with consistent index {index} and revision {revision}; \
                  after that entry the revision is {expected}"
             )
@@ -105,7 +106,7 @@ impl Stores {
         }
         let Some(expected) = replay.revision_after(index) else { return };
         found.look(Promise::M1, revision == expected, &[node], index, || {
-            format!("{node} is at revision {revision} after entry {index}; it should be {expected}")
+            say!("{node} is at revision {revision} after entry {index}; it should be {expected}")
         });
     }
 
@@ -137,7 +138,7 @@ impl Stores {
         }
         found.look(Promise::M5, first == hash.hash, &[other, node], 0, || {
             let (revision, compact) = key;
-            format!(
+            say!(
                 "at revision {revision}, compacted at {compact}, {other} has hash {first} and \
                  {node} has {}",
                 hash.hash
@@ -173,7 +174,7 @@ fn compacted(node: Node, store: &Store<DiskBackend>, model: &Model, found: &mut 
             .is_some_and(|history| history.since(at).iter().any(|revision| revision.main == at));
         found.look_at_revision(Promise::M4, is_kept, &[node], at, || {
             let key = String::from_utf8_lossy(key);
-            format!("{node} compacted at {at}; that {key} was deleted at {at} is forgotten")
+            say!("{node} compacted at {at}; that {key} was deleted at {at} is forgotten")
         });
     }
 }
@@ -198,9 +199,9 @@ fn equals_model(
     let holds = first.is_none() && expected.next().is_none();
     found.look(promise, holds, &[node], 0, || match first {
         Some(kv) => {
-            format!("{node} has {} as of revision {at}; the log does not", describe::pair(kv))
+            say!("{node} has {} as of revision {at}; the log does not", describe::pair(kv))
         }
-        None => format!("{node} lacks keys as of revision {at}"),
+        None => say!("{node} lacks keys as of revision {at}"),
     });
 }
 
@@ -209,8 +210,8 @@ fn pages(node: Node, file: &File, found: &mut Found) {
     let check = file.check();
     let first = check.problems.first();
     found.look(Promise::M8, first.is_none(), &[node], 0, || {
-        let what = first.map(ToString::to_string).unwrap_or_default();
-        format!("{node}: {} problems in its backend, the first: {what}", check.problems.len())
+        let what = first.map(|problem| say!("{problem}")).unwrap_or_default();
+        say!("{node}: {} problems in its backend, the first: {what}", check.problems.len())
     });
 }
 
@@ -223,14 +224,14 @@ fn rebuilt(node: Node, store: &Store<DiskBackend>, found: &mut Found) {
     let again = match Store::restore(store.backend().clone(), store.rules()) {
         Ok(again) => again,
         Err(error) => {
-            let detail = format!("{node}: no index can be built from the backend: {error}");
+            let detail = say!("{node}: no index can be built from the backend: {error}");
             found.broken(Promise::M7, &[node], 0, &[], detail);
             return;
         }
     };
     let holds = store.revision() == again.revision() && histories(store).eq(histories(&again));
     found.look(Promise::M7, holds, &[node], 0, || {
-        format!("{node}: the index rebuilt from the backend differs from the live one")
+        say!("{node}: the index rebuilt from the backend differs from the live one")
     });
 }
 

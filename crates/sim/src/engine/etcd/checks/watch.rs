@@ -11,6 +11,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use etcd::request::{Event, EventKind, WatchResponse};
 use ordered::{Map, SharedMap};
+use phrase::{Phrase, say};
 
 use super::facts::Facts;
 use super::facts::model::Model;
@@ -152,7 +153,7 @@ impl Told {
         }
         let holds = up_to < compacted && compacted <= model.compact_revision();
         self.look(Promise::WatchReliable, holds, compacted, found, || {
-            format!(
+            say!(
                 "is cancelled because revision {compacted} is compacted; it had received everything up to \
                  {up_to}, and the compact revision is {}",
                 model.compact_revision()
@@ -165,7 +166,7 @@ impl Told {
         let missing = self.expected(up_to, revision, model).next();
         let at = missing.map_or(revision, |(at, _)| at);
         self.look(Promise::WatchReliable, missing.is_none(), at, found, || {
-            format!("receives nothing for seconds; {} is missing", changed(missing, model))
+            say!("receives nothing for seconds; {} is missing", changed(missing, model))
         });
     }
 
@@ -175,7 +176,7 @@ impl Told {
         let at = missing.map_or(revision, |(at, _)| at);
         self.look(Promise::WatchBookmarkable, missing.is_none(), at, found, || {
             let missing = changed(missing, model);
-            format!("is notified of progress up to revision {revision} without {missing}")
+            say!("is notified of progress up to revision {revision} without {missing}")
         });
         self.up_to = Some(revision);
     }
@@ -194,7 +195,7 @@ impl Told {
             self.look(Promise::WatchOrdered, events.is_sorted_by_key(at), last, found, || {
                 let revisions: Vec<String> =
                     events.iter().map(|event| at(event).to_string()).collect();
-                format!("receives revisions in the order {}", revisions.join(", "))
+                say!("receives revisions in the order {}", Phrase::list(revisions))
             });
         }
         let old = events.iter().find(|event| at(event) <= up_to);
@@ -213,7 +214,7 @@ impl Told {
         let is_below = revision > 0 && revision < self.from_revision;
         let promise = if is_below { Promise::WatchExact } else { Promise::WatchUnique };
         self.look(promise, old.is_none(), revision, found, || {
-            format!(
+            say!(
                 "receives revision {revision}; it asked for events from {} on, and had received \
                  everything up to {up_to}",
                 self.from_revision
@@ -231,32 +232,31 @@ impl Told {
         if let Some((revision, key)) = twice {
             self.look(Promise::WatchUnique, false, revision, found, || {
                 let key = String::from_utf8_lossy(key);
-                format!("receives the change of {key} at revision {revision} twice")
+                say!("receives the change of {key} at revision {revision} twice")
             });
         }
         let missing = self.expected(up_to, last, model).find(|change| !has.contains_key(change));
         let is_part = |(revision, _): &(i64, &Bytes)| {
             events.iter().any(|event| event.kv.mod_revision == *revision)
         };
-        let detail = |when: &str| {
-            let missing = changed(missing, model);
-            format!("receives events after revision {up_to} up to {last}{when} without {missing}")
-        };
+        let without = || changed(missing, model);
         let at = missing.map_or(last, |(at, _)| at);
         let is_torn = missing.as_ref().is_some_and(is_part);
         let has_several = has.keys().zip(has.keys().skip(1)).any(|(one, next)| one.0 == next.0);
         if is_torn || has_several {
             self.look(Promise::WatchAtomic, !is_torn, at, found, || {
-                detail(", one of them in part,")
+                say!("receives events after revision {up_to} up to {last}, one of them in part, without {}", without())
             });
         }
         let skipped = missing.as_ref().is_some_and(|missing| !is_part(missing));
         if self.is_resumed {
             self.look(Promise::WatchResumable, !skipped, at, found, || {
-                detail(", when it has reconnected,")
+                say!("receives events after revision {up_to} up to {last}, when it has reconnected, without {}", without())
             });
         }
-        self.look(Promise::WatchReliable, !skipped, at, found, || detail(""));
+        self.look(Promise::WatchReliable, !skipped, at, found, || {
+            say!("receives events after revision {up_to} up to {last} without {}", without())
+        });
     }
 
     /// Kind, value, revisions, and what was there before.
@@ -281,13 +281,19 @@ impl Told {
         };
         let holds = is_wanted && changed && is_right && has_before;
         self.look(Promise::WatchExact, holds, at, found, || {
-            let kind = if event.kind == EventKind::Put { "put" } else { "deletion" };
             let (told, previous) = (describe::pair(kv), describe::value(event.prev_kv.as_ref()));
             let (now, before) = (describe::value(now), describe::value(before));
-            format!(
-                "receives at revision {at} a {kind}, {told}, with the previous value {previous}; by \
-                 the log the key changed from {before} to {now}"
-            )
+            if event.kind == EventKind::Put {
+                say!(
+                    "receives at revision {at} a put, {told}, with the previous value \
+                     {previous}; by the log the key changed from {before} to {now}"
+                )
+            } else {
+                say!(
+                    "receives at revision {at} a deletion, {told}, with the previous value \
+                     {previous}; by the log the key changed from {before} to {now}"
+                )
+            }
         });
     }
 
@@ -325,19 +331,19 @@ impl Told {
         holds: bool,
         revision: i64,
         found: &mut Found,
-        say: impl FnOnce() -> String,
+        say: impl FnOnce() -> Phrase,
     ) {
         found.look_at_revision(promise, holds, &[self.node], revision, || {
-            format!("`{}` at {} {}", self.watch, self.node, say())
+            say!("`{watch}` at {node} {does}", watch = self.watch, node = self.node, does = say())
         });
     }
 }
 
 /// A change that a watch should have received, in words.
-fn changed(change: Option<(i64, &Bytes)>, model: &Model) -> String {
+fn changed(change: Option<(i64, &Bytes)>, model: &Model) -> Phrase {
     let in_words =
         |(at, key): (i64, &Bytes)| describe::change(at, key, model.value(key, at).is_some());
-    change.map_or_else(String::new, in_words)
+    change.map_or_else(Phrase::new, in_words)
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use etcd::server::{BootStep, ServerEvent};
 use etcd::wal::{RecordKind, RecordRead, SegmentName};
+use phrase::{Phrase, say};
 
 use super::wal::Log;
 use crate::engine;
@@ -63,33 +64,38 @@ impl Steps for Start {
             BootStep::RecordRead(read) => self.read(number, read),
             BootStep::Told(event) => told(event),
             BootStep::DatabaseOpened { bytes } => {
-                (StepKind::Found, format!("opens member/snap/db, {bytes} bytes"))
+                (StepKind::Found, say!("opens member/snap/db, {bytes} bytes"))
             }
             BootStep::MarksRead(marks) => {
                 let marks: Vec<String> = marks.iter().map(|mark| mark.index.to_string()).collect();
-                let says = format!(
+                let says = say!(
                     "reads the whole log for the snapshots that it names, up to the commit index: {}",
-                    marks.join(", ")
+                    Phrase::list(marks)
                 );
                 (StepKind::Found, says)
             }
             BootStep::DatabaseReplaced => {
-                let says = "the database is older than the snapshot: the one that came with it takes its place";
-                (StepKind::Gone, says.into())
+                let says = say!(
+                    "the database is older than the snapshot: the one that came with it takes its place"
+                );
+                (StepKind::Gone, says)
             }
             BootStep::Unreadable(error) => {
-                let place =
-                    error.place().map(|(file, offset)| format!(" ({file} at offset {offset})"));
-                (StepKind::Refused, format!("{}{}", error.reason(), place.unwrap_or_default()))
+                let reason = error.reason();
+                let says = match error.place() {
+                    Some((file, offset)) => say!("{reason} ({file} at offset {offset})"),
+                    None => reason.into(),
+                };
+                (StepKind::Refused, says)
             }
             BootStep::TornEndCut { segment, offset, bytes } => {
-                let says = format!(
+                let says = say!(
                     "cuts the last {bytes} bytes off {segment}, from offset {offset} on; {segment}.broken keeps them. \
                      Then it reads all once more"
                 );
                 (StepKind::Gone, says)
             }
-            BootStep::Refused(fatal) => (StepKind::Refused, format!("exits: {}", fatal.reason)),
+            BootStep::Refused(fatal) => (StepKind::Refused, say!("exits: {}", fatal.reason)),
         };
         StepView { kind, says }
     }
@@ -124,18 +130,18 @@ impl Steps for Start {
 
 impl Start {
     /// A record, and the entries that it takes away.
-    fn read(&self, number: usize, read: &RecordRead) -> (StepKind, String) {
+    fn read(&self, number: usize, read: &RecordRead) -> (StepKind, Phrase) {
         let Some(row) = self.record(read.segment, read.offset) else {
-            return (StepKind::Record, "a record".to_owned());
+            return (StepKind::Record, say!("a record"));
         };
         let Some(index) = row.index.filter(|_| read.kind == RecordKind::Entry) else {
-            return (StepKind::Record, format!("{}: {}", row.piece.kind, row.piece.summary));
+            return (StepKind::Record, say!("{}: {}", row.piece.kind, row.piece.summary));
         };
         let (term, summary) = (row.term.unwrap_or(0), row.piece.summary);
-        let says = format!("entry {index} of term {term}: {summary}");
+        let says = say!("entry {index} of term {term}: {summary}");
         match self.read_before(number).and_then(|before| before.last_index) {
             Some(last) if index <= last => {
-                (StepKind::Gone, format!("{says} – takes the place of {index} to {last}"))
+                (StepKind::Gone, say!("{says} – takes the place of {index} to {last}"))
             }
             _ => (StepKind::Record, says),
         }
@@ -196,19 +202,19 @@ impl Start {
 
 /// What the trace has too, with what follows from it.
 #[expect(clippy::wildcard_enum_match_arm, reason = "a boot tells few of the events")]
-fn told(event: &ServerEvent) -> (StepKind, String) {
+fn told(event: &ServerEvent) -> (StepKind, Phrase) {
     let says = match event {
-        ServerEvent::SnapshotLoaded { file, index, term } => format!(
+        ServerEvent::SnapshotLoaded { file, index, term } => say!(
             "loads {file}, the newest that the log names: the log in memory begins after entry {index} of term {term}"
         ),
-        ServerEvent::Booted { last_index: 0, .. } => "begins a new log".to_owned(),
-        ServerEvent::Booted { replayed_entries, last_index, term, commit } => format!(
+        ServerEvent::Booted { last_index: 0, .. } => say!("begins a new log"),
+        ServerEvent::Booted { replayed_entries, last_index, term, commit } => say!(
             "raft starts in term {term} with {replayed_entries} entries, the last one {last_index}, committed up to {commit}"
         ),
         ServerEvent::StoreRestored { consistent_index: 0, .. } => {
-            "the database has no entry yet".to_owned()
+            say!("the database has no entry yet")
         }
-        ServerEvent::StoreRestored { consistent_index, revision } => format!(
+        ServerEvent::StoreRestored { consistent_index, revision } => say!(
             "the database is at revision {revision} and has every entry up to {consistent_index}: \
              applied again, they change nothing"
         ),

@@ -5,6 +5,7 @@
 //! flipped shows at once.
 
 use ordered::Map;
+use phrase::{Phrase, say};
 use std::ops::Range;
 
 use bytes::Bytes;
@@ -367,7 +368,7 @@ pub fn wal_row_without_fields(segment: u64, offset: u64, frame: &Bytes, chain: u
             offset,
             length: frame.len() as u64,
             kind: said.kind,
-            summary: said.summary,
+            summary: said.summary.into_english(),
             bytes: frame[..shown].to_vec(),
             ..Piece::default()
         },
@@ -403,8 +404,8 @@ fn is_chained(record: &walpb::Record, chain: u32) -> bool {
 
 fn damage(segment: &Segment, offset: u64, error: FrameError) -> DamageView {
     let why = match error {
-        FrameError::UnexpectedEof => "the log ends within this record".to_owned(),
-        FrameError::TooLarge { length } => format!("the record would have {length} bytes"),
+        FrameError::UnexpectedEof => say!("the log ends within this record"),
+        FrameError::TooLarge { length } => say!("the record would have {length} bytes"),
     };
     DamageView { file: segment.name.to_string(), offset, why }
 }
@@ -414,12 +415,12 @@ struct Said {
     kind: String,
     index: Option<u64>,
     term: Option<u64>,
-    summary: String,
+    summary: Phrase,
 }
 
 impl Said {
     fn unreadable() -> Said {
-        Said { kind: "?".into(), index: None, term: None, summary: "not readable".into() }
+        Said { kind: "?".into(), index: None, term: None, summary: say!("not readable") }
     }
 
     fn of(record: &walpb::Record) -> Said {
@@ -430,7 +431,7 @@ impl Said {
             Some(RecordKind::State) => Said::of_state(data),
             Some(RecordKind::Snapshot) => Said::of_snapshot(data),
             Some(RecordKind::Metadata) => Said::of_metadata(data),
-            Some(RecordKind::Crc) => Some(Said::new(None, None, "the checksum so far".into())),
+            Some(RecordKind::Crc) => Some(Said::new(None, None, say!("the checksum so far"))),
             None => None,
         };
         let kind =
@@ -438,7 +439,7 @@ impl Said {
         Said { kind, ..said.unwrap_or_else(Said::unreadable) }
     }
 
-    fn new(index: Option<u64>, term: Option<u64>, summary: String) -> Said {
+    fn new(index: Option<u64>, term: Option<u64>, summary: Phrase) -> Said {
         Said { kind: String::new(), index, term, summary }
     }
 
@@ -451,19 +452,22 @@ impl Said {
 
     fn of_state(data: Bytes) -> Option<Said> {
         let raftpb::HardState { term, vote, commit } = raftpb::HardState::decode(data).ok()?;
-        let voted = if vote == 0 { "no vote".to_owned() } else { format!("vote {vote:x}") };
-        Some(Said::new(None, Some(term), format!("term {term}, {voted}, commit {commit}")))
+        let summary = match vote {
+            0 => say!("term {term}, no vote, commit {commit}"),
+            _ => say!("term {term}, vote {vote:x}, commit {commit}"),
+        };
+        Some(Said::new(None, Some(term), summary))
     }
 
     fn of_snapshot(data: Bytes) -> Option<Said> {
         let mark = walpb::Snapshot::decode(data).ok()?;
-        let summary = format!("snapshot at {}/{}", mark.term, mark.index);
+        let summary = say!("snapshot at {}/{}", mark.term, mark.index);
         Some(Said::new(Some(mark.index), Some(mark.term), summary))
     }
 
     fn of_metadata(data: Bytes) -> Option<Said> {
         let metadata = etcd::proto::etcdserverpb::Metadata::decode(data).ok()?;
-        let summary = format!("member {:x} of {:x}", metadata.node_id, metadata.cluster_id);
+        let summary = say!("member {:x} of {:x}", metadata.node_id, metadata.cluster_id);
         Some(Said::new(None, None, summary))
     }
 }

@@ -9,6 +9,7 @@ use ::zookeeper::Zxid;
 use ::zookeeper::database::Database;
 use ::zookeeper::server::ServerEvent;
 use ordered::Map;
+use phrase::{Phrase, say};
 
 use super::database::{Difference, difference, look_at_ephemerals};
 use super::faults::Faults;
@@ -32,21 +33,22 @@ pub(super) struct Alone {
     /// The last write whose client has an answer.
     answered: Zxid,
     /// Where the last transactions were logged, the newest last.
-    records: VecDeque<(Zxid, String)>,
+    records: VecDeque<(Zxid, String, u64)>,
 }
 
 impl Alone {
-    fn logged(&mut self, zxid: Zxid, place: String) {
+    fn logged(&mut self, zxid: Zxid, file: &str, offset: u64) {
         if self.records.len() == REMEMBERED {
             self.records.pop_front();
         }
-        self.records.push_back((zxid, place));
+        self.records.push_back((zxid, file.to_owned(), offset));
     }
 
     /// A transaction, and where it was logged.
-    fn transaction(&self, zxid: Zxid) -> String {
-        let record = self.records.iter().rev().find(|(logged, _)| *logged == zxid);
-        record.map_or_else(|| zxid.to_string(), |(_, place)| format!("{zxid} ({place})"))
+    fn transaction(&self, zxid: Zxid) -> Phrase {
+        let record = self.records.iter().rev().find(|(logged, ..)| *logged == zxid);
+        let Some((_, file, offset)) = record else { return zxid.to_string().into() };
+        say!("{zxid} ({file} at offset {offset})")
     }
 
     fn remember(&mut self, database: &Database) {
@@ -120,7 +122,7 @@ impl Alone {
                     }
                 }
                 ServerEvent::Appended { zxid, file, offset, .. } => {
-                    self.logged(*zxid, format!("{file} at offset {offset}"));
+                    self.logged(*zxid, file, *offset);
                 }
                 ServerEvent::Applied { .. } => self.applied(node, database, &mut shared.found),
                 ServerEvent::Answered { zxid, .. } => self.answered = self.answered.max(*zxid),
@@ -162,14 +164,14 @@ impl Alone {
     fn compare(&self, node: Node, database: &Database, faults: &Faults, found: &mut Found) {
         let (last, answered) = (database.last_processed, self.answered);
         found.look(Promise::W1, answered <= last, &[node], number(answered), || {
-            format!("{node} has answered transaction {answered}, and its database ends with {last}")
+            say!("{node} has answered transaction {answered}, and its database ends with {last}")
         });
         let live = self.databases.iter().rev().find(|live| live.last_processed == last);
         if let Some(difference) = live.map(|live| difference(live, database)) {
             found.look(Promise::Z1, difference.is_none(), &[node], number(last), || {
                 let Difference { what, since } = difference.unwrap_or_default();
                 let (last, since) = (self.transaction(last), self.transaction(since));
-                format!(
+                say!(
                     "{node} is restored to transaction {last}, and differs: {what}, last changed by {since}; {faults}"
                 )
             });

@@ -3,6 +3,7 @@
 use ::zookeeper::Acl;
 use ::zookeeper::tree::Tree;
 use ordered::{Map, Set};
+use phrase::say;
 
 use super::super::command::Ask;
 use super::super::connection::Client;
@@ -118,7 +119,7 @@ impl Clients {
             found.looked(Promise::Z5);
             return;
         }
-        let detail = format!(
+        let detail = say!(
             "`{}` shows a change of which its client has not heard, although it watches that",
             own.ask
         );

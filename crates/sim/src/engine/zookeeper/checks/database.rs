@@ -3,6 +3,7 @@
 use ::zookeeper::database::Database;
 use ::zookeeper::tree::{CONFIG, Node as Znode, Tree};
 use ::zookeeper::{Acl, Stat, Zxid};
+use phrase::{Phrase, say};
 
 use super::number;
 use crate::check::{Found, Promise};
@@ -16,14 +17,14 @@ pub(super) fn look_at_ephemerals(node: Node, database: &Database, found: &mut Fo
     found.look(Promise::Z2, left.is_none(), &[node], number(database.last_processed), || {
         let owner = left.copied().unwrap_or_default();
         let path = database.tree.ephemerals(owner).next().unwrap_or_default();
-        format!("{node}: session {owner:#x} has ended, and {path} is still there")
+        say!("{node}: session {owner:#x} has ended, and {path} is still there")
     });
 }
 
 /// The first thing in which two databases of one transaction differ.
 #[derive(Debug, Default)]
 pub(super) struct Difference {
-    pub(super) what: String,
+    pub(super) what: Phrase,
     /// The last transaction that changed it.
     pub(super) since: Zxid,
 }
@@ -33,15 +34,15 @@ fn other_session(live: &Database, restored: &Database) -> Option<Difference> {
     let differs = |id: &&i64| live.sessions.get(id) != restored.sessions.get(id);
     let session = live.sessions.keys().chain(restored.sessions.keys()).find(differs)?;
     let of = |database: &Database| match database.sessions.get(session) {
-        Some(timeout_ms) => format!("a timeout of {timeout_ms} ms"),
-        None => "no such session".to_owned(),
+        Some(timeout_ms) => say!("a timeout of {timeout_ms} ms"),
+        None => say!("no such session"),
     };
-    let what = format!("session {session:#x} has {}, and had {}", of(restored), of(live));
+    let what = say!("session {session:#x} has {}, and had {}", of(restored), of(live));
     Some(Difference { what, since: live.last_processed })
 }
 
 /// The first field in which two stats differ.
-fn other_field(was: &Stat, is: &Stat) -> Option<String> {
+fn other_field(was: &Stat, is: &Stat) -> Option<Phrase> {
     let fields = |stat: &Stat| {
         [
             ("cZxid", stat.czxid.0),
@@ -57,7 +58,7 @@ fn other_field(was: &Stat, is: &Stat) -> Option<String> {
     };
     let mut pairs = fields(was).into_iter().zip(fields(is));
     let ((name, was), (_, is)) = pairs.find(|(was, is)| was != is)?;
-    Some(format!("{name} {is:#x}, and had {was:#x}"))
+    Some(say!("{name} {is:#x}, and had {was:#x}"))
 }
 
 /// Compares two databases, but for the configuration, which a member of an ensemble sets without a transaction.
@@ -65,38 +66,42 @@ pub(super) fn difference(live: &Database, restored: &Database) -> Option<Differe
     if live.sessions != restored.sessions {
         return other_session(live, restored);
     }
-    let there = |path: &str, node: &Znode, what: &str| {
-        Some(Difference { what: format!("{path} {what}"), since: node.stat.mzxid })
-    };
+    let there = |node: &Znode, what| Some(Difference { what, since: node.stat.mzxid });
+    let gone = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} is gone"));
+    let come = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} has come"));
     let is_compared = |(path, _): &(&str, &Znode)| *path != CONFIG;
     let mut before = live.tree.nodes().filter(is_compared);
     let mut after = restored.tree.nodes().filter(is_compared);
     loop {
         match (before.next(), after.next()) {
             (None, None) => return None,
-            (Some((path, node)), None) => return there(path, node, "is gone"),
-            (None, Some((path, node))) => return there(path, node, "has come"),
+            (Some((path, node)), None) => return gone(path, node),
+            (None, Some((path, node))) => return come(path, node),
             (Some((path, node)), Some((found, _))) if path < found => {
-                return there(path, node, "is gone");
+                return gone(path, node);
             }
             (Some((path, _)), Some((found, node))) if path > found => {
-                return there(found, node, "has come");
+                return come(found, node);
             }
             (Some((path, was)), Some((_, is))) => {
                 let list = |tree: &Tree, node| tree.acl(node).map(<[_]>::to_vec);
                 let data = |node: &Znode| excerpt(node.data.as_deref().unwrap_or_default());
                 let (had, has) = (list(&live.tree, was), list(&restored.tree, is));
+                let path = if path.is_empty() { "/" } else { path };
                 let what = if was.data != is.data {
-                    format!("has the data `{}`, and had `{}`", data(is), data(was))
+                    say!("{path} has the data `{}`, and had `{}`", data(is), data(was))
                 } else if let Some(field) = other_field(&was.stat, &is.stat) {
-                    format!("has {field}")
+                    say!("a field of a znode" => "{path} has {field}")
                 } else if had != has {
-                    format!("has the access list {}, and had {}", print_list(has), print_list(had))
+                    say!(
+                        "{path} has the access list {}, and had {}",
+                        print_list(has),
+                        print_list(had)
+                    )
                 } else {
                     continue;
                 };
-                let path = if path.is_empty() { "/" } else { path };
-                return there(path, was, &what);
+                return there(was, what);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! What has happened to a machine, and which deaths of its server that explains: `fatal`.
 
-use std::fmt;
+use phrase::{Phrase, Say, say, text};
 
 use crate::machine::{Blame, Excuse, Fatal};
 
@@ -46,21 +46,17 @@ impl Faults {
     }
 }
 
-impl fmt::Display for Faults {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Say for Faults {
+    fn say(&self) -> Phrase {
         let excuses = self.excuses.iter().map(|excuse| match excuse {
-            Excuse::Full => "its disk was full",
-            Excuse::Failing => "its disk refused calls",
-            Excuse::Rotten => "its log was damaged",
-            Excuse::Lost => "its disk lost data",
+            Excuse::Full => text!("its disk was full"),
+            Excuse::Failing => text!("its disk refused calls"),
+            Excuse::Rotten => text!("its log was damaged"),
+            Excuse::Lost => text!("its disk lost data"),
         });
-        let power = self.lost_power.then_some("it lost power");
-        let sync = self.sync_failed.then_some("a sync had failed");
-        let all: Vec<&str> = excuses.chain(power).chain(sync).collect();
-        f.write_str(&if all.is_empty() {
-            "nothing had happened to it".to_owned()
-        } else {
-            all.join(", ")
-        })
+        let power = self.lost_power.then_some(text!("it lost power"));
+        let sync = self.sync_failed.then_some(text!("a sync had failed"));
+        let all = Phrase::list(excuses.chain(power).chain(sync));
+        if all.is_empty() { say!("nothing had happened to it") } else { all }
     }
 }

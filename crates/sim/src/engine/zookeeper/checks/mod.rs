@@ -21,6 +21,7 @@ mod watch;
 use ::zookeeper::Zxid;
 use ::zookeeper::server::{ServerEvent, View};
 use ordered::Map;
+use phrase::say;
 
 use self::alone::Alone;
 use self::clients::Clients;
@@ -134,8 +135,8 @@ impl Judge for Checks {
 
     fn resumed(&mut self, drawn: &FaultNames) {
         if !drawn.is_empty() {
-            let why = "a fault of before this world was resumed may be the reason of a death";
-            self.shared.found.undecided(Promise::Fatal, why.to_owned());
+            let why = say!("a fault of before this world was resumed may be the reason of a death");
+            self.shared.found.undecided(Promise::Fatal, why);
         }
         self.in_ensemble(|ensemble, _| ensemble.resumed(drawn));
     }
@@ -156,11 +157,13 @@ impl Judge for Checks {
             is_expected |= ensemble.explains(node, fatal);
             ensemble.stopped(node);
         });
-        let faults = self.shared.faults.get_or_default(node);
+        let faults = &*self.shared.faults.get_or_default(node);
         self.shared.found.look(Promise::Fatal, is_expected, &[node], 0, || {
-            let place =
-                fatal.place.as_ref().map_or_else(String::new, |place| format!(" ({place})"));
-            format!("{node}: {}{place}; {faults}", fatal.reason)
+            let reason = &fatal.reason;
+            match &fatal.place {
+                Some(place) => say!("{node}: {reason} ({place}); {faults}"),
+                None => say!("{node}: {reason}; {faults}"),
+            }
         });
     }
 

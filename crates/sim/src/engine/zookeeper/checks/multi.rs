@@ -7,6 +7,7 @@
 use ::zookeeper::Zxid;
 use ::zookeeper::request::{OperationResult, Reply as Answer};
 use ::zookeeper::tree::Tree;
+use phrase::say;
 
 use super::super::command::Ask;
 use crate::check::{Found, Promise};
@@ -103,7 +104,7 @@ impl Multi {
             return;
         }
         let (Part { done, of }, zxid) = (part, self.zxid);
-        let detail = format!("{node} has {done} of {of} changes of transaction {zxid}, a `multi`");
+        let detail = say!("{node} has {done} of {of} changes of transaction {zxid}, a `multi`");
         found.broken(Promise::Z4, &[node], zxid.0.cast_unsigned(), &[self.request], detail);
     }
 

@@ -4,6 +4,8 @@
 //! A command of zkCli can be several requests, and the later ones follow only when the first is answered. So another
 //! command may end before it. A command that is one request may not be overtaken by one that was sent later.
 
+use phrase::say;
+
 use super::super::command::Ask;
 use crate::check::{Found, Promise};
 use crate::scenario::Node;
@@ -59,25 +61,27 @@ impl Order {
         let earlier = &self.waiting[..place.unwrap_or(0)];
         let overtaken = earlier.iter().find(|sent| sent.is_one_request);
         let is_own_transaction = sent.is_one_request && ask.is_write();
-        let problem = if let Some(overtaken) = overtaken {
-            format!("was sent after request {}, and is answered before it", overtaken.request)
+        let detail = if let Some(overtaken) = overtaken {
+            say!(
+                "request {request} was sent after request {}, and is answered before it",
+                overtaken.request
+            )
         } else if zxid < self.seen {
-            format!("is answered as of transaction {zxid:#x}: its client has seen {:#x}", self.seen)
+            say!(
+                "request {request} is answered as of transaction {zxid:#x}: its client has seen {:#x}",
+                self.seen
+            )
         } else if zxid == self.seen && is_own_transaction {
-            format!("is a write, and its client had seen transaction {zxid:#x} before")
+            say!(
+                "request {request} is a write, and its client had seen transaction {zxid:#x} before"
+            )
         } else {
             found.looked(Promise::Z3);
             self.seen = zxid;
             return;
         };
         let index = zxid.cast_unsigned();
-        found.broken(
-            Promise::Z3,
-            &[node],
-            index,
-            &[request],
-            format!("request {request} {problem}"),
-        );
+        found.broken(Promise::Z3, &[node], index, &[request], detail);
         self.seen = self.seen.max(zxid);
     }
 }
@@ -144,7 +148,7 @@ mod tests {
             let (node, request, zxid) = (Node(1), *request, *zxid);
             order.answered(Answered { node, request, ask, zxid }, &mut found);
         }
-        found.violations().iter().map(|violation| violation.detail.clone()).collect()
+        found.violations().iter().map(|violation| violation.detail.to_string()).collect()
     }
 
     #[test]

@@ -6,10 +6,11 @@ use ::zookeeper::server::quorum::{
     LearnerView, Members, PeerState, PeerView, ServerId, SyncKind, SyncReason, Synchronization,
     Vote, ZabState,
 };
+use phrase::{Phrase, text};
 
 use super::{Cache, tails, votes};
 use crate::engine::Tone;
-use crate::engine::zookeeper::quorum::{counted, name_of, names};
+use crate::engine::zookeeper::quorum::{name_of, names, transactions_of};
 use crate::machine::Machine;
 use crate::scenario::Node;
 use crate::view::{Remark, Sheet, SheetKind, excerpt};
@@ -19,7 +20,7 @@ use crate::world::World;
 const PROPOSALS_SHOWN: usize = 5;
 
 /// A cell of a table.
-pub(super) type Cell = (Tone, String);
+pub(super) type Cell = (Tone, Phrase);
 
 /// Fills all tables. Sentences about one server are about the selected one.
 pub(super) fn sheets(cache: &mut Cache, world: &World, selected: &Machine) -> Vec<Sheet> {
@@ -46,7 +47,12 @@ pub(super) fn leader(world: &World) -> Option<(Node, PeerView<'_>)> {
 }
 
 pub(super) fn plain(text: &impl ToString) -> Cell {
-    (Tone::Plain, text.to_string())
+    (Tone::Plain, value(text))
+}
+
+/// A name or a number, which is the same in every language.
+pub(super) fn value(text: &impl ToString) -> Phrase {
+    text.to_string().into()
 }
 
 pub(super) fn id(node: Node) -> ServerId {
@@ -56,7 +62,7 @@ pub(super) fn id(node: Node) -> ServerId {
 fn phases(world: &World, selected: &Machine) -> Sheet {
     let row = |machine: &Machine| {
         let Some(peer) = peer(machine) else {
-            let mut row = vec![(Tone::Broken, machine.node().to_string())];
+            let mut row = vec![(Tone::Broken, machine.node().to_string().into())];
             row.resize(1 + PHASES.len(), Cell::default());
             return row;
         };
@@ -97,19 +103,19 @@ fn phase_cell(world: &World, machine: &Machine, peer: PeerView<'_>, phase: ZabSt
         ZabState::Synchronization => peer.last_sync().map_or("", SyncKind::name).to_owned(),
         ZabState::Broadcast => format!("{:#x}", machine.last_status().applied),
     };
-    (if is_open { Tone::Undecided } else { Tone::Agreed }, text)
+    (if is_open { Tone::Undecided } else { Tone::Agreed }, text.into())
 }
 
 /// Says what a server waits for, and why it was synchronised as it was; of a leader, why its learners were.
-fn remarks_on(world: &World, node: Node, peer: PeerView<'_>) -> Vec<(Remark, Vec<String>)> {
-    let name = node.to_string();
+fn remarks_on(world: &World, node: Node, peer: PeerView<'_>) -> Vec<(Remark, Vec<Phrase>)> {
+    let name = value(&node);
     let mut remarks = match peer.zab_state() {
         ZabState::Election if peer.members().is_observer(id(node)) => {
             vec![(Remark::Listens, vec![name])]
         }
         ZabState::Election => counted_votes(name, peer).into_iter().collect(),
         ZabState::Discovery => {
-            let epochs = [peer.accepted_epoch(), peer.current_epoch()].map(|one| one.to_string());
+            let epochs = [peer.accepted_epoch(), peer.current_epoch()].map(|one| value(&one));
             vec![(Remark::Discovers, [name].into_iter().chain(epochs).collect())]
         }
         ZabState::Synchronization if peer.state() == PeerState::Leading => {
@@ -134,15 +140,15 @@ fn learners_with(world: &World, own: PeerView<'_>) -> Vec<LearnerView> {
     leader.map(PeerView::learners).unwrap_or_default()
 }
 
-fn counted_votes(name: String, peer: PeerView<'_>) -> Option<(Remark, Vec<String>)> {
+fn counted_votes(name: Phrase, peer: PeerView<'_>) -> Option<(Remark, Vec<Phrase>)> {
     let own = peer.vote();
     let equal: Vec<_> = peer.votes().into_iter().filter(|(_, vote)| *vote == own).collect();
     let from = names(equal.iter().map(|(id, _)| *id));
-    let values = vec![name, peer.round().to_string(), name_of(own.leader), from];
+    let values = vec![name, value(&peer.round()), name_of(own.leader).into(), from];
     (!equal.is_empty() && own.leader != Vote::NOBODY).then_some((Remark::Votes, values))
 }
 
-fn why(learner: ServerId, how: Synchronization) -> (Remark, Vec<String>) {
+fn why(learner: ServerId, how: Synchronization) -> (Remark, Vec<Phrase>) {
     let remark = match how.reason {
         SyncReason::Equal => Remark::DiffOfNothing,
         SyncReason::InMemory | SyncReason::OnDisk if how.transactions == 0 => Remark::DiffOfNothing,
@@ -153,9 +159,9 @@ fn why(learner: ServerId, how: Synchronization) -> (Remark, Vec<String>) {
         SyncReason::LogTooLarge => Remark::SnapIsSmaller,
         SyncReason::NotInLog => Remark::SnapOfUnknown,
     };
-    let mut values = vec![name_of(learner), how.last.to_string()];
+    let mut values = vec![name_of(learner).into(), value(&how.last)];
     if matches!(remark, Remark::DiffFromMemory | Remark::DiffFromDisk) {
-        values.push(counted(how.transactions, "transaction"));
+        values.push(transactions_of(how.transactions));
     }
     (remark, values)
 }
@@ -164,16 +170,16 @@ fn learners(leader: Option<(Node, PeerView<'_>)>) -> Sheet {
     let row = |learner: LearnerView| {
         let is_open = learner.zab_state != ZabState::Broadcast;
         let phase = match learner.zab_state {
-            ZabState::Synchronization => "synchronisation",
-            ZabState::Election | ZabState::Discovery | ZabState::Broadcast => {
-                learner.zab_state.name()
-            }
+            ZabState::Election => text!("phase of ZAB" => "election"),
+            ZabState::Discovery => text!("phase of ZAB" => "discovery"),
+            ZabState::Synchronization => text!("phase of ZAB" => "synchronisation"),
+            ZabState::Broadcast => text!("phase of ZAB" => "broadcast"),
         };
         // An observer acknowledges no proposal.
         let has_ack = !learner.is_observer && !is_open;
         vec![
             plain(&name_of(learner.id)),
-            (if is_open { Tone::Undecided } else { Tone::Plain }, phase.to_owned()),
+            (if is_open { Tone::Undecided } else { Tone::Plain }, phase.into()),
             plain(&learner.sync.map_or("", SyncKind::name)),
             if has_ack { plain(&learner.acknowledged) } else { plain(&"–") },
         ]
@@ -182,7 +188,7 @@ fn learners(leader: Option<(Node, PeerView<'_>)>) -> Sheet {
     ordered::sort_by_key(&mut all, |learner| learner.id);
     let remarks = match leader {
         None => vec![(Remark::NoLeader, Vec::new())],
-        Some((node, _)) if all.is_empty() => vec![(Remark::NoLearner, vec![node.to_string()])],
+        Some((node, _)) if all.is_empty() => vec![(Remark::NoLearner, vec![value(&node)])],
         Some(_) => Vec::new(),
     };
     Sheet { kind: SheetKind::Learners, rows: all.into_iter().map(row).collect(), remarks }
@@ -199,13 +205,13 @@ fn proposals(leader: Option<(Node, PeerView<'_>)>) -> Sheet {
             let path = txn.path().unwrap_or_default();
             format!("{} {}", txn.name(), excerpt(path.as_bytes()))
         });
-        let by = if acks.is_empty() { "–".to_owned() } else { names(acks.iter().copied()) };
+        let by = if acks.is_empty() { "–".into() } else { names(acks.iter().copied()) };
         vec![plain(zxid), plain(&does.unwrap_or_default()), (Tone::Undecided, by)]
     };
     let all = peer.outstanding();
     let remark = match all.len() {
-        0 => (Remark::NoProposal, vec![node.to_string()]),
-        count => (Remark::Outstanding, vec![node.to_string(), count.to_string()]),
+        0 => (Remark::NoProposal, vec![value(&node)]),
+        count => (Remark::Outstanding, vec![value(&node), value(&count)]),
     };
     Sheet { kind, rows: all.iter().take(PROPOSALS_SHOWN).map(row).collect(), remarks: vec![remark] }
 }
@@ -221,15 +227,19 @@ fn configuration((node, peer): (Node, PeerView<'_>)) -> Sheet {
     let ids = members.servers.keys().chain(joining.filter(|id| !members.servers.contains_key(id)));
     let row = |id: &ServerId| {
         let (now, then) = (role(members, *id), role(next.unwrap_or(members), *id));
-        let role =
-            if now == then { plain(&now) } else { (Tone::Undecided, format!("{now} → {then}")) };
+        let role = if now == then {
+            plain(&now)
+        } else {
+            (Tone::Undecided, format!("{now} → {then}").into())
+        };
         vec![plain(&format!("server.{id}")), role]
     };
     let (version, voters) = (format!("{:x}", members.version.0), members.voters().count());
-    let quorum = vec![node.to_string(), version, (voters / 2 + 1).to_string(), voters.to_string()];
+    let quorum = vec![value(&node), version.into(), value(&(voters / 2 + 1)), value(&voters)];
     let mut remarks = vec![(Remark::Quorum, quorum)];
     let changed = next.filter(|next| next.servers != members.servers);
-    remarks
-        .extend(changed.map(|next| (Remark::Reconfigures, vec![format!("{:x}", next.version.0)])));
+    remarks.extend(
+        changed.map(|next| (Remark::Reconfigures, vec![format!("{:x}", next.version.0).into()])),
+    );
     Sheet { kind: SheetKind::Configuration, rows: ids.map(row).collect(), remarks }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use ::zookeeper::Zxid;
 use ::zookeeper::database::RestoreError;
 use ::zookeeper::server::{BootStep, Cause, Fatal};
+use phrase::{Phrase, say};
 
 use super::{Log, number};
 use crate::engine::Tone;
@@ -71,18 +72,15 @@ impl Steps for Start {
             }
             BootStep::Loaded(progress) => (
                 StepKind::Found,
-                format!("loads snapshot.{:x}, the newest that can be read", progress.zxid.0),
+                say!("loads snapshot.{:x}, the newest that can be read", progress.zxid.0),
             ),
             BootStep::Replayed(progress) => {
                 let summary = self.record(progress.zxid).map(|row| row.piece.summary);
-                (StepKind::Record, format!("{}: {}", progress.zxid, summary.unwrap_or_default()))
+                (StepKind::Record, say!("{}: {}", progress.zxid, summary.unwrap_or_default()))
             }
             BootStep::Saved => {
                 let zxid = self.tree_after(number).zxid;
-                (
-                    StepKind::Found,
-                    format!("writes snapshot.{zxid:x}, and serves clients after that"),
-                )
+                (StepKind::Found, say!("writes snapshot.{zxid:x}, and serves clients after that"))
             }
             BootStep::Refused(fatal) => (StepKind::Refused, refusal(fatal)),
         };
@@ -107,13 +105,9 @@ impl Steps for Start {
 }
 
 /// Adds the place to the server's message, which has none.
-fn refusal(Fatal { reason, cause }: &Fatal) -> String {
+fn refusal(Fatal { reason, cause }: &Fatal) -> Phrase {
     let Cause::Files(RestoreError::Log { file, end }) = cause else {
-        return format!("exits: {reason}");
+        return say!("exits: {reason}");
     };
-    format!(
-        "exits: {reason} ({} at offset {})",
-        file.rsplit('/').next().unwrap_or(file),
-        end.offset
-    )
+    say!("exits: {reason} ({} at offset {})", file.rsplit('/').next().unwrap_or(file), end.offset)
 }

@@ -1,6 +1,7 @@
 //! What the stage shows of an ensemble: the state of each member, and what a packet has written on it while it flies.
 
 use ::zookeeper::server::quorum::{Body, Packet, PeerState, Segment, Vote, ZabState};
+use phrase::{Phrase, say};
 
 use super::ensemble::peer;
 use crate::engine::zookeeper::quorum::name_of;
@@ -40,12 +41,15 @@ pub(in crate::engine::zookeeper) fn member(world: &World, machine: &Machine, nod
 
 /// Returns its letter, and its name with as much of its contents as can be read in passing. What comes all the time has no
 /// caption, and what only begins or ends a connection has neither.
-pub(in crate::engine::zookeeper) fn sign(segment: &Segment) -> Option<(char, String)> {
+pub(in crate::engine::zookeeper) fn sign(segment: &Segment) -> Option<(char, Phrase)> {
     let packet = match &segment.body {
         Body::Notification(one) if one.vote.leader == Vote::NOBODY => return None,
         Body::Notification(one) => {
             let digit = u32::try_from(one.vote.leader).ok().and_then(|id| char::from_digit(id, 10));
-            return Some((digit.unwrap_or('V'), format!("vote {}", name_of(one.vote.leader))));
+            return Some((
+                digit.unwrap_or('V'),
+                say!("a notification" => "vote {}", name_of(one.vote.leader)),
+            ));
         }
         Body::Packet(packet) => packet,
         Body::Connect | Body::Accept | Body::Refuse | Body::Close | Body::Reset | Body::Hello => {
@@ -75,5 +79,5 @@ pub(in crate::engine::zookeeper) fn sign(segment: &Segment) -> Option<(char, Str
         | Packet::CommitAndActivate { .. }
         | Packet::InformAndActivate { .. } => format!("{name} {}", packet.zxid()),
     };
-    Some((name.chars().next()?, caption))
+    Some((name.chars().next()?, caption.into()))
 }

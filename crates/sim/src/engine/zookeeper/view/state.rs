@@ -5,6 +5,7 @@ use ::zookeeper::server::View;
 use ::zookeeper::tree::Node as Znode;
 use ::zookeeper::{Owner, Zxid};
 use disk::Disk;
+use phrase::say;
 
 use super::{LOG_DIR, number};
 use crate::view::{Query, SnapshotView, SnapshotsView, TreeView, ZnodeView, excerpt};
@@ -40,8 +41,8 @@ fn znode(path: &str, node: &Znode) -> ZnodeView {
         bytes: stat.data_length,
         children: stat.num_children,
         ends: match node.stat.owner() {
-            Owner::Container => Some("container: ends after its last child".to_owned()),
-            Owner::Ttl(ms) => Some(format!("ends after {ms} ms without a change")),
+            Owner::Container => Some(say!("container: ends after its last child")),
+            Owner::Ttl(ms) => Some(say!("ends after {ms} ms without a change")),
             Owner::Nobody | Owner::Session(_) => None,
         },
     }

@@ -57,11 +57,11 @@ fn columns(logs: &[&Log]) -> Vec<Zxid> {
 
 fn cell(machine: &Machine, log: &Log, zxid: Zxid, fate: Option<Fate>) -> Cell {
     let is_logged = log.transactions.binary_search_by_key(&Some(zxid), |place| place.zxid).is_ok();
-    let counter = format!("{:x}", zxid.0 & 0xffff_ffff);
+    let counter = format!("{:x}", zxid.0 & 0xffff_ffff).into();
     let is_in_tree = number(zxid) <= machine.last_status().commit;
     match fate {
         Some(Fate::Committed) if is_logged => (Tone::Agreed, counter),
-        Some(Fate::Committed) if is_in_tree => (Tone::Agreed, "·".to_owned()),
+        Some(Fate::Committed) if is_in_tree => (Tone::Agreed, "·".into()),
         _ if !is_logged => Cell::default(),
         Some(Fate::Open) => (Tone::Undecided, counter),
         Some(Fate::Discarded(_)) => (Tone::Broken, counter),

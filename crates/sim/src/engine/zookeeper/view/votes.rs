@@ -5,8 +5,9 @@
 //! decided by the first quorum, which a better server can miss.
 
 use ::zookeeper::server::quorum::{PeerView, Vote};
+use phrase::Phrase;
 
-use super::ensemble::{Cell, id, peer, plain};
+use super::ensemble::{Cell, id, peer, plain, value};
 use crate::engine::Tone;
 use crate::engine::zookeeper::quorum::{name_of, names};
 use crate::scenario::Node;
@@ -27,7 +28,7 @@ pub(super) fn sheet(world: &World, leader: Option<(Node, PeerView<'_>)>) -> Shee
     if can_win {
         remarks.extend(verdicts(&compared, voters, leader.map(|(node, _)| node)));
     } else if voters > 0 {
-        remarks.push((Remark::NoQuorum, vec![compared.len().to_string(), voters.to_string()]));
+        remarks.push((Remark::NoQuorum, vec![value(&compared.len()), value(&voters)]));
     }
     if can_win && compared.len() < all.len() {
         let apart = all.iter().filter(|vote| !compared.contains(vote));
@@ -57,19 +58,19 @@ fn verdicts(
     best_first: &[Vote],
     voters: usize,
     leader: Option<Node>,
-) -> Vec<(Remark, Vec<String>)> {
+) -> Vec<(Remark, Vec<Phrase>)> {
     let mut remarks = Vec::new();
     if let [best, second, ..] = best_first {
         let remark =
             [Remark::LaterEpoch, Remark::LaterZxid, Remark::HigherId][deciding(best, second)];
-        remarks.push((remark, vec![name_of(best.leader), name_of(second.leader)]));
+        remarks.push((remark, vec![name_of(best.leader).into(), name_of(second.leader).into()]));
     }
     let others: Vec<&Vote> =
         best_first.iter().filter(|vote| Some(vote.leader) != leader.map(id)).collect();
     if let Some(leader) =
         leader.filter(|_| others.len() < best_first.len() && others.len() > voters / 2)
     {
-        remarks.push((Remark::Successor, vec![leader.to_string(), name_of(others[0].leader)]));
+        remarks.push((Remark::Successor, vec![value(&leader), name_of(others[0].leader).into()]));
     }
     remarks
 }

@@ -19,6 +19,7 @@ pub(super) mod shadow;
 pub(super) mod told;
 
 use configurations::Configurations;
+use phrase::Text;
 use replay::{Replay, Replayed};
 use shadow::Shadows;
 
@@ -51,7 +52,7 @@ pub(super) struct News {
     /// Committed entries.
     pub(super) replayed: Vec<Replayed>,
     /// Why nothing is replayed from now on.
-    pub(super) lost: Option<&'static str>,
+    pub(super) lost: Option<Text>,
     /// What is known of requests before this one is forgotten.
     pub(super) forgotten: Option<u64>,
 }

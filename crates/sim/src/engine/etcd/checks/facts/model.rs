@@ -22,6 +22,7 @@ use etcd::proto::rpc::{
 };
 use etcd::request::KeyValue;
 use ordered::{Set, SharedList, SharedMap, SharedSet};
+use phrase::{Text, text};
 
 use super::told::{self, Told};
 
@@ -92,7 +93,7 @@ pub(crate) struct Model {
     checkpoints: SharedMap<i64, Checkpoints>,
     /// Members that raised the alarm of corrupt data: as long as it stands, nothing is changed.
     pub(crate) corrupt: Set<u64>,
-    lost: Option<&'static str>,
+    lost: Option<Text>,
 }
 
 impl Model {
@@ -120,7 +121,7 @@ impl Model {
     }
 
     /// Why it knows nothing any more.
-    pub(super) fn lost(&self) -> Option<&'static str> {
+    pub(super) fn lost(&self) -> Option<Text> {
         self.lost
     }
 
@@ -170,7 +171,7 @@ impl Model {
                 self.checkpoints.insert(one.id, Checkpoints::after(before, one.remaining_ttl));
             }
         } else if request.range.is_none() {
-            self.lost = Some("an entry has a request that the model does not know");
+            self.lost = Some(text!("an entry has a request that the model does not know"));
         }
         let modified = self.revision > before;
         let revision = self.revision;
@@ -181,7 +182,7 @@ impl Model {
         let is_corrupt = alarm.alarm() == AlarmType::Corrupt;
         match alarm.action() {
             AlarmAction::Activate if is_corrupt => _ = self.corrupt.insert(alarm.member_id),
-            AlarmAction::Activate => self.lost = Some("an alarm says that there is no room"),
+            AlarmAction::Activate => self.lost = Some(text!("an alarm says that there is no room")),
             AlarmAction::Deactivate if is_corrupt => _ = self.corrupt.remove(&alarm.member_id),
             AlarmAction::Deactivate | AlarmAction::Get => {}
         }

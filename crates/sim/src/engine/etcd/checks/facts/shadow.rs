@@ -11,6 +11,7 @@ use std::sync::Arc;
 use disk::{Disk, FileId};
 use etcd::server::{Phase, ServerEvent as EtcdEvent, View};
 use ordered::SharedList;
+use phrase::{Phrase, say};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::durable;
@@ -592,10 +593,10 @@ pub(crate) fn view(machine: &Machine) -> Option<View<'_>> {
 pub(in crate::engine::etcd::checks) fn list(
     shadows: &Shadows,
     is: impl Fn(&Shadow) -> bool,
-) -> String {
+) -> Phrase {
     let names: Vec<String> =
         shadows.iter().filter(|shadow| is(shadow)).map(|shadow| shadow.node.to_string()).collect();
-    if names.is_empty() { "nobody".to_owned() } else { names.join(" ") }
+    if names.is_empty() { say!("no server" => "nobody") } else { names.join(" ").into() }
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ use ::zookeeper::database::Database;
 use ::zookeeper::request::Reply as Answer;
 use ::zookeeper::tree::{Node as Znode, Tree, ZOOKEEPER};
 use ::zookeeper::{Code, Zxid};
+use phrase::{Phrase, say};
 
 use super::super::super::command::Ask;
 use super::super::super::print::Reply;
@@ -45,12 +46,14 @@ impl Answered<'_> {
         let zxid = match history.place(self.zxid) {
             Place::Forgotten => return,
             Place::At(zxid) if zxid <= history.committed => zxid,
-            Place::At(_) | Place::Outside => return self.broken("which is not committed", found),
+            Place::At(_) | Place::Outside => {
+                return self.broken(&say!("which is not committed"), found);
+            }
         };
         let is_sync = matches!((self.ask, self.reply), (Ask::Sync(_), Reply::Answer(_)));
         let is_old_sync = is_sync && zxid < before && before.epoch() <= known.epoch;
         if is_old_sync || self.is_transaction() && zxid <= before {
-            return self.broken(&format!("but {before} was committed before it was asked"), found);
+            return self.broken(&say!("but {before} was committed before it was asked"), found);
         }
         let Some(state) = history.state(zxid) else { return };
         if let (Ask::Multi(all), Reply::Answer(answer)) = (self.ask, self.reply) {
@@ -63,7 +66,7 @@ impl Answered<'_> {
             return multi.look(is_right, part, self.node, found);
         }
         match self.fits(&state.tree, history.state_before(zxid).map(|was| &was.tree)) {
-            Some(false) => self.broken("whose tree does not explain the answer", found),
+            Some(false) => self.broken(&say!("whose tree does not explain the answer"), found),
             Some(true) => found.looked(Promise::Replay),
             None if is_sync => found.looked(Promise::Replay),
             None => {}
@@ -129,11 +132,11 @@ impl Answered<'_> {
         })
     }
 
-    fn broken(&self, problem: &str, found: &mut Found) {
+    fn broken(&self, problem: &Phrase, found: &mut Found) {
         let Answered { node, request, ask, zxid, .. } = *self;
         let (verb, path) =
             (ask.verb(), ask.path().map_or_else(String::new, |path| format!(" {path}")));
-        let detail = format!("{node} answers `{verb}{path}` as of transaction {zxid}, {problem}");
+        let detail = say!("{node} answers `{verb}{path}` as of transaction {zxid}, {problem}");
         found.broken(Promise::Replay, &[node], number(zxid), &[request], detail);
     }
 }

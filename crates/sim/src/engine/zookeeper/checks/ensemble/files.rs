@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use ::zookeeper::Zxid;
 use disk::Disk;
+use phrase::say;
 
 use super::super::super::layout::LOG_DIR;
 use super::super::number;
@@ -62,7 +63,7 @@ impl Files {
     ) {
         let last = std::mem::replace(&mut self.last, zxid);
         found.look(Promise::Z8, zxid > last, &[node], number(zxid), || {
-            format!("{node} logs transaction {zxid} after {last}")
+            say!("{node} logs transaction {zxid} after {last}")
         });
         self.pending.push_back(Record { zxid, path: format!("{LOG_DIR}/{file}"), bytes });
     }
@@ -97,7 +98,7 @@ impl Files {
         let owed = std::mem::take(&mut self.owed);
         if owed != Zxid::ZERO && !is_excused {
             found.look(Promise::Z8, last >= owed, &[node], number(owed), || {
-                format!("{node} had transaction {owed} on its disk, and is restored to {last}")
+                say!("{node} had transaction {owed} on its disk, and is restored to {last}")
             });
         }
         self.pending.clear();
@@ -113,7 +114,7 @@ impl Files {
             let is_gone = *had > 0 && !disk.exists(&format!("{LOG_DIR}/{name}"));
             let Some((epoch, is_durable)) = read.or(is_gone.then_some((0, true))) else { continue };
             found.look(Promise::Z8, epoch >= *had, &[node], 0, || {
-                format!("{node} has {name} {epoch} on its disk, and had {had}")
+                say!("{node} has {name} {epoch} on its disk, and had {had}")
             });
             if is_durable {
                 *had = epoch;
@@ -121,9 +122,7 @@ impl Files {
         }
         if let [Some((accepted, _)), Some((current, _))] = read {
             found.look(Promise::Z8, current <= accepted, &[node], 0, || {
-                format!(
-                    "{node} has currentEpoch {current} and acceptedEpoch {accepted} on its disk"
-                )
+                say!("{node} has currentEpoch {current} and acceptedEpoch {accepted} on its disk")
             });
         }
     }
@@ -134,7 +133,7 @@ mod tests {
     use super::*;
 
     fn details(found: &Found) -> Vec<&str> {
-        found.violations().iter().map(|violation| violation.detail.as_str()).collect()
+        found.violations().iter().map(|violation| violation.detail.english()).collect()
     }
 
     fn write(disk: &mut Disk, name: &str, text: &str) {

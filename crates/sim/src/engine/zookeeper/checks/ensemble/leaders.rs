@@ -6,12 +6,21 @@ use ::zookeeper::Zxid;
 use ::zookeeper::database::Database;
 use ::zookeeper::server::quorum::{Members, ServerId};
 use ::zookeeper::txn::{Logged, Txn};
+use phrase::{say, text};
 
 use super::super::database::look_at_ephemerals;
 use super::history::Place;
 use super::{Ensemble, id};
 use crate::check::{Found, Promise};
 use crate::scenario::Node;
+
+/// What a server does with a transaction that must be committed.
+#[derive(Clone, Copy)]
+pub(super) enum Act {
+    IsEstablished,
+    Commits,
+    Serves,
+}
 
 /// Epochs whose leaders are remembered.
 const EPOCHS: usize = 64;
@@ -46,7 +55,7 @@ impl Ensemble {
         match self.leaders.insert(epoch, node) {
             None => found.looked(Promise::Z6),
             Some(other) => {
-                let detail = format!("{node} is established in epoch {epoch}, as {other} was");
+                let detail = say!("{node} is established in epoch {epoch}, as {other} was");
                 self.broken(Promise::Z6, &[node, other], Zxid::ZERO, detail, found);
             }
         }
@@ -56,7 +65,7 @@ impl Ensemble {
         self.note_removed(members);
         // Acknowledgements may be so long on their way that there is a later leader already.
         if !is_newest {
-            return self.look_at_committed(node, leader.last, "is established with", found);
+            return self.look_at_committed(node, leader.last, Act::IsEstablished, found);
         }
         let last = self.look_at_history(leader, found);
         self.history.establish(last, leader.database);
@@ -71,26 +80,26 @@ impl Ensemble {
         let Established { node, epoch, last, .. } = leader;
         let Some(proposed) = self.history.last() else { return last };
         let (committed, acknowledged) = (self.history.committed, self.acknowledged);
-        let begins = format!("{node} begins epoch {epoch} after transaction {last}");
+        let begins = say!("{node} begins epoch {epoch} after transaction {last}");
         let last = match self.history.place(last) {
             Place::At(last) => last,
             Place::Forgotten => last,
             // A step that a power cut ended has reported nothing, and may have written something.
             Place::Outside if last > proposed && self.may_be_unreported(last, epoch) => last,
             Place::Outside => {
-                let detail = format!("{begins}, which an earlier leader has dropped");
+                let detail = say!("{begins}, which an earlier leader has dropped");
                 self.broken(Promise::Z7, &[node], last, detail, found);
                 last
             }
         };
         if last < acknowledged {
-            let detail = format!("{begins}, and a client was answered as of {acknowledged}");
+            let detail = say!("{begins}, and a client was answered as of {acknowledged}");
             self.broken(Promise::W1, &[node], acknowledged, detail, found);
         } else if acknowledged != Zxid::ZERO {
             found.looked(Promise::W1);
         }
         if last < committed {
-            let detail = format!("{begins}, and {committed} was committed");
+            let detail = say!("{begins}, and {committed} was committed");
             self.broken(Promise::Z7, &[node], committed, detail, found);
         } else {
             found.looked(Promise::Z7);
@@ -128,7 +137,7 @@ impl Ensemble {
         let is_forgotten = self.leaders.first_key_value().is_some_and(|(first, _)| epoch < *first);
         let is_leader = self.leaders.get(&epoch) == Some(&node);
         if !is_leader && !is_forgotten {
-            let detail = format!("{node} leads in epoch {epoch}, in which it was not established");
+            let detail = say!("{node} leads in epoch {epoch}, in which it was not established");
             self.broken(Promise::Z6, &[node], Zxid::ZERO, detail, found);
         }
         is_leader
@@ -137,11 +146,11 @@ impl Ensemble {
     /// A leader has committed a transaction of its own epoch.
     pub(super) fn committed(&mut self, node: Node, zxid: Zxid, found: &mut Found) {
         if self.newest() != Some((zxid.epoch(), node)) {
-            return self.look_at_committed(node, zxid, "commits", found);
+            return self.look_at_committed(node, zxid, Act::Commits, found);
         }
         let before = self.history.committed;
         if self.history.up_to(Zxid(zxid.0 - 1)) != Some(before) {
-            let detail = format!("{node} commits transaction {zxid} right after {before}");
+            let detail = say!("{node} commits transaction {zxid} right after {before}");
             self.broken(Promise::Z7, &[node], zxid, detail, found);
         }
         self.history.committed = before.max(zxid);
@@ -160,16 +169,20 @@ impl Ensemble {
         &mut self,
         node: Node,
         zxid: Zxid,
-        does: &str,
+        act: Act,
         found: &mut Found,
     ) {
         let problem = match self.history.place(zxid) {
             Place::Forgotten => return,
             Place::At(at) if at <= self.history.committed => return found.looked(Promise::Z7),
-            Place::At(_) => "is not committed",
-            Place::Outside => "a later leader has dropped",
+            Place::At(_) => text!("which is not committed"),
+            Place::Outside => text!("which a later leader has dropped"),
         };
-        let detail = format!("{node} {does} transaction {zxid}, which {problem}");
+        let detail = match act {
+            Act::IsEstablished => say!("{node} is established with transaction {zxid}, {problem}"),
+            Act::Commits => say!("{node} commits transaction {zxid}, {problem}"),
+            Act::Serves => say!("{node} serves transaction {zxid}, {problem}"),
+        };
         self.broken(Promise::Z7, &[node], zxid, detail, found);
     }
 
@@ -177,7 +190,7 @@ impl Ensemble {
     fn look_at_disks(&mut self, node: Node, zxid: Zxid, found: &mut Found) {
         if self.skips_syncs {
             return found
-                .undecided(Promise::R7, "with forceSync=false nobody waits for a disk".into());
+                .undecided(Promise::R7, say!("with forceSync=false nobody waits for a disk"));
         }
         if zxid.counter() == 0 {
             return;
@@ -191,7 +204,7 @@ impl Ensemble {
         }
         let (have, voters) = (self.members.voters().filter(|id| has(*id)), self.members.voters());
         let (have, voters) = (have.count(), voters.count());
-        let detail = format!(
+        let detail = say!(
             "{node} commits transaction {zxid}, which {have} of {voters} voters have on their disks"
         );
         self.broken(Promise::R7, &[node], zxid, detail, found);

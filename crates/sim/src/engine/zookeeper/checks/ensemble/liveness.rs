@@ -5,6 +5,7 @@
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::ServerConfig;
+use phrase::{Phrase, say};
 
 use super::Member;
 use crate::check::{Found, Promise};
@@ -78,9 +79,9 @@ impl Liveness {
             return;
         }
         let stuck =
-            idle.map(|idle| format!("{idle} does not serve")).or_else(|| self.behind(all, last));
+            idle.map(|idle| say!("{idle} does not serve")).or_else(|| self.behind(all, last));
         found.look(Promise::Liveness, stuck.is_none(), &self.quorum, 0, || {
-            format!("left alone since {}: {}", print_time(self.since_ns), stuck.unwrap_or_default())
+            say!("left alone since {}: {}", print_time(self.since_ns), stuck.unwrap_or_default())
         });
         self.begin(all, last, now_ns);
     }
@@ -96,18 +97,18 @@ impl Liveness {
     }
 
     /// Who has not applied what was proposed long ago.
-    fn behind(&self, all: &[Member], last: Zxid) -> Option<String> {
+    fn behind(&self, all: &[Member], last: Zxid) -> Option<Phrase> {
         // A later leader may have dropped it.
         let wanted = Some(self.proposed).filter(|zxid| zxid.epoch() == last.epoch())?.min(last);
         let behind = self.quorum.iter().find(|node| all[node.index()].applied < wanted)?;
-        Some(format!("{behind} has not applied transaction {wanted}"))
+        Some(say!("{behind} has not applied transaction {wanted}"))
     }
 
     /// A client has waited in vain for an answer of this server.
     pub(super) fn timed_out(&self, node: Node, request: u64, started_ns: u64, found: &mut Found) {
         let is_settled = self.serving_since_ns.is_some_and(|since_ns| since_ns <= started_ns);
         if is_settled && self.quorum.contains(&node) {
-            let detail = format!("{node} serves in a quorum, and never answers request {request}");
+            let detail = say!("{node} serves in a quorum, and never answers request {request}");
             found.broken(Promise::Liveness, &[node], 0, &[request], detail);
         }
     }
@@ -135,7 +136,7 @@ mod tests {
         }
         assert!(found.looked_at().eq([Promise::Liveness]), "their time is over");
         let first = found.violations().iter().take(1);
-        first.map(|one| (one.virtual_ns / SECOND_NS, one.detail.clone())).collect()
+        first.map(|one| (one.virtual_ns / SECOND_NS, one.detail.to_string())).collect()
     }
 
     #[test]

@@ -28,6 +28,7 @@ use ::zookeeper::database::Database;
 use ::zookeeper::server::quorum::{Members, Parting, PeerView, QuorumEvent, ServerId, ZabState};
 use ::zookeeper::server::{Phase, ServerEvent};
 use ordered::Map;
+use phrase::{Phrase, say};
 
 pub(super) use self::answers::Answered;
 use self::answers::{Known, is_same};
@@ -62,7 +63,7 @@ pub(super) struct Ensemble {
     /// `forceSync=false`.
     skips_syncs: bool,
     /// The first loss of data.
-    loss: Option<String>,
+    loss: Option<Phrase>,
 }
 
 /// What is known of one of its servers.
@@ -130,7 +131,7 @@ impl Ensemble {
         promise: Promise,
         nodes: &[Node],
         zxid: Zxid,
-        detail: String,
+        detail: Phrase,
         found: &mut Found,
     ) {
         // As with a server alone, `forceSync=false` is a choice against W1.
@@ -141,7 +142,7 @@ impl Ensemble {
         let is_about_order =
             |one: &&Promise| **one != Promise::Fatal && (**one != Promise::W1 || !self.skips_syncs);
         for promise in PROMISES[1].iter().filter(is_about_order) {
-            found.undecided(*promise, format!("{loss}, and then {detail}"));
+            found.undecided(*promise, say!("{loss}, and then {detail}"));
         }
     }
 
@@ -153,7 +154,7 @@ impl Ensemble {
         }
         let loses = |kind: &&&Kind| matches!(kind.survival, Survival::NotSurvived(_));
         let lost = KINDS.iter().filter(loses).find(|kind| drawn.contain(kind.name));
-        self.loss = lost.map(|kind| format!("`{}` came before this world was resumed", kind.name));
+        self.loss = lost.map(|kind| say!("`{}` came before this world was resumed", kind.name));
     }
 
     pub(super) fn booted(&mut self, machine: &Machine, shared: &mut Shared) {
@@ -189,18 +190,18 @@ impl Ensemble {
     pub(super) fn power_cut(&mut self, node: Node) {
         self.stopped(node);
         if self.skips_syncs {
-            self.loss.get_or_insert_with(|| format!("{node} lost power with forceSync=false"));
+            self.loss.get_or_insert_with(|| say!("{node} lost power with forceSync=false"));
         }
     }
 
     pub(super) fn lost_data(&mut self, node: Node) {
         self.member(node).has_lost_data = true;
-        self.loss.get_or_insert_with(|| format!("the disk of {node} lost data"));
+        self.loss.get_or_insert_with(|| say!("the disk of {node} lost data"));
     }
 
     pub(super) fn wiped(&mut self, node: Node) {
         self.member(node).files = Files::default();
-        self.loss.get_or_insert_with(|| format!("the disk of {node} was wiped"));
+        self.loss.get_or_insert_with(|| say!("the disk of {node} was wiped"));
     }
 
     /// Whether a real member refuses to start for the same reason.
@@ -300,7 +301,7 @@ impl Ensemble {
             }
             QuorumEvent::Left { reason: Parting::Protocol(exception), .. } => {
                 let detail =
-                    format!("{node} cannot take a packet of its leader, and leaves: {exception}");
+                    say!("{node} cannot take a packet of its leader, and leaves: {exception}");
                 self.broken(Promise::Liveness, &[node], Zxid::ZERO, detail, found);
             }
             _ => {}
@@ -316,14 +317,14 @@ impl Ensemble {
         }
         let promise =
             if std::mem::take(&mut member.is_restored) { Promise::Z1 } else { Promise::Z7 };
-        self.look_at_committed(node, last, "serves", found);
+        self.look_at_committed(node, last, leaders::Act::Serves, found);
         let Place::At(zxid) = self.history.place(last) else { return };
         let Some(state) = self.history.state(zxid) else { return };
         let differs = (begins || !is_same(state, database)).then(|| difference(state, database));
         match differs.flatten() {
             None => found.looked(promise),
             Some(Difference { what, since }) => {
-                let detail = format!(
+                let detail = say!(
                     "{node} serves transaction {zxid}, and differs from what was committed: {what}, last changed by {since}"
                 );
                 self.broken(promise, &[node], zxid, detail, found);
