@@ -41,7 +41,7 @@ mod tests {
 
     #[test]
     fn every_promise_counts_once() {
-        let promise = |state| PromiseView { id: "R1".into(), says: String::new(), state };
+        let promise = |state| PromiseView { id: "R1".into(), says: "".into(), state };
         let promises = [
             promise(State::Holds { looked: 3 }),
             promise(State::Broken { times: 1 }),

@@ -114,7 +114,7 @@ mod tests {
             at_ns: event,
             kind: MarkKind::Crash,
             node: None,
-            text: format!("mark {event}"),
+            text: format!("mark {event}").into(),
         };
         let line = |event| LogLine {
             source: String::new(),
@@ -122,7 +122,7 @@ mod tests {
             at_ns: event,
             node: None,
             tone: Tone::Plain,
-            text: format!("event {event}"),
+            text: format!("event {event}").into(),
         };
         let texts = |log: &[LogLine]| {
             let marks = [mark(2), mark(5), mark(9)];

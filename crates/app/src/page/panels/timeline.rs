@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     fn mark(event: u64, kind: MarkKind) -> Mark {
-        Mark { event, at_ns: event * 1_000, kind, node: None, text: String::new() }
+        Mark { event, at_ns: event * 1_000, kind, node: None, text: "".into() }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! What is said of an ensemble: titles, columns and sentences of its tables, with the names of its source.
 
+use phrase::Phrase;
 use sim::view::{Remark, SheetKind};
 
 pub(crate) const ENSEMBLE_EXPLAINED: [&str; 4] = [
@@ -41,10 +42,10 @@ pub(crate) fn sheet(kind: SheetKind) -> (&'static str, &'static str, &'static [&
 }
 
 /// Writes a sentence about a table.
-pub(crate) fn remark(remark: Remark, values: &[String]) -> String {
+pub(crate) fn remark(remark: Remark, values: &[Phrase]) -> String {
     let parts = sentence(remark).split("{}");
-    let values = values.iter().map(String::as_str).chain([""]);
-    parts.zip(values).flat_map(|(part, value)| [part, value]).collect()
+    let values = values.iter().map(ToString::to_string).chain([String::new()]);
+    parts.zip(values).flat_map(|(part, value)| [part.to_owned(), value]).collect()
 }
 
 fn sentence(remark: Remark) -> &'static str {
@@ -104,7 +105,7 @@ mod tests {
     #[test]
     fn a_sentence_gets_its_values_in_their_order() {
         assert_eq!(
-            remark(Remark::LaterZxid, &["n1".to_owned(), "n3".to_owned()]),
+            remark(Remark::LaterZxid, &["n1".into(), "n3".into()]),
             "n1 has the best vote: n3 has the same epoch, but an older zxid."
         );
         assert_eq!(remark(Remark::NoLeader, &[]), "No server leads.");

@@ -697,7 +697,7 @@ mod tests {
             term: 0,
             revision: 0,
             records: Vec::new(),
-            detail: String::new(),
+            detail: "".into(),
         };
         assert_eq!(evidence(EngineText::of(&ENGINES[0]), &nothing), None);
         let all = Violation { requests: vec![12], index: 5, term: 2, revision: 3, ..nothing };

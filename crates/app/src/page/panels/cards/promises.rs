@@ -61,7 +61,7 @@ fn row(group: PromiseGroup, promise: &PromiseView) -> Option<Html> {
     let (kind, mark, note) = match &promise.state {
         State::Holds { looked } => ("agreed", "✓", words::looked(*looked)),
         State::Broken { times } => ("broken", "✗", words::broken_times(*times)),
-        State::Unknown { why } => ("undecided", "?", why.clone()),
+        State::Unknown { why } => ("undecided", "?", why.to_string()),
     };
     Some(html! {
         <li key={info.id} data-kind={kind} title={info.name}>
@@ -104,7 +104,7 @@ fn violation(actions: &Actions, engine: &EngineText, violation: &Violation, time
                 <b class="broken">{ format!("✗ {} ", info.id) }</b>{ info.says }{ " " }
                 if times > 1 { <span class="quiet">{ words::broken_first(times) }</span> }
             </p>
-            <p class="fatal">{ &violation.detail }</p>
+            <p class="fatal">{ violation.detail.to_string() }</p>
             <p class="tag">{ format!("{} · {} · {}", time(violation.virtual_ns), words::event(event), servers.join(", ")) }</p>
             if let Some(involved) = words::evidence(engine, violation) { <p class="tag">{ involved }</p> }
             { for violation.records.iter().map(|record| html! {

@@ -76,9 +76,9 @@ fn Steps(props: &StepsProps) -> Html {
     let step = |(number, step): (u64, &StepView)| {
         html! {
             <li key={number}>
-                <button data-kind={kind(step.kind)} aria-pressed={(number == props.shown).to_string()} title={step.says.clone()}
+                <button data-kind={kind(step.kind)} aria-pressed={(number == props.shown).to_string()} title={step.says.to_string()}
                     tabindex={if number == stop { "0" } else { "-1" }}
-                    onclick={actions.dispatching(move |_| PageEvent::PickStep(Some(number)))}>{ &step.says }</button>
+                    onclick={actions.dispatching(move |_| PageEvent::PickStep(Some(number)))}>{ step.says.to_string() }</button>
             </li>
         }
     };

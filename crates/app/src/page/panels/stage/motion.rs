@@ -192,7 +192,11 @@ impl Motion {
             from: message.from,
             to: message.to,
             look: Look::of(message),
-            caption: message.sign.as_ref().map(|(_, caption)| caption.clone()).unwrap_or_default(),
+            caption: message
+                .sign
+                .as_ref()
+                .map(|(_, caption)| caption.to_string())
+                .unwrap_or_default(),
             sent_ns: message.sent_ns,
             arrives_ns: message.arrives_ns,
             gone_ns: None,
@@ -304,7 +308,7 @@ mod tests {
             is_response: false,
             kind: "MsgApp".into(),
             term: 1,
-            label: String::new(),
+            label: "".into(),
             sign: None,
             sent_ns,
             arrives_ns,

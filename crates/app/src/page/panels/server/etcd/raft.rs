@@ -112,8 +112,8 @@ fn range(raft: &RaftView) -> Html {
 fn detail(actions: &Actions, entry: &EntryView) -> Html {
     let rows = [
         ("entry", format!("{} in term {}", entry.index, entry.term)),
-        ("kind", entry.kind.clone()),
-        ("says", entry.summary.clone()),
+        ("kind", entry.kind.to_string()),
+        ("says", entry.summary.to_string()),
         ("data", size(entry.bytes)),
         ("state", words::entry_state(entry.state).to_owned()),
     ];

@@ -1,5 +1,6 @@
 //! The protocol of an ensemble: the tables that the worker has filled, each with its title and its sentences.
 
+use phrase::Phrase;
 use sim::view::{Sheet, Tone};
 use yew::prelude::*;
 
@@ -26,15 +27,15 @@ fn sheet(Sheet { kind, rows, remarks }: &Sheet) -> Html {
     around("section", class, parts)
 }
 
-fn row(cells: &[(Tone, String)]) -> Html {
-    let cell = |(tone, text): &(Tone, String)| {
+fn row(cells: &[(Tone, Phrase)]) -> Html {
+    let cell = |(tone, text): &(Tone, Phrase)| {
         let class = match tone {
             Tone::Plain => "",
             Tone::Agreed => "agreed",
             Tone::Undecided => "undecided",
             Tone::Broken => "broken",
         };
-        within("td", class, text)
+        within("td", class, text.to_string())
     };
     within("tr", "", cells.iter().map(cell).collect::<Html>())
 }

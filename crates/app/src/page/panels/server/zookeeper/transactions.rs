@@ -83,8 +83,8 @@ fn cell(transaction: &EntryView) -> Cell {
 fn detail(actions: &Actions, transaction: &EntryView) -> Html {
     let rows = [
         ("zxid", zxid(transaction.index)),
-        ("kind", transaction.kind.clone()),
-        ("says", transaction.summary.clone()),
+        ("kind", transaction.kind.to_string()),
+        ("says", transaction.summary.to_string()),
         ("data", size(transaction.bytes)),
         ("state", words::transaction_state(transaction.state).to_owned()),
     ];

@@ -52,7 +52,7 @@ fn row(node: &ZnodeView, is_open: bool, toggle: &Callback<String>) -> Html {
                         <button class="pick" aria-expanded={is_open.to_string()} aria-label={node.path.clone()} title={node.path.clone()}
                             onclick={click}>{ if name.is_empty() { "/" } else { name } }</button>
                     </div>
-                    { for ends.as_ref().or(node.ends.as_ref()).map(|ends| html! { <span class="lease">{ ends }</span> }) }
+                    { for ends.or_else(|| node.ends.as_ref().map(ToString::to_string)).map(|ends| html! { <span class="lease">{ ends }</span> }) }
                 </td>
                 <td class="value" title={data.clone()}><div>{ data }</div></td>
                 <td class="number">{ node.version }</td>
