@@ -59,7 +59,7 @@ impl PageSource for Watched {
 }
 
 impl PageStore for Watched {
-    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), String> {
+    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), phrase::Phrase> {
         self.at(offset)?.write_all(bytes).map_err(|error| error.to_string())?;
         self.len = self.len.max(offset + bytes.len() as u64);
         Ok(())

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use etcd::datadir::{DataDir, Export, ExportAs, ExportError, Exported};
 use files::NewFiles;
 use files::report::Served;
+use phrase::Phrase;
 use serde::Serialize;
 use zookeeper::Zxid;
 
@@ -62,8 +63,8 @@ struct Written<'a> {
     /// The last transaction.
     #[serde(skip_serializing_if = "Option::is_none")]
     zxid: Option<Zxid>,
-    given_up: &'a [String],
-    warnings: &'a [String],
+    given_up: &'a [Phrase],
+    warnings: &'a [Phrase],
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {

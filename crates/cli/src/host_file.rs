@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use etcd::bolt::{PageSource, PageStore, Paged};
 use files::archive::PACKED_HEAD_BYTES;
+use phrase::Phrase;
 
 use crate::failure::Failure;
 
@@ -66,7 +67,7 @@ impl HostFile {
 }
 
 impl PageStore for HostFile {
-    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), String> {
+    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), Phrase> {
         let written = self.file.seek(SeekFrom::Start(offset));
         written.and_then(|_| self.file.write_all(bytes)).map_err(|error| error.to_string())?;
         self.len = self.len.max(offset + bytes.len() as u64);

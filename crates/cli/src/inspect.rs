@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use etcd::datadir::DataDir;
 use files::report::{Field, Overview, Piece};
+use phrase::Text;
 use serde::Serialize;
 
 use crate::failure::Failure;
@@ -79,7 +80,7 @@ fn print(
     if is_json {
         output.json(summary)?;
     } else {
-        output.line(&overview().shortened(FACTS_MAX, "see --json").to_string())?;
+        output.line(&overview().shortened(FACTS_MAX, Text::of("see --json")).to_string())?;
     }
     output.finish()?;
     Ok(ExitCode::SUCCESS)

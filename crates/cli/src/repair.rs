@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use files::NewFiles;
 use files::report::Served;
+use phrase::Phrase;
 use serde::Serialize;
 
 use crate::bump::Bump;
@@ -38,9 +39,9 @@ pub(crate) struct Arguments {
 struct Report<'a> {
     files: Vec<FileWritten<'a>>,
     served: Option<Served>,
-    done: &'a [String],
-    given_up: &'a [String],
-    warnings: &'a [String],
+    done: &'a [Phrase],
+    given_up: &'a [Phrase],
+    warnings: &'a [Phrase],
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {

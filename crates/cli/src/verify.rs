@@ -55,11 +55,12 @@ fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Verification, F
     let mut found = directory.verify(release(arguments.release.as_deref())?);
     source::check_log(&arguments.path, directory)?;
     if directory.kind() == Kind::Etcd && arguments.path.is_dir() && !directory.folder().is_empty() {
-        found.warnings.push(format!(
+        let warning = format!(
             "the data directory is {}: a server that is started with {} begins without data",
             arguments.path.join(directory.folder()).display(),
             arguments.path.display()
-        ));
+        );
+        found.warnings.push(warning.into());
     }
     Ok(found)
 }

@@ -9,6 +9,7 @@ use std::path::{Component, Path, PathBuf};
 
 use etcd::bolt::{PIECE_BYTES, PageSource, PageStore};
 use files::{DataFile, NewFiles};
+use phrase::Phrase;
 use serde::Serialize;
 
 use crate::failure::Failure;
@@ -136,7 +137,7 @@ impl PageSource for Scratch {
 }
 
 impl PageStore for Scratch {
-    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), String> {
+    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), Phrase> {
         self.file.write_at(offset, bytes)
     }
 }

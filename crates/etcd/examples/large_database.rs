@@ -34,7 +34,7 @@ impl PageSource for HostFile {
 }
 
 impl PageStore for HostFile {
-    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), String> {
+    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), phrase::Phrase> {
         let written = self.file.seek(SeekFrom::Start(offset));
         written.and_then(|_| self.file.write_all(bytes)).map_err(|error| error.to_string())?;
         self.len = self.len.max(offset + bytes.len() as u64);

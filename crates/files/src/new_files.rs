@@ -1,5 +1,7 @@
 //! Files that were made of a directory, repaired or exported, and what became of its content.
 
+use phrase::{Phrase, Say};
+
 use crate::DataFile;
 use crate::report::{Note, NoteKind, Served};
 
@@ -13,20 +15,20 @@ pub struct NewFiles {
     /// The last change that a server will have, if it is known.
     pub served: Option<Served>,
     /// What was changed.
-    pub done: Vec<String>,
+    pub done: Vec<Phrase>,
     /// What the source has and they have not.
-    pub given_up: Vec<String>,
+    pub given_up: Vec<Phrase>,
     /// What must be known before a server starts with them.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Phrase>,
 }
 
 impl NewFiles {
     /// All that is to be known of them, in the order in which it is read.
     pub fn notes(&self) -> Vec<Note> {
-        let notes = |kind, texts: &[String]| -> Vec<Note> {
+        let notes = |kind, texts: &[Phrase]| -> Vec<Note> {
             texts.iter().map(|text| Note { kind, text: text.clone() }).collect()
         };
-        let served = self.served.map(|served| served.to_string());
+        let served = self.served.map(|served| served.say());
         [
             notes(NoteKind::Done, &self.done),
             notes(NoteKind::NotKept, &self.given_up),
@@ -43,7 +45,7 @@ mod tests {
 
     #[test]
     fn losses_and_warnings_begin_with_the_word_for_them() {
-        let text = |text: &str| vec![text.to_owned()];
+        let text = |text: &str| vec![Phrase::from(text)];
         let new = NewFiles {
             served: Some(Served::Revision(8)),
             done: text("cut"),

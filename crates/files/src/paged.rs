@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use ordered::Map;
+use phrase::{Phrase, Say};
 
 /// Bytes that are read at a time.
 pub const PIECE_BYTES: u64 = 64 << 10;
@@ -46,7 +47,7 @@ impl<S: PageSource + ?Sized> PageSource for Box<S> {
 /// A file that is made first, and read afterwards: one of the host, or in memory.
 pub trait PageStore: PageSource {
     /// Writes bytes at `offset`, which is at most the file's length. The error says why not.
-    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), String>;
+    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), Phrase>;
 }
 
 impl PageSource for Vec<u8> {
@@ -63,7 +64,7 @@ impl PageSource for Vec<u8> {
 }
 
 impl PageStore for Vec<u8> {
-    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), String> {
+    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), Phrase> {
         let start = usize::try_from(offset).map_err(|error| error.to_string())?;
         let end = start.checked_add(bytes.len()).ok_or("too long for memory")?;
         if self.as_slice().len() < end {
@@ -82,13 +83,13 @@ pub struct Paged {
 }
 
 /// Why bytes cannot be had.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum ReadError {
     /// Not all of them lie in the file.
-    #[error("beyond the end of the file")]
+    #[say("beyond the end of the file")]
     PastEnd,
     /// The source refuses, or they are too many for one read.
-    #[error("cannot be read: {0}")]
+    #[say("cannot be read: {0}")]
     Unreadable(String),
 }
 

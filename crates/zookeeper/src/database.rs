@@ -2,6 +2,7 @@
 
 use files::DataFile;
 use ordered::Map;
+use phrase::Say;
 
 use crate::Zxid;
 use crate::jute::LENGTH_MAX;
@@ -212,16 +213,16 @@ pub struct Unreadable {
 }
 
 /// Why a server does not start.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RestoreError {
     /// There is a log, but no snapshot.
-    #[error("No snapshot found, but there are log entries. Something is broken!")]
+    #[say("No snapshot found, but there are log entries. Something is broken!")]
     NoSnapshot,
     /// None of the snapshots can be read.
-    #[error("Not able to find valid snapshots")]
+    #[say("Not able to find valid snapshots")]
     NoValidSnapshot(Vec<Unreadable>),
     /// The log cannot be read.
-    #[error("{}", end.kind)]
+    #[say("{}", end.kind)]
     Log {
         /// Path of the file.
         file: String,

@@ -6,6 +6,7 @@
 
 use disk::{Disk, PAGE_BYTES};
 use etcd::datadir::{DataDir, DataDirError, DataFile, ExportAs, Inspection, Kind, MemberSummary};
+use phrase::{Phrase, Say, Text, say, text};
 use sim::engine::etcd::DATA_DIR;
 use sim::head::head_of_disks;
 use sim::machine::DISK_BYTES;
@@ -24,11 +25,14 @@ const SEGMENT_BYTES: u64 = 64_000_000;
 /// Lengths that simulated servers accept.
 const SEGMENT_RANGE: std::ops::RangeInclusive<u64> = 4_096..=1 << 30;
 
-const RESTORED: &str = "The snapshot was restored as by `etcdctl snapshot restore`.";
-const DEFAULTS: &str =
-    "Flags are not in the files: they have the defaults of etcd 3.4.34, and URLs of their own.";
+const RESTORED: Text = text!("The snapshot was restored as by `etcdctl snapshot restore`.");
+const DEFAULTS: Text = text!(
+    "Flags are not in the files: they have the defaults of etcd 3.4.34, and URLs of their own."
+);
 
-const ALONE: &str = "This server boots from your files, alone, with the defaults of ZooKeeper 3.8. The clients of its sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file.";
+const ALONE: Text = text!(
+    "This server boots from your files, alone, with the defaults of ZooKeeper 3.8. The clients of its sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file."
+);
 /// Where a simulated ZooKeeper has its files. This program is built without that engine, so it cannot ask.
 const ZOOKEEPER_DIR: &str = "/var/lib/zookeeper/version-2";
 
@@ -55,63 +59,63 @@ pub fn boot(files: &[DataFile]) -> Told {
 
 /// The same for a directory of ZooKeeper: snapshots and log lie in one folder, wherever they came from.
 pub fn boot_zookeeper(directory: &zookeeper::datadir::DataDir) -> Told {
-    let said = Booted { said: ALONE.to_owned(), is_short: false };
+    let said = Booted { said: ALONE.into(), is_short: false };
     let file = disk_of(&ensemble::database(directory), ZOOKEEPER_DIR)
         .and_then(|disk| session("cluster zookeeper nodes=1 seed=1", vec![disk]));
     file.map_or_else(Told::Refused, |file| Told::Bootable(Box::new(Bootable { file, said })))
 }
 
-fn bootable_ensemble(files: &[DataFile], folders: &[String]) -> Result<Bootable, String> {
+fn bootable_ensemble(files: &[DataFile], folders: &[String]) -> Result<Bootable, Phrase> {
     let ensemble = Ensemble::of(files, folders)?;
-    let disks: Result<Vec<Disk>, String> =
+    let disks: Result<Vec<Disk>, Phrase> =
         ensemble.files().map(|files| disk_of(&files, ZOOKEEPER_DIR)).collect();
     let said = Booted { said: ensemble.said(), is_short: false };
     Ok(Bootable { file: session(&ensemble.cluster(), disks?)?, said })
 }
 
-fn bootable(files: &[DataFile]) -> Result<Bootable, String> {
+fn bootable(files: &[DataFile]) -> Result<Bootable, Phrase> {
     let mut members = Vec::new();
     for directory in directories(files)? {
         members.push(Member::of(directory)?);
     }
     ordered::sort_by(&mut members, |one, other| one.name().cmp(other.name()));
     check(&members)?;
-    let disks: Result<Vec<Disk>, String> =
+    let disks: Result<Vec<Disk>, Phrase> =
         members.iter().map(|member| disk_of(member.directory.files(), DATA_DIR)).collect();
     let said = Booted { said: said(&members), is_short: is_short(&members) };
     Ok(Bootable { file: session(&cluster(&members), disks?)?, said })
 }
 
-fn directories(files: &[DataFile]) -> Result<Vec<DataDir>, String> {
+fn directories(files: &[DataFile]) -> Result<Vec<DataDir>, Phrase> {
     let roots = match DataDir::from_files(files.iter().cloned()) {
         Ok(one) => return Ok(vec![one]),
         Err(DataDirError::Several { roots, .. }) => roots,
-        Err(error) => return Err(error.to_string()),
+        Err(error) => return Err(error.say()),
     };
     if roots.len() > NODES_MAX as usize {
-        return Err(format!("{} directories, and at most {NODES_MAX} servers", roots.len()));
+        return Err(say!("{} directories, and at most {NODES_MAX} servers", roots.len()));
     }
     let directory = |root: &String| {
         let own = files.iter().cloned().filter_map(|file| file.below(root));
-        DataDir::from_files(own).map_err(|error| format!("{root}: {error}"))
+        DataDir::from_files(own).map_err(|error| say!("{root}: {error}"))
     };
     roots.iter().map(directory).collect()
 }
 
 /// They must be different members of one cluster, as far as their logs say who they are.
-fn check(members: &[Member]) -> Result<(), String> {
+fn check(members: &[Member]) -> Result<(), Phrase> {
     let ids = |member: &Member| (member.inspection.cluster_id, member.inspection.member_id);
     for (place, member) in members.iter().enumerate() {
         let (cluster, id) = ids(member);
         let others = members[..place].iter().map(ids);
         for (other_cluster, other_id) in others {
             if cluster.zip(other_cluster).is_some_and(|(one, other)| one != other) {
-                return Err("the directories are of different clusters: open one of them".into());
+                return Err(say!("the directories are of different clusters: open one of them"));
             }
             if id.is_some() && id == other_id {
-                return Err(
-                    "two of the directories are of the same member: open one of them".into()
-                );
+                return Err(say!(
+                    "two of the directories are of the same member: open one of them"
+                ));
             }
         }
     }
@@ -120,12 +124,12 @@ fn check(members: &[Member]) -> Result<(), String> {
 
 impl Member {
     /// A snapshot is restored first, as by `etcdctl snapshot restore`.
-    fn of(directory: DataDir) -> Result<Member, String> {
+    fn of(directory: DataDir) -> Result<Member, Phrase> {
         let is_restored = directory.kind() != Kind::Etcd;
         let directory = if is_restored {
             let exported = directory.export(ExportAs::Directory, Vec::new());
-            let files = exported.map_err(|error| error.to_string())?.files;
-            DataDir::from_files(files).map_err(|error| error.to_string())?
+            let files = exported.map_err(|error| error.say())?.files;
+            DataDir::from_files(files).map_err(|error| error.say())?
         } else {
             directory
         };
@@ -156,30 +160,30 @@ fn is_short(members: &[Member]) -> bool {
     members.len() <= voters(members) / 2
 }
 
-fn said(members: &[Member]) -> String {
+fn said(members: &[Member]) -> Phrase {
     let who = |(place, member): (usize, &Member)| {
         let (server, id) = (Node::at(place), member.inspection.member_id?);
         let name = Some(member.name()).filter(|name| !name.is_empty());
         Some(name.map_or_else(
-            || format!("{server} is {id:x}"),
-            |name| format!("{server} is {name} ({id:x})"),
+            || say!("booted" => "{server} is {id:x}"),
+            |name| say!("booted" => "{server} is {name} ({id:x})"),
         ))
     };
-    let who: Vec<String> = members.iter().enumerate().filter_map(who).collect();
+    let who: Vec<Phrase> = members.iter().enumerate().filter_map(who).collect();
     let has_users =
         |member: &Member| member.inspection.auth.as_ref().is_some_and(|auth| auth.enabled);
     let (here, all) = (members.len(), voters(members));
     let sentences = [
-        Some("These servers boot from your files.".to_owned()),
-        (!who.is_empty()).then(|| format!("{}.", who.join(", "))),
-        members.iter().any(|member| member.is_restored).then(|| RESTORED.to_owned()),
-        Some(DEFAULTS.to_owned()),
-        members.iter().any(has_users).then(|| "Users and roles are not enforced.".to_owned()),
+        Some(say!("These servers boot from your files.")),
+        (!who.is_empty()).then(|| say!("{}.", Phrase::list(&who))),
+        members.iter().any(|member| member.is_restored).then(|| RESTORED.into()),
+        Some(DEFAULTS.into()),
+        members.iter().any(has_users).then(|| say!("Users and roles are not enforced.")),
         is_short(members)
-            .then(|| format!("No majority: {here} of {all} voting members. Nobody can lead.")),
-        Some("To share this run, save it as a file.".to_owned()),
+            .then(|| say!("No majority: {here} of {all} voting members. Nobody can lead.")),
+        Some(say!("To share this run, save it as a file.")),
     ];
-    sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    Phrase::sentences(sentences.into_iter().flatten())
 }
 
 /// The cluster's line. Of the flags, only the size of segments can be seen: the newest one has it from the beginning.
@@ -197,19 +201,19 @@ fn cluster(members: &[Member]) -> String {
 }
 
 /// The files on a disk, where a server looks for them. Holes stay holes.
-fn disk_of(files: &[DataFile], folder: &str) -> Result<Disk, String> {
+fn disk_of(files: &[DataFile], folder: &str) -> Result<Disk, Phrase> {
     let mut disk = Disk::new(DISK_BYTES);
     for file in files {
         let path = format!("{folder}/{}", file.path);
         let copied = copy(file, &path, &mut disk);
-        copied.map_err(|error| format!("{}: {error}", file.path))?;
+        copied.map_err(|error| say!("{}: {error}", file.path))?;
     }
     disk.crash(&mut |_| true);
     Ok(disk)
 }
 
-fn copy(file: &DataFile, path: &str, disk: &mut Disk) -> Result<(), String> {
-    let words = |error: disk::DiskError| error.to_string();
+fn copy(file: &DataFile, path: &str, disk: &mut Disk) -> Result<(), Phrase> {
+    let words = |error: disk::DiskError| Phrase::from(format!("{error}"));
     let (folder, _) = path.rsplit_once('/').unwrap_or_default();
     disk.create_dir_all(folder).map_err(words)?;
     let copy = disk.create(path).map_err(words)?;
@@ -218,7 +222,7 @@ fn copy(file: &DataFile, path: &str, disk: &mut Disk) -> Result<(), String> {
     let end = file.kept().map_or(file.len(), |kept| kept.len() as u64);
     for offset in (0..end).step_by(PIECE_BYTES) {
         let piece = file.range(offset, (PIECE_BYTES as u64).min(end - offset));
-        let piece = piece.map_err(|error| error.to_string())?;
+        let piece = piece.map_err(|error| error.say())?;
         for (at, page) in (offset..).step_by(PAGE_BYTES).zip(piece.chunks(PAGE_BYTES)) {
             if page.iter().any(|byte| *byte != 0) {
                 disk.write(copy, at, page).map_err(words)?;
@@ -250,7 +254,7 @@ impl Source for Disks {
     }
 }
 
-fn session(cluster: &str, disks: Vec<Disk>) -> Result<Vec<u8>, String> {
+fn session(cluster: &str, disks: Vec<Disk>) -> Result<Vec<u8>, Phrase> {
     let source = Disks { head: head_of_disks(cluster), disks };
     let pages = (0..).zip(&source.disks).flat_map(|(node, disk)| {
         let address = move |key: disk::PageKey| Address { node, file: key.file.0, page: key.page };
@@ -259,5 +263,5 @@ fn session(cluster: &str, disks: Vec<Disk>) -> Result<Vec<u8>, String> {
     let pages = pages.collect();
     let mut backlog = Backlog::fresh(0, source.head().nodes);
     backlog.changed(Changes { pages, ..Changes::default() });
-    file::pack(&backlog.begin(&source)).map_err(|error| error.to_string())
+    file::pack(&backlog.begin(&source)).map_err(|error| say!("{error}"))
 }

@@ -2,6 +2,7 @@
 
 use etcd::datadir::DataDir;
 use files::DataFile;
+use phrase::Phrase;
 use zookeeper::datadir::DataDirError::{NotFound, Several};
 
 use super::dropped::{self, Dropped};
@@ -51,7 +52,7 @@ impl Directory {
     }
 
     /// Makes new files; refuses in words.
-    pub fn rewrite(&self, rewrite: &Rewrite) -> Result<Rewritten, String> {
+    pub fn rewrite(&self, rewrite: &Rewrite) -> Result<Rewritten, Phrase> {
         match self {
             Directory::Etcd(opened) => opened.rewrite(rewrite),
             Directory::Zookeeper(opened) => opened.rewrite(rewrite),

@@ -5,6 +5,7 @@
 //! Snapshots, logs and epochs are copied; `myid` and configuration files are not.
 
 use files::DataFile;
+use phrase::{Phrase, Say, Text, say, text};
 use sim::scenario::Node;
 use zookeeper::FileKind;
 use zookeeper::datadir::{DataDir, Inspection};
@@ -14,7 +15,9 @@ use zookeeper::tree::CONFIG;
 /// As many as a simulated ensemble has. This program is built without that engine, so it cannot ask.
 pub(super) const SERVERS_MAX: usize = 25;
 const EPOCHS: [&str; 3] = ["acceptedEpoch", "currentEpoch", "currentEpoch.tmp"];
-const LAST_WORDS: &str = "They have the defaults of ZooKeeper 3.8, and a fixed list of members with addresses of their own. The clients of their sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file.";
+const LAST_WORDS: Text = text!(
+    "They have the defaults of ZooKeeper 3.8, and a fixed list of members with addresses of their own. The clients of their sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file."
+);
 
 /// See the module's head.
 pub(super) struct Ensemble {
@@ -40,7 +43,7 @@ struct Found {
 
 impl Ensemble {
     /// From files among which each of these folders is a data directory; or why they cannot boot together.
-    pub(super) fn of(files: &[DataFile], folders: &[String]) -> Result<Ensemble, String> {
+    pub(super) fn of(files: &[DataFile], folders: &[String]) -> Result<Ensemble, Phrase> {
         let found = directories(files, folders)?;
         let list = list(&found);
         let listed = list.servers.iter().map(|(id, member)| (*id, member.is_observer));
@@ -61,16 +64,16 @@ impl Ensemble {
     }
 
     /// Empty servers that are a majority could elect one of their own, and the others would give up their trees.
-    fn check(&self) -> Result<(), String> {
+    fn check(&self) -> Result<(), Phrase> {
         let servers = self.seats.len();
         if servers > SERVERS_MAX {
-            return Err(format!("{servers} members, and at most {SERVERS_MAX} servers"));
+            return Err(say!("{servers} members, and at most {SERVERS_MAX} servers"));
         }
         let voters = self.seats.iter().filter(|seat| !seat.is_observer);
         let (here, all) =
             (voters.clone().filter(|seat| seat.directory.is_some()).count(), voters.count());
         if 2 * here <= all {
-            return Err(format!(
+            return Err(say!(
                 "no majority: the directories of {here} of {all} voting members are here. Add the others, or open one of them, which boots alone"
             ));
         }
@@ -100,20 +103,27 @@ impl Ensemble {
     }
 
     /// Who is who, for the visitor.
-    pub(super) fn said(&self) -> String {
+    pub(super) fn said(&self) -> Phrase {
         let who = |(place, seat): (usize, &Seat)| {
-            let role = if seat.is_observer { ", an observer" } else { "" };
-            let empty = if seat.directory.is_none() {
-                ", whose data is not here: it starts empty"
-            } else {
-                ""
-            };
-            format!("{} is server {}{role}{empty}. ", Node::at(place), seat.id)
+            let (server, id) = (Node::at(place), seat.id);
+            match (seat.is_observer, seat.directory.is_some()) {
+                (false, true) => say!("{server} is server {id}."),
+                (true, true) => say!("{server} is server {id}, an observer."),
+                (false, false) => {
+                    say!("{server} is server {id}, whose data is not here: it starts empty.")
+                }
+                (true, false) => say!(
+                    "{server} is server {id}, an observer, whose data is not here: it starts empty."
+                ),
+            }
         };
-        let who: String = self.seats.iter().enumerate().map(who).collect();
-        let left_out = |id| format!("Server {id} is not in /zookeeper/config, and is left out. ");
-        let left_out: String = self.unlisted.iter().map(left_out).collect();
-        format!("These servers boot from your files. {who}{left_out}{LAST_WORDS}")
+        let left_out =
+            |id: &ServerId| say!("Server {id} is not in /zookeeper/config, and is left out.");
+        let mut sentences = vec![say!("These servers boot from your files.")];
+        sentences.extend(self.seats.iter().enumerate().map(who));
+        sentences.extend(self.unlisted.iter().map(left_out));
+        sentences.push(LAST_WORDS.into());
+        Phrase::sentences(sentences)
     }
 }
 
@@ -133,24 +143,24 @@ fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 
-fn directories(files: &[DataFile], folders: &[String]) -> Result<Vec<Found>, String> {
+fn directories(files: &[DataFile], folders: &[String]) -> Result<Vec<Found>, Phrase> {
     let homes: Vec<&str> = folders.iter().map(|folder| home(folder, folders)).collect();
     let is_stray = |file: &&DataFile| {
         let is_log = FileKind::Log.zxid(split(&file.path).1).is_some();
         is_log && !homes.iter().any(|home| file.path.starts_with(home))
     };
     if let Some(log) = files.iter().find(is_stray) {
-        return Err(format!(
+        return Err(say!(
             "{}: it is unknown whose log this is. Put each server's dataDir and dataLogDir into one folder",
             log.path
         ));
     }
     let mut all: Vec<Found> = Vec::new();
     for home in homes {
-        let found = Found::in_folder(files, home).map_err(|why| format!("{home}: {why}"))?;
+        let found = Found::in_folder(files, home).map_err(|why| say!("{home}: {why}"))?;
         if let Some(twin) = all.iter().find(|other| other.id == found.id) {
             let (other, id) = (&twin.folder, found.id);
-            return Err(format!("{other} and {home} are both of server {id}: open one of them"));
+            return Err(say!("{other} and {home} are both of server {id}: open one of them"));
         }
         all.push(found);
     }
@@ -165,11 +175,12 @@ fn home<'a>(folder: &'a str, all: &[String]) -> &'a str {
 }
 
 impl Found {
-    fn in_folder(files: &[DataFile], folder: &str) -> Result<Found, String> {
+    fn in_folder(files: &[DataFile], folder: &str) -> Result<Found, Phrase> {
         let own = files.iter().cloned().filter_map(|file| file.below(folder));
-        let directory = DataDir::from_files(own).map_err(|error| error.to_string())?;
+        let directory = DataDir::from_files(own).map_err(|error| error.say())?;
         let inspection = directory.inspect();
-        let nobody = "no file myid with a number, so it is no member of an ensemble. Open it alone";
+        let nobody =
+            text!("no file myid with a number, so it is no member of an ensemble. Open it alone");
         let id = inspection.server_id.ok_or(nobody)?;
         Ok(Found { id, folder: folder.to_owned(), directory, inspection })
     }

@@ -3,6 +3,7 @@
 use std::fs;
 
 use files::DataFile;
+use phrase::Phrase;
 use sim::engine::zookeeper::DATA_DIR;
 use sim::scenario::{Node, SECOND_NS, Scenario};
 use sim::world::World;
@@ -24,7 +25,7 @@ fn only(files: &[DataFile], folders: &[&str]) -> Vec<DataFile> {
     files.iter().filter(is_in).cloned().collect()
 }
 
-fn booted(files: &[DataFile]) -> Result<Bootable, String> {
+fn booted(files: &[DataFile]) -> Result<Bootable, Phrase> {
     let told = boot(files);
     if let Told::Refused(why) = told {
         return Err(why);
@@ -34,7 +35,7 @@ fn booted(files: &[DataFile]) -> Result<Bootable, String> {
 }
 
 /// They elect, take a write, and then all have it and every persistent node of the directory that had come furthest.
-fn agreed(name: &str, files: &[DataFile]) -> (World, String) {
+fn agreed(name: &str, files: &[DataFile]) -> (World, Phrase) {
     let session = booted(files).unwrap_or_else(|why| panic!("{name}: {why}"));
     let mut world = revived(&session);
     act(&mut world, "create /booted yes");

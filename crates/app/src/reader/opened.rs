@@ -8,6 +8,7 @@ use etcd::mvcc::{KeyRange, prefix_end};
 use files::archive::ArchiveError;
 use files::report::{Findings, Overview};
 use ordered::Map;
+use phrase::{Phrase, Say, Text, say, text};
 use sim::engine::etcd::{history_view, key_with_values, store_view};
 use sim::view::{KeyView, StoreView, Window};
 
@@ -21,16 +22,16 @@ use super::rewrite::{Rewritten, export_etcd, repair_etcd};
 use super::verdict;
 
 /// The answer to it has a file: `rewrite` makes it.
-pub(super) const REWRITES: &str = "this makes new files";
+pub(super) const REWRITES: Text = text!("this makes new files");
 
 /// Why files are not opened.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Say, thiserror::Error)]
 pub enum OpenError {
     /// They cannot be read.
-    #[error(transparent)]
+    #[say("{0}")]
     Archive(#[from] ArchiveError),
     /// They are no data directory, or several.
-    #[error("{name}: {error}")]
+    #[say("{name}: {error}")]
     DataDir {
         /// What was dropped.
         name: String,
@@ -38,7 +39,7 @@ pub enum OpenError {
         error: DataDirError,
     },
     /// They are several directories of ZooKeeper.
-    #[error("{name}: several data directories: {}", folders.join(", "))]
+    #[say("{name}: several data directories: {}", folders.join(", "))]
     Several {
         /// What was dropped.
         name: String,
@@ -50,7 +51,7 @@ pub enum OpenError {
 impl OpenError {
     /// The answer to the page.
     pub fn told(self) -> Told {
-        let why = self.to_string();
+        let why = self.say();
         match self {
             OpenError::DataDir { error: DataDirError::Several { roots, .. }, .. } => {
                 Told::Several { why, folders: roots }
@@ -69,15 +70,15 @@ impl OpenError {
 struct Readable {
     state: State,
     /// Why it is that of the database alone.
-    without_log: Option<String>,
+    without_log: Option<Phrase>,
 }
 
 impl Readable {
     /// What a server would serve; where it cannot read the log, what its database has.
-    fn of(directory: &DataDir) -> Result<Readable, String> {
+    fn of(directory: &DataDir) -> Result<Readable, Phrase> {
         let why = match directory.state() {
             Ok(state) => return Ok(Readable { state, without_log: None }),
-            Err(error) => error.to_string(),
+            Err(error) => error.say(),
         };
         let databases =
             directory.files().iter().filter(|file| etcd::datadir::is_database(&file.path));
@@ -92,14 +93,14 @@ const FACTS_MAX: usize = 200;
 
 /// What a directory contains, as far as the page shows it.
 pub(super) fn shortened(overview: Overview) -> Overview {
-    overview.shortened(FACTS_MAX, "see `quorarium inspect --json`")
+    overview.shortened(FACTS_MAX, text!("see `quorarium inspect --json`"))
 }
 
 /// A store that has the revision that was asked for.
 struct Shown<'a> {
     state: &'a State,
     /// Why it is that of the database alone.
-    without_log: Option<&'a String>,
+    without_log: Option<&'a Phrase>,
     /// The last revision that can be asked for.
     last: i64,
 }
@@ -111,9 +112,9 @@ fn beginning_with(prefix: &str) -> KeyRange {
     }
 }
 
-fn release_of(text: &str) -> Result<Option<Release>, String> {
+fn release_of(text: &str) -> Result<Option<Release>, Phrase> {
     let known = (!text.is_empty()).then(|| text.parse());
-    known.transpose().map_err(|error: UnknownRelease| error.to_string())
+    known.transpose().map_err(|error: UnknownRelease| error.say())
 }
 
 /// A directory that is open. Keys and verdict are found when first asked for.
@@ -123,7 +124,7 @@ pub struct Opened {
     directory: DataDir,
     records: RecordIndex,
     inspection: Inspection,
-    state: Option<Result<Readable, String>>,
+    state: Option<Result<Readable, Phrase>>,
     /// The state that had the compacted revision which was asked for last.
     past: Option<State>,
     /// By the release that was asked for.
@@ -164,7 +165,7 @@ impl Opened {
             Question::Record { number } => {
                 match self.records.row_with_fields(&self.directory, number) {
                     Some(row) => Told::Record { number, row: Box::new(row) },
-                    None => Told::Refused(format!("there is no record {number}")),
+                    None => Told::Refused(say!("there is no record {number}")),
                 }
             }
             Question::Index { index } => Told::Found(self.records.with_index(index)),
@@ -173,11 +174,11 @@ impl Opened {
             }
             Question::Bytes { ref file, offset } => match self.bytes(file, offset) {
                 Some(piece) => Told::Bytes(piece),
-                None => Told::Refused(format!("there is no file {file}")),
+                None => Told::Refused(say!("there is no file {file}")),
             },
             Question::Boot => boot(self.directory.files()),
-            Question::Make(_) => Told::Refused(REWRITES.to_owned()),
-            Question::Nodes { .. } => Told::Refused("etcd has keys, not nodes".to_owned()),
+            Question::Make(_) => Told::Refused(REWRITES.into()),
+            Question::Nodes { .. } => Told::Refused(say!("etcd has keys, not nodes")),
             Question::Keys { revision, ref prefix, first, rows, past } => {
                 let window = Window { first, rows: rows.min(ROWS_MAX) };
                 self.keys(revision, prefix, window, past).map_or_else(Told::Refused, Told::Keys)
@@ -190,20 +191,20 @@ impl Opened {
                 .map_or_else(Told::Refused, |found| Told::Verified(Box::new(found))),
             Question::Pieces { ref file, first, rows } => {
                 let window = self.open(file).map(|open| open.window(first, rows));
-                window.map_or_else(|error| Told::Refused(error.to_string()), Told::Pieces)
+                window.map_or_else(|error| Told::Refused(error.say()), Told::Pieces)
             }
             Question::Piece { ref file, number } => {
                 match self.open(file).map(|open| open.piece(number)) {
                     Ok(Some(piece)) => Told::Piece { number, piece: Box::new(piece) },
-                    Ok(None) => Told::Refused(format!("{file} has no piece {number}")),
-                    Err(error) => Told::Refused(error.to_string()),
+                    Ok(None) => Told::Refused(say!("{file} has no piece {number}")),
+                    Err(error) => Told::Refused(error.say()),
                 }
             }
         }
     }
 
     /// See [`Directory::rewrite`](super::directory::Directory::rewrite).
-    pub(super) fn rewrite(&self, rewrite: &Rewrite) -> Result<Rewritten, String> {
+    pub(super) fn rewrite(&self, rewrite: &Rewrite) -> Result<Rewritten, Phrase> {
         let (name, directory) = (&self.name, &self.directory);
         match rewrite {
             Rewrite::Repair { release } => repair_etcd(name, directory, release_of(release)?),
@@ -250,24 +251,24 @@ impl Opened {
 
     /// The store that has a revision. Refuses those that are gone or not there yet, and directories without
     /// keys.
-    fn store_at(&mut self, revision: i64) -> Result<Shown<'_>, String> {
+    fn store_at(&mut self, revision: i64) -> Result<Shown<'_>, Phrase> {
         let directory = &self.directory;
         let read = || Readable::of(directory);
-        let found = self.state.get_or_insert_with(read).as_ref().map_err(String::clone)?;
+        let found = self.state.get_or_insert_with(read).as_ref().map_err(Phrase::clone)?;
         let Readable { state, without_log } = found;
         let (oldest, last) = (state.store().compact_revision(), state.store().revision());
         if revision > last {
-            return Err(format!("revision {revision} does not exist yet: the last one is {last}"));
+            return Err(say!("revision {revision} does not exist yet: the last one is {last}"));
         }
         let state = if revision > 0 && revision < oldest {
             let has_it = |past: &State| past.store().compact_revision() <= revision;
             let past = match self.past.take().filter(has_it) {
                 Some(past) => past,
-                None => directory.state_at(revision).map_err(|error| error.to_string())?,
+                None => directory.state_at(revision).map_err(|error| error.say())?,
             };
             if !has_it(&past) {
                 let why =
-                    format!("revision {revision} was compacted: the oldest one left is {oldest}");
+                    say!("revision {revision} was compacted: the oldest one left is {oldest}");
                 return Err(why);
             }
             self.past.insert(past)
@@ -283,7 +284,7 @@ impl Opened {
         prefix: &str,
         window: Window,
         past: Past,
-    ) -> Result<Keys, String> {
+    ) -> Result<Keys, Phrase> {
         let revision = revision.max(0);
         let Shown { state, without_log, last: last_revision } = self.store_at(revision)?;
         let (range, store) = (beginning_with(prefix), state.store());
@@ -295,15 +296,15 @@ impl Opened {
         Ok(Keys { first: window.first, revision, prefix, without_log, store, past, last_revision })
     }
 
-    fn key(&mut self, revision: i64, prefix: &str, number: u32) -> Result<KeyView, String> {
+    fn key(&mut self, revision: i64, prefix: &str, number: u32) -> Result<KeyView, Phrase> {
         let revision = revision.max(0);
         let store = self.store_at(revision)?.state.store();
         let key = key_with_values(store, revision, &beginning_with(prefix), number);
-        key.ok_or_else(|| format!("there is no key {number}"))
+        key.ok_or_else(|| say!("there is no key {number}"))
     }
 
     /// What a server of that release makes of it; refuses a text that is none.
-    fn verify(&mut self, release: &str) -> Result<Findings, String> {
+    fn verify(&mut self, release: &str) -> Result<Findings, Phrase> {
         let release = release_of(release)?;
         let directory = &self.directory;
         let known = self.verification.take().filter(|known| known.0 == release);

@@ -8,6 +8,7 @@
 //! file comes the `File` itself in the same way.
 
 use files::report::{Fact, Findings, Note, Overview, Piece};
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 use sim::view::{DirectoryView, KeyView, PagesView, SegmentView, StoreView, WalRow};
 
@@ -144,12 +145,12 @@ pub enum Told {
     /// They are several directories.
     Several {
         /// The same in words.
-        why: String,
+        why: Phrase,
         /// Where they are.
         folders: Vec<String>,
     },
     /// The files cannot be opened, or the question has no answer: why, in words.
-    Refused(String),
+    Refused(Phrase),
     /// A window of records.
     Records(Records),
     /// A record with its bytes.
@@ -310,7 +311,7 @@ pub struct Keys {
     /// What they begin with.
     pub prefix: String,
     /// Why they are those of the database alone, where the log cannot be read.
-    pub without_log: Option<String>,
+    pub without_log: Option<Phrase>,
     /// The keys; those of the last revision with their history.
     pub store: StoreView,
     /// What it is drawn for.
@@ -352,7 +353,7 @@ pub struct NodeRow {
     /// The transaction that set its data.
     pub modified: String,
     /// Whether it is ephemeral, a container or has a time to live, in words.
-    pub note: String,
+    pub note: Phrase,
     /// All that is known of it, by the names of zkCli.
     pub stat: Vec<Fact>,
 }

@@ -11,6 +11,7 @@ use etcd::datadir::{DataDir, DataFile, Piece, record_fields, records_behind};
 use etcd::proto::{raftpb, walpb};
 use etcd::snap::SnapName;
 use etcd::wal::{FRAME_HEADER_BYTES, FrameError, RecordKind, Segment, frame_at};
+use phrase::say;
 use prost::Message as _;
 use sim::engine::etcd::{named_snapshot, tick_kind, ticks, wal_row_without_fields};
 use sim::view::{DirectoryView, SegmentView, SnapshotMark, TickKind, TickView, WalRow};
@@ -247,10 +248,10 @@ fn raft_index(record: &walpb::Record) -> Option<u64> {
 fn no_record(segment: &Segment, place: &Place, gap: Gap) -> WalRow {
     let bytes = piece(segment, place.offset, place.length.min(PIECE_BYTES.into())).to_vec();
     let summary = match gap {
-        Gap::Zeros => "zeros: a server stops reading here".to_owned(),
-        Gap::Frame(FrameError::UnexpectedEof) => "the segment ends within this record".to_owned(),
+        Gap::Zeros => say!("zeros: a server stops reading here"),
+        Gap::Frame(FrameError::UnexpectedEof) => say!("the segment ends within this record"),
         Gap::Frame(FrameError::TooLarge { length }) => {
-            format!("this record would have {length} bytes")
+            say!("this record would have {length} bytes")
         }
     };
     let (offset, length, kind) = (place.offset, place.length, "damaged".to_owned());

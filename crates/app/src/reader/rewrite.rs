@@ -8,6 +8,7 @@ use std::io::{self, Write};
 use etcd::datadir::{Export, ExportAs};
 use files::report::Note;
 use files::{DataFile, NewFiles};
+use phrase::{Phrase, Say, say};
 use zookeeper::Zxid;
 
 use super::protocol::{ROWS_MAX, Wanted};
@@ -31,7 +32,7 @@ impl Rewritten {
         let left = new.given_up.len().saturating_sub(ROWS_MAX as usize);
         if left > 0 {
             new.given_up.truncate(ROWS_MAX as usize);
-            new.given_up.push(format!("{left} more, which `quorarium` lists"));
+            new.given_up.push(say!("{left} more, which `quorarium` lists"));
         }
         let stem = format!("{}-{suffix}", stem(name));
         let (name, folder) = if new.is_snapshot {
@@ -68,9 +69,9 @@ pub(super) fn repair_etcd(
     name: &str,
     directory: &etcd::datadir::DataDir,
     release: Option<etcd::datadir::Release>,
-) -> Result<Rewritten, String> {
+) -> Result<Rewritten, Phrase> {
     let repaired = directory.repair(release, 0, Scratch::new(BYTES_MAX));
-    let repaired = repaired.map_err(|error| error.to_string())?;
+    let repaired = repaired.map_err(|error| error.say())?;
     Ok(Rewritten::new(name, "repaired", repaired.into()))
 }
 
@@ -79,8 +80,8 @@ pub(super) fn repair_zookeeper(
     name: &str,
     directory: &zookeeper::datadir::DataDir,
     release: Option<zookeeper::datadir::Release>,
-) -> Result<Rewritten, String> {
-    let repaired = directory.repair(release).map_err(|error| error.to_string())?;
+) -> Result<Rewritten, Phrase> {
+    let repaired = directory.repair(release).map_err(|error| error.say())?;
     Ok(Rewritten::new(name, "repaired", repaired.into()))
 }
 
@@ -89,13 +90,13 @@ pub(super) fn export_etcd(
     name: &str,
     directory: &etcd::datadir::DataDir,
     wanted: Wanted,
-) -> Result<Rewritten, String> {
-    let number = |number: u64| i64::try_from(number).map_err(|error| error.to_string());
+) -> Result<Rewritten, Phrase> {
+    let number = |number: u64| i64::try_from(number).map_err(|error| format!("{error}"));
     let form = if wanted.is_snapshot { ExportAs::Snapshot } else { ExportAs::Directory };
     let (revision, bump_revision) = (number(wanted.until)?, number(wanted.bump_revision)?);
     let export = Export { form, revision, bump_revision, without_auth: false };
     let exported = directory.export(export, Scratch::new(BYTES_MAX));
-    let exported = exported.map_err(|error| error.to_string())?;
+    let exported = exported.map_err(|error| error.say())?;
     Ok(Rewritten::new(name, "exported", exported.into()))
 }
 
@@ -104,9 +105,9 @@ pub(super) fn export_zookeeper(
     name: &str,
     directory: &zookeeper::datadir::DataDir,
     wanted: Wanted,
-) -> Result<Rewritten, String> {
+) -> Result<Rewritten, Phrase> {
     let at = (wanted.until > 0).then_some(Zxid(wanted.until.cast_signed()));
-    let exported = directory.export(at).map_err(|error| error.to_string())?;
+    let exported = directory.export(at).map_err(|error| error.say())?;
     Ok(Rewritten::new(name, "exported", exported.into()))
 }
 

@@ -4,6 +4,7 @@
 use std::fs;
 
 use files::report::{Finding, Findings, Note, NoteKind, Verdict};
+use phrase::Phrase;
 
 use super::directory::Directory;
 use super::dropped::Dropped;
@@ -14,7 +15,7 @@ fn open(name: &str, bytes: Vec<u8>) -> Directory {
     Directory::open(name, vec![Dropped::new(name, bytes)], "").expect(name)
 }
 
-pub(super) fn repaired(directory: &Directory) -> Result<Rewritten, String> {
+pub(super) fn repaired(directory: &Directory) -> Result<Rewritten, Phrase> {
     directory.rewrite(&Rewrite::Repair { release: String::new() })
 }
 
@@ -55,7 +56,7 @@ fn fixture(name: &str) -> Directory {
 }
 
 pub(super) fn lines(notes: &[Note], kind: NoteKind) -> Vec<&str> {
-    notes.iter().filter(|note| note.kind == kind).map(|note| note.text.as_str()).collect()
+    notes.iter().filter(|note| note.kind == kind).map(|note| note.text.english()).collect()
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Room for a new database: in memory, piece by piece, up to a limit that the error names.
 
 use files::{PageSource, PageStore};
+use phrase::{Phrase, say};
 
 /// Bytes of a piece.
 const PIECE_BYTES: u64 = 1 << 20;
@@ -51,10 +52,10 @@ impl PageSource for Scratch {
 }
 
 impl PageStore for Scratch {
-    fn write_at(&mut self, offset: u64, mut bytes: &[u8]) -> Result<(), String> {
+    fn write_at(&mut self, offset: u64, mut bytes: &[u8]) -> Result<(), Phrase> {
         let end = offset + bytes.len() as u64;
         if end > self.bytes_max {
-            return Err(format!(
+            return Err(say!(
                 "the new database would have more than {} MB, the most that a browser tab makes: use the command \
                  `quorarium`, which writes to a disk",
                 self.bytes_max >> 20

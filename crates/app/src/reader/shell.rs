@@ -5,6 +5,7 @@ use std::io::{self, Write};
 
 use files::DataFile;
 use js_sys::{Array, Uint8Array};
+use phrase::say;
 use serde::Serialize;
 use serde_wasm_bindgen::Serializer;
 use wasm_bindgen::prelude::*;
@@ -46,12 +47,14 @@ impl Open {
     fn answer(&mut self, question: &Question) -> (Told, Option<File>) {
         let Some(directory) = &mut self.directory else {
             let is_boot = *question == Question::Boot;
-            let refused = || Told::Refused("nothing is open".to_owned());
+            let refused = || Told::Refused(say!("nothing is open"));
             return (if is_boot { boot(&self.files) } else { refused() }, None);
         };
         let Question::Make(rewrite) = question else { return (directory.answer(question), None) };
         let made = directory.rewrite(rewrite);
-        match made.and_then(|made| written(made).map_err(|error| error.to_string())) {
+        match made.and_then(|made| {
+            written(made).map_err(|error| say!("the browser does not take the file: {error}"))
+        }) {
             Ok((written, file)) => (Told::Written(Box::new(written)), Some(file)),
             Err(why) => (Told::Refused(why), None),
         }
@@ -69,7 +72,7 @@ fn written(made: Rewritten) -> io::Result<(Written, File)> {
 }
 
 fn refused(error: &JsValue) -> io::Error {
-    io::Error::other(format!("the browser does not take the file: {error:?}"))
+    io::Error::other(format!("{error:?}"))
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "seconds since 1970")]

@@ -3,6 +3,7 @@
 
 use etcd::datadir::{DataDir, ExportAs};
 use files::report::{Findings, Verdict};
+use phrase::Phrase;
 use sim::engine::etcd::DATA_DIR;
 use sim::scenario::{Node, SECOND_NS, Scenario};
 use sim::world::World;
@@ -73,11 +74,11 @@ fn exported(form: ExportAs) -> Vec<Written> {
     files.map(whole).collect()
 }
 
-fn keys(opened: &mut Opened, revision: i64) -> Result<Keys, String> {
+fn keys(opened: &mut Opened, revision: i64) -> Result<Keys, Phrase> {
     keys_with(opened, revision, "")
 }
 
-fn keys_with(opened: &mut Opened, revision: i64, prefix: &str) -> Result<Keys, String> {
+fn keys_with(opened: &mut Opened, revision: i64, prefix: &str) -> Result<Keys, Phrase> {
     let prefix = prefix.to_owned();
     match opened.answer(&Question::Keys {
         revision,
@@ -305,7 +306,7 @@ fn a_whole_directory_has_nothing_wrong_and_its_inspection_is_in_words() {
     let description = opened.description();
     let overview = &description.overview;
     assert_eq!((&*description.name, &*overview.kind), ("n1.etcd", "etcd data directory"));
-    let titles: Vec<&str> = overview.topics.iter().map(|topic| topic.title.as_str()).collect();
+    let titles: Vec<&str> = overview.topics.iter().map(|topic| topic.title.english()).collect();
     assert!(["Keys", "Log", "Files"].iter().all(|title| titles.contains(title)), "{titles:?}");
 }
 

@@ -2,6 +2,7 @@
 
 use files::DataFile;
 use files::report::{Findings, Piece, fact};
+use phrase::{Phrase, Say, say, text};
 use sim::view::{SegmentView, WalRow};
 use zookeeper::database::Restored;
 use zookeeper::datadir::{
@@ -37,7 +38,7 @@ pub struct Zookeeper {
     inspection: Inspection,
     places: Vec<Place>,
     /// The last state.
-    last: Option<Result<Restored, String>>,
+    last: Option<Result<Restored, Phrase>>,
     /// The older state that was asked for last.
     older: Option<Restored>,
 }
@@ -76,7 +77,7 @@ impl Zookeeper {
             Question::Records { first, rows } => Told::Records(self.records(*first, *rows)),
             Question::Record { number } => match self.row(*number, true) {
                 Some(row) => Told::Record { number: *number, row: Box::new(row) },
-                None => Told::Refused(format!("there is no record {number}")),
+                None => Told::Refused(say!("there is no record {number}")),
             },
             Question::Index { index } => {
                 let is_it = |place: &Place| place.zxid.is_some_and(|zxid| number(zxid) >= *index);
@@ -89,7 +90,7 @@ impl Zookeeper {
                     bytes: piece_of(found, *offset),
                     file_bytes: found.len(),
                 }),
-                None => Told::Refused(format!("there is no file {file}")),
+                None => Told::Refused(say!("there is no file {file}")),
             },
             Question::Nodes { at, below, first, rows } => {
                 self.nodes(*at, below, *first, *rows).map_or_else(Told::Refused, Told::Nodes)
@@ -98,17 +99,17 @@ impl Zookeeper {
                 Ok(verdict) => Told::Verified(Box::new(verdict)),
                 Err(why) => Told::Refused(why),
             },
-            Question::Make(_) => Told::Refused(REWRITES.to_owned()),
+            Question::Make(_) => Told::Refused(REWRITES.into()),
             Question::Boot => super::boot::boot_zookeeper(&self.directory),
             Question::At { .. }
             | Question::Keys { .. }
             | Question::Key { .. }
             | Question::Pieces { .. }
-            | Question::Piece { .. } => Told::Refused("ZooKeeper has no such files".to_owned()),
+            | Question::Piece { .. } => Told::Refused(say!("ZooKeeper has no such files")),
         }
     }
 
-    pub(super) fn rewrite(&self, rewrite: &Rewrite) -> Result<Rewritten, String> {
+    pub(super) fn rewrite(&self, rewrite: &Rewrite) -> Result<Rewritten, Phrase> {
         let (name, directory) = (&self.name, &self.directory);
         match rewrite {
             Rewrite::Repair { release } => repair_zookeeper(name, directory, release_of(release)?),
@@ -174,26 +175,26 @@ impl Zookeeper {
     }
 
     /// The state after a transaction, 0 for the last one.
-    fn state(&mut self, at: u64) -> Result<&Restored, String> {
+    fn state(&mut self, at: u64) -> Result<&Restored, Phrase> {
         if at == 0 {
             let directory = &self.directory;
-            let read = || directory.state().map_err(|error| error.to_string());
-            return self.last.get_or_insert_with(read).as_ref().map_err(String::clone);
+            let read = || directory.state().map_err(|error| error.say());
+            return self.last.get_or_insert_with(read).as_ref().map_err(Phrase::clone);
         }
-        let zxid = Zxid(i64::try_from(at).map_err(|error| error.to_string())?);
+        let zxid = Zxid(i64::try_from(at).map_err(|error| format!("{error}"))?);
         let known = self.older.take().filter(|older| older.database.last_processed == zxid);
         let older = match known {
             Some(older) => older,
-            None => self.directory.state_at(zxid).map_err(|error| error.to_string())?,
+            None => self.directory.state_at(zxid).map_err(|error| error.say())?,
         };
         Ok(self.older.insert(older))
     }
 
-    fn nodes(&mut self, at: u64, below: &str, first: u32, rows: u32) -> Result<Nodes, String> {
+    fn nodes(&mut self, at: u64, below: &str, first: u32, rows: u32) -> Result<Nodes, Phrase> {
         let last = self.inspection.restored_zxid.map(|zxid| zxid.to_string()).unwrap_or_default();
         let database = &self.state(at)?.database;
         let (tree, top) = (&database.tree, below.trim_end_matches('/'));
-        let Some(node) = tree.node(top) else { return Err(format!("there is no node {below}")) };
+        let Some(node) = tree.node(top) else { return Err(say!("there is no node {below}")) };
         let nodes = || std::iter::once((top, node)).chain(tree.below(top));
         let total = nodes().count() as u64;
         let rows = rows.min(ROWS_MAX) as usize;
@@ -209,7 +210,7 @@ impl Zookeeper {
         })
     }
 
-    fn verify(&self, release: &str) -> Result<Findings, String> {
+    fn verify(&self, release: &str) -> Result<Findings, Phrase> {
         let release = release_of(release)?;
         let found = self.directory.verify(release);
         let record_at = |path: &str, offset: u64| {
@@ -226,9 +227,9 @@ impl Zookeeper {
     }
 }
 
-fn release_of(text: &str) -> Result<Option<Release>, String> {
+fn release_of(text: &str) -> Result<Option<Release>, Phrase> {
     let known = (!text.is_empty()).then(|| text.parse());
-    known.transpose().map_err(|error: UnknownRelease| error.to_string())
+    known.transpose().map_err(|error: UnknownRelease| error.say())
 }
 
 fn number(zxid: Zxid) -> u64 {
@@ -239,23 +240,23 @@ fn number(zxid: Zxid) -> u64 {
 fn node_row(tree: &Tree, path: &str, found: &Node) -> NodeRow {
     let summary = NodeSummary::of(tree, path, found);
     let mut stat = vec![
-        fact("cZxid", &summary.czxid),
-        fact("ctime", &summary.ctime),
-        fact("mZxid", &summary.mzxid),
-        fact("mtime", &summary.mtime),
-        fact("pZxid", &summary.pzxid),
-        fact("cversion", &summary.cversion),
-        fact("dataVersion", &summary.version),
-        fact("aclVersion", &summary.aversion),
-        fact("dataLength", &summary.data_length),
-        fact("numChildren", &summary.num_children),
-        fact("acl", &Acls(tree.acl(found))),
+        fact("cZxid", summary.czxid.to_string()),
+        fact("ctime", summary.ctime.to_string()),
+        fact("mZxid", summary.mzxid.to_string()),
+        fact("mtime", summary.mtime.to_string()),
+        fact("pZxid", summary.pzxid.to_string()),
+        fact("cversion", summary.cversion.to_string()),
+        fact("dataVersion", summary.version.to_string()),
+        fact("aclVersion", summary.aversion.to_string()),
+        fact("dataLength", summary.data_length.to_string()),
+        fact("numChildren", summary.num_children.to_string()),
+        fact("acl", Acls(tree.acl(found)).to_string()),
     ];
-    let owner = summary.ephemeral_owner.map(|session| format!("ephemeral, session {session}"));
-    let ttl = summary.ttl_ms.map(|ms| format!("deleted after {ms} ms without a change"));
-    let container = summary.is_container.then(|| "container".to_owned());
+    let owner = summary.ephemeral_owner.map(|session| say!("ephemeral, session {session}"));
+    let ttl = summary.ttl_ms.map(|ms| say!("deleted after {ms} ms without a change"));
+    let container = summary.is_container.then(|| say!("znode" => "container"));
     let note = owner.or(ttl).or(container).unwrap_or_default();
-    stat.extend((!note.is_empty()).then(|| fact("kind", &note)));
+    stat.extend((!note.is_empty()).then(|| fact(text!("znode" => "kind"), &note)));
     NodeRow {
         path: summary.path,
         data: Data(found.data.as_deref()).to_string(),

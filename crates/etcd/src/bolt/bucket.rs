@@ -181,7 +181,7 @@ impl<'a> Bucket<'a> {
                 return page.value_of(index, key);
             }
             if page.kind != PageKind::Branch {
-                let (expected, found) = ("a branch or leaf", page.kind);
+                let (expected, found) = (Fault::OF_TREE, page.kind);
                 return Err(page.problem(Fault::WrongType { expected, found }));
             }
             if page.len() == 0 {

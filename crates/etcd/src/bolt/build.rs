@@ -12,6 +12,7 @@
 //! Nothing is free, and there is no freelist. Pages are filled as [`super::Compact`] fills them.
 
 use bytes::Bytes;
+use phrase::{Phrase, Say};
 
 use super::bucket::BUCKET_BYTES;
 use super::node::{Inode, Node};
@@ -29,17 +30,17 @@ const KEYS_MIN: usize = 2;
 const BUFFER_BYTES: usize = 256 << 10;
 
 /// Why a file is not finished.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum BuildError {
     /// No bbolt file can hold it.
-    #[error(transparent)]
+    #[say("{0}")]
     Element(#[from] TxError),
     /// A key or a bucket is not above the one before it.
-    #[error("keys out of order")]
+    #[say("keys out of order")]
     Order,
     /// The store refuses.
-    #[error("cannot be written: {0}")]
-    Write(String),
+    #[say("cannot be written: {0}")]
+    Write(Phrase),
 }
 
 /// A file under construction.
@@ -312,7 +313,7 @@ mod tests {
             }
         }
         impl PageStore for Full {
-            fn write_at(&mut self, _: u64, _: &[u8]) -> Result<(), String> {
+            fn write_at(&mut self, _: u64, _: &[u8]) -> Result<(), Phrase> {
                 Err("no space left on device".into())
             }
         }

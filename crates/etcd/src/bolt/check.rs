@@ -4,6 +4,7 @@
 //! bytes of the file, so elements that lie over each other end too.
 
 use bytes::Bytes;
+use phrase::text;
 
 use super::bucket::{Bucket, Root};
 use super::cursor::DEPTH_MAX;
@@ -249,7 +250,7 @@ impl<'a> Walk<'a> {
                 self.leaf(&page, step, false);
             }
             found @ (PageKind::Meta | PageKind::Freelist) => {
-                let expected = "a branch or leaf";
+                let expected = Fault::OF_TREE;
                 self.report(page.problem(Fault::WrongType { expected, found }));
             }
         }
@@ -340,7 +341,7 @@ impl<'a> Walk<'a> {
                     let step = Step { by, page: page.id, depth, is_of_root_bucket, from, to: None };
                     self.leaf(page, &step, true);
                 } else {
-                    let (expected, found) = ("a leaf", page.kind);
+                    let (expected, found) = (text!("page" => "a leaf"), page.kind);
                     self.report(page.problem(Fault::WrongType { expected, found }));
                 }
             }

@@ -197,7 +197,7 @@ impl<'a> Cursor<'a> {
 /// nothing is known of what stands where elements would.
 fn choose(page: &Page, pick: Pick<'_>, is_root: bool) -> Result<usize, Problem> {
     if !matches!(page.kind, PageKind::Branch | PageKind::Leaf) {
-        let (expected, found) = ("a branch or leaf", page.kind);
+        let (expected, found) = (Fault::OF_TREE, page.kind);
         return Err(page.problem(Fault::WrongType { expected, found }));
     }
     let is_leaf = page.kind == PageKind::Leaf;

@@ -3,6 +3,7 @@
 //! Source of the rules: bbolt 1.3.6 `db.go`; the options are those that etcd sets.
 
 use disk::{Disk, DiskError, FileId, Ticket};
+use phrase::Say;
 
 use super::commit::Commit;
 use super::free_pages::FreePages;
@@ -41,16 +42,16 @@ impl Default for DbOptions {
 }
 
 /// Why a database cannot be opened, or not be written.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum DbError {
     /// The disk refused.
-    #[error(transparent)]
+    #[say("{0}")]
     Disk(#[from] DiskError),
     /// There is no whole meta page.
-    #[error(transparent)]
+    #[say("{0}")]
     Open(#[from] OpenError),
     /// A page is damaged. The first problem, and how many there are.
-    #[error("{problem} ({count} in all)")]
+    #[say("{problem} ({count} in all)")]
     Damaged {
         /// The first one.
         problem: Problem,

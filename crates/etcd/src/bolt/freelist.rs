@@ -1,5 +1,7 @@
 //! The list of free pages, in both of its encodings.
 
+use phrase::text;
+
 use super::page::{HEADER_BYTES, Page, u64_at};
 use super::{Fault, PageKind, Problem};
 
@@ -11,7 +13,7 @@ const FLAG: u16 = 0x10;
 /// The numbers in a freelist page.
 pub(super) fn read(page: &Page) -> Result<Vec<u64>, Problem> {
     if page.kind != PageKind::Freelist {
-        let (expected, found) = ("a freelist", page.kind);
+        let (expected, found) = (text!("page" => "a freelist"), page.kind);
         return Err(page.problem(Fault::WrongType { expected, found }));
     }
     let ids = &page.bytes()[HEADER_BYTES..];

@@ -1,5 +1,7 @@
 //! A meta page: where everything begins.
 
+use phrase::Say;
+
 use super::page::{u32_at, u64_at};
 
 /// Smallest page that is read.
@@ -32,31 +34,31 @@ pub struct Meta {
 }
 
 /// Why a meta page is not used.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Say, thiserror::Error)]
 pub enum MetaFault {
     /// The file ends before it.
-    #[error("missing")]
+    #[say("meta page" => "missing")]
     Missing,
     /// The bytes cannot be had from where the file is.
-    #[error("cannot be read")]
+    #[say("cannot be read")]
     Unreadable,
     /// It does not begin with the magic number.
-    #[error("invalid database")]
+    #[say("invalid database")]
     Magic,
     /// The format is another one.
-    #[error("version mismatch: {found}")]
+    #[say("version mismatch: {found}")]
     Version {
         /// Its version.
         found: u32,
     },
     /// The checksum is wrong.
-    #[error("checksum error: expected {expected:016x}")]
+    #[say("checksum error: expected {expected:016x}")]
     Checksum {
         /// What the page's bytes give.
         expected: u64,
     },
     /// The page size is none, or not the distance between the meta pages.
-    #[error("page size {found}")]
+    #[say("page size {found}")]
     PageSize {
         /// What it says.
         found: u32,

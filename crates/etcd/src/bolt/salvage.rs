@@ -81,7 +81,7 @@ impl Salvage {
     /// Visits a leaf; `bound` is where the next one begins.
     fn leaf(&mut self, page: &Page, bound: Option<&[u8]>, take: &mut Take<'_>) {
         if page.kind != PageKind::Leaf {
-            let (expected, found) = ("a branch or leaf", page.kind);
+            let (expected, found) = (Fault::OF_TREE, page.kind);
             return take(Salvaged::Lost(page.problem(Fault::WrongType { expected, found })));
         }
         for index in 0..page.len() {

@@ -40,7 +40,7 @@ pub(super) fn walk(
             page = child;
         }
         if page.kind != PageKind::Leaf {
-            let (expected, found) = ("a branch or leaf", page.kind);
+            let (expected, found) = (Fault::OF_TREE, page.kind);
             return Err(page.problem(Fault::WrongType { expected, found }));
         }
         let first = match from.take() {

@@ -3,12 +3,13 @@
 use disk::DiskError;
 use files::archive::ArchiveError;
 use ordered::Set;
+use phrase::{Phrase, Say, say};
 
 /// The files given cannot be inspected.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum DataDirError {
     /// Nothing that any server would have written.
-    #[error(
+    #[say(
         "no data directory found: no member/wal/*.wal or member/snap/db (etcd), no bbolt file, \
          no version-2/log.* or snapshot.* (ZooKeeper) among {files} files"
     )]
@@ -17,19 +18,19 @@ pub enum DataDirError {
         files: usize,
     },
     /// No data directory, but databases among other files, such as a folder of snapshots.
-    #[error("no data directory found, but several databases; choose one: {}", first_of(paths))]
+    #[say("no data directory found, but several databases; choose one: {}", first_of(paths))]
     Databases {
         /// Where they are.
         paths: Vec<String>,
     },
     /// Neither a data directory nor a database, but archives that may contain one.
-    #[error("no data directory found, but several archives; choose one: {}", first_of(paths))]
+    #[say("no data directory found, but several archives; choose one: {}", first_of(paths))]
     Archives {
         /// Where they are.
         paths: Vec<String>,
     },
     /// More than one data directory.
-    #[error("{} data directories found{}, choose one: {}", roots.len(), of_clusters(clusters), named(roots, clusters))]
+    #[say("{}", several(roots, clusters))]
     Several {
         /// Where they are.
         roots: Vec<String>,
@@ -37,10 +38,10 @@ pub enum DataDirError {
         clusters: Vec<Option<u64>>,
     },
     /// The only database is packed, and cannot be unpacked.
-    #[error(transparent)]
+    #[say("{0}")]
     Packed(#[from] ArchiveError),
     /// The simulated disk cannot be read.
-    #[error(transparent)]
+    #[say("{0}")]
     Disk(#[from] DiskError),
 }
 
@@ -48,24 +49,29 @@ pub enum DataDirError {
 const SHOWN: usize = 20;
 
 /// The first paths, and how many more there are.
-fn first_of(paths: &[String]) -> String {
+fn first_of(paths: &[String]) -> Phrase {
     let shown = paths[..paths.len().min(SHOWN)].join(", ");
     let more = paths.len().saturating_sub(SHOWN);
-    if more == 0 { shown } else { format!("{shown} and {more} more") }
+    if more == 0 { shown.into() } else { say!("{shown} and {more} more") }
 }
 
 /// How many clusters the directories are of, if it is more than one.
-fn of_clusters(clusters: &[Option<u64>]) -> String {
+fn several(roots: &[String], clusters: &[Option<u64>]) -> Phrase {
     let different: Set<u64> = clusters.iter().copied().flatten().collect();
-    if different.len() < 2 { String::new() } else { format!(", of {} clusters", different.len()) }
+    let (count, different) = (roots.len(), different.len());
+    let named = named(roots, clusters, different < 2);
+    if different < 2 {
+        say!("{count} data directories found, choose one: {named}")
+    } else {
+        say!("{count} data directories found, of {different} clusters, choose one: {named}")
+    }
 }
 
 /// The directories, with their clusters if these differ.
-fn named(roots: &[String], clusters: &[Option<u64>]) -> String {
-    let is_one = of_clusters(clusters).is_empty();
+fn named(roots: &[String], clusters: &[Option<u64>], is_one: bool) -> Phrase {
     let name = |(root, cluster): (&String, &Option<u64>)| match cluster {
-        Some(cluster) if !is_one => format!("{root} (cluster {cluster:x})"),
-        _ => root.clone(),
+        Some(cluster) if !is_one => say!("{root} (cluster {cluster:x})"),
+        _ => root.into(),
     };
-    roots.iter().zip(clusters).map(name).collect::<Vec<_>>().join(", ")
+    Phrase::list(roots.iter().zip(clusters).map(name))
 }

@@ -1,6 +1,8 @@
 //! Bits of the log that were turned over, turned back: where a single one explains a wrong checksum, the
 //! checksum also says which one it was.
 
+use phrase::{Phrase, say};
+
 use super::verify::{self, Flip, Scan};
 use super::{DataDir, DataFile};
 
@@ -9,7 +11,7 @@ use super::{DataDir, DataFile};
 const ROUNDS: usize = 8;
 
 /// The directory with all such bits turned back, what its log holds then, and what was done.
-pub(super) fn turned_back(directory: &DataDir) -> (DataDir, Scan, Vec<String>) {
+pub(super) fn turned_back(directory: &DataDir) -> (DataDir, Scan, Vec<Phrase>) {
     let (mut mended, mut done) = (directory.clone(), Vec::new());
     let mut scan = verify::scan(mended.segments());
     for _ in 0..ROUNDS {
@@ -25,11 +27,9 @@ pub(super) fn turned_back(directory: &DataDir) -> (DataDir, Scan, Vec<String>) {
     (mended, scan, done)
 }
 
-fn words(flip: &Flip) -> String {
+fn words(flip: &Flip) -> Phrase {
     let Flip { file, byte, bit } = flip;
-    format!(
-        "{file}: bit {bit} of byte {byte} was flipped, by the record's checksum; it is restored"
-    )
+    say!("{file}: bit {bit} of byte {byte} was flipped, by the record's checksum; it is restored")
 }
 
 fn turned(file: &DataFile, flips: &[Flip]) -> DataFile {

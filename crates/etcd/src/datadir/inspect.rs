@@ -1,6 +1,7 @@
 //! How the summary of a data directory is made.
 
 use bytes::Bytes;
+use phrase::{Phrase, text};
 use prost::Message;
 
 use super::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
@@ -199,8 +200,8 @@ impl Contents {
     }
 
     /// The members after the last entry that is known to be committed, by the hard state or the database.
-    pub(super) fn members(&self, directory: &DataDir) -> Result<Members, String> {
-        self.replay.as_ref().ok_or("the log is damaged")?;
+    pub(super) fn members(&self, directory: &DataDir) -> Result<Members, Phrase> {
+        self.replay.as_ref().ok_or(text!("the log is damaged"))?;
         let backend = directory.backend().ok();
         let applied =
             backend.as_ref().and_then(|backend| backend.consistent_index().ok()).unwrap_or(0);
@@ -357,7 +358,7 @@ impl End {
         End {
             file: place.map(|(file, _)| format!("{WAL_DIRECTORY}{file}")),
             offset: place.map(|(_, offset)| offset),
-            reason: error.reason(),
+            reason: error.reason().into(),
         }
     }
 }

@@ -1,8 +1,7 @@
 //! Recognising what a set of files is.
 
-use std::fmt;
-
 use ordered::Set;
+use phrase::Say;
 use serde::Serialize;
 
 use super::{DataDir, DataDirError, DataFile};
@@ -15,25 +14,18 @@ pub(super) const WAL_DIRECTORY: &str = "member/wal/";
 pub(super) const SNAP_DIRECTORY: &str = "member/snap/";
 
 /// What the files are.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Say)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
     /// A member's data directory.
+    #[say("etcd data directory")]
     Etcd,
     /// What `etcdctl snapshot save` wrote: a bbolt file and its SHA-256.
+    #[say("etcd snapshot file")]
     EtcdSnapshot,
     /// A bare bbolt file.
+    #[say("bbolt file")]
     Bbolt,
-}
-
-impl fmt::Display for Kind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Kind::Etcd => "etcd data directory",
-            Kind::EtcdSnapshot => "etcd snapshot file",
-            Kind::Bbolt => "bbolt file",
-        })
-    }
 }
 
 /// Whether a file of a data directory is a database by its name, received ones too: those are read

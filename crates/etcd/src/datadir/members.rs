@@ -5,6 +5,7 @@
 //! differ, because some releases do not write every change to the database.
 
 use bytes::Bytes;
+use phrase::{Phrase, say, text};
 use raft::{ConfChange, ConfChangeType};
 
 use super::backend::contents;
@@ -35,12 +36,12 @@ impl Members {
 }
 
 /// The cluster in a snapshot of this term and index.
-pub(super) fn of_snapshot(directory: &DataDir, term: u64, index: u64) -> Result<Cluster, String> {
+pub(super) fn of_snapshot(directory: &DataDir, term: u64, index: u64) -> Result<Cluster, Phrase> {
     let name = SnapName { term, index };
     let is_it = |file: &&DataFile| snap::name(file) == Some(name);
-    let file = directory.files().iter().find(is_it).ok_or("its .snap file is missing")?;
-    let snapshot = snap::read(file).map_err(|error| error.to_string())?;
-    let in_file = |error: String| format!("{}: {error}", file.path);
+    let file = directory.files().iter().find(is_it).ok_or(text!("its .snap file is missing"))?;
+    let snapshot = snap::read(file).map_err(|error| say!("{error}"))?;
+    let in_file = |error: Phrase| say!("{}: {error}", file.path);
     cluster_of(&snapshot).map_err(in_file)
 }
 
@@ -73,41 +74,41 @@ impl Rows {
         [Bucket::MembersRemoved, Bucket::Members, Bucket::Cluster];
 
     /// Takes a row, or says what is wrong with it.
-    pub(super) fn take(&mut self, bucket: Bucket, key: &[u8], value: &[u8]) -> Result<(), String> {
+    pub(super) fn take(&mut self, bucket: Bucket, key: &[u8], value: &[u8]) -> Result<(), Phrase> {
         let name = String::from_utf8_lossy(key);
         if bucket == Bucket::Cluster {
             let version = String::from_utf8_lossy(value);
             let put = (key == b"clusterVersion")
                 .then(|| self.cluster.apply_v2_put(VERSION_PATH, &version));
-            return put.unwrap_or(Ok(())).map_err(|error| error.to_string());
+            return put.unwrap_or(Ok(())).map_err(|error| say!("{error}"));
         }
-        let id = u64::from_str_radix(&name, 16).map_err(|_| format!("{name} is no id"))?;
+        let id = u64::from_str_radix(&name, 16).map_err(|_| say!("{name} is no id"))?;
         if bucket == Bucket::MembersRemoved {
             self.cluster.remove(id);
             return Ok(());
         }
-        self.cluster.add(id, value).map_err(|error| error.to_string())
+        self.cluster.add(id, value).map_err(|error| say!("{error}"))
     }
 }
 
 /// The cluster in a snapshot: its v2 store, and who has a vote.
-pub(super) fn cluster_of(snapshot: &raft::Snapshot) -> Result<Cluster, String> {
-    let store = V2Store::from_json(&snapshot.data).map_err(|error| format!("v2 store: {error}"))?;
-    let mut cluster = Cluster::try_from(store).map_err(|error| error.to_string())?;
+pub(super) fn cluster_of(snapshot: &raft::Snapshot) -> Result<Cluster, Phrase> {
+    let store = V2Store::from_json(&snapshot.data).map_err(|error| say!("v2 store: {error}"))?;
+    let mut cluster = Cluster::try_from(store).map_err(|error| say!("{error}"))?;
     cluster.set_learners(&snapshot.metadata.conf_state.learners);
     Ok(cluster)
 }
 
 /// Takes what one committed entry says about the members.
-pub(super) fn apply(entry: &raft::Entry, cluster: &mut Cluster) -> Result<(), String> {
-    let at = |error: String| format!("entry {}: {error}", entry.index);
+pub(super) fn apply(entry: &raft::Entry, cluster: &mut Cluster) -> Result<(), Phrase> {
+    let at = |error: Phrase| say!("entry {}: {error}", entry.index);
     match entry.entry_type {
         raft::EntryType::Normal => match LoggedRequest::decode(&entry.data) {
             Ok(LoggedRequest::V2(request)) => apply_v2(&request, cluster).map_err(at),
             Ok(LoggedRequest::V3(request)) => {
                 let taken = match &request.v2 {
                     Some(request) => apply_v2(request, cluster),
-                    None => cluster.apply_v3(&request).map_err(|error| error.to_string()),
+                    None => cluster.apply_v3(&request).map_err(|error| say!("{error}")),
                 };
                 taken.map_err(at)
             }
@@ -119,16 +120,16 @@ pub(super) fn apply(entry: &raft::Entry, cluster: &mut Cluster) -> Result<(), St
 }
 
 /// Applies a request of API 2; requests on the users' part of the v2 store are only counted.
-fn apply_v2(request: &V2Request, cluster: &mut Cluster) -> Result<(), String> {
+fn apply_v2(request: &V2Request, cluster: &mut Cluster) -> Result<(), Phrase> {
     let path = String::from_utf8_lossy(&request.path);
     let value = String::from_utf8_lossy(&request.val);
-    cluster.apply_v2(&request.method, &path, &value).map_err(|error| error.to_string())
+    cluster.apply_v2(&request.method, &path, &value).map_err(|error| say!("{error}"))
 }
 
 /// Applies a change of the configuration, unless the cluster refuses it.
-fn apply_conf_change(data: &Bytes, cluster: &mut Cluster) -> Result<(), String> {
-    let change = ConfChange::decode(data).map_err(|error| error.to_string())?;
-    if cluster.judge(&change).map_err(|error| error.to_string())?.is_some() {
+fn apply_conf_change(data: &Bytes, cluster: &mut Cluster) -> Result<(), Phrase> {
+    let change = ConfChange::decode(data).map_err(|error| say!("{error}"))?;
+    if cluster.judge(&change).map_err(|error| say!("{error}"))?.is_some() {
         return Ok(());
     }
     let result = match change.change_type {
@@ -141,7 +142,7 @@ fn apply_conf_change(data: &Bytes, cluster: &mut Cluster) -> Result<(), String> 
             Ok(())
         }
     };
-    result.map_err(|error| error.to_string())
+    result.map_err(|error| say!("{error}"))
 }
 
 #[cfg(test)]

@@ -37,6 +37,7 @@ mod verify;
 mod whole_history;
 
 use disk::{Disk, EntryKind};
+use phrase::Text;
 
 pub use backend::{BackendError, BackendFile, SnapshotStatus};
 pub use error::DataDirError;
@@ -155,7 +156,7 @@ impl DataDir {
     }
 
     /// A warning for readers of the keys, if a snapshot was restored next to an older log.
-    pub fn older_log_warning(&self) -> Option<&'static str> {
+    pub fn older_log_warning(&self) -> Option<Text> {
         whole_history::older_log(self).map(whole_history::OlderLog::warning)
     }
 

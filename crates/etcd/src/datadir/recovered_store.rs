@@ -7,6 +7,8 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use phrase::{Phrase, Say, say};
+
 use super::alignment::join;
 use super::export;
 use super::kind::SNAP_DIRECTORY;
@@ -37,11 +39,11 @@ pub(super) struct Base {
     /// What is left of the store that applied the entries behind that one.
     pub(super) witness: Option<FileBackend>,
     /// What was done.
-    pub(super) done: Vec<String>,
+    pub(super) done: Vec<Phrase>,
     /// What could not be kept.
-    pub(super) given_up: Vec<String>,
+    pub(super) given_up: Vec<Phrase>,
     /// What may be damaged and cannot be checked.
-    pub(super) not_checked: Vec<String>,
+    pub(super) not_checked: Vec<Phrase>,
 }
 
 impl Base {
@@ -60,7 +62,7 @@ impl Base {
 
     /// The same without something that it held.
     fn without(mut self, lost: impl IntoIterator<Item = Loss>) -> Base {
-        self.given_up.extend(lost.into_iter().map(|loss| loss.to_string()));
+        self.given_up.extend(lost.into_iter().map(|loss| loss.say()));
         self
     }
 }
@@ -104,11 +106,11 @@ struct Sources<'a> {
     /// What is wrong with the database.
     damage: Vec<DamageAt>,
     /// What could not be checked in it.
-    not_checked: Vec<String>,
+    not_checked: Vec<Phrase>,
     /// The database, if it opens and names the last entry that it has.
     store: Option<Store<FileBackend>>,
     /// The last entry before which none is missing, if the log is the whole history of its store.
-    log: Result<u64, String>,
+    log: Result<u64, Phrase>,
     /// What a complete log produces, if the database is damaged.
     complete: Option<State>,
 }
@@ -123,7 +125,7 @@ pub(super) fn base(
     let found = SOURCES.into_iter().find_map(|source| sources.base(source));
     let mut base = found.ok_or_else(|| sources.nothing_left())?;
     if sources.path != DB {
-        base.done.insert(0, format!("{} is used as the database", sources.path));
+        base.done.insert(0, say!("{} is used as the database", sources.path));
     }
     Ok(base)
 }
@@ -223,7 +225,7 @@ impl Sources<'_> {
             }
         }
         let applied = made.applied_index();
-        let done = vec![format!("{}: all revisions are restored from the log", self.path)];
+        let done = vec![say!("{}: all revisions are restored from the log", self.path)];
         let mut store = Store::restore(backend, self.rules).ok()?;
         store.set_consistent_index(applied);
         Some(Base { done, ..Base::new(store, applied) })
@@ -236,7 +238,7 @@ impl Sources<'_> {
         if self.damage.iter().any(is_of_compaction) {
             base.replace(compaction_marks::agreed(&base.store));
             let revision = base.store.compact_revision().max(0);
-            base.done.push(format!("{}: marked as compacted up to revision {revision}", self.path));
+            base.done.push(say!("{}: marked as compacted up to revision {revision}", self.path));
         }
         let (mut base, told) = self.beside(base, Vec::new());
         let is_put_right = |damage: &&DamageAt| {
@@ -263,8 +265,8 @@ impl Sources<'_> {
                 let is_it =
                     |out: &Flaw| out.kind == damage.kind && Some(&out.key) == damage.key.as_ref();
                 let is_out = unreadable.iter().any(is_it);
-                let kept = if is_out { "(left out)" } else { "(kept unchanged)" };
-                format!("{} {kept}", self.words(damage))
+                let what = self.words(damage);
+                if is_out { say!("{what} (left out)") } else { say!("{what} (kept unchanged)") }
             },
         ));
         base
@@ -327,13 +329,12 @@ impl Sources<'_> {
         let (path, count) = (&self.path, changed.len());
         let mut base = Base { store, ..base };
         base.done.extend(changed.iter().min().map(|first| {
-            format!(
-                "{path}: {count} damaged or missing revisions are restored from the log, from revision \
+            say!("{path}: {count} damaged or missing revisions are restored from the log, from revision \
                  {first} on"
             )
         }));
         base.given_up.extend(kept.iter().map(|revision| {
-            format!("{path}: revision {revision}: the log has another value (kept unchanged)")
+            say!("{path}: revision {revision}: the log has another value (kept unchanged)")
         }));
         base
     }
@@ -372,13 +373,13 @@ impl Sources<'_> {
         {
             return None;
         }
-        let done = vec![format!("{}: everything that can be read is kept", self.path)];
+        let done = vec![say!("{}: everything that can be read is kept", self.path)];
         let (mut base, told) = self.beside(Base { done, ..Base::new(store, applied) }, gone);
         base.not_checked.extend(not_checked);
         base.not_checked.extend(beyond(&told, base.store.revision()));
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok()).into_iter();
         base.given_up.extend(
-            unreadable.map(|flaw| format!("{}: {}: it cannot be read", self.path, flaw.record)),
+            unreadable.map(|flaw| say!("{}: {}: it cannot be read", self.path, flaw.record)),
         );
         if !are_revisions {
             self.add_what_the_log_has(&mut base);
@@ -414,7 +415,7 @@ impl Sources<'_> {
             Ok(last) => (self.last_common(None) == i64::MAX).then(|| self.rebuilt(*last)),
             Err(reason) => {
                 let last = consecutive(self.entries, 0).last().filter(|_| is_missing)?;
-                let before = format!("what the store held before its log begins: {reason}");
+                let before = say!("what the store held before its log begins: {reason}");
                 Some(Base { given_up: vec![before], ..self.rebuilt(last.index) })
             }
         }
@@ -423,7 +424,7 @@ impl Sources<'_> {
     /// An empty store, for the log to fill up to its `last` entry. A database of another store is no witness of what the
     /// entries did.
     fn rebuilt(&self, last: u64) -> Base {
-        let done = vec![format!("{} is rebuilt from the {last} entries of the log", self.path)];
+        let done = vec![say!("{} is rebuilt from the {last} entries of the log", self.path)];
         let file = self.backend.as_ref().ok().filter(|_| !self.is_of_other_store());
         let left = file.and_then(|file| salvage(file, self.rules).ok());
         let witness = left.map(|(store, _)| store.backend().clone());
@@ -435,7 +436,7 @@ impl Sources<'_> {
         let (mut store, lost) = strewn(self.backend.as_ref().ok()?, self.rules)?;
         let not_checked = vec![self.assume_applied(&mut store, &lost)];
         let applied = store.consistent_index();
-        let given_up = lost.iter().map(Loss::to_string).collect();
+        let given_up = lost.iter().map(Loss::say).collect();
         let mut base = Base { given_up, not_checked, ..Base::new(store, applied) };
         self.add_what_the_log_has(&mut base);
         Some(base)
@@ -462,26 +463,28 @@ impl Sources<'_> {
             }
         }
         if count > 0 {
-            let words = "leases, users and roles are restored from the log";
-            base.done.push(format!("{}: {count} {words}", self.path));
+            base.done.push(say!(
+                "{}: {count} leases, users and roles are restored from the log",
+                self.path
+            ));
             base.replace(backend);
         }
     }
 
     /// Sets the consistent index of a store that has lost it, and says what that relies on: its revisions, if the
     /// entries of the log made the last ones, or else that a server which was stopped had applied all entries.
-    fn assume_applied(&self, store: &mut Store<FileBackend>, lost: &[Loss]) -> String {
+    fn assume_applied(&self, store: &mut Store<FileBackend>, lost: &[Loss]) -> Phrase {
         let known = self.known();
         let joined = join(store, lost, &known, self.rules);
         let made_last = joined.and_then(|joined| joined.entry_of(store.revision()));
         let all = self.entries.keys().next_back().copied().unwrap_or(0);
         store.set_consistent_index(made_last.unwrap_or(all));
         match made_last {
-            Some(index) => format!(
+            Some(index) => say!(
                 "which entries the database contains: its consistent index is lost; its last revision is \
                  that of entry {index}"
             ),
-            None => format!(
+            None => say!(
                 "which entries the database contains: its consistent index is lost, and it is assumed to \
                  contain all, up to {all}; if it does not, the writes of the later ones are missing"
             ),
@@ -489,17 +492,17 @@ impl Sources<'_> {
     }
 
     fn nothing_left(&self) -> RepairError {
-        let missing = || format!("{} is missing", self.path);
+        let missing = || say!("{} is missing", self.path);
         let backend = self.damage.first().map_or_else(missing, |damage| self.words(damage));
         let log = match &self.log {
-            Ok(last) => format!("it ends at entry {last} and contains another history"),
+            Ok(last) => say!("it ends at entry {last} and contains another history"),
             Err(reason) => reason.clone(),
         };
         RepairError::NothingLeft { backend, log }
     }
 
-    fn words(&self, damage: &DamageAt) -> String {
-        format!("{}: {}: {}", self.path, damage.record, damage.detail)
+    fn words(&self, damage: &DamageAt) -> Phrase {
+        say!("{}: {}: {}", self.path, damage.record, damage.detail)
     }
 
     /// The log's entries up to the first one that is missing.
@@ -515,19 +518,21 @@ impl Sources<'_> {
 }
 
 /// What nobody can tell of a store up to its last revision when a log told of these.
-fn beyond(told: &[RangeInclusive<i64>], last: i64) -> Option<String> {
+fn beyond(told: &[RangeInclusive<i64>], last: i64) -> Option<Phrase> {
     let is_all = |one: &RangeInclusive<i64>| *one.start() <= 2 && *one.end() >= last;
     if told.iter().any(is_all) {
         return None;
     }
-    let told: Vec<String> =
-        told.iter().map(|one| format!("{} to {}", one.start(), last.min(*one.end()))).collect();
-    let but = if told.is_empty() {
-        "all revisions".into()
+    let range =
+        |one: &RangeInclusive<i64>| say!("range" => "{} to {}", one.start(), last.min(*one.end()));
+    Some(if told.is_empty() {
+        say!("values that the log does not contain: all revisions")
     } else {
-        format!("all revisions except {}", told.join(", "))
-    };
-    Some(format!("values that the log does not contain: {but}"))
+        say!(
+            "values that the log does not contain: all revisions except {}",
+            Phrase::list(told.iter().map(range))
+        )
+    })
 }
 
 /// Whether a backend says a wrong consistent index.
@@ -574,9 +579,9 @@ pub(super) fn consecutive(
 fn last_from_the_first(
     directory: &DataDir,
     entries: &BTreeMap<u64, raft::Entry>,
-) -> Result<u64, String> {
+) -> Result<u64, Phrase> {
     whole_history::check(directory, entries.keys().next().copied())?;
-    consecutive(entries, 0).last().map(|last| last.index).ok_or("entry 1 is missing".into())
+    consecutive(entries, 0).last().map(|last| last.index).ok_or_else(|| say!("entry 1 is missing"))
 }
 
 /// The database that is furthest: the backend, or one that came with a snapshot and was not put in its

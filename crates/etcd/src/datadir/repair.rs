@@ -18,6 +18,7 @@ use std::collections::BTreeMap;
 
 use files::NewFiles;
 use files::report::Served;
+use phrase::{Phrase, Say, Text, say, text};
 
 use super::export::{self, Export, ExportError, Identity, Written, bumped};
 use super::inspect::Contents;
@@ -34,14 +35,20 @@ use crate::bolt::PageStore;
 use crate::mvcc::{Backend as _, Bucket, Rules};
 
 /// For a server whose log was in another folder, or seems to have been.
-const OWN_LOG: &str = "the log is in member/wal of the new directory: start the server without the --wal-dir of before, or it \
-                       applies the old log again";
+const OWN_LOG: Text = text!(
+    "the log is in member/wal of the new directory: start the server without the --wal-dir of before, or it \
+                       applies the old log again"
+);
 /// For a member that may have acknowledged what it no longer has.
-const REJOIN: &str = "do not start this member in its old cluster: it may have acknowledged entries that it \
-                      no longer has. Remove it there, and add it again with an empty directory";
+const REJOIN: Text = text!(
+    "do not start this member in its old cluster: it may have acknowledged entries that it \
+                      no longer has. Remove it there, and add it again with an empty directory"
+);
 /// For a member that has lost its log, and with it its cluster.
-const APART: &str = "the database names other members: keep this one apart from them, since it accepts \
-                     writes on its own";
+const APART: Text = text!(
+    "the database names other members: keep this one apart from them, since it accepts \
+                     writes on its own"
+);
 
 /// The files of a repaired directory.
 #[derive(Debug, Clone)]
@@ -51,11 +58,11 @@ pub struct Repaired {
     /// The revision that a server will serve, if it is known.
     pub served: Option<i64>,
     /// What was done.
-    pub done: Vec<String>,
+    pub done: Vec<Phrase>,
     /// What could not be kept.
-    pub given_up: Vec<String>,
+    pub given_up: Vec<Phrase>,
     /// What must be known before a server starts with it.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Phrase>,
     /// Whether the member needs others to serve.
     pub is_one_of_several: bool,
     /// Whether it may have acknowledged entries that it no longer has.
@@ -71,37 +78,37 @@ impl From<Repaired> for NewFiles {
 }
 
 /// Why a directory cannot be mended.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RepairError {
     /// No server of etcd would read it.
-    #[error("only etcd's directories and snapshot files can be repaired")]
+    #[say("only etcd's directories and snapshot files can be repaired")]
     NotEtcd,
     /// Neither the backend nor the log has all of the state.
-    #[error("{backend}; and it cannot be rebuilt from the log: {log}")]
+    #[say("{backend}; and it cannot be rebuilt from the log: {log}")]
     NothingLeft {
         /// What is wrong with the backend.
-        backend: String,
+        backend: Phrase,
         /// What the log does not have.
-        log: String,
+        log: Phrase,
     },
     /// The other members would go on with other revisions.
-    #[error(
+    #[say(
         "the revision of one member alone cannot be bumped, since the others keep theirs: `export` makes a cluster of \
          one, or a snapshot file to restore on all members"
     )]
     BumpOfOne,
     /// What is left cannot be written.
-    #[error(transparent)]
+    #[say("{0}")]
     Export(#[from] ExportError),
     /// What is left makes no state.
-    #[error(transparent)]
+    #[say("{0}")]
     State(#[from] StateError),
     /// The files that are left are no directory.
-    #[error(transparent)]
+    #[say("{0}")]
     Files(#[from] DataDirError),
     /// The result is still not right.
-    #[error("after the repair a server still refuses to start: {0}")]
-    NotMended(String),
+    #[say("after the repair a server still refuses to start: {0}")]
+    NotMended(Phrase),
 }
 
 /// Mends a directory for servers of a release.
@@ -124,7 +131,7 @@ pub(super) fn repair(
     let (mended, scan, mut done) = flipped_bits::turned_back(directory);
     let with_database = etcd_2::with_database(&mended)?;
     done.extend(with_database.is_some().then(|| {
-        "an empty database is added: the directory is of etcd 2, whose keys are in its snapshots and log".into()
+        say!("an empty database is added: the directory is of etcd 2, whose keys are in its snapshots and log")
     }));
     let mended = with_database.unwrap_or(mended);
     let repaired = match cut(&mended, &scan) {
@@ -137,18 +144,18 @@ pub(super) fn repair(
         repaired.lacks_entries = true;
     }
     if repaired.lacks_entries && repaired.is_one_of_several {
-        repaired.warnings.push(REJOIN.to_owned());
+        repaired.warnings.push(REJOIN.into());
     }
     let is_elsewhere = directory.log_folder().is_some() || older_log(directory).is_some();
-    repaired.warnings.extend(is_elsewhere.then(|| OWN_LOG.to_owned()));
+    repaired.warnings.extend(is_elsewhere.then(|| OWN_LOG.into()));
     done.append(&mut repaired.done);
     Ok(Repaired { done, ..repaired })
 }
 
 /// What the log had more, which nothing here shows: acknowledged writes, or the member's vote.
-fn missing_end(scan: &Scan) -> String {
+fn missing_end(scan: &Scan) -> Phrase {
     let last = scan.records.iter().filter_map(|good| good.index).max();
-    format!(
+    say!(
         "what followed entry {} in the log, if anything did: its file was cut, so that acknowledged writes may be \
          missing",
         last.unwrap_or(0)
@@ -197,10 +204,10 @@ fn snapshot(
     let longer =
         |error| up_to_the_page(directory).ok_or(error).and_then(|longer| readable(&longer));
     let (state, lost) = readable(directory).or_else(longer)?;
-    let mut given_up: Vec<String> = lost.iter().map(Loss::to_string).collect();
+    let mut given_up: Vec<Phrase> = lost.iter().map(Loss::say).collect();
     let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
     let exported = export::export_state(directory, &state, export, store)?;
-    let done = vec!["the content was written to a new file, with a correct digest".into()];
+    let done = vec![say!("the content was written to a new file, with a correct digest")];
     given_up.extend(exported.given_up);
     let (files, served) = (exported.files, Some(exported.revision));
     Ok(Repaired {
@@ -227,18 +234,17 @@ fn without_log(
     } else {
         export::export_state(directory, &state, export, store)?
     };
-    let done = vec!["database, log and snapshot are new files: there was no log".into()];
+    let done = vec![say!("database, log and snapshot are new files: there was no log")];
     let mut given_up = exported.given_up;
-    given_up.extend(lost.iter().map(Loss::to_string));
+    given_up.extend(lost.iter().map(Loss::say));
     given_up.push(
-        "the log, with everything after the database's last commit and the name of the member: a server \
-         continues as the only member of a new cluster"
-            .into(),
+        say!("the log, with everything after the database's last commit and the name of the member: a server \
+         continues as the only member of a new cluster"),
     );
     let mut members = 0;
     state.store().backend().each(Bucket::Members, &mut |_, _| members += 1);
-    let mut warnings = vec![OWN_LOG.to_owned()];
-    warnings.extend((members > 1).then(|| APART.to_owned()));
+    let mut warnings = vec![OWN_LOG.into()];
+    warnings.extend((members > 1).then(|| APART.into()));
     Ok(Repaired {
         files: exported.files,
         served: None,
@@ -271,14 +277,14 @@ fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
         if !etcd_2::is_one(directory) {
             return None;
         }
-        repaired.given_up.push(format!("entries {first} to {last}: they follow the damage"));
+        repaired.given_up.push(say!("entries {first} to {last}: they follow the damage"));
     }
     let mut is_behind = false;
     for file in directory.files() {
         let damaged = place.as_ref().filter(|place| place.0 == file.path).map(|place| place.1);
         let broken = || file.at(format!("{}.broken", file.path));
         if let Some(offset) = damaged {
-            repaired.done.push(format!(
+            repaired.done.push(say!(
                 "{} is cut at offset {offset}; the complete file is kept as .broken",
                 file.path
             ));
@@ -286,20 +292,20 @@ fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
             repaired.files.extend((offset > 0).then(|| file.until(offset)));
             is_behind = true;
         } else if is_behind && is_segment(directory, file) {
-            repaired.given_up.push(format!("{}: it follows the damage", file.path));
+            repaired.given_up.push(say!("{}: it follows the damage", file.path));
             repaired.files.push(broken());
         } else if snap::name(file).is_some() && snap::read(file).is_err() {
-            repaired.done.push(format!("{} is renamed to .broken", file.path));
+            repaired.done.push(say!("{} is renamed to .broken", file.path));
             repaired.files.push(broken());
         } else if verify::is_stray(file) {
-            repaired.done.push(format!("{} is left out", file.path));
+            repaired.done.push(say!("{} is left out", file.path));
         } else {
             repaired.files.push(file.clone());
         }
     }
     let torn = scan.damage.iter().filter(|damage| was_record(damage));
     repaired.given_up.extend(torn.map(|damage| {
-        format!("{} at {}: {} ({})", damage.file, damage.offset, damage.record, damage.kind)
+        say!("{} at {}: {} ({})", damage.file, damage.offset, damage.record, damage.kind)
     }));
     Some(repaired)
 }
@@ -329,16 +335,16 @@ fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairE
     repaired.served = found.revision();
     repaired.is_one_of_several = found.quorum.is_some();
     repaired.warnings.extend(found.quorum.map(|quorum| {
-        format!(
-            "the member is one of {} voters, and serves clients only together with a majority of them. \
+        say!("the member is one of {} voters, and serves clients only together with a majority of them. \
              `export` makes a directory for a single server",
             quorum.voters
         )
     }));
     repaired.warnings.extend(
-        found.damage.iter().map(|damage| {
-            format!("{}: {}; the server does not need it", damage.file, damage.detail)
-        }),
+        found
+            .damage
+            .iter()
+            .map(|damage| say!("{}: {}; the server does not need it", damage.file, damage.detail)),
     );
     repaired.warnings.extend(found.warnings);
     Ok(repaired)
@@ -357,7 +363,7 @@ fn rebuilt(
         base(directory, &entries, release)?;
     done.extend(base.compactions().last().map(|compaction| {
         let revision = compaction.revision();
-        format!("an interrupted compaction is completed: history up to revision {revision} is gone")
+        say!("an interrupted compaction is completed: history up to revision {revision} is gone")
     }));
     let log = Contents::of(directory);
     let identity = Identity::of_member(directory, &log, &entries);
@@ -378,8 +384,8 @@ fn rebuilt(
     let applied = state.applied_index();
     given_up.extend(lost_entries(&entries, applied, &following));
     let gone = known_of(directory, scan, applied);
-    let warnings: Vec<String> =
-        not_checked.into_iter().map(|what| format!("not checked: {what}")).collect();
+    let warnings: Vec<Phrase> =
+        not_checked.into_iter().map(|what| say!("not checked: {what}")).collect();
     let lacks_entries = gone.is_some();
     given_up.extend(gone);
     let damaged = scan.damage.iter().filter(|damage| was_record(damage));
@@ -389,8 +395,7 @@ fn rebuilt(
     let identity = match identity {
         Ok(identity) => identity.at(applied, &entries, tail),
         Err(reason) => {
-            given_up
-                .push(format!("the identity of the member ({reason}): it begins a new cluster"));
+            given_up.push(say!("the identity of the member ({reason}): it begins a new cluster"));
             export::restored(directory, applied.max(1))
         }
     };
@@ -404,7 +409,7 @@ fn rebuilt(
     let last = state.store().revision();
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: true };
     let files = export::write(&state, &state, &identity, ExportAs::Directory, range, store)?;
-    done.push(format!("database, log and snapshot are new files, as of entry {applied}"));
+    done.push(say!("database, log and snapshot are new files, as of entry {applied}"));
     Ok(Repaired {
         files,
         served: None,
@@ -431,20 +436,22 @@ fn lost_entries(
     entries: &BTreeMap<u64, raft::Entry>,
     applied: u64,
     following: &[raft::Entry],
-) -> Option<String> {
+) -> Option<Phrase> {
     let kept = following.last().map_or(applied, |entry| entry.index).max(applied);
     let mut gone = entries.range(kept.saturating_add(1)..).map(|(index, _)| index);
     let first = gone.next()?;
-    let to = gone.next_back().map_or_else(String::new, |last| format!(" to {last}"));
-    Some(format!("log from entry {first}{to}: entries before it are missing"))
+    Some(match gone.next_back() {
+        Some(last) => say!("log from entry {first} to {last}: entries before it are missing"),
+        None => say!("log from entry {first}: entries before it are missing"),
+    })
 }
 
 /// Names entries that are known only from a commit index, a snapshot or the backend.
-fn known_of(directory: &DataDir, scan: &Scan, applied: u64) -> Option<String> {
+fn known_of(directory: &DataDir, scan: &Scan, applied: u64) -> Option<Phrase> {
     let snapshots = snap::files(directory).filter_map(snap::name).map(|name| name.index);
     let backend = directory.backend().and_then(|backend| backend.consistent_index());
     let last = snapshots.chain(backend).chain([scan.commit]).max()?;
-    let words = || format!("entries {} to {last}: they existed and are gone", applied + 1);
+    let words = || say!("entries {} to {last}: they existed and are gone", applied + 1);
     (last > applied).then(words)
 }
 
@@ -454,9 +461,9 @@ fn was_record(damage: &DamageAt) -> bool {
 }
 
 /// A record that cannot be read, unless what it asked for is in the state anyway.
-fn unread(damage: &DamageAt, applied: u64) -> Option<String> {
+fn unread(damage: &DamageAt, applied: u64) -> Option<Phrase> {
     if damage.index.is_some_and(|index| index <= applied) {
         return None;
     }
-    Some(format!("{} at {}: {} ({})", damage.file, damage.offset, damage.record, damage.kind))
+    Some(say!("{} at {}: {} ({})", damage.file, damage.offset, damage.record, damage.kind))
 }

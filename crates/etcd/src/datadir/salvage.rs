@@ -1,9 +1,9 @@
 //! What a backend with damaged pages still holds, in memory, and what it held besides.
 
-use std::fmt;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
+use phrase::{Phrase, Say, say};
 use prost::Message as _;
 
 use super::alignment::main_of;
@@ -23,7 +23,7 @@ pub(super) struct Loss {
     path: String,
     held: Held,
     /// What is wrong where it was.
-    wrong: String,
+    wrong: Phrase,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,25 +84,24 @@ impl Loss {
     }
 }
 
-impl fmt::Display for Loss {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Say for Loss {
+    fn say(&self) -> Phrase {
         let Loss { path, held, wrong } = self;
         match held {
             Held::Revisions(from, Some(to)) => {
-                write!(f, "{path}: revisions {from} to {to}: {wrong}")
+                say!("{path}: revisions {from} to {to}: {wrong}")
             }
-            Held::Revisions(from, None) => write!(f, "{path}: revisions from {from} on: {wrong}"),
-            Held::PartOfRevision(one) => write!(f, "{path}: a part of revision {one}: {wrong}"),
+            Held::Revisions(from, None) => say!("{path}: revisions from {from} on: {wrong}"),
+            Held::PartOfRevision(one) => say!("{path}: a part of revision {one}: {wrong}"),
             Held::Keys(bucket) => {
-                write!(f, "{path}: keys of bucket {}: {wrong}", bucket.name())
+                say!("{path}: keys of bucket {}: {wrong}", bucket.name())
             }
-            Held::Tree => write!(
-                f,
+            Held::Tree => say!(
                 "{path}: the root of its pages: revisions are taken from all pages that contain any. Keys \
                  that were deleted and compacted may be back; leases, alarms, users and roles are gone"
             ),
             Held::More(count, bucket) => {
-                write!(f, "{path}: {count} more places in bucket {}", bucket.name())
+                say!("{path}: {count} more places in bucket {}", bucket.name())
             }
         }
     }
@@ -121,13 +120,13 @@ pub(super) fn salvage(
         let found = named(&file.file().root(), bucket.name().as_bytes());
         let Some(found) = found.map_err(|problem| file.damage(problem))? else {
             // Servers make all of them when they start.
-            lost.push((Held::Keys(bucket), "the bucket is missing".into()));
+            lost.push((Held::Keys(bucket), say!("the bucket is missing")));
             continue;
         };
         let mut losses = Losses { bucket, before: 0, open: Vec::new(), held: Vec::new(), more: 0 };
         found.salvage(&mut |next| match next {
             Salvaged::Lost(problem) => {
-                losses.note(format_args!("page {}: {}", problem.page, problem.fault));
+                losses.note(say!("page {}: {}", problem.page, problem.fault));
             }
             Salvaged::Pair(key, value) => {
                 let value = Bytes::copy_from_slice(value);
@@ -139,9 +138,11 @@ pub(super) fn salvage(
                     Err(detail) => {
                         let kept =
                             with_possible_version(key, &value).filter(|_| bucket == Bucket::Key);
-                        let end =
-                            if kept.is_some() { "; it is kept as an earlier version" } else { "" };
-                        losses.note(format_args!("{detail}{end}"));
+                        losses.note(if kept.is_some() {
+                            say!("{detail}; it is kept as an earlier version")
+                        } else {
+                            detail
+                        });
                         if let Some(value) = kept {
                             backend.put(bucket, key, value);
                         }
@@ -151,11 +152,11 @@ pub(super) fn salvage(
         });
         losses.end_at(None);
         lost.append(&mut losses.held);
-        lost.extend((losses.more > 0).then(|| (Held::More(losses.more, bucket), String::new())));
+        lost.extend((losses.more > 0).then(|| (Held::More(losses.more, bucket), Phrase::new())));
     }
     regain(file, &mut backend, &mut lost);
     lost.extend(impossible(&mut backend).into_iter().map(|revision| {
-        (Held::PartOfRevision(revision), "it puts and deletes the same key".to_owned())
+        (Held::PartOfRevision(revision), say!("it puts and deletes the same key"))
     }));
     let path = || file.path().to_owned();
     let store = Store::restore(backend, rules);
@@ -190,7 +191,7 @@ pub(super) fn strewn(file: &BackendFile, rules: Rules) -> Option<(Store<FileBack
     });
     impossible(&mut backend);
     let store = Store::restore(backend, rules).ok().filter(|store| !store.index().is_empty())?;
-    let loss = Loss { path: file.path().to_owned(), held: Held::Tree, wrong: String::new() };
+    let loss = Loss { path: file.path().to_owned(), held: Held::Tree, wrong: Phrase::new() };
     Some((store, vec![loss]))
 }
 
@@ -243,7 +244,7 @@ fn renamed(key: &[u8], main: i64) -> Vec<u8> {
 
 /// Takes revisions that were lost with the way to them from wherever they lie. Free pages hold what was
 /// there before, and which are free is not told: a compaction may have removed it.
-fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(Held, String)]) {
+fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(Held, Phrase)]) {
     let ranges: Vec<Option<RangeInclusive<i64>>> =
         lost.iter().map(|(held, _)| held.revisions()).collect();
     if ranges.iter().all(Option::is_none) {
@@ -267,9 +268,10 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(Held, Stri
         }
     });
     for ((_, wrong), count) in lost.iter_mut().zip(found).filter(|(_, count)| *count > 0) {
-        let words = "revisions were found on other pages and are kept; others may be missing, and keys that \
-                     were deleted and compacted may be back";
-        *wrong = format!("{wrong}; {count} {words}");
+        *wrong = say!(
+            "{wrong}; {count} revisions were found on other pages and are kept; others may be missing, and keys that \
+             were deleted and compacted may be back"
+        );
     }
 }
 
@@ -279,16 +281,16 @@ struct Losses {
     /// The last revision that was read.
     before: i64,
     /// What is wrong since.
-    open: Vec<String>,
-    held: Vec<(Held, String)>,
+    open: Vec<Phrase>,
+    held: Vec<(Held, Phrase)>,
     /// Losses beyond those that are listed.
     more: u64,
 }
 
 impl Losses {
-    fn note(&mut self, wrong: std::fmt::Arguments<'_>) {
+    fn note(&mut self, wrong: Phrase) {
         if self.held.len() + self.open.len() < SHOWN {
-            self.open.push(wrong.to_string());
+            self.open.push(wrong);
         } else {
             self.more += 1;
         }

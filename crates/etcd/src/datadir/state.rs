@@ -10,6 +10,8 @@
 //! Where authentication is on, users and roles decide what an entry does: see [`super::users`] and
 //! [`super::replay`].
 
+use phrase::{Phrase, Say, say};
+
 use crate::apply::{Applier, ApplyError};
 use crate::mvcc::{FileBackend, HashKv, MvccError, Rules, Store};
 use crate::request::{Range, RangeReply, RequestError};
@@ -44,19 +46,19 @@ pub struct State {
 }
 
 /// Why a directory's keys are not known.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum StateError {
     /// The backend cannot be read.
-    #[error(transparent)]
+    #[say("{0}")]
     Backend(#[from] BackendError),
     /// No server reads the log to its end.
-    #[error("{}{}: {}", end.file.as_deref().unwrap_or("member/wal"), place(end), end.reason)]
+    #[say("{}: {}", place(end), end.reason)]
     Log {
         /// Where, and why.
         end: End,
     },
     /// The log begins after what the backend has.
-    #[error(
+    #[say(
         "the log continues from index {from}, the database ({path}) ends at index {backend}: the entries \
          between are missing"
     )]
@@ -69,10 +71,10 @@ pub enum StateError {
         backend: u64,
     },
     /// An entry cannot be applied.
-    #[error(transparent)]
+    #[say("{0}")]
     Apply(#[from] ApplyError),
     /// What was asked cannot be answered.
-    #[error(transparent)]
+    #[say("{0}")]
     Request(#[from] RequestError),
 }
 
@@ -93,7 +95,7 @@ impl StateError {
     pub(super) fn placed(self, directory: &DataDir) -> StateError {
         let place = self.entry().and_then(|index| directory.place_of_entry(index));
         let Some((file, offset)) = place else { return self };
-        let end = End { file: Some(file), offset: Some(offset), reason: self.to_string() };
+        let end = End { file: Some(file), offset: Some(offset), reason: self.say() };
         StateError::Log { end }
     }
 }
@@ -329,7 +331,7 @@ impl Source {
         let mut log = Contents::of(directory);
         let is_lone = log.is_lone(directory);
         let Some(replay) = log.replay.take() else {
-            let reason = "the log cannot be read".into();
+            let reason = say!("the log cannot be read");
             let nowhere = End { file: None, offset: None, reason };
             return Err(StateError::Log { end: log.end.unwrap_or(nowhere) });
         };
@@ -415,6 +417,7 @@ fn backend_at(directory: &DataDir, from: u64) -> Result<Option<BackendFile>, Sta
     }
 }
 
-fn place(end: &End) -> String {
-    end.offset.map(|offset| format!(": offset {offset}")).unwrap_or_default()
+fn place(end: &End) -> Phrase {
+    let file = end.file.as_deref().unwrap_or("member/wal");
+    end.offset.map_or_else(|| file.into(), |offset| say!("{file}: offset {offset}"))
 }

@@ -1,6 +1,7 @@
 //! The summary of a data directory, as `inspect --json` and the page's `importFile` have it. `overview` has it in words.
 
 use bytes::Bytes;
+use phrase::{Phrase, Text, text};
 use serde::{Serialize, Serializer};
 
 use super::{Kind, Space};
@@ -106,13 +107,13 @@ pub struct MemberSummary {
 
 impl MemberSummary {
     /// Its role, unless it is an ordinary voter.
-    pub fn role(&self) -> Option<&'static str> {
+    pub fn role(&self) -> Option<Text> {
         match (self.in_raft, self.is_learner) {
             (None, false) => None,
-            (None, true) => Some("learner"),
-            (Some(RaftRole::Voter), _) => Some("listed as a learner, has a vote"),
-            (Some(RaftRole::Learner), _) => Some("listed as a voter, has no vote"),
-            (Some(RaftRole::None), _) => Some("listed, though it was removed"),
+            (None, true) => Some(Text::of("learner")),
+            (Some(RaftRole::Voter), _) => Some(text!("listed as a learner, has a vote")),
+            (Some(RaftRole::Learner), _) => Some(text!("listed as a voter, has no vote")),
+            (Some(RaftRole::None), _) => Some(text!("listed, though it was removed")),
         }
     }
 }
@@ -186,7 +187,7 @@ pub struct End {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offset: Option<u64>,
     /// The words of the real server.
-    pub reason: String,
+    pub reason: Phrase,
 }
 
 /// One `.snap` file.
@@ -211,7 +212,7 @@ pub struct NotRead {
     /// Names of the missing fields.
     pub fields: Vec<&'static str>,
     /// Why they are missing.
-    pub reason: String,
+    pub reason: Phrase,
 }
 
 /// A lease.
@@ -319,5 +320,5 @@ pub struct FileDamage {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offset: Option<u64>,
     /// What is wrong.
-    pub detail: String,
+    pub detail: Phrase,
 }

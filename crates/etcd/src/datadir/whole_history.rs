@@ -8,26 +8,28 @@
 //! A restore can also leave the log of before in place, if that is in a folder of its own (`--wal-dir`). A server then
 //! applies the old log over the restored store.
 
+use phrase::{Phrase, Text, say, text};
+
 use super::inspect::whole_log;
 use super::{DataDir, LogRecord, snap};
 use crate::wal::RecordKind;
 
 /// The entries of such a log, or why it is none.
-pub(super) fn entries(directory: &DataDir) -> Result<Vec<raft::Entry>, String> {
+pub(super) fn entries(directory: &DataDir) -> Result<Vec<raft::Entry>, Phrase> {
     let entries = whole_log(directory);
     check(directory, entries.first().map(|entry| entry.index))?;
     Ok(entries)
 }
 
 /// Whether it is one that begins with the entry of this index.
-pub(super) fn check(directory: &DataDir, first_index: Option<u64>) -> Result<(), String> {
+pub(super) fn check(directory: &DataDir, first_index: Option<u64>) -> Result<(), Phrase> {
     match first_index {
         Some(1) if is_restored(directory) => {
-            Err("the store is older than the log, as after a restore".into())
+            Err(say!("the store is older than the log, as after a restore"))
         }
         Some(1) => Ok(()),
-        Some(first) => Err(format!("the log begins at index {first}")),
-        None => Err("the log has no entries".into()),
+        Some(first) => Err(say!("the log begins at index {first}")),
+        None => Err(say!("the log has no entries")),
     }
 }
 
@@ -42,15 +44,19 @@ pub(super) enum OlderLog {
 
 impl OlderLog {
     /// What it means for the keys.
-    pub(super) fn warning(self) -> &'static str {
+    pub(super) fn warning(self) -> Text {
         match self {
             OlderLog::ToBeApplied => {
-                "a snapshot was restored next to the log of before, and these keys mix the two as a server would: deleted \
+                text!(
+                    "a snapshot was restored next to the log of before, and these keys mix the two as a server would: deleted \
                  keys may be back. `quorarium repair` of the source writes a directory without that mix"
+                )
             }
             OlderLog::Applied => {
-                "a snapshot was restored here, and the log of before was then applied to it: keys that had been deleted \
+                text!(
+                    "a snapshot was restored here, and the log of before was then applied to it: keys that had been deleted \
                  may be back"
+                )
             }
         }
     }

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use indexmap::IndexMap;
 use ordered::SharedMap;
+use phrase::Say;
 use prost::Message as _;
 
 use super::index::Index;
@@ -17,16 +18,16 @@ use crate::hex::hex;
 use crate::proto::mvccpb::KeyValue;
 
 /// What makes a backend unusable.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RestoreError {
     /// A key of the `key` bucket has no revision's form.
-    #[error("bucket key: {} is no revision", hex(key))]
+    #[say("bucket key: {} is no revision", hex(key))]
     NotARevision {
         /// The key found.
         key: Bytes,
     },
     /// The value of a revision is no `mvccpb.KeyValue`.
-    #[error("bucket key: failed to unmarshal mvccpb.KeyValue at {}_{}: {detail}", revision.main, revision.sub)]
+    #[say("bucket key: failed to unmarshal mvccpb.KeyValue at {}_{}: {detail}", revision.main, revision.sub)]
     NotAKeyValue {
         /// Where.
         revision: Revision,
@@ -34,7 +35,7 @@ pub enum RestoreError {
         detail: String,
     },
     /// A number in the `meta` bucket has the wrong length or form.
-    #[error("bucket meta: {name} holds {}", hex(value))]
+    #[say("bucket meta: {name} holds {}", hex(value))]
     BadMeta {
         /// The key in `meta`.
         name: String,
@@ -42,7 +43,7 @@ pub enum RestoreError {
         value: Bytes,
     },
     /// Revisions of one key do not ascend.
-    #[error("bucket key: revision {}_{} is not above the one before it", revision.main, revision.sub)]
+    #[say("bucket key: revision {}_{} is not above the one before it", revision.main, revision.sub)]
     OutOfOrder {
         /// The lower one.
         revision: Revision,

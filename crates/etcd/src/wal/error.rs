@@ -3,6 +3,7 @@
 
 use bytes::Bytes;
 use disk::DiskError;
+use phrase::{Phrase, say};
 use prost::Message as _;
 
 use crate::proto::etcdserverpb::Metadata;
@@ -138,7 +139,7 @@ impl WalError {
         found: &Bytes,
         before: &Bytes,
     ) -> WalError {
-        let (found, before) = (ids(found), ids(before));
+        let (found, before) = (ids(found).into_english(), ids(before).into_english());
         WalError::ConflictingMetadata { file, offset, found, before }
     }
 
@@ -188,9 +189,9 @@ impl WalError {
 }
 
 /// Whose log metadata say it is.
-pub(crate) fn ids(metadata: &Bytes) -> String {
+pub(crate) fn ids(metadata: &Bytes) -> Phrase {
     match Metadata::decode(metadata.clone()) {
-        Ok(ids) => format!("member {:x} of cluster {:x}", ids.node_id, ids.cluster_id),
-        Err(error) => format!("metadata that cannot be decoded ({error})"),
+        Ok(ids) => say!("member {:x} of cluster {:x}", ids.node_id, ids.cluster_id),
+        Err(error) => say!("metadata that cannot be decoded ({error})"),
     }
 }

@@ -392,7 +392,7 @@ fn a_directory_whose_log_names_no_member_is_repaired_as_a_new_cluster() {
         let files = changed(&files, ".wal", |bytes| bytes.truncate(len));
         let repaired = DataDir::from_files(files).unwrap().repair(None, 0, Vec::new()).unwrap();
         assert_eq!(repaired.served, Some(164), "{len}: all that the backend has");
-        let is_told = |given_up: &String| given_up.ends_with("it begins a new cluster");
+        let is_told = |given_up: &phrase::Phrase| given_up.ends_with("it begins a new cluster");
         let given_up = &repaired.given_up;
         assert_eq!(given_up.iter().any(is_told), is_new, "{len}: {given_up:?}");
         let found = DataDir::from_files(repaired.files).unwrap().verify(None);

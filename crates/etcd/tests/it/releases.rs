@@ -144,7 +144,7 @@ fn a_learner_whose_url_was_changed_is_listed_as_a_voter_and_has_no_vote() {
     assert_eq!((found.verdict, found.quorum), (Verdict::Boots, None), "the first is alone");
     assert!(found.warnings[0].contains("cannot be promoted. Remove it"), "{:?}", found.warnings);
     let found = verify(&made.directory(), "3.5.31");
-    let has_no_vote = |warning: &String| warning.contains("has no vote");
+    let has_no_vote = |warning: &phrase::Phrase| warning.contains("has no vote");
     assert!(!found.warnings.iter().any(has_no_vote), "it stays a learner: {:?}", found.warnings);
     let members = made.directory().inspect().members.unwrap();
     assert_eq!((members[1].is_learner, members[1].in_raft), (false, Some(RaftRole::Learner)));

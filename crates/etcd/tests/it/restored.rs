@@ -311,7 +311,7 @@ fn marks_of_compactions_with_a_flipped_bit_are_told_and_cost_no_revision_unheard
                 row[mark.len() + 7 - bit / 8] ^= 1 << (bit % 8);
             }));
             let found = damaged.verify(None);
-            let is_told = |what: &String| what.contains("a compaction is under way");
+            let is_told = |what: &phrase::Phrase| what.contains("a compaction is under way");
             let is_warned = found.warnings.iter().any(is_told);
             assert!(is_warned || !found.is_clean(), "bit {bit}: {found:#?}");
             let repaired = damaged.repair(None, 0, Vec::new()).unwrap();
@@ -610,7 +610,10 @@ fn without_pages(mut files: Vec<DataFile>, key: &[u8]) -> Vec<DataFile> {
 }
 
 /// A directory whose log has lost entries, before and after a repair that was for the lost pages with a key.
-fn without_pages_of(key: &[u8], entries: usize) -> (Vec<KeyValue>, Vec<KeyValue>, Vec<String>) {
+fn without_pages_of(
+    key: &[u8],
+    entries: usize,
+) -> (Vec<KeyValue>, Vec<KeyValue>, Vec<phrase::Phrase>) {
     let files = parted(&"x".repeat(500), entries);
     let before = listed(&directory(files.clone()), 0);
     let repaired = directory(without_pages(files, key)).repair(None, 0, Vec::new()).unwrap();

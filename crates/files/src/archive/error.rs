@@ -1,22 +1,24 @@
 //! Why an archive is not read.
 
+use phrase::{Phrase, Say};
+
 /// An archive that is damaged, hostile or too large.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum ArchiveError {
     /// It cannot be read, or an entry is not allowed.
-    #[error("{source_name}: {detail}")]
+    #[say("{source_name}: {detail}")]
     Damaged {
         /// The archive, and the entry in it as far as known.
         source_name: String,
         /// Why.
-        detail: String,
+        detail: Phrase,
     },
     /// It holds more than is sensible.
-    #[error("{source_name}: too large, the limit is {limit}")]
+    #[say("{source_name}: too large, the limit is {limit}")]
     TooLarge {
         /// The archive or folder.
         source_name: String,
         /// What is exceeded.
-        limit: String,
+        limit: Phrase,
     },
 }

@@ -20,6 +20,7 @@ use std::io::{self, BufReader, Cursor, Read, Seek};
 
 use flate2::read::MultiGzDecoder;
 use ordered::SharedMap;
+use phrase::{Phrase, Text, say, text};
 
 pub use error::ArchiveError;
 pub use packed::{PACKED_HEAD_BYTES, is_packed, packed_head, unpack};
@@ -230,12 +231,12 @@ impl Collector {
                 let read = stream.by_ref().take(limit as u64 + 1).read_to_end(&mut bytes);
                 read.map_err(|error| self.damaged("", &error))?;
                 if bytes.len() > limit {
-                    return Err(self.too_large(&format!("{limit} bytes of archive")));
+                    return Err(self.too_large(say!("{limit} bytes of archive")));
                 }
                 self.zip(Cursor::new(bytes))
             }
             Format::Foreign(program) => Err(self.foreign(program)),
-            Format::Other => Err(self.damaged("", &"neither .tar.gz, .tar nor .zip")),
+            Format::Other => Err(self.refused("", say!("neither .tar.gz, .tar nor .zip"))),
         }
     }
 
@@ -243,7 +244,7 @@ impl Collector {
     pub fn count(&mut self) -> Result<(), ArchiveError> {
         self.seen += 1;
         if self.seen > self.limits.files {
-            return Err(self.too_large(&format!("{} files", self.limits.files)));
+            return Err(self.too_large(say!("{} files", self.limits.files)));
         }
         Ok(())
     }
@@ -256,15 +257,15 @@ impl Collector {
         let (mut chunk, mut file) = (vec![0; CHUNK_BYTES], Sparse::default());
         let before = self.total_bytes;
         let limit = self.limits.kept_bytes;
-        let data = format!("{limit} bytes of data");
+        let data = || say!("{limit} bytes of data");
         // Its name is kept too.
         let left = limit.checked_sub(self.kept_bytes + path.len());
-        let left = left.ok_or_else(|| self.too_large(&data))?;
+        let left = left.ok_or_else(|| self.too_large(data()))?;
         loop {
             let read = self.fill((path, self.total_bytes - before), &mut source, &mut chunk)?;
             self.count_bytes(read as u64)?;
             if !file.push(&chunk[..read], is_read_whole, left) {
-                return Err(self.too_large(&data));
+                return Err(self.too_large(data()));
             }
             if read < chunk.len() {
                 break;
@@ -287,7 +288,7 @@ impl Collector {
     fn count_bytes(&mut self, read: u64) -> Result<(), ArchiveError> {
         self.total_bytes += read;
         if self.total_bytes > self.limits.total_bytes {
-            return Err(self.too_large(&format!("{} bytes of files", self.limits.total_bytes)));
+            return Err(self.too_large(say!("{} bytes of files", self.limits.total_bytes)));
         }
         Ok(())
     }
@@ -307,7 +308,7 @@ impl Collector {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => {
                     let at = offset + filled as u64;
-                    return Err(self.damaged(path, &format_args!("offset {at}: {error}")));
+                    return Err(self.refused(path, say!("offset {at}: {error}")));
                 }
             }
         }
@@ -315,7 +316,7 @@ impl Collector {
     }
 
     /// Says that the source holds more than is sensible.
-    pub fn too_large(&self, limit: &str) -> ArchiveError {
+    pub fn too_large(&self, limit: impl Into<Phrase>) -> ArchiveError {
         ArchiveError::TooLarge { source_name: self.source_name.clone(), limit: limit.into() }
     }
 
@@ -378,7 +379,7 @@ impl Collector {
             }
             let path = self.relative(&path)?;
             if is_link {
-                return Err(self.damaged(path, &LINK));
+                return Err(self.refused(path, LINK.into()));
             }
             if let Some(holes) = holes {
                 let file = holes.fill(&mut entry).map_err(|error| self.damaged(path, &error))?;
@@ -403,7 +404,7 @@ impl Collector {
             let path = path.replace('\\', "/");
             let path = self.relative(&path)?;
             if entry.is_symlink() {
-                return Err(self.damaged(path, &LINK));
+                return Err(self.refused(path, LINK.into()));
             }
             if entry.is_file() {
                 self.add(path, &mut entry)?;
@@ -420,25 +421,26 @@ impl Collector {
             || path.split(['/', '\\']).any(|part| part == "..")
             || path.as_bytes().get(1) == Some(&b':');
         if leads_out {
-            return Err(self.damaged(path, &"a path that leads out of the archive"));
+            return Err(self.refused(path, say!("a path that leads out of the archive")));
         }
         Ok(path)
     }
 
     fn foreign(&self, program: &str) -> ArchiveError {
-        self.damaged(
-            "",
-            &format_args!("packed with {program}, which is not read here: unpack it first"),
-        )
+        self.refused("", say!("packed with {program}, which is not read here: unpack it first"))
     }
 
-    fn damaged(&self, entry: &str, detail: &dyn std::fmt::Display) -> ArchiveError {
+    fn damaged(&self, entry: &str, error: &dyn std::fmt::Display) -> ArchiveError {
+        self.refused(entry, error.to_string().into())
+    }
+
+    fn refused(&self, entry: &str, mut detail: Phrase) -> ArchiveError {
         let separator = if entry.is_empty() { "" } else { ": " };
         let source_name = format!("{}{separator}{entry}", self.source_name);
-        let mut detail = detail.to_string();
+
         if CUT_OFF.iter().any(|words| detail.contains(words)) {
-            detail.push_str(
-                ": the archive is incomplete. Unpack what it still contains, and open the folder",
+            detail = say!(
+                "{detail}: the archive is incomplete. Unpack what it still contains, and open the folder",
             );
         }
         ArchiveError::Damaged { source_name, detail }
@@ -452,7 +454,7 @@ const CUT_OFF: [&str; 4] = [
     "failed to fill whole buffer",
     "unexpected EOF",
 ];
-const LINK: &str = "a link; links in archives are not followed";
+const LINK: Text = text!("a link; links in archives are not followed");
 
 #[cfg(test)]
 mod tests;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::{Phrase, Say, Text, say, text};
 use serde::{Serialize, Serializer};
 
 use super::Zxid;
@@ -18,9 +19,9 @@ pub struct DamageAt {
     /// What kind of damage it is.
     pub kind: DamageKind,
     /// Which record, page or element: `#199 entry, index 98, term 2`.
-    pub record: String,
+    pub record: Phrase,
     /// What was expected, what was found, and what that means.
-    pub detail: String,
+    pub detail: Phrase,
     /// Index of the log entry that the record contains, as far as it can still be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
@@ -47,8 +48,8 @@ impl DamageAt {
         file: &str,
         (offset, length): (u64, u64),
         kind: DamageKind,
-        record: impl Into<String>,
-        detail: impl Into<String>,
+        record: impl Into<Phrase>,
+        detail: impl Into<Phrase>,
     ) -> DamageAt {
         DamageAt {
             file: file.into(),
@@ -88,17 +89,18 @@ pub struct Follows {
     pub last_zxid: Option<Zxid>,
 }
 
-impl fmt::Display for Follows {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Say for Follows {
+    fn say(&self) -> Phrase {
         let Follows { records, offset, .. } = self;
-        write!(f, "{records} intact records follow from offset {offset} on")?;
-        if let (Some(first), Some(last)) = (self.first_index, self.last_index) {
-            write!(f, ", with entries {first} to {last}")?;
+        match (self.first_index.zip(self.last_index), self.first_zxid.zip(self.last_zxid)) {
+            (Some((first, last)), _) => say!(
+                "{records} intact records follow from offset {offset} on, with entries {first} to {last}"
+            ),
+            (None, Some((first, last))) => say!(
+                "{records} intact records follow from offset {offset} on, with transactions {first} to {last}"
+            ),
+            (None, None) => say!("{records} intact records follow from offset {offset} on"),
         }
-        if let (Some(first), Some(last)) = (self.first_zxid, self.last_zxid) {
-            write!(f, ", with transactions {first} to {last}")?;
-        }
-        Ok(())
     }
 }
 
@@ -205,6 +207,50 @@ kinds! {
 
     /// The place at which a server exits, where nothing else is wrong.
     Fatal = "fatal",
+}
+
+impl DamageKind {
+    /// Returns its name for a reader.
+    pub fn words(self) -> Text {
+        match self {
+            DamageKind::MissingFile => text!("damage" => "missing file"),
+            DamageKind::StrayFile => text!("damage" => "stray file"),
+            DamageKind::EmptyFile => text!("damage" => "empty file"),
+            DamageKind::Truncated => text!("damage" => "truncated"),
+            DamageKind::Magic => text!("damage" => "magic"),
+            DamageKind::Snapshot => text!("damage" => "snap"),
+            DamageKind::Torn => text!("damage" => "torn"),
+            DamageKind::ZeroHole => text!("damage" => "zero hole"),
+            DamageKind::LengthZeroed => text!("damage" => "length zeroed"),
+            DamageKind::Length => text!("damage" => "length"),
+            DamageKind::Record => text!("damage" => "record"),
+            DamageKind::Type => text!("damage" => "type"),
+            DamageKind::Order => text!("damage" => "order"),
+            DamageKind::Chain => text!("damage" => "chain"),
+            DamageKind::Crc => text!("damage" => "crc"),
+            DamageKind::Garbage => text!("damage" => "garbage"),
+            DamageKind::Metadata => text!("damage" => "metadata"),
+            DamageKind::MetaPage => text!("damage" => "meta page"),
+            DamageKind::Page => text!("damage" => "page"),
+            DamageKind::Element => text!("damage" => "element"),
+            DamageKind::KeyOrder => text!("damage" => "key order"),
+            DamageKind::Digest => text!("damage" => "digest"),
+            DamageKind::Bucket => text!("damage" => "bucket"),
+            DamageKind::Meta | DamageKind::ConsistentIndex => text!("damage" => "meta"),
+            DamageKind::CompactRevision => text!("damage" => "compact revision"),
+            DamageKind::OtherStore => text!("damage" => "other store"),
+            DamageKind::Revision => text!("damage" => "revision"),
+            DamageKind::MissingRevision => text!("damage" => "missing revision"),
+            DamageKind::Value => text!("damage" => "value"),
+            DamageKind::Alarm => text!("damage" => "alarm"),
+            DamageKind::Auth => text!("damage" => "auth"),
+            DamageKind::Role => text!("damage" => "role"),
+            DamageKind::User => text!("damage" => "user"),
+            DamageKind::Lease => text!("damage" => "lease"),
+            DamageKind::Member => text!("damage" => "member"),
+            DamageKind::Fatal => text!("damage" => "fatal"),
+        }
+    }
 }
 
 impl fmt::Display for DamageKind {

@@ -2,9 +2,10 @@
 
 use std::fmt;
 
+use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
 
-use super::{Advice, DamageAt, Lost, Verdict, Verification};
+use super::{Advice, DamageAt, Lost, Served, Verdict, Verification};
 
 /// What a server makes of a directory, and what is wrong with it, in words.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,9 +17,9 @@ pub struct Findings {
     /// What it does.
     pub verdict: Verdict,
     /// The message that it gives.
-    pub reason: String,
+    pub reason: Phrase,
     /// What it serves after the start, and what the member needs others for.
-    pub served: Option<String>,
+    pub served: Option<Phrase>,
     /// Why it is so, and what to do.
     pub advice: Option<Advice>,
     /// What is damaged, by file and offset; the first ones.
@@ -30,20 +31,20 @@ pub struct Findings {
     /// How much would be lost.
     pub lost_total: u64,
     /// What is intact and still needs care.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Phrase>,
     /// Checks that were not possible, and why.
-    pub not_checked: Vec<String>,
+    pub not_checked: Vec<Phrase>,
 }
 
 /// Something that is damaged or would be lost.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
     /// What it is: `crc: #199 entry, index 98, term 2`, `entries 5 to 9`.
-    pub title: String,
+    pub title: Phrase,
     /// Path of the file that contains it, or that refers to it.
     pub file: String,
     /// The file, with offset and length if they are known.
-    pub place: String,
+    pub place: Phrase,
     /// Its first byte; left out of messages, since the place has it.
     #[serde(skip)]
     pub offset: Option<u64>,
@@ -52,19 +53,22 @@ pub struct Finding {
     /// The record of the log that has this byte, for those who number them.
     pub record: Option<u64>,
     /// What was expected and what was found, or what it requested or contained; and what can still be read after it.
-    pub detail: String,
+    pub detail: Phrase,
 }
 
 impl Verification {
     /// The verdict on a directory of `server` in words, with at most `max` of what is damaged and of what is lost.
     pub fn findings(&self, server: &str, max: usize) -> Findings {
-        let quorum = self.quorum.map_or_else(String::new, |quorum| format!(", {quorum}"));
+        let with_quorum = |served: Served| match self.quorum {
+            Some(quorum) => say!("served" => "{served}, {quorum}"),
+            None => served.say(),
+        };
         Findings {
             server: format!("{server} {}", self.release),
             release: self.release.clone(),
             verdict: self.verdict,
             reason: self.reason.clone(),
-            served: self.served.map(|served| format!("{served}{quorum}")),
+            served: self.served.map(with_quorum),
             advice: self.advice.clone(),
             damage: self.damage.iter().take(max).map(Finding::of_damage).collect(),
             damage_total: self.damage.len() as u64,
@@ -79,25 +83,25 @@ impl Verification {
 impl Finding {
     fn of_damage(damage: &DamageAt) -> Finding {
         let DamageAt { file, offset, length, kind, record, detail, .. } = damage;
-        let follows = damage.follows.as_ref().map(|follows| format!("; {follows}"));
+        let with = |follows| say!("{detail}; {follows}");
         Finding {
-            title: format!("{}: {record}", kind.as_str().replace('_', " ")),
+            title: say!("{}: {record}", kind.words()),
             file: file.clone(),
-            place: format!("{file} at offset {offset} ({length} bytes)"),
+            place: say!("{file} at offset {offset} ({length} bytes)"),
             offset: Some(*offset),
             byte: damage.byte.or(Some(*offset)),
             record: None,
-            detail: format!("{detail}{}", follows.unwrap_or_default()),
+            detail: damage.follows.as_ref().map_or_else(|| detail.clone(), with),
         }
     }
 
     fn of_loss(lost: &Lost) -> Finding {
         let Lost { file, offset, detail, .. } = lost;
-        let at = offset.map_or_else(String::new, |offset| format!(" at offset {offset}"));
+        let at = |offset: u64| say!("{file} at offset {offset}");
         Finding {
             title: lost.title(),
             file: file.clone(),
-            place: format!("{file}{at}"),
+            place: offset.map_or_else(|| file.into(), at),
             offset: *offset,
             byte: *offset,
             record: None,

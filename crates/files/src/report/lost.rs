@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::{Phrase, Say, say, text};
 use serde::Serialize;
 
 use super::Zxid;
@@ -38,7 +39,7 @@ pub struct Lost {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_zxid: Option<Zxid>,
     /// What it requested or contained, and how it is known.
-    pub detail: String,
+    pub detail: Phrase,
 }
 
 /// What is lost.
@@ -65,25 +66,26 @@ pub enum LostKind {
     Resurrected,
 }
 
-impl fmt::Display for LostKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            LostKind::Entry => "entry",
-            LostKind::Entries => "entries",
-            LostKind::Revision => "revision",
-            LostKind::Revisions => "revisions",
-            LostKind::Transaction => "transaction",
-            LostKind::Transactions => "transactions",
-            LostKind::Nodes => "nodes",
-            LostKind::Snapshot => "snapshot",
-            LostKind::Resurrected => "resurrected",
-        })
+impl Say for LostKind {
+    fn say(&self) -> Phrase {
+        let name = match self {
+            LostKind::Entry => text!("loss" => "entry"),
+            LostKind::Entries => text!("loss" => "entries"),
+            LostKind::Revision => text!("loss" => "revision"),
+            LostKind::Revisions => text!("loss" => "revisions"),
+            LostKind::Transaction => text!("loss" => "transaction"),
+            LostKind::Transactions => text!("loss" => "transactions"),
+            LostKind::Nodes => text!("loss" => "nodes"),
+            LostKind::Snapshot => text!("loss" => "snapshot"),
+            LostKind::Resurrected => text!("loss" => "resurrected"),
+        };
+        name.into()
     }
 }
 
 impl Lost {
     /// A loss of which nothing else is known yet.
-    pub fn new(what: LostKind, file: &str, detail: impl Into<String>) -> Lost {
+    pub fn new(what: LostKind, file: &str, detail: impl Into<Phrase>) -> Lost {
         Lost {
             what,
             file: file.into(),
@@ -100,13 +102,15 @@ impl Lost {
     }
 
     /// What is lost, with its numbers: `entries 5 to 8`.
-    pub fn title(&self) -> String {
+    pub fn title(&self) -> Phrase {
         let what = self.what;
         match self.numbers() {
-            (None, _) => what.to_string(),
-            (Some(first), Some(last)) if last != first => format!("{what} {first} to {last}"),
-            (Some(first), _) if what == LostKind::Entries => format!("entry {first}"),
-            (Some(first), _) => format!("{what} {first}"),
+            (None, _) => what.say(),
+            (Some(first), Some(last)) if last != first => {
+                say!("loss" => "{what} {first} to {last}")
+            }
+            (Some(first), _) if what == LostKind::Entries => say!("loss" => "entry {first}"),
+            (Some(first), _) => say!("loss" => "{what} {first}"),
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use phrase::{Phrase, Text, text};
 use serde::{Deserialize, Serialize};
 
 /// One thing to know of a repaired or exported directory. As text, it is the line that the command prints.
@@ -10,7 +11,7 @@ pub struct Note {
     /// What it is about.
     pub kind: NoteKind,
     /// The text after the words of its kind.
-    pub text: String,
+    pub text: Phrase,
 }
 
 /// What a [`Note`] is about.
@@ -28,12 +29,12 @@ pub enum NoteKind {
 
 impl NoteKind {
     /// The words before the text, with the space after them.
-    pub fn words(self) -> &'static str {
+    pub fn words(self) -> Text {
         match self {
-            NoteKind::Done => "",
-            NoteKind::NotKept => "not kept: ",
-            NoteKind::Served => "a server will serve ",
-            NoteKind::Warning => "WARNING: ",
+            NoteKind::Done => Text::of(""),
+            NoteKind::NotKept => text!("note" => "not kept: "),
+            NoteKind::Served => text!("note" => "a server will serve "),
+            NoteKind::Warning => text!("note" => "WARNING: "),
         }
     }
 }

@@ -5,18 +5,19 @@
 
 use std::fmt::{self, Display};
 
+use phrase::{Phrase, Text, say};
 use serde::{Deserialize, Serialize};
 
 /// A name and its value.
-pub type Fact = (String, String);
+pub type Fact = (Phrase, Phrase);
 
 /// A data directory in words.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Overview {
     /// What the files are: `etcd data directory`.
-    pub kind: String,
+    pub kind: Phrase,
     /// What to know before everything else, in sentences.
-    pub summary: Vec<String>,
+    pub summary: Vec<Phrase>,
     /// Topics with at least one fact.
     pub topics: Vec<Topic>,
 }
@@ -25,32 +26,32 @@ pub struct Overview {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Topic {
     /// What they are about.
-    pub title: String,
+    pub title: Phrase,
     /// In the order in which they are read.
     pub facts: Vec<Fact>,
 }
 
 /// Names a value.
-pub fn fact(name: &str, value: &dyn Display) -> Fact {
-    (name.to_owned(), value.to_string())
+pub fn fact(name: impl Into<Phrase>, value: impl Into<Phrase>) -> Fact {
+    (name.into(), value.into())
 }
 
 impl Overview {
     /// Leaves out topics without a fact.
-    pub fn new(kind: &str, summary: Vec<String>, topics: Vec<(&str, Vec<Fact>)>) -> Overview {
-        let topic = |(title, facts): (&str, Vec<Fact>)| Topic { title: title.to_owned(), facts };
+    pub fn new(kind: Phrase, summary: Vec<Phrase>, topics: Vec<(Text, Vec<Fact>)>) -> Overview {
+        let topic = |(title, facts): (Text, Vec<Fact>)| Topic { title: title.into(), facts };
         let topics = topics.into_iter().filter(|(_, facts)| !facts.is_empty()).map(topic).collect();
-        Overview { kind: kind.to_owned(), summary, topics }
+        Overview { kind, summary, topics }
     }
 
     /// Keeps the first facts of each topic, at most `facts_max`. `all` says where the others are.
     #[must_use]
-    pub fn shortened(mut self, facts_max: usize, all: &str) -> Overview {
+    pub fn shortened(mut self, facts_max: usize, all: Text) -> Overview {
         for Topic { facts, .. } in &mut self.topics {
             let left = facts.len().saturating_sub(facts_max);
             if left > 0 {
                 facts.truncate(facts_max);
-                facts.push(fact("…", &format_args!("{left} more: {all}")));
+                facts.push(fact("…", say!("{left} more: {all}")));
             }
         }
         self
@@ -65,7 +66,7 @@ impl Display for Overview {
         for sentence in &self.summary {
             writeln!(f, "{sentence}")?;
         }
-        f.write_str(&self.kind)?;
+        self.kind.fmt(f)?;
         self.topics.iter().try_for_each(|topic| write!(f, "\n\n{topic}"))
     }
 }
@@ -74,7 +75,7 @@ impl Display for Topic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let widths = self.facts.iter().map(|(name, _)| name.chars().count());
         let width = widths.filter(|width| *width <= NAME_CHARS_MAX).max().unwrap_or(0);
-        f.write_str(&self.title)?;
+        self.title.fmt(f)?;
         self.facts.iter().try_for_each(|(name, value)| write!(f, "\n  {name:<width$}  {value}"))
     }
 }
@@ -85,11 +86,15 @@ mod tests {
 
     fn overview() -> Overview {
         let files = (0..4).map(|number| fact(&format!("{number}.wal"), &"64 bytes")).collect();
-        let keys = vec![fact("revision", &8), fact("compacted", &"never")];
+        let keys = vec![fact("revision", "8"), fact("compacted", "never")];
         Overview::new(
-            "etcd data directory",
+            "etcd data directory".into(),
             vec!["It is open.".into()],
-            vec![("Keys", keys), ("Damage", Vec::new()), ("Files", files)],
+            vec![
+                (Text::of("Keys"), keys),
+                (Text::of("Damage"), Vec::new()),
+                (Text::of("Files"), files),
+            ],
         )
     }
 
@@ -101,6 +106,6 @@ mod tests {
                         Keys\n  revision   8\n  compacted  never\n\
                         \n\
                         Files\n  0.wal  64 bytes\n  1.wal  64 bytes\n  …      2 more: --json";
-        assert_eq!(overview().shortened(2, "--json").to_string(), expected);
+        assert_eq!(overview().shortened(2, Text::of("--json")).to_string(), expected);
     }
 }

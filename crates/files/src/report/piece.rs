@@ -1,5 +1,6 @@
 //! A part of a file with the meaning of its bytes: a record of a log, a page of a database, a snapshot.
 
+use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::excerpt;
@@ -18,9 +19,9 @@ pub struct Piece {
     #[serde(skip)]
     pub bucket: Option<String>,
     /// What it contains, in a line.
-    pub summary: String,
+    pub summary: Phrase,
     /// What is wrong with it.
-    pub damage: Option<String>,
+    pub damage: Option<Phrase>,
     /// Its first bytes, for those who look at them.
     pub bytes: Vec<u8>,
     /// The fields, those around others first. Without a dot in their names they cover the piece one after the other; the

@@ -1,7 +1,6 @@
 //! What a real server makes of a directory.
 
-use std::fmt;
-
+use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
 
 use super::{DamageAt, Lost, Zxid};
@@ -13,7 +12,7 @@ pub struct Verification {
     /// What the server does.
     pub verdict: Verdict,
     /// The message that the server gives.
-    pub reason: String,
+    pub reason: Phrase,
     /// The release of the server.
     #[serde(rename = "as")]
     pub release: String,
@@ -31,10 +30,10 @@ pub struct Verification {
     pub advice: Option<Advice>,
     /// What is intact and still needs care.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Phrase>,
     /// Checks that were not possible, and why.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub not_checked: Vec<String>,
+    pub not_checked: Vec<Phrase>,
 }
 
 impl Verification {
@@ -42,7 +41,7 @@ impl Verification {
     pub fn new(release: String) -> Verification {
         Verification {
             verdict: Verdict::Boots,
-            reason: String::new(),
+            reason: Phrase::new(),
             release,
             damage: Vec::new(),
             lost: Vec::new(),
@@ -69,54 +68,40 @@ impl Verification {
 }
 
 /// The last change that a server has.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Say)]
 #[serde(untagged)]
 pub enum Served {
     /// A revision of etcd.
+    #[say("served" => "revision {0}")]
     Revision(i64),
     /// A transaction of ZooKeeper.
+    #[say("served" => "transaction {0}")]
     Transaction(Zxid),
 }
 
-impl fmt::Display for Served {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Served::Revision(revision) => write!(f, "revision {revision}"),
-            Served::Transaction(zxid) => write!(f, "transaction {zxid}"),
-        }
-    }
-}
-
 /// What a server does with a directory.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, Say)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
     /// It starts as if nothing were wrong.
     #[default]
+    #[say("verdict" => "boots")]
     Boots,
     /// It cuts the end of the log off and starts.
+    #[say("verdict" => "repairs the log and boots")]
     Repairs,
     /// It does not start.
+    #[say("verdict" => "refuses to start")]
     Refuses,
-}
-
-impl fmt::Display for Verdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Verdict::Boots => "boots",
-            Verdict::Repairs => "repairs the log and boots",
-            Verdict::Refuses => "refuses to start",
-        })
-    }
 }
 
 /// The cause of a verdict or a warning, and the next step.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Advice {
     /// Why.
-    pub cause: String,
+    pub cause: Phrase,
     /// What to do.
-    pub cure: String,
+    pub cure: Phrase,
 }
 
 /// A member that serves clients only together with a majority.
@@ -129,15 +114,19 @@ pub struct Quorum {
     pub uncommitted: Option<Uncommitted>,
 }
 
-impl fmt::Display for Quorum {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "together with a majority of its cluster's {} voters", self.voters)?;
-        self.uncommitted.map_or(Ok(()), |entries| write!(f, "; {entries}"))
+impl Say for Quorum {
+    fn say(&self) -> Phrase {
+        let majority = say!("together with a majority of its cluster's {} voters", self.voters);
+        match self.uncommitted {
+            Some(entries) => say!("{majority}; {entries}"),
+            None => majority,
+        }
     }
 }
 
 /// Entries in the log of a member that does not know whether its cluster has committed them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Say)]
+#[say("{}: this directory does not show whether the cluster has committed them; if it has, it serves them too", self.left_out())]
 pub struct Uncommitted {
     /// Index of the first one.
     pub first: u64,
@@ -145,16 +134,13 @@ pub struct Uncommitted {
     pub last: u64,
 }
 
-impl fmt::Display for Uncommitted {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { first, last } = self;
+impl Uncommitted {
+    fn left_out(self) -> Phrase {
+        let Uncommitted { first, last } = self;
         if first == last {
-            write!(f, "entry {first} of its log is not included")?;
+            say!("entry {first} of its log is not included")
         } else {
-            write!(f, "entries {first} to {last} of its log are not included")?;
+            say!("entries {first} to {last} of its log are not included")
         }
-        f.write_str(
-            ": this directory does not show whether the cluster has committed them; if it has, it serves them too",
-        )
     }
 }

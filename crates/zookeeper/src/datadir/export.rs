@@ -2,6 +2,7 @@
 
 use files::report::Served;
 use files::{DataFile, NewFiles};
+use phrase::{Phrase, say};
 
 use super::{DataDir, StateError};
 use crate::database::Database;
@@ -19,7 +20,7 @@ pub struct Exported {
     /// The last transaction in it.
     pub last: Zxid,
     /// What the source does not have.
-    pub given_up: Vec<String>,
+    pub given_up: Vec<Phrase>,
 }
 
 impl From<Exported> for NewFiles {
@@ -35,7 +36,7 @@ impl DataDir {
         let mut restored = self.state_after(at)?;
         let closed = restored.database.tree.close_without_acl();
         let missing =
-            |(after, next): &(Zxid, Zxid)| format!("the transactions between {after} and {next}");
+            |(after, next): &(Zxid, Zxid)| say!("the transactions between {after} and {next}");
         Ok(Exported {
             files: vec![snapshot(&restored.database)],
             last: restored.database.last_processed,
@@ -50,8 +51,8 @@ impl DataDir {
 }
 
 /// What it means that a node had no access list.
-pub(super) fn lost_acl(path: &String) -> String {
-    format!("the access list of {path}, which is missing: now only the superuser has access")
+pub(super) fn lost_acl(path: &String) -> Phrase {
+    say!("the access list of {path}, which is missing: now only the superuser has access")
 }
 
 /// The snapshot of a database that nothing changes meanwhile, as 3.8 writes it; 3.9 reads it too.

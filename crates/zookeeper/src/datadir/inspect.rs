@@ -1,5 +1,6 @@
 //! A summary of a directory.
 
+use phrase::{Phrase, Say, say};
 use serde::Serialize;
 
 use super::export::snapshot_bytes;
@@ -20,7 +21,7 @@ pub struct Inspection {
     pub is_restorable: bool,
     /// Why it cannot.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub reason: Option<String>,
+    pub reason: Option<Phrase>,
     /// The last transaction of the restored tree.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restored_zxid: Option<Zxid>,
@@ -118,7 +119,7 @@ pub(super) fn inspect(directory: &DataDir) -> Inspection {
         kind: "zookeeper",
         transactions,
         is_restorable: restored.is_some(),
-        reason: state.as_ref().err().map(ToString::to_string),
+        reason: state.as_ref().err().map(Say::say),
         restored_zxid: restored.map(|restored| restored.database.last_processed),
         snapshot_used: restored.and_then(|restored| restored.snapshot),
         txns_replayed: restored.map(|restored| restored.replayed),
@@ -212,8 +213,8 @@ fn snapshots(directory: &DataDir, state: &Result<Restored, StateError>) -> Vec<S
     };
     let summary = |file: &crate::snapshot::SnapshotFile| {
         let path = &file.file.path;
-        let error = skipped.iter().find(|one| one.file == *path).map(|one| one.error.to_string());
-        let incomplete = || "it does not end as a snapshot does".to_string();
+        let error = skipped.iter().find(|one| one.file == *path).map(|one| one.error.say());
+        let incomplete = || say!("it does not end as a snapshot does");
         SnapshotSummary {
             file: path.clone(),
             zxid: file.zxid,

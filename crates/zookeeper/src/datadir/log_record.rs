@@ -1,6 +1,7 @@
 //! The records of the log as commands and pages list them.
 
 use bytes::Bytes;
+use phrase::{Phrase, Say, say};
 use serde::{Serialize, Serializer};
 
 use super::Record;
@@ -31,7 +32,7 @@ pub struct LogRecord {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time: Option<i64>,
     /// What the transaction does, in words; of damage what is wrong.
-    pub text: String,
+    pub text: Phrase,
     /// What it does, field by field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operation: Option<Operation>,
@@ -107,13 +108,13 @@ impl From<Record<'_>> for LogRecord {
             session: None,
             cxid: None,
             time: None,
-            text: String::new(),
+            text: Phrase::new(),
             operation: None,
             digest: None,
             is_reached,
         };
         match what {
-            Err(end) => LogRecord { text: end.to_string(), ..empty },
+            Err(end) => LogRecord { text: end.say(), ..empty },
             Ok(Logged { header, txn, digest }) => LogRecord {
                 kind: txn.name(),
                 zxid: Some(header.zxid),
@@ -133,12 +134,12 @@ impl From<Record<'_>> for LogRecord {
 const TEXT_BYTES_MAX: usize = 1000;
 
 /// The end of a session may list thousands of nodes.
-fn shortened(text: String) -> String {
+fn shortened(text: String) -> Phrase {
     let length = text.len();
     if length <= TEXT_BYTES_MAX {
-        return text;
+        return text.into();
     }
-    format!("{}… {length} bytes", &text[..text.floor_char_boundary(TEXT_BYTES_MAX)])
+    say!("{}… {length} bytes", &text[..text.floor_char_boundary(TEXT_BYTES_MAX)])
 }
 
 impl Operation {

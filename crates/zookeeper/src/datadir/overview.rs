@@ -1,6 +1,7 @@
 //! The summary of a data directory in words: first whether a tree can be restored, and which transactions are there.
 
 use files::report::{Fact, Overview, fact};
+use phrase::{Phrase, say, text};
 
 use super::inspect::{FileSummary, Inspection, NodeCounts, SessionSummary};
 use super::survey::{LogSummary, Run, SnapshotSummary};
@@ -13,16 +14,19 @@ impl Inspection {
         let warnings =
             [self.snapshot_bytes.map(room), purge_breaks(&self.purge_breaks), removed(self)];
         let topics = vec![
-            ("Tree", tree(self)),
-            ("Member of an ensemble", member(self)),
-            ("Sessions", self.sessions.iter().flatten().map(session).collect()),
-            ("Snapshots", self.snapshots.iter().map(snapshot).collect()),
-            ("Log", self.logs.iter().map(log).collect()),
-            ("May be deleted", self.purgeable_files().map(file).collect()),
-            ("Files", self.files.iter().map(file).collect()),
+            (text!("overview" => "Tree"), tree(self)),
+            (text!("Member of an ensemble"), member(self)),
+            (
+                text!("overview" => "Sessions"),
+                self.sessions.iter().flatten().map(session).collect(),
+            ),
+            (text!("overview" => "Snapshots"), self.snapshots.iter().map(snapshot).collect()),
+            (text!("ZooKeeper's overview" => "Log"), self.logs.iter().map(log).collect()),
+            (text!("May be deleted"), self.purgeable_files().map(file).collect()),
+            (text!("overview" => "Files"), self.files.iter().map(file).collect()),
         ];
         let summary = summary.into_iter().chain(warnings).flatten().collect();
-        Overview::new("ZooKeeper data directory", summary, topics)
+        Overview::new(say!("ZooKeeper data directory"), summary, topics)
     }
 
     /// What no server needs.
@@ -31,111 +35,122 @@ impl Inspection {
     }
 }
 
-fn restorable(inspection: &Inspection) -> String {
+fn restorable(inspection: &Inspection) -> Phrase {
     if let Some(reason) = &inspection.reason {
-        return format!("NOT restorable: {reason} (`verify` has the cause and what to do)");
+        return say!("NOT restorable: {reason} (`verify` has the cause and what to do)");
     }
     let zxid = inspection.restored_zxid.unwrap_or_default();
-    let from = match inspection.snapshot_used {
-        Some(snapshot) => format!("the snapshot at {snapshot}"),
-        None => "nothing".into(),
-    };
     let replayed = inspection.txns_replayed.unwrap_or_default();
-    format!(
-        "restorable up to transaction {zxid}, from {from} and {replayed} transactions of the log"
-    )
+    match inspection.snapshot_used {
+        Some(snapshot) => say!(
+            "restorable up to transaction {zxid}, from the snapshot at {snapshot} and {replayed} transactions of the log"
+        ),
+        None => say!(
+            "restorable up to transaction {zxid}, from nothing and {replayed} transactions of the log"
+        ),
+    }
 }
 
 /// Runs of transactions that are listed.
 const RUNS_MAX: usize = 20;
 
 /// Lists the runs, between which transactions are missing.
-fn transactions(runs: &[Run]) -> String {
-    let one = |run: &Run| format!("{} to {}", run.first, run.last);
+fn transactions(runs: &[Run]) -> Phrase {
+    let one = |run: &Run| say!("range" => "{} to {}", run.first, run.last);
     match runs {
-        [] => "the log has no transactions".into(),
-        [only] => format!("the log has transactions {}, without a gap", one(only)),
+        [] => say!("the log has no transactions"),
+        [only] => say!("the log has transactions {}, without a gap", one(only)),
         _ => {
-            let listed: Vec<String> = runs.iter().take(RUNS_MAX).map(one).collect();
-            let more = match runs.len().saturating_sub(RUNS_MAX) {
-                0 => String::new(),
-                more => format!(", and {more} more runs"),
-            };
-            format!("the log has GAPS: there are transactions {}{more}", listed.join(", then "))
+            let listed =
+                Phrase::join(runs.iter().take(RUNS_MAX).map(one), text!("list" => ", then "));
+            match runs.len().saturating_sub(RUNS_MAX) {
+                0 => say!("the log has GAPS: there are transactions {listed}"),
+                more => {
+                    say!("the log has GAPS: there are transactions {listed}, and {more} more runs")
+                }
+            }
         }
     }
 }
 
 /// Why a server with a full disk does not start.
-fn room(bytes: u64) -> String {
-    format!("a start needs {bytes} bytes of free space: a server begins with a snapshot")
+fn room(bytes: u64) -> Phrase {
+    say!("a start needs {bytes} bytes of free space: a server begins with a snapshot")
 }
 
 /// What autopurge would delete by mistake.
-fn purge_breaks(files: &[String]) -> Option<String> {
+fn purge_breaks(files: &[String]) -> Option<Phrase> {
     (!files.is_empty()).then(|| {
-        format!(
-            "WARNING: autopurge would delete {}, from which the tree is restored: the newer snapshots are damaged",
+        say!("WARNING: autopurge would delete {}, from which the tree is restored: the newer snapshots are damaged",
             files.join(", ")
         )
     })
 }
 
-fn removed(inspection: &Inspection) -> Option<String> {
+fn removed(inspection: &Inspection) -> Option<Phrase> {
     let removed = Removed { id: inspection.server_id?, since: inspection.removed_zxid? };
-    Some(format!("WARNING: {}", removed.warning()))
+    Some(say!("WARNING: {}", removed.warning()))
 }
 
 fn tree(inspection: &Inspection) -> Vec<Fact> {
     let counts =
         inspection.nodes.map(|NodeCounts { total, ephemeral, containers, ttl, data_bytes }| {
             vec![
-                fact("nodes", &total),
-                fact("bytes of data", &data_bytes),
-                fact("ephemeral", &ephemeral),
-                fact("containers", &containers),
-                fact("with a time to live", &ttl),
+                fact(text!("overview" => "nodes"), total.to_string()),
+                fact(text!("bytes of data"), data_bytes.to_string()),
+                fact(text!("overview" => "ephemeral"), ephemeral.to_string()),
+                fact(text!("overview" => "containers"), containers.to_string()),
+                fact(text!("with a time to live"), ttl.to_string()),
             ]
         });
-    let digest = inspection.tree_digest.map(|digest| fact("digest", &digest));
+    let digest = inspection
+        .tree_digest
+        .map(|digest| fact(text!("overview" => "digest"), digest.to_string()));
     counts.into_iter().flatten().chain(digest).collect()
 }
 
 fn member(inspection: &Inspection) -> Vec<Fact> {
     let numbers = [
-        ("server", inspection.server_id),
-        ("current epoch", inspection.current_epoch),
-        ("accepted epoch", inspection.accepted_epoch),
+        (text!("overview" => "server"), inspection.server_id),
+        (text!("current epoch"), inspection.current_epoch),
+        (text!("accepted epoch"), inspection.accepted_epoch),
     ];
-    numbers.iter().filter_map(|(name, number)| Some(fact(name, &(*number)?))).collect()
+    numbers.iter().filter_map(|(name, number)| Some(fact(name, (*number)?.to_string()))).collect()
 }
 
 fn session(session: &SessionSummary) -> Fact {
     let SessionSummary { id, decimal, timeout_ms, ephemerals } = session;
-    let text = format_args!("({decimal}) timeout {timeout_ms} ms, ephemeral nodes: {ephemerals}");
-    fact(id, &text)
+    let text = say!("({decimal}) timeout {timeout_ms} ms, ephemeral nodes: {ephemerals}");
+    fact(id, text)
 }
 
 fn snapshot(snapshot: &SnapshotSummary) -> Fact {
-    let state = if snapshot.is_used { "restored from" } else { "not used" };
-    fact(&snapshot.file, &damaged(snapshot.damage.as_deref(), state))
+    let state = if snapshot.is_used {
+        text!("overview" => "restored from")
+    } else {
+        text!("overview" => "not used")
+    };
+    fact(&snapshot.file, damaged(snapshot.damage.as_ref(), state.into()))
 }
 
 fn log(log: &LogSummary) -> Fact {
     let LogSummary { file, first, last, transactions, bytes_used, damage } = log;
     let range = match (first, last) {
-        (Some(first), Some(last)) => format!("{transactions} transactions, {first} to {last}"),
-        _ => "no transactions".into(),
+        (Some(first), Some(last)) => say!("{transactions} transactions, {first} to {last}"),
+        _ => say!("no transactions"),
     };
-    let text = format!("{range}, {bytes_used} bytes in use");
-    fact(file, &damaged(damage.as_deref(), &text))
+    let text = say!("{range}, {bytes_used} bytes in use");
+    fact(file, damaged(damage.as_ref(), text))
 }
 
 /// Text about a file, with its damage in front.
-fn damaged(damage: Option<&str>, text: &str) -> String {
-    damage.map_or_else(|| text.into(), |damage| format!("DAMAGED: {damage}; {text}"))
+fn damaged(damage: Option<&Phrase>, text: Phrase) -> Phrase {
+    match damage {
+        Some(damage) => say!("DAMAGED: {damage}; {text}"),
+        None => text,
+    }
 }
 
 fn file(file: &FileSummary) -> Fact {
-    fact(&file.path, &format_args!("{} bytes, {}", file.size, file.role))
+    fact(&file.path, say!("{} bytes, {}", file.size, file.role))
 }

@@ -3,22 +3,24 @@
 //! What stops a server but is no damage does not matter here: a node or transaction that is longer than
 //! `jute.maxbuffer` allows, and a log file that was created and never written.
 
+use phrase::{Phrase, Say, say};
+
 use super::{DataDir, scan};
 use crate::Zxid;
 use crate::database::{Files, RestoreError, Restored, Unreadable};
 use crate::txnlog::{End, EndKind, HEADER_BYTES, LogFile};
 
 /// Why there is no tree at a transaction.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum StateError {
     /// There is no snapshot to begin with.
-    #[error(transparent)]
+    #[say("{0}")]
     Restore(#[from] RestoreError),
     /// No snapshot can be read, and the log does not go back to the first transaction.
-    #[error("{0}")]
-    NoSnapshot(String),
+    #[say("{0}")]
+    NoSnapshot(Phrase),
     /// The log is damaged.
-    #[error(
+    #[say(
         "{file} is damaged at offset {}: {}. The tree before it can be read: `--at {last}`", end.offset, end.kind
     )]
     Log {
@@ -30,7 +32,7 @@ pub enum StateError {
         last: Zxid,
     },
     /// The log ends before it.
-    #[error("the last transaction is {last}, {zxid} was never logged here")]
+    #[say("the last transaction is {last}, {zxid} was never logged here")]
     Later {
         /// What was asked for.
         zxid: Zxid,
@@ -38,7 +40,7 @@ pub enum StateError {
         last: Zxid,
     },
     /// Neither a snapshot nor the log goes back so far.
-    #[error(
+    #[say(
         "the files begin later: {zxid} is before the oldest snapshot, and the log is not complete from the first transaction on"
     )]
     Earlier {
@@ -46,7 +48,7 @@ pub enum StateError {
         zxid: Zxid,
     },
     /// Transactions are missing on the way.
-    #[error("{zxid} cannot be reached: the transactions between {after} and {next} are missing")]
+    #[say("{zxid} cannot be reached: the transactions between {after} and {next} are missing")]
     Gap {
         /// What was asked for.
         zxid: Zxid,
@@ -70,20 +72,23 @@ impl DataDir {
         if self.begins_with_the_first() {
             return error.into();
         }
-        let log =
-            self.first_transaction().map_or("there is no log that can be read".into(), |first| {
-                format!("the log begins with transaction {first}")
-            });
+        let log = self.first_transaction().map_or_else(
+            || say!("there is no log that can be read"),
+            |first| say!("the log begins with transaction {first}"),
+        );
         let Some(newest) = self.database.snapshots.last() else {
-            return StateError::NoSnapshot(format!(
+            return StateError::NoSnapshot(say!(
                 "there is no snapshot, and {log}. If this is a log directory (dataLogDir), the snapshots lie in dataDir: \
                  name a folder that contains both"
             ));
         };
         let (count, path) = (self.database.snapshots.len(), &newest.file.path);
-        let why = newest.read(i32::MAX).err().map(|error| format!(" ({path}: {error})"));
-        let why = why.unwrap_or_default();
-        StateError::NoSnapshot(format!("none of {count} snapshots can be read{why}, and {log}"))
+        StateError::NoSnapshot(match newest.read(i32::MAX) {
+            Err(error) => {
+                say!("none of {count} snapshots can be read ({path}: {error}), and {log}")
+            }
+            Ok(_) => say!("none of {count} snapshots can be read, and {log}"),
+        })
     }
 
     /// The state after a transaction, or the last one. Without any snapshot that can be read, the last one is replayed

@@ -1,5 +1,6 @@
 //! What each file contributes.
 
+use phrase::{Phrase, say};
 use serde::Serialize;
 
 use super::{DataDir, Record};
@@ -49,7 +50,7 @@ pub struct LogSummary {
     pub bytes_used: u64,
     /// Why a server stops reading before the end of what was written.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub damage: Option<String>,
+    pub damage: Option<Phrase>,
 }
 
 /// One snapshot.
@@ -63,7 +64,7 @@ pub struct SnapshotSummary {
     pub is_used: bool,
     /// Why a server skips it, as far as it was tried.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub damage: Option<String>,
+    pub damage: Option<Phrase>,
 }
 
 /// The files of the log, and all transactions that a server that reads each of them finds, in order.
@@ -93,7 +94,7 @@ fn summary(log: &LogFile, zxids: &mut Vec<Zxid>) -> LogSummary {
                 zxids.push(zxid);
             }
             Err(damage) => {
-                summary.damage = Some(format!("{damage} (offset {offset})"));
+                summary.damage = Some(say!("{damage} (offset {offset})"));
                 break;
             }
         }

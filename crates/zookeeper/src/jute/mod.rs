@@ -14,6 +14,8 @@
 //! `jute.maxbuffer` sets, so a directory may have been written with another one: it is the reader's parameter.
 //! Memory grows with the bytes that are there, never with a length that is only claimed.
 
+use phrase::Say;
+
 mod read;
 mod text;
 mod write;
@@ -26,8 +28,8 @@ pub use write::Writer;
 pub const LENGTH_MAX: i32 = 2 * 0xf_ffff;
 
 /// Why bytes cannot be decoded, and where.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{kind} at offset {offset}")]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
+#[say("error" => "{kind} at offset {offset}")]
 pub struct Error {
     /// Offset of the field in what is read.
     pub offset: u64,
@@ -36,18 +38,18 @@ pub struct Error {
 }
 
 /// What is wrong with a field.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum ErrorKind {
     /// It is not there completely.
-    #[error("unexpected end")]
+    #[say("unexpected end")]
     End,
     /// A length that is negative or above the limit; the server has the same words.
-    #[error("Unreasonable length = {0}")]
+    #[say("Unreasonable length = {0}")]
     Length(i32),
     /// Null, where a server would fail too.
-    #[error("null")]
+    #[say("jute" => "null")]
     Null,
     /// The source cannot be read, or decompressed.
-    #[error("{0}")]
+    #[say("{0}")]
     Source(String),
 }

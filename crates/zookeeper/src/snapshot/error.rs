@@ -1,13 +1,14 @@
 //! Why a snapshot cannot be read.
 
-use std::fmt;
+use phrase::{Phrase, Say, say};
 
 use super::MAGIC;
 use crate::jute::{self, ErrorKind};
 use crate::tree::LoadError;
 
 /// Where a snapshot cannot be read further, and why.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Say)]
+#[say("error" => "{kind} at offset {offset}")]
 pub struct SnapshotError {
     /// Offset in the decompressed bytes.
     pub offset: u64,
@@ -35,21 +36,20 @@ pub enum SnapshotErrorKind {
 
 impl std::error::Error for SnapshotError {}
 
-impl fmt::Display for SnapshotError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.kind {
-            SnapshotErrorKind::Field(kind) => kind.fmt(f)?,
+impl Say for SnapshotErrorKind {
+    fn say(&self) -> Phrase {
+        match self {
+            SnapshotErrorKind::Field(kind) => kind.say(),
             SnapshotErrorKind::Magic(magic) => {
-                write!(f, "it begins with {magic:#010x} instead of {MAGIC:#010x}, \"ZKSN\"")?;
+                say!("it begins with {magic:#010x} instead of {MAGIC:#010x}, \"ZKSN\"")
             }
             SnapshotErrorKind::Parent(error) => {
-                write!(f, "node {} comes before its parent {}", error.path, error.parent)?;
+                say!("node {} comes before its parent {}", error.path, error.parent)
             }
             SnapshotErrorKind::Checksum { written, computed } => {
-                write!(f, "Adler-32 {written:#x} was written, the bytes have {computed:#x}")?;
+                say!("Adler-32 {written:#x} was written, the bytes have {computed:#x}")
             }
         }
-        write!(f, " at offset {}", self.offset)
     }
 }
 

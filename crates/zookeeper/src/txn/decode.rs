@@ -3,6 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
+use phrase::{Phrase, Say, say};
 
 use super::{Create, CreateKind, DIGEST_VERSION, Header, Logged, Txn, number};
 use crate::Zxid;
@@ -39,11 +40,17 @@ impl std::error::Error for TxnError {}
 
 impl fmt::Display for TxnError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.say().fmt(f)
+    }
+}
+
+impl Say for TxnError {
+    fn say(&self) -> Phrase {
         let TxnError { offset, kind } = self;
         match kind {
-            TxnErrorKind::Field(kind) => write!(f, "{kind} at byte {offset} of the transaction"),
-            TxnErrorKind::Type(kind) => write!(f, "unknown type {kind}"),
-            TxnErrorKind::Operation(at, error) => write!(f, "operation {at} of a multi: {error}"),
+            TxnErrorKind::Field(kind) => say!("{kind} at byte {offset} of the transaction"),
+            TxnErrorKind::Type(kind) => say!("unknown type {kind}"),
+            TxnErrorKind::Operation(at, error) => say!("operation {at} of a multi: {error}"),
         }
     }
 }

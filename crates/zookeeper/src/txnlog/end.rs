@@ -3,6 +3,7 @@
 use std::fmt;
 
 use files::ReadError;
+use phrase::{Phrase, Say, say};
 
 use super::MAGIC;
 use crate::txn::{TxnError, TxnErrorKind};
@@ -132,26 +133,32 @@ impl TxnError {
 
 impl fmt::Display for EndKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.say().fmt(f)
+    }
+}
+
+impl Say for EndKind {
+    fn say(&self) -> Phrase {
         match self {
-            EndKind::File => f.write_str("the file ends"),
-            EndKind::Zeros => f.write_str("length 0: the unused rest of the file"),
-            EndKind::Cut { length: None } => f.write_str("the file ends within an entry's header"),
+            EndKind::File => say!("the file ends"),
+            EndKind::Zeros => say!("length 0: the unused rest of the file"),
+            EndKind::Cut { length: None } => say!("the file ends within an entry's header"),
             EndKind::Cut { length: Some(length) } => {
-                write!(f, "the file ends within an entry of {length} bytes")
+                say!("the file ends within an entry of {length} bytes")
             }
             EndKind::Partial { .. } => {
-                f.write_str("the entry was not written completely: it does not end with 0x42")
+                say!("the entry was not written completely: it does not end with 0x42")
             }
             EndKind::Checksum { written, computed, .. } => {
-                write!(f, "Adler-32 {written:#x} was written, the bytes have {computed:#x}")
+                say!("Adler-32 {written:#x} was written, the bytes have {computed:#x}")
             }
-            EndKind::Length(length) => write!(f, "an entry cannot have {length} bytes"),
-            EndKind::Undecodable { error, .. } => write!(f, "the checksum matches, but: {error}"),
+            EndKind::Length(length) => say!("an entry cannot have {length} bytes"),
+            EndKind::Undecodable { error, .. } => say!("the checksum matches, but: {error}"),
             EndKind::Magic(magic) => {
-                write!(f, "the file begins with {magic:#010x} instead of {MAGIC:#010x}, \"ZKLG\"")
+                say!("the file begins with {magic:#010x} instead of {MAGIC:#010x}, \"ZKLG\"")
             }
-            EndKind::Header => f.write_str("the file is shorter than its header of 16 bytes"),
-            EndKind::Unreadable(error) => error.fmt(f),
+            EndKind::Header => say!("the file is shorter than its header of 16 bytes"),
+            EndKind::Unreadable(error) => error.say(),
         }
     }
 }

@@ -243,7 +243,7 @@ fn an_empty_newest_log_holds_nothing() {
 fn a_log_directory_alone_is_not_a_lost_tree() {
     let Some(directory) = report("log-directory-alone-tree-called-lost") else { return };
     let found = directory.verify(None);
-    let cause = found.advice.as_ref().unwrap().cause.as_str();
+    let cause = found.advice.as_ref().unwrap().cause.english();
     assert!(cause.contains("This looks like a log directory (dataLogDir)"), "{cause}");
     let errors = [
         directory.state().unwrap_err().to_string(),
@@ -274,7 +274,7 @@ fn a_member_that_the_ensemble_removed_does_not_start() {
     let found = directory.verify(None);
     assert_eq!(found.verdict, Verdict::Refuses);
     assert_eq!(found.reason, "java.lang.RuntimeException: My id 1 not in the peer list");
-    let cause = &found.advice.as_ref().unwrap().cause;
+    let cause = found.advice.as_ref().unwrap().cause.english();
     assert!(cause.contains("removed member 1 with transaction 0x100000003"), "{cause}");
     let warnings = directory.repair(None).expect("its files are intact").warnings.concat();
     assert!(warnings.contains(cause) && warnings.contains(cure(&found)), "{warnings}");

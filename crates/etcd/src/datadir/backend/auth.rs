@@ -1,6 +1,7 @@
 //! Users and roles as the backend has them. They are shown, not enforced: nothing here asks for a
 //! password. Hashes of passwords are left out.
 
+use phrase::say;
 use prost::Message as _;
 
 use super::{BackendError, BackendFile, contents};
@@ -16,7 +17,7 @@ pub(super) fn read(backend: &BackendFile) -> Result<AuthSummary, BackendError> {
             b"authEnabled" => found.enabled = item.value[..] == [1],
             b"authRevision" => {
                 let number = item.value[..].try_into().map(u64::from_be_bytes);
-                found.revision = number.map_err(|_| "authRevision is no number".to_owned())?;
+                found.revision = number.map_err(|_| say!("authRevision is no number"))?;
             }
             _ => {}
         }

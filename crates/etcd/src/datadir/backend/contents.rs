@@ -4,6 +4,7 @@
 //! near the bounds.
 
 use bytes::Bytes;
+use phrase::{Phrase, say};
 use prost::Message as _;
 
 use super::{BackendError, BackendFile};
@@ -20,7 +21,7 @@ pub(in crate::datadir) const REVISIONS_OF_META: [&[u8]; 2] =
     [SCHEDULED_COMPACT_REVISION, FINISHED_COMPACT_REVISION];
 
 /// Called with each key of a bucket; what it returns is wrong with that key.
-pub(in crate::datadir) type Visit<'a> = dyn FnMut(&Item) -> Result<(), String> + 'a;
+pub(in crate::datadir) type Visit<'a> = dyn FnMut(&Item) -> Result<(), Phrase> + 'a;
 
 /// Walks all buckets.
 pub(super) fn check(file: &BackendFile) -> Result<(), BackendError> {
@@ -41,7 +42,7 @@ pub(in crate::datadir) fn check_pair(
     bucket: Bucket,
     key: &[u8],
     value: &Bytes,
-) -> Result<(), String> {
+) -> Result<(), Phrase> {
     if bucket == Bucket::Key {
         check_revision(key, value)
     } else if bucket == Bucket::Meta && REVISIONS_OF_META.contains(&key) {
@@ -62,7 +63,7 @@ pub(in crate::datadir) fn each(
     let Some(bucket) = bucket else { return Ok(()) };
     let mut cursor = bucket.cursor();
     while let Some(item) = cursor.next().map_err(damage)? {
-        let detail = if item.is_bucket { Err("a bucket in it".into()) } else { visit(&item) };
+        let detail = if item.is_bucket { Err(say!("a bucket in it")) } else { visit(&item) };
         detail.map_err(|detail| BackendError::Malformed {
             path: file.path().into(),
             offset: item.offset,
@@ -74,18 +75,18 @@ pub(in crate::datadir) fn each(
 }
 
 /// The value of the consistent index.
-pub(super) fn index(bytes: &[u8]) -> Result<u64, String> {
-    let words = |_| format!("consistent_index holds {}, expected 8 bytes", hex(bytes));
+pub(super) fn index(bytes: &[u8]) -> Result<u64, Phrase> {
+    let words = |_| say!("consistent_index holds {}, expected 8 bytes", hex(bytes));
     bytes.try_into().map(u64::from_be_bytes).map_err(words)
 }
 
-fn revision(bytes: &[u8]) -> Result<Revision, String> {
+fn revision(bytes: &[u8]) -> Result<Revision, Phrase> {
     let stored = Revision::from_bytes(bytes).map(|stored| stored.revision);
     let stored = stored.filter(|revision| revision.main < REVISION_END);
-    stored.ok_or_else(|| format!("{} is no revision", hex(bytes)))
+    stored.ok_or_else(|| say!("{} is no revision", hex(bytes)))
 }
 
-fn check_revision(key: &[u8], value: &Bytes) -> Result<(), String> {
+fn check_revision(key: &[u8], value: &Bytes) -> Result<(), Phrase> {
     let Revision { main, sub } = revision(key)?;
     let kv = KeyValue::decode(value.clone()).map_err(|error| {
         format!("failed to unmarshal mvccpb.KeyValue at revision {main}_{sub}: {error}")
@@ -94,11 +95,11 @@ fn check_revision(key: &[u8], value: &Bytes) -> Result<(), String> {
 }
 
 /// Checks the numbers of a revision.
-pub(in crate::datadir) fn check_row(key: &[u8], kv: &KeyValue) -> Result<(), String> {
+pub(in crate::datadir) fn check_row(key: &[u8], kv: &KeyValue) -> Result<(), Phrase> {
     let Revision { main, sub } = revision(key)?;
     // Every version of a key took a revision of its own.
     if !(0..=main).contains(&kv.version) {
-        return Err(format!("version {} of a key at revision {main}_{sub}", kv.version));
+        return Err(say!("version {} of a key at revision {main}_{sub}", kv.version));
     }
     Ok(())
 }

@@ -1,19 +1,21 @@
 //! Why a backend cannot be read.
 
+use phrase::{Phrase, Say, say};
+
 use crate::bolt::{OpenError, Problem, ReadError};
 use crate::mvcc::RestoreError;
 
 /// A backend that cannot be read, or not to its end.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum BackendError {
     /// The file is not there.
-    #[error("{path}: not there")]
+    #[say("{path}: not there")]
     Missing {
         /// Where it would be.
         path: String,
     },
     /// Both meta pages are damaged.
-    #[error("{path}: failed to open database: {error}")]
+    #[say("{path}: failed to open database: {error}")]
     Open {
         /// The file.
         path: String,
@@ -21,7 +23,7 @@ pub enum BackendError {
         error: OpenError,
     },
     /// A page is damaged.
-    #[error("{path}: {problem}")]
+    #[say("{path}: {problem}")]
     Damaged {
         /// The file.
         path: String,
@@ -29,7 +31,7 @@ pub enum BackendError {
         problem: Problem,
     },
     /// A key or value is not what its bucket holds.
-    #[error("{path}: offset {offset}: bucket {bucket}: {detail}")]
+    #[say("{path}: offset {offset}: bucket {bucket}: {detail}")]
     Malformed {
         /// The file.
         path: String,
@@ -38,10 +40,10 @@ pub enum BackendError {
         /// The bucket.
         bucket: &'static str,
         /// What is wrong.
-        detail: String,
+        detail: Phrase,
     },
     /// The revisions make no store.
-    #[error("{path}: {error}")]
+    #[say("{path}: {error}")]
     Restore {
         /// The file.
         path: String,
@@ -49,7 +51,7 @@ pub enum BackendError {
         error: RestoreError,
     },
     /// The bytes cannot be had from where the file is.
-    #[error("{path}: {error}")]
+    #[say("{path}: {error}")]
     Unreadable {
         /// The file.
         path: String,
@@ -57,7 +59,7 @@ pub enum BackendError {
         error: ReadError,
     },
     /// The bytes do not have the digest that ends the file.
-    #[error("{path}: offset {offset}: expected sha256 {expected}, got {found}")]
+    #[say("{path}: offset {offset}: expected sha256 {expected}, got {found}")]
     Digest {
         /// The file.
         path: String,
@@ -72,19 +74,19 @@ pub enum BackendError {
 
 impl BackendError {
     /// The file, and what is wrong without its name.
-    pub(in crate::datadir) fn parts(&self) -> (String, String) {
+    pub(in crate::datadir) fn parts(&self) -> (String, Phrase) {
         let detail = match self {
             BackendError::Damaged { problem, .. } => {
-                format!("page {}: {}", problem.page, problem.fault)
+                say!("page {}: {}", problem.page, problem.fault)
             }
-            BackendError::Malformed { bucket, detail, .. } => format!("bucket {bucket}: {detail}"),
+            BackendError::Malformed { bucket, detail, .. } => say!("bucket {bucket}: {detail}"),
             BackendError::Digest { expected, found, .. } => {
-                format!("expected sha256 {expected}, got {found}")
+                format!("expected sha256 {expected}, got {found}").into()
             }
-            BackendError::Open { error, .. } => format!("failed to open database: {error}"),
-            BackendError::Restore { error, .. } => error.to_string(),
-            BackendError::Unreadable { error, .. } => error.to_string(),
-            BackendError::Missing { .. } => self.to_string(),
+            BackendError::Open { error, .. } => say!("failed to open database: {error}"),
+            BackendError::Restore { error, .. } => error.say(),
+            BackendError::Unreadable { error, .. } => error.say(),
+            BackendError::Missing { .. } => self.say(),
         };
         (self.path().into(), detail)
     }

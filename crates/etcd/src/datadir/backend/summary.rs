@@ -1,5 +1,7 @@
 //! What the backend adds to the summary of a directory.
 
+use phrase::{Say, say};
+
 use super::{BackendError, BackendFile, auth, check_digest, status};
 use crate::bolt::Check;
 use crate::datadir::inspect::summarise_member;
@@ -34,7 +36,7 @@ pub(in crate::datadir) fn inspect(directory: &DataDir, inspection: &mut Inspecti
         Err(error) => not_read(inspection, &["snapshot_hash"], &error),
     }
     if matches!(backend.file().root().bucket(Bucket::Key.name().as_bytes()), Ok(None)) {
-        let (fields, reason) = (KEY_FIELDS.to_vec(), "no bucket key: not a file of etcd".into());
+        let (fields, reason) = (KEY_FIELDS.to_vec(), say!("no bucket key: not a file of etcd"));
         return inspection.not_read.push(NotRead { fields, reason });
     }
     fill(&backend, directory.kind(), inspection);
@@ -104,7 +106,7 @@ fn not_read(inspection: &mut Inspection, fields: &[&'static str], error: &Backen
     if is_damage && !inspection.damage.contains(&found) {
         inspection.damage.push(found);
     }
-    let (fields, reason) = (fields.to_vec(), error.to_string());
+    let (fields, reason) = (fields.to_vec(), error.say());
     inspection.not_read.push(NotRead { fields, reason });
 }
 
@@ -119,12 +121,12 @@ fn damaged_pages(backend: &BackendFile, check: &Check) -> Vec<FileDamage> {
     let metas = backend.file().meta_faults().map(|(page, fault)| FileDamage {
         file: backend.path().into(),
         offset: Some(page * page_bytes),
-        detail: format!("meta page {page}: {fault}; the other meta page is used"),
+        detail: say!("meta page {page}: {fault}; the other meta page is used"),
     });
     let pages = check.problems.iter().take(PROBLEMS_SHOWN).map(|problem| FileDamage {
         file: backend.path().into(),
         offset: Some(problem.offset),
-        detail: format!("page {}: {}", problem.page, problem.fault),
+        detail: say!("page {}: {}", problem.page, problem.fault),
     });
     metas.chain(pages).collect()
 }

@@ -24,6 +24,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use files::NewFiles;
 use files::report::Served;
+use phrase::{Phrase, Say, Text, say, text};
 use prost::Message as _;
 use sha2::{Digest as _, Sha256};
 
@@ -50,8 +51,10 @@ const SEGMENT_BYTES: u64 = 64_000_000;
 const PAGE_KEYS: i64 = 256;
 
 /// New files have right checksums and no log, so nothing in them shows the damage any more.
-const DAMAGED: &str = "the source is damaged, and the new files contain what a server reads from it, wrong values included. \
-                       Run `quorarium repair` on the source, and export its result";
+const DAMAGED: Text = text!(
+    "the source is damaged, and the new files contain what a server reads from it, wrong values included. \
+                       Run `quorarium repair` on the source, and export its result"
+);
 
 /// What is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -90,9 +93,9 @@ pub struct Exported {
     /// Last revision in them.
     pub revision: i64,
     /// What the source holds and they do not.
-    pub given_up: Vec<String>,
+    pub given_up: Vec<Phrase>,
     /// What must be known before a server starts with them.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Phrase>,
 }
 
 impl From<Exported> for NewFiles {
@@ -109,19 +112,19 @@ pub(super) fn is_snapshot(files: &[DataFile]) -> bool {
 }
 
 /// Why there is nothing to write.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum ExportError {
     /// The keys of the source are not known.
-    #[error(transparent)]
+    #[say("{0}")]
     State(#[from] StateError),
     /// The backend of the source cannot be read.
-    #[error(transparent)]
+    #[say("{0}")]
     Backend(#[from] BackendError),
     /// The revision asked for is not there.
-    #[error(transparent)]
+    #[say("{0}")]
     Revision(#[from] MvccError),
     /// There is no such revision to raise the last one to.
-    #[error(
+    #[say(
         "the revision cannot be bumped from {last} by {by}: it must stay between {last} and 2^62"
     )]
     Bump {
@@ -131,10 +134,10 @@ pub enum ExportError {
         by: i64,
     },
     /// The members of the source are not known.
-    #[error("members: {0}")]
-    Members(String),
+    #[say("members: {0}")]
+    Members(Phrase),
     /// The new backend cannot be written.
-    #[error("backend: {0}")]
+    #[say("backend: {0}")]
     Build(#[from] BuildError),
 }
 
@@ -164,10 +167,10 @@ pub(super) fn export(
     // Entries that are gone from the log alone are in the state.
     let is_lost = |lost: &&Lost| lost.last_index.is_none_or(|last| last > state.applied_index());
     let lost = found.lost.iter().filter(is_lost);
-    exported.given_up.extend(lost.map(|lost| format!("{}: {}", lost.file, lost.detail)));
+    exported.given_up.extend(lost.map(|lost| say!("{}: {}", lost.file, lost.detail)));
     let damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::MissingFile);
     exported.given_up.extend(damage.map(lost_to));
-    exported.warnings.extend(directory.older_log_warning().map(String::from));
+    exported.warnings.extend(directory.older_log_warning().map(Phrase::from));
     if exported.warnings.is_empty() && found.damage.iter().any(|damage| is_harmful(damage.kind)) {
         exported.warnings.push(DAMAGED.into());
     }
@@ -175,9 +178,12 @@ pub(super) fn export(
 }
 
 /// What the new files lack because of damage.
-fn lost_to(DamageAt { file, record, detail, kind, .. }: &DamageAt) -> String {
-    let what = if is_harmful(*kind) { "the undamaged state of " } else { "" };
-    format!("{what}{file}: {record}: {detail}")
+fn lost_to(DamageAt { file, record, detail, kind, .. }: &DamageAt) -> Phrase {
+    if is_harmful(*kind) {
+        say!("the undamaged state of {file}: {record}: {detail}")
+    } else {
+        say!("{file}: {record}: {detail}")
+    }
 }
 
 /// The same of a state that was made of the directory.
@@ -212,7 +218,7 @@ pub(super) fn bumped(last: i64, by: i64) -> Result<Option<i64>, ExportError> {
 }
 
 /// The last revision that goes in.
-fn bound(state: &State, revision: i64, given_up: &mut Vec<String>) -> Result<i64, ExportError> {
+fn bound(state: &State, revision: i64, given_up: &mut Vec<Phrase>) -> Result<i64, ExportError> {
     let (current, compact) = (state.store().revision(), state.store().compact_revision());
     if revision == 0 || revision == current {
         return Ok(current);
@@ -223,20 +229,20 @@ fn bound(state: &State, revision: i64, given_up: &mut Vec<String>) -> Result<i64
     if revision > current {
         return Err(MvccError::FutureRevision.into());
     }
-    given_up.push(format!("revisions {} to {current}: later than requested", revision + 1));
+    given_up.push(say!("revisions {} to {current}: later than requested", revision + 1));
     Ok(revision)
 }
 
 /// What an export without users lacks, if the state has any.
-fn users_left_out(state: &State) -> Option<String> {
+fn users_left_out(state: &State) -> Option<Phrase> {
     let count = |bucket| state.store().backend().bucket(bucket).len();
     let (users, roles) = (count(Bucket::AuthUsers), count(Bucket::AuthRoles));
-    let words = || format!("{users} users and {roles} roles, as requested: authentication is off");
+    let words = || say!("{users} users and {roles} roles, as requested: authentication is off");
     (users + roles > 0).then(words)
 }
 
 /// Leases that keys had at a revision, and that are no more: such keys stay for good.
-fn ended_leases(history: &State, state: &State, at: i64) -> Result<Vec<String>, StateError> {
+fn ended_leases(history: &State, state: &State, at: i64) -> Result<Vec<Phrase>, StateError> {
     let mut keys: BTreeMap<i64, u64> = BTreeMap::new();
     let mut pages = Pages::new(Range::all_at(at));
     while let Some(page) = pages.next(history, PAGE_KEYS)? {
@@ -246,8 +252,8 @@ fn ended_leases(history: &State, state: &State, at: i64) -> Result<Vec<String>, 
     }
     let backend = state.store().backend();
     let ended = |lease: &i64| backend.get(Bucket::Lease, &lease.to_be_bytes()).is_none();
-    let words = |(lease, count)| {
-        format!("lease {lease:x}, which has ended since then; {count} keys had it")
+    let words = |(lease, count): (i64, u64)| {
+        say!("lease {lease:x}, which has ended since then; {count} keys had it")
     };
     Ok(keys.into_iter().filter(|(lease, _)| ended(lease)).map(words).collect())
 }
@@ -257,7 +263,7 @@ fn identity(
     directory: &DataDir,
     state: &State,
     form: ExportAs,
-    given_up: &mut Vec<String>,
+    given_up: &mut Vec<Phrase>,
 ) -> Result<Identity, ExportError> {
     let index = state.applied_index().max(1);
     let log = Contents::of(directory);
@@ -269,8 +275,7 @@ fn identity(
     let mut cluster = log.members(directory).map_err(ExportError::Members)?.raft;
     let known = log.replay.as_ref().and_then(|replay| replay.entries.last());
     if let Some(last) = known.filter(|last| last.index > state.applied_index()) {
-        given_up.push(format!(
-            "entries {} to {}: this directory does not show that they were committed; the cluster may have \
+        given_up.push(say!("entries {} to {}: this directory does not show that they were committed; the cluster may have \
              acknowledged them",
             state.applied_index() + 1,
             last.index
@@ -280,30 +285,28 @@ fn identity(
     let term = log.last_term_at(index);
     if form == ExportAs::Snapshot {
         if cluster.v2().has_keys() || cluster.v2().not_applied() > 0 {
-            given_up.push("keys of API 2: a snapshot of the database does not contain them".into());
+            given_up.push(say!("keys of API 2: a snapshot of the database does not contain them"));
         }
         // A snapshot contains all members; its restoration names new ones.
         let cluster_id = metadata.cluster_id;
         return Ok(Identity::lone(id, cluster_id, cluster, term, index));
     }
     if cluster.member(id).is_none() {
-        given_up
-            .push(format!("the cluster, from which member {id:x} was removed: this is a new one"));
+        given_up.push(say!("the cluster, from which member {id:x} was removed: this is a new one"));
         return Ok(Identity { term, vote: (term, 0), ..restored(directory, index) });
     }
     let gone: Vec<u64> =
         cluster.members().map(|member| member.id).filter(|other| *other != id).collect();
     for other in gone {
-        given_up.push(format!(
-            "member {other:x}: the new directory is a cluster of one. Keep it apart from the old members, \
+        given_up.push(say!("member {other:x}: the new directory is a cluster of one. Keep it apart from the old members, \
              which would consider themselves removed"
         ));
         cluster.remove(other);
     }
     if !cluster.has_vote(id) {
-        given_up.push(format!("that member {id:x} was a learner: it has a vote now"));
+        given_up.push(say!("that member {id:x} was a learner: it has a vote now"));
         let promoted = cluster.add(id, promote_context(id).as_bytes());
-        promoted.map_err(|error| ExportError::Members(error.to_string()))?;
+        promoted.map_err(|error| ExportError::Members(say!("{error}")))?;
     }
     let identity = Identity::lone(id, metadata.cluster_id, cluster, term, index);
     given_up.extend(identity.passed_over());
@@ -360,7 +363,7 @@ pub(super) fn write(
 }
 
 /// Adds the SHA-256 of all bytes at their end, as `etcdctl snapshot save` does.
-fn add_digest(store: &mut impl PageStore) -> Result<(), String> {
+fn add_digest(store: &mut impl PageStore) -> Result<(), Phrase> {
     let (mut hasher, mut at, len) = (Sha256::new(), 0, store.len());
     let mut piece = vec![0; usize::try_from(PIECE_BYTES).expect("a piece fits memory")];
     while at < len {
@@ -413,19 +416,19 @@ impl Identity {
         directory: &DataDir,
         log: &Contents,
         entries: &BTreeMap<u64, raft::Entry>,
-    ) -> Result<Identity, String> {
+    ) -> Result<Identity, Phrase> {
         let metadata = directory.log().find_map(|record| {
             Some(Metadata { node_id: record.member_id?, cluster_id: record.cluster_id? })
         });
         let Metadata { node_id: id, cluster_id } =
-            metadata.ok_or("the log does not name its member")?;
+            metadata.ok_or(text!("the log does not name its member"))?;
         let (cluster, index) = match &log.snapshot {
             Some(mark) => (members::of_snapshot(directory, mark.term, mark.index)?, mark.index),
             None if entries.contains_key(&1) => (Cluster::default(), 0),
             None => match members::newest(directory) {
                 Some(cluster) => (cluster, 0),
                 None => in_backend(directory)
-                    .ok_or("neither a snapshot nor the database names its members")?,
+                    .ok_or(text!("neither a snapshot nor the database names its members"))?,
             },
         };
         let term = log.snapshot.as_ref().map_or(1, |mark| mark.term);
@@ -466,8 +469,8 @@ impl Identity {
     }
 
     /// Names what must be configured before others can join the member.
-    fn without_urls(&self) -> String {
-        format!(
+    fn without_urls(&self) -> Phrase {
+        say!(
             "the member's peer URL: it is http://localhost:2380 now. Before you add members, run `etcdctl member update \
              {:x} --peer-urls=URL`",
             self.id
@@ -481,9 +484,9 @@ impl Identity {
     }
 
     /// What entries of the log would have changed below `/1` of the v2 store.
-    pub(super) fn passed_over(&self) -> Option<String> {
+    pub(super) fn passed_over(&self) -> Option<Phrase> {
         let count = self.cluster.v2().not_applied();
-        let words = || format!("{count} requests of API 2, and what they changed");
+        let words = || say!("{count} requests of API 2, and what they changed");
         (count > 0).then(words)
     }
 

@@ -9,6 +9,7 @@ mod record;
 
 use bytes::Bytes;
 use files::report::{Field, Piece};
+use phrase::{Say, say};
 
 pub use record::record_fields;
 
@@ -74,16 +75,16 @@ pub struct PageRole<'a> {
 }
 
 /// Why a file has no fields.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum FieldsError {
     /// There is no such file.
-    #[error("{0}: not there")]
+    #[say("{0}: not there")]
     Missing(String),
     /// The file has no form that is known here.
-    #[error("{0}: not a log segment, a .snap file or a database")]
+    #[say("{0}: not a log segment, a .snap file or a database")]
     Unknown(String),
     /// The database does not open.
-    #[error(transparent)]
+    #[say("{0}")]
     Backend(#[from] BackendError),
 }
 
@@ -171,8 +172,8 @@ fn piece_of(segment: &Segment, record: LogRecord) -> Piece {
         offset,
         length,
         kind: kind.to_owned(),
-        summary: record.request.map(|request| request.text).unwrap_or_default(),
-        damage: record.damage.map(|damage| damage.reason),
+        summary: record.request.map(|request| request.text.into()).unwrap_or_default(),
+        damage: record.damage.map(|damage| damage.reason.into()),
         fields: fields.map(|frame| record_fields(&frame, crc_ok)).unwrap_or_default(),
         ..Piece::default()
     }
@@ -192,8 +193,8 @@ fn snap(file: &DataFile) -> Piece {
     Piece {
         length: file.len(),
         kind: "snap".to_owned(),
-        summary: format!("entries up to {index}"),
-        damage: super::snap::read(file).err().map(|error| error.reason()),
+        summary: say!("entries up to {index}"),
+        damage: super::snap::read(file).err().map(|error| error.reason().into()),
         fields,
         ..Piece::default()
     }

@@ -5,6 +5,7 @@
 
 use files::report::{Field, Piece};
 use ordered::SharedMap;
+use phrase::{Phrase, Say, say};
 
 use super::message::{ALARM_MEMBER, KEY_VALUE, LEASE, Messages};
 use super::{PageKind, PageRole, fill_gaps};
@@ -28,7 +29,7 @@ pub(super) struct Pages {
     owners: SharedMap<u64, Owner>,
     freelist: Option<u64>,
     /// What is wrong, by page.
-    damage: SharedMap<u64, String>,
+    damage: SharedMap<u64, Phrase>,
     /// Those that continue no other one.
     ids: Vec<u64>,
 }
@@ -39,9 +40,9 @@ impl Pages {
         let (owners, freelist) = (file.owners(), file.meta().freelist);
         let (data, end, ids) = (data.clone(), file.len(), Vec::new());
         let unused = file.size_bytes() / page_bytes;
-        let mut damage: SharedMap<u64, String> = SharedMap::new();
+        let mut damage: SharedMap<u64, Phrase> = SharedMap::new();
         for problem in file.check().problems.iter().rev() {
-            damage.insert(problem.page, problem.fault.to_string());
+            damage.insert(problem.page, problem.fault.say());
         }
         let mut pages = Pages { data, page_bytes, end, unused, owners, freelist, damage, ids };
         let mut offset = 0;
@@ -141,10 +142,10 @@ impl Pages {
                 piece.summary = summary(kind, &piece);
                 let is_wrong = |field: &Field| field.ok == Some(false);
                 if id < 2 && piece.fields.iter().any(is_wrong) {
-                    piece.damage = Some("wrong checksum: servers use the other meta page".into());
+                    piece.damage = Some(say!("wrong checksum: servers use the other meta page"));
                 }
             }
-            Err(error) => piece.damage = Some(error.to_string()),
+            Err(error) => piece.damage = Some(error.say()),
         }
         fill_gaps(&mut piece.fields, offset, offset + length);
         piece
@@ -365,17 +366,19 @@ impl Page<'_> {
 }
 
 /// What a page contains, in a line.
-fn summary(kind: PageKind, piece: &Piece) -> String {
+fn summary(kind: PageKind, piece: &Piece) -> Phrase {
     let bucket = match piece.bucket.as_deref() {
-        Some("") => "all buckets".to_owned(),
-        Some(bucket) => format!("bucket {bucket}"),
-        None => String::new(),
+        Some("") => say!("all buckets"),
+        Some(bucket) => format!("bucket {bucket}").into(),
+        None => Phrase::new(),
     };
     let value = |name| piece.fields.iter().find(|field| field.name == name)?.value;
     match (kind, value("count")) {
-        (PageKind::Leaf, Some(count)) => format!("{bucket}, {count} keys"),
-        (PageKind::Branch, Some(count)) => format!("{bucket}, {count} pages"),
-        (PageKind::Meta, _) => format!("transaction {}", value("transaction").unwrap_or(0)),
+        (PageKind::Leaf, Some(count)) => say!("of a database" => "{bucket}, {count} keys"),
+        (PageKind::Branch, Some(count)) => say!("of a database" => "{bucket}, {count} pages"),
+        (PageKind::Meta, _) => {
+            say!("of a database" => "transaction {}", value("transaction").unwrap_or(0))
+        }
         _ => bucket,
     }
 }

@@ -1,6 +1,7 @@
 //! Why a server does not start with a directory, or should not, and the next step, as etcd's maintainers advise it.
 
 use files::report::{Advice, DamageKind, Verdict, Verification};
+use phrase::{Phrase, Text, say, text};
 
 use super::boot::{Boot, Note, boot};
 use super::{Release, Rule, api_2, release_of};
@@ -39,9 +40,12 @@ pub(super) enum Cause {
     RemovedTwice,
 }
 
-const EMPTY_DIRECTORY: &str =
-    "remove the directory, and start the server with an empty one: no write was acknowledged";
-const REPAIR: &str = "`quorarium repair` saves everything that can still be read to a new directory, from which etcd starts";
+const EMPTY_DIRECTORY: Text = text!(
+    "remove the directory, and start the server with an empty one: no write was acknowledged"
+);
+const REPAIR: Text = text!(
+    "`quorarium repair` saves everything that can still be read to a new directory, from which etcd starts"
+);
 
 /// Advice on a member's directory; nothing if a server starts and nothing is wrong.
 pub(super) fn on_member(
@@ -55,25 +59,25 @@ pub(super) fn on_member(
         Verdict::Boots | Verdict::Repairs => on_start(directory, boot, found)?,
     };
     if advice.cure.contains("`quorarium repair`") {
-        advice.cure.extend(no_downgrade(directory, release));
+        advice.cure = no_downgrade(directory, release, &advice.cure).unwrap_or(advice.cure);
     }
     Some(advice)
 }
 
 /// One more sentence where damage hides that the release is too old for the cluster: no repair changes that.
-fn no_downgrade(directory: &DataDir, release: Release) -> Option<String> {
+fn no_downgrade(directory: &DataDir, release: Release, cure: &Phrase) -> Option<Phrase> {
     let versions = cluster_versions(directory, &Contents::of(directory));
     let version = versions.iter().find(|version| release.is_below_cluster(version))?;
-    Some(format!(
-        ". The cluster has version {version}, which etcd {release} refuses even then: repair without --as, and start {}",
+    Some(say!(
+        "{cure}. The cluster has version {version}, which etcd {release} refuses even then: repair without --as, and start {}",
         server_of(version)
     ))
 }
 
 /// The server for a cluster version.
-fn server_of(version: &str) -> String {
+fn server_of(version: &str) -> Phrase {
     let newest = Release::newest_of(version);
-    newest.map_or_else(|| format!("a release of {version}"), |it| format!("etcd {it}"))
+    newest.map_or_else(|| say!("a release of {version}"), |it| format!("etcd {it}").into())
 }
 
 /// Advice for a server that does not start.
@@ -82,49 +86,60 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
     let other = || other_release(directory, release);
     let other_or_cure = || other().unwrap_or_else(|| cure(directory));
     match cause {
-        Some(Cause::NothingStored) => {
-            advice("nothing was ever stored here: the first start was interrupted", EMPTY_DIRECTORY)
-        }
+        Some(Cause::NothingStored) => advice(
+            text!("nothing was ever stored here: the first start was interrupted"),
+            EMPTY_DIRECTORY,
+        ),
         Some(Cause::DatabaseBehind { database, snapshot }) => behind(directory, database, snapshot),
         Some(Cause::TooOld(version)) => {
             let back = if release.has(Rule::LogsByZapAlone) {
-                "A downgrade begins with `etcdctl downgrade enable`, from 3.6 on"
+                text!("A downgrade begins with `etcdctl downgrade enable`, from 3.6 on")
             } else {
-                "A downgrade from 3.5 needs 3.4.32 or later and --next-cluster-version-compatible"
+                text!(
+                    "A downgrade from 3.5 needs 3.4.32 or later and --next-cluster-version-compatible"
+                )
             };
             advice(
-                format!("the cluster has version {version}, and etcd {release} is older"),
-                format!("start it with {}. {back}", server_of(&version)),
+                say!("the cluster has version {version}, and etcd {release} is older"),
+                say!("start it with {}. {back}", server_of(&version)),
             )
         }
         Some(Cause::NewerRequest) => advice(
-            "the log has requests of a newer release that the database does not have yet",
+            text!("the log has requests of a newer release that the database does not have yet"),
             other().unwrap_or_else(|| REPAIR.into()),
         ),
         Some(Cause::Api2) => api_2::advice(directory, release),
         Some(Cause::TooManyLearners) => advice(
-            "the database still lists members as learners that were promoted: 3.5.1 to 3.5.19 do not write a \
-             promotion to it",
-            "go back to 3.5, upgrade all members to 3.5.24 or later, and then to 3.6",
+            text!(
+                "the database still lists members as learners that were promoted: 3.5.1 to 3.5.19 do not write a \
+             promotion to it"
+            ),
+            text!("go back to 3.5, upgrade all members to 3.5.24 or later, and then to 3.6"),
         ),
         Some(Cause::NotListed) => advice(
-            "the database does not list this member, as after a restore by etcdctl 3.4",
-            "restore the snapshot again with etcdutl 3.5 or later. For a single server `quorarium repair` adds the entry",
+            text!("the database does not list this member, as after a restore by etcdctl 3.4"),
+            text!(
+                "restore the snapshot again with etcdutl 3.5 or later. For a single server `quorarium repair` adds the entry"
+            ),
         ),
         Some(Cause::LongRecord) if found.damage.is_empty() => advice(
-            "a record of the log has 10 MiB or more, which servers up to 3.4 and 3.5.4 write and do not read again",
+            text!(
+                "a record of the log has 10 MiB or more, which servers up to 3.4 and 3.5.4 write and do not read again"
+            ),
             other().unwrap_or_else(|| REPAIR.into()),
         ),
         Some(Cause::NoSnapshot) => {
             let first = log_outline(directory).first().map_or(0, |first| first.index);
-            let cause = format!(
+            let cause = say!(
                 "the log begins with entry {first}, and the snapshot before it is missing or damaged"
             );
             advice(cause, other_or_cure())
         }
         Some(Cause::RemovedTwice) => advice(
-            "etcd 3.5.0 takes the members from the database, and exits when the log removes one that is no longer \
-             there (etcd issue 13466)",
+            text!(
+                "etcd 3.5.0 takes the members from the database, and exits when the log removes one that is no longer \
+             there (etcd issue 13466)"
+            ),
             other_or_cure(),
         ),
         Some(Cause::LongRecord) | None => advice(first_damage(found), other_or_cure()),
@@ -135,23 +150,33 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
 fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Advice> {
     if boot.notes.contains(&Note::Joining) {
         return Some(advice(
-            "the member was stopped during its first start, and has nothing of its cluster yet",
-            "start it: the leader sends it everything. If its cluster no longer lists it, add it again and begin with \
-             an empty directory",
+            text!(
+                "the member was stopped during its first start, and has nothing of its cluster yet"
+            ),
+            text!(
+                "start it: the leader sends it everything. If its cluster no longer lists it, add it again and begin with \
+             an empty directory"
+            ),
         ));
     }
     if older_log(directory) == Some(OlderLog::ToBeApplied) {
         return Some(advice(
-            "a snapshot was restored, but the log is still the one of before. The server applies it over the restored \
-             keys: deleted keys come back, and so does what was written after the snapshot",
-            "to continue from the snapshot, restore it again with an empty --wal-dir. To continue from the last entry \
-             of the old log, use `quorarium repair`",
+            text!(
+                "a snapshot was restored, but the log is still the one of before. The server applies it over the restored \
+             keys: deleted keys come back, and so does what was written after the snapshot"
+            ),
+            text!(
+                "to continue from the snapshot, restore it again with an empty --wal-dir. To continue from the last entry \
+             of the old log, use `quorarium repair`"
+            ),
         ));
     }
     if boot.notes.contains(&Note::NoLog) {
         return Some(advice(
-            "the log is missing. With --initial-cluster-state=existing the server begins a new one over this database",
-            format!(
+            text!(
+                "the log is missing. With --initial-cluster-state=existing the server begins a new one over this database"
+            ),
+            say!(
                 "with --wal-dir (ETCD_WAL_DIR) the log is in another folder: link that to member/wal, and verify again. \
                  If the log is lost, {}",
                 cure(directory)
@@ -161,9 +186,9 @@ fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Ad
     let cause = if let Some(gap) = log_behind(boot) {
         gap
     } else if !found.lost.is_empty() {
-        "the server starts, and drops what is listed as lost".into()
+        say!("the server starts, and drops what is listed as lost")
     } else if found.damage.iter().any(|damage| is_harmful(damage.kind)) {
-        format!("the server starts, and does not notice the damage. {}", first_damage(found))
+        say!("the server starts, and does not notice the damage. {}", first_damage(found))
     } else {
         return None;
     };
@@ -177,26 +202,25 @@ pub(in crate::datadir) fn is_harmful(kind: DamageKind) -> bool {
 }
 
 /// Names the first damage.
-fn first_damage(found: &Verification) -> String {
+fn first_damage(found: &Verification) -> Phrase {
     let harmful = found.damage.iter().find(|damage| is_harmful(damage.kind));
     harmful.or(found.damage.first()).map_or_else(
-        || "something is missing".into(),
+        || say!("something is missing"),
         |damage| {
             if damage.kind == DamageKind::MissingFile {
-                return format!("{} is missing", damage.file);
+                return say!("{} is missing", damage.file);
             }
-            format!("{} is damaged, first at {}", damage.file, damage.record)
+            say!("{} is damaged, first at {}", damage.file, damage.record)
         },
     )
 }
 
 /// A log that ends before its database, as in a copy of a running server.
-fn log_behind(boot: &Boot) -> Option<String> {
+fn log_behind(boot: &Boot) -> Option<Phrase> {
     let (database, _) = boot.backend.as_ref()?;
     let last = boot.read.as_ref()?.entries.last().map_or(boot.snapshot.index, |entry| entry.index);
     (*database > last).then(|| {
-        format!(
-            "the database is at entry {database}, but the log ends at {last}: it was copied first, or its end is \
+        say!("the database is at entry {database}, but the log ends at {last}: it was copied first, or its end is \
              missing. The server ignores new writes until the log has passed entry {database}"
         )
     })
@@ -206,18 +230,22 @@ fn log_behind(boot: &Boot) -> Option<String> {
 fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
     if etcd_2::is_one(directory) {
         return advice(
-            "the directory is of etcd 2 and has no database, which later servers need with a snapshot",
-            "start it with etcd 3.0, which creates one, and upgrade by one minor version at a time. `quorarium repair` \
-             adds an empty one, with which 3.4 and 3.5 start",
+            text!(
+                "the directory is of etcd 2 and has no database, which later servers need with a snapshot"
+            ),
+            text!(
+                "start it with etcd 3.0, which creates one, and upgrade by one minor version at a time. `quorarium repair` \
+             adds an empty one, with which 3.4 and 3.5 start"
+            ),
         );
     }
     let first = log_outline(directory).first().map(|first| first.index);
     let cause = if database == 0 {
-        format!(
+        say!(
             "the database is missing or empty, and the server starts from the snapshot of entry {snapshot}"
         )
     } else {
-        format!(
+        say!(
             "the database has the entries up to {database}, and the snapshot is of entry {snapshot}: it is an old \
              copy, or the one that came with the snapshot is missing"
         )
@@ -225,7 +253,7 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
     match first.filter(|first| *first <= database + 1) {
         Some(first) => advice(
             cause,
-            format!(
+            say!(
                 "the log still has the entries from {first} on: `quorarium repair` adds them to the database"
             ),
         ),
@@ -234,7 +262,7 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
 }
 
 /// What helps a member whose files are damaged: its cluster, if it has one.
-fn cure(directory: &DataDir) -> String {
+fn cure(directory: &DataDir) -> Phrase {
     let log = Contents::of(directory);
     let id = log.metadata().map(|metadata| metadata.node_id);
     let listed = || members::of_backend(&directory.backend().ok()?).ok();
@@ -246,18 +274,18 @@ fn cure(directory: &DataDir) -> String {
         return REPAIR.into();
     }
     let id = id.map_or_else(|| "ID".to_owned(), |id| format!("{id:x}"));
-    format!(
+    say!(
         "replace the member while a majority of the others runs: `etcdctl member remove {id}`, `etcdctl member add`, \
          and a start with an empty directory and --initial-cluster-state=existing. If all members are lost, {REPAIR}"
     )
 }
 
 /// Another release that can be next for the directory, and whose server starts with it.
-fn other_release(directory: &DataDir, release: Release) -> Option<String> {
+fn other_release(directory: &DataDir, release: Release) -> Option<Phrase> {
     let starts =
         |other: &Release| *other != release && boot(directory, *other, None).died.is_none();
     let found = release_of(directory).accepting().find(starts)?;
-    Some(format!("start it with etcd {found}, which accepts the directory"))
+    Some(say!("start it with etcd {found}, which accepts the directory"))
 }
 
 /// Advice on a snapshot file whose digest is wrong, or a database that has none.
@@ -265,24 +293,28 @@ pub(super) fn on_file(kind: Kind, found: &Verification) -> Option<Advice> {
     let is_digest = found.damage.iter().any(|damage| damage.kind == DamageKind::Digest);
     if is_digest {
         Some(advice(
-            "the file was changed after it was saved, or is incomplete",
-            "save the snapshot again. `quorarium repair` writes what can still be read to a new file",
+            text!("the file was changed after it was saved, or is incomplete"),
+            text!(
+                "save the snapshot again. `quorarium repair` writes what can still be read to a new file"
+            ),
         ))
     } else if !found.damage.is_empty() {
         Some(advice(
-            "the file is damaged",
-            "`quorarium repair` writes what can still be read to a new snapshot file",
+            text!("the file is damaged"),
+            text!("`quorarium repair` writes what can still be read to a new snapshot file"),
         ))
     } else if kind == Kind::Bbolt && found.served.is_some() {
         Some(advice(
-            "a copy of member/snap/db has no digest",
-            "restore it with --skip-hash-check, or let `quorarium export --as etcd-snapshot` add one",
+            text!("a copy of member/snap/db has no digest"),
+            text!(
+                "restore it with --skip-hash-check, or let `quorarium export --as etcd-snapshot` add one"
+            ),
         ))
     } else {
         None
     }
 }
 
-fn advice(cause: impl Into<String>, cure: impl Into<String>) -> Advice {
+fn advice(cause: impl Into<Phrase>, cure: impl Into<Phrase>) -> Advice {
     Advice { cause: cause.into(), cure: cure.into() }
 }

@@ -9,6 +9,7 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
+use phrase::{Phrase, Say, say, text};
 use prost::Message as _;
 
 use super::buckets;
@@ -59,12 +60,20 @@ pub(super) fn check(
     contents: &Contents,
     release: Release,
     found: &mut Vec<DamageAt>,
-    not_checked: &mut Vec<String>,
+    not_checked: &mut Vec<Phrase>,
 ) -> Vec<Told> {
     if whole_history::older_log(directory) == Some(OlderLog::ToBeApplied) {
-        let detail = "a snapshot was restored, but the log is the one of before: a server applies it over the \
-                      restored keys";
-        found.push(DamageAt::new(path, (0, 0), DamageKind::OtherStore, "the database", detail));
+        let detail = text!(
+            "a snapshot was restored, but the log is the one of before: a server applies it over the \
+                      restored keys"
+        );
+        found.push(DamageAt::new(
+            path,
+            (0, 0),
+            DamageKind::OtherStore,
+            text!("part of a directory" => "the database"),
+            detail,
+        ));
         return Vec::new();
     }
     let (log, unloaded) = unloaded_log(directory);
@@ -72,7 +81,7 @@ pub(super) fn check(
     let store = StoreBeside { directory, path, contents, unloaded, rules, opened };
     let mut compared = store.log(&log);
     if store.unloaded.has_failed() {
-        compared = Err(Unlike::Log("the log has changed while it was read".into()));
+        compared = Err(Unlike::Log(say!("the log has changed while it was read")));
     }
     match compared {
         Ok(compared) => {
@@ -85,13 +94,21 @@ pub(super) fn check(
             compared.told
         }
         Err(Unlike::Log(reason)) => {
-            not_checked.push(format!("the database against the log: {reason}"));
+            not_checked.push(say!("the database against the log: {reason}"));
             Vec::new()
         }
         Err(Unlike::Store) => {
-            let detail = "its revisions are not those that the log produces: it belongs to another cluster, \
-                          or is an older copy; a server mixes the two";
-            found.push(DamageAt::new(path, (0, 0), DamageKind::OtherStore, "the database", detail));
+            let detail = text!(
+                "its revisions are not those that the log produces: it belongs to another cluster, \
+                          or is an older copy; a server mixes the two"
+            );
+            found.push(DamageAt::new(
+                path,
+                (0, 0),
+                DamageKind::OtherStore,
+                text!("part of a directory" => "the database"),
+                detail,
+            ));
             Vec::new()
         }
     }
@@ -103,7 +120,7 @@ struct Compared {
     /// In the order of their revisions.
     told: Vec<Told>,
     differences: Vec<DamageAt>,
-    not_checked: Vec<String>,
+    not_checked: Vec<Phrase>,
 }
 
 impl Compared {
@@ -128,13 +145,13 @@ struct Stretch {
 /// Why store and log cannot be compared.
 enum Unlike {
     /// Nobody knows what the log tells of it.
-    Log(String),
+    Log(Phrase),
     /// They have nothing to do with each other.
     Store,
 }
 
-impl From<String> for Unlike {
-    fn from(reason: String) -> Unlike {
+impl From<Phrase> for Unlike {
+    fn from(reason: Phrase) -> Unlike {
         Unlike::Log(reason)
     }
 }
@@ -174,7 +191,7 @@ impl StoreBeside<'_> {
         };
         match self.entries(log, last) {
             Ok(mut further) if further.ends_with(Some(main_of(&newest.key))) => {
-                let detail = format!(
+                let detail = say!(
                     "it is {index}, but the database has revisions of later entries: a server would apply \
                      these again"
                 );
@@ -232,7 +249,7 @@ impl StoreBeside<'_> {
             Err(reason) => {
                 let joined = self.join(applied).ok_or_else(|| reason.clone())?;
                 let after = joined.begins_after();
-                let words = format!("values up to revision {after} against the log: {reason}");
+                let words = say!("values up to revision {after} against the log: {reason}");
                 compared.not_checked.push(words);
                 joined
             }
@@ -258,8 +275,10 @@ impl StoreBeside<'_> {
             }
         }
         if !compared.told.iter().any(Told::is_all) {
-            let words = "users, roles, leases and members against the log: it is not the store's whole \
-                         history";
+            let words = text!(
+                "users, roles, leases and members against the log: it is not the store's whole \
+                         history"
+            );
             compared.not_checked.push(words.into());
         }
         Ok(compared)
@@ -324,7 +343,7 @@ impl StoreBeside<'_> {
                 buckets::check(self.path, self.contents, &told.made, &loaded, not_checked)?;
             differences.extend(others);
             if !compaction.is_made(made, log, later) {
-                let detail = format!("compacted at revision {stored}; by the log it is {made}");
+                let detail = say!("compacted at revision {stored}; by the log it is {made}");
                 let record = "bucket meta";
                 differences.push(DamageAt::new(
                     self.path,
@@ -359,8 +378,8 @@ impl StoreBeside<'_> {
             Some(pair) => found.push(extra(self.path, self.contents, pair)),
             None => {
                 let Revision { main, sub } = Revision::from_bytes(key).expect("it is one").revision;
-                let detail = "missing, although the log produces it";
-                let record = format!("revision {main}_{sub}");
+                let detail = text!("missing, although the log produces it");
+                let record = say!("revision {main}_{sub}");
                 found.push(DamageAt::new(
                     self.path,
                     (0, 0),
@@ -375,19 +394,21 @@ impl StoreBeside<'_> {
 }
 
 /// What cannot be compared behind a stretch.
-fn not_told(last: i64, parted: Option<i64>, next: Option<&State>) -> Option<String> {
+fn not_told(last: i64, parted: Option<i64>, next: Option<&State>) -> Option<Phrase> {
     let Some(since) = parted else {
-        let words = || format!("values after revision {last} against the log: it ends there");
+        let words = || say!("values after revision {last} against the log: it ends there");
         return (last < i64::MAX).then(words);
     };
-    let revisions = next.map_or_else(
-        || format!("from revision {since} on"),
-        |next| format!("in revisions {since} to {}", next.begins_after()),
-    );
-    Some(format!(
-        "values against the log: {revisions} they contain different histories, as after --force-new-cluster \
-         or if the log was cut"
-    ))
+    let differ = match next {
+        None => say!(
+            "values against the log: from revision {since} on they contain different histories"
+        ),
+        Some(next) => say!(
+            "values against the log: in revisions {since} to {} they contain different histories",
+            next.begins_after()
+        ),
+    };
+    Some(say!("{differ}, as after --force-new-cluster or if the log was cut"))
 }
 
 /// The store that a log made, of which a database is left.
@@ -395,7 +416,7 @@ pub(in crate::datadir) fn made(
     log: &[raft::Entry],
     rules: Rules,
     witness: &Witness<'_>,
-) -> Result<State, String> {
+) -> Result<State, Phrase> {
     made_next_to(FileBackend::default(), log.iter().cloned(), rules, witness)
 }
 
@@ -405,9 +426,9 @@ fn made_next_to(
     log: impl Iterator<Item = raft::Entry>,
     rules: Rules,
     witness: &Witness<'_>,
-) -> Result<State, String> {
-    let store = Store::restore(empty, rules).map_err(|error| error.to_string())?;
-    State::witnessed_compacting(store, log, witness).map_err(|error| error.to_string())
+) -> Result<State, Phrase> {
+    let store = Store::restore(empty, rules).map_err(|error| error.say())?;
+    State::witnessed_compacting(store, log, witness).map_err(|error| error.say())
 }
 
 /// A comparison revision by revision.
@@ -484,8 +505,10 @@ fn differs(path: &str, contents: &Contents, pair: &Pair, made: Option<&Bytes>) -
     let behind = alike(pair.value.iter().rev(), expected.iter().rev());
     let length = pair.value.len().saturating_sub(same + behind).max(1);
     let at = pair.value_offset + same as u64;
-    let byte = |bytes: &Bytes| bytes.get(same).map_or("nothing".into(), |b| format!("0x{b:02x}"));
-    let detail = format!(
+    let byte = |bytes: &Bytes| {
+        bytes.get(same).map_or_else(|| say!("byte" => "nothing"), |b| format!("0x{b:02x}").into())
+    };
+    let detail = say!(
         "it differs from the log: byte {at} is {}, expected {}; the server cannot notice, since pages have \
          no checksum",
         byte(&pair.value),
@@ -501,18 +524,22 @@ fn alike<'a>(ours: impl Iterator<Item = &'a u8>, theirs: impl Iterator<Item = &'
 
 fn extra(path: &str, contents: &Contents, pair: &Pair) -> DamageAt {
     let at = pair.value_offset - pair.key.len() as u64;
-    let detail = "no entry of the log produces this revision";
+    let detail = text!("no entry of the log produces this revision");
     let length = (pair.key.len() + pair.value.len()) as u64;
     DamageAt::new(path, (at, length), DamageKind::Revision, record(contents, pair), detail)
 }
 
-fn record(contents: &Contents, pair: &Pair) -> String {
+fn record(contents: &Contents, pair: &Pair) -> Phrase {
     let page = pair.offset / contents.page_bytes;
     let revision = Revision::from_bytes(&pair.key).map_or_else(
         || excerpt(&pair.key),
         |stored| format!("{}_{}", stored.revision.main, stored.revision.sub),
     );
-    let key = KeyValue::decode(pair.value.clone())
-        .map_or_else(|_| String::new(), |kv| format!(" of key {}", excerpt(&kv.key)));
-    format!("page {page} element {}: revision {revision}{key}", pair.index)
+    let index = pair.index;
+    match KeyValue::decode(pair.value.clone()) {
+        Ok(kv) => {
+            say!("page {page} element {index}: revision {revision} of key {}", excerpt(&kv.key))
+        }
+        Err(_) => say!("page {page} element {index}: revision {revision}"),
+    }
 }

@@ -3,6 +3,7 @@
 
 use files::report::{Advice, excerpt};
 use ordered::SharedSet;
+use phrase::{Phrase, Text, say, text};
 
 use super::{Release, Rule};
 use crate::datadir::inspect::log_outline;
@@ -12,26 +13,30 @@ use crate::membership::Cluster;
 use crate::v2store::{KEYS_PREFIX, Node};
 
 /// For directories of etcd 2.
-const OF_ETCD_2: &str = "the directory is of etcd 2, and its keys are of API 2: 3.4 and 3.5 show them with --enable-v2, \
-                         3.6 refuses to start with them";
-const MIGRATE: &str = "Upgrade by one minor version at a time, from 2.3 to 3.0 and on to 3.4. With the server stopped, its \
-                       `ETCDCTL_API=3 etcdctl migrate --data-dir DIR` copies the keys to API 3";
+const OF_ETCD_2: Text = text!(
+    "the directory is of etcd 2, and its keys are of API 2: 3.4 and 3.5 show them with --enable-v2, \
+                         3.6 refuses to start with them"
+);
+const MIGRATE: Text = text!(
+    "Upgrade by one minor version at a time, from 2.3 to 3.0 and on to 3.4. With the server stopped, its \
+                       `ETCDCTL_API=3 etcdctl migrate --data-dir DIR` copies the keys to API 3"
+);
 /// Directories at the top that a warning names.
 const SHOWN: usize = 5;
 /// Keys that are named if they are lost.
 const LISTED: usize = 200;
 
 /// Warns of keys that the next upgrades make inaccessible; `cluster` is that of snapshot and log.
-pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) -> Option<String> {
+pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) -> Option<Phrase> {
     let may_have_keys = may_have_keys(cluster);
     if may_have_keys && etcd_2::is_version(cluster) {
-        return Some(format!("{OF_ETCD_2}. {MIGRATE}"));
+        return Some(say!("{OF_ETCD_2}. {MIGRATE}"));
     }
     if !may_have_keys || lacks_them(release) {
         return None;
     }
     let keys = top(&keys(directory))?;
-    Some(format!(
+    Some(say!(
         "there are keys of API 2 ({keys}): only a server with --enable-v2 shows them, and 3.6 refuses to start with \
          them. Remove them before that upgrade"
     ))
@@ -48,10 +53,10 @@ pub(in crate::datadir) fn lacks_them(release: Release) -> bool {
 }
 
 /// Names the keys that a directory for such a release lacks.
-pub(in crate::datadir) fn lost(directory: &DataDir) -> Option<String> {
+pub(in crate::datadir) fn lost(directory: &DataDir) -> Option<Phrase> {
     let keys = keys(directory);
     let named = named(&keys, LISTED)?;
-    Some(format!("{} keys of API 2, which etcd no longer has since 3.6: {named}", keys.len()))
+    Some(say!("{} keys of API 2, which etcd no longer has since 3.6: {named}", keys.len()))
 }
 
 /// Advice for a release that refuses keys or requests of API 2.
@@ -60,19 +65,19 @@ pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
         return Advice { cause: OF_ETCD_2.into(), cure: MIGRATE.into() };
     }
     let last = release.line_before().unwrap_or(release);
-    let until = "Once `etcdutl check v2store` finds nothing, upgrade";
+    let until = text!("Once `etcdutl check v2store` finds nothing, upgrade");
     let (cause, cure) = match top(&keys(directory)) {
         Some(keys) => (
-            format!("there are keys of API 2 ({keys}), which etcd no longer has since 3.6"),
-            format!(
+            say!("there are keys of API 2 ({keys}), which etcd no longer has since 3.6"),
+            say!(
                 "start it with etcd {last} and --enable-v2 --snapshot-count=1. Copy what you need, remove each of these \
                  keys (`ETCDCTL_API=2 etcdctl rm --recursive KEY`), and write a few others, so that a snapshot without \
                  them is taken. {until}"
             ),
         ),
         None => (
-            "the log has requests of API 2, which etcd no longer has since 3.6".into(),
-            format!(
+            say!("the log has requests of API 2, which etcd no longer has since 3.6"),
+            say!(
                 "start it with etcd {last} and --snapshot-count=1, and write a few keys, so that the requests lie \
                  before a snapshot. {until}"
             ),
@@ -123,17 +128,17 @@ fn remove(path: &str, keys: &mut SharedSet<String>) {
 }
 
 /// The first parts of the keys' paths: `/app, /jobs`.
-fn top(keys: &SharedSet<String>) -> Option<String> {
+fn top(keys: &SharedSet<String>) -> Option<Phrase> {
     let first = |path: &str| path[1..].find('/').map_or(path.len(), |at| at + 1);
     let found: SharedSet<String> = keys.iter().map(|path| path[..first(path)].into()).collect();
     named(&found, SHOWN)
 }
 
 /// Names the first few paths, and how many more there are.
-fn named(paths: &SharedSet<String>, shown: usize) -> Option<String> {
+fn named(paths: &SharedSet<String>, shown: usize) -> Option<Phrase> {
     let more = paths.len().saturating_sub(shown);
-    let mut named: Vec<String> =
-        paths.iter().take(shown).map(|path| excerpt(path.as_bytes())).collect();
-    named.extend((more > 0).then(|| format!("{more} more")));
-    (!named.is_empty()).then(|| named.join(", "))
+    let mut named: Vec<Phrase> =
+        paths.iter().take(shown).map(|path| excerpt(path.as_bytes()).into()).collect();
+    named.extend((more > 0).then(|| say!("list" => "{more} more")));
+    (!named.is_empty()).then(|| Phrase::list(named))
 }

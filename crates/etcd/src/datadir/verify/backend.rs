@@ -9,6 +9,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use ordered::SharedMap;
+use phrase::{say, text};
 use prost::Message as _;
 
 use super::mapped::{Mapped, Pair, Root};
@@ -257,7 +258,7 @@ impl Opened {
         memory.put(Bucket::Meta, b"consistent_index", Bytes::copy_from_slice(&index));
         memory.commit();
         Store::restore(memory, release.rules())
-            .map_err(|error| Dies::new(format!("failed to recover store from backend: {error}")))
+            .map_err(|error| Dies::new(say!("failed to recover store from backend: {error}")))
     }
 
     /// Visits the revisions that the server reads: chunk by chunk, until one is not full. Gives
@@ -281,9 +282,9 @@ impl Opened {
             }
             let Some((main, sub)) = last.filter(|_| met == CHUNK) else { return Ok(runs) };
             // Out of order, a search may lead back, and the server reads for ever.
-            left = left
-                .checked_sub(met)
-                .ok_or_else(|| Dies::new("the restore does not end: keys are out of order"))?;
+            left = left.checked_sub(met).ok_or_else(|| {
+                Dies::new(text!("the restore does not end: keys are out of order"))
+            })?;
             from = Revision::new(main, sub.wrapping_add(1)).to_bytes();
         }
     }

@@ -4,7 +4,7 @@
 //! `etcdserver/backend.go`, `snap/snapshotter.go`; 3.6 and 3.7, `server/etcdserver/bootstrap.go`. What differs between
 //! releases is a [`Rule`].
 
-use std::fmt;
+use phrase::{Phrase, Say, say, text};
 
 use super::advice::Cause;
 use super::backend::{Listed, Opened, Restored};
@@ -67,18 +67,19 @@ pub(super) enum Note {
     Unpublished(u64),
 }
 
-impl fmt::Display for Note {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Say for Note {
+    fn say(&self) -> Phrase {
         match self {
-            Note::LogRepaired => f.write_str("repaired WAL: unexpected EOF"),
-            Note::NoLog => f.write_str("no WAL: the server begins a new log over this backend"),
-            Note::SnapshotUnreadable(reason) => write!(f, "failed to read a snap file: {reason}"),
-            Note::Removed => f.write_str(REMOVED),
-            Note::Joining => f.write_str(
-                "ready to serve client requests, once its cluster's leader has reached it",
-            ),
-            Note::Unpublished(seconds) => write!(
-                f,
+            Note::LogRepaired => "repaired WAL: unexpected EOF".into(),
+            Note::NoLog => say!("no WAL: the server begins a new log over this backend"),
+            Note::SnapshotUnreadable(reason) => {
+                format!("failed to read a snap file: {reason}").into()
+            }
+            Note::Removed => REMOVED.into(),
+            Note::Joining => {
+                say!("ready to serve client requests, once its cluster's leader has reached it")
+            }
+            Note::Unpublished(seconds) => say!(
                 "failed to publish local member to cluster through raft: etcdserver: request timed out. No client gets \
                  an answer for about {}",
                 duration(*seconds)
@@ -110,14 +111,14 @@ impl Boot {
     }
 
     /// The server's words.
-    pub(super) fn reason(&self) -> String {
+    pub(super) fn reason(&self) -> Phrase {
         if let Some(dies) = &self.died {
             return dies.reason.clone();
         }
         if self.notes.is_empty() {
             return "ready to serve client requests".into();
         }
-        self.notes.iter().map(Note::to_string).collect::<Vec<_>>().join("; ")
+        Phrase::join(&self.notes, text!("; "))
     }
 
     fn run(
@@ -226,7 +227,7 @@ impl Boot {
             let is_of = |mark: &SnapshotMark| (mark.index, mark.term) == (index, term);
             if marks.is_none_or(|marks| marks.iter().any(is_of)) {
                 let cluster = members::cluster_of(&snapshot).map_err(|error| {
-                    Dies::at(format!("failed to recover from snapshot: {error}"), 0)
+                    Dies::at(say!("failed to recover from snapshot: {error}"), 0)
                         .in_file(&file.path)
                 })?;
                 if release.has(Rule::RefusesApi2) && cluster.v2().has_keys() {
@@ -397,7 +398,7 @@ impl Boot {
                 Ok(())
             }
             Err(error) => {
-                let dies = Dies::new(error.to_string());
+                let dies = Dies::new(&error);
                 Err(match error.entry().and_then(|index| directory.place_of_entry(index)) {
                     Some((file, offset)) => dies.placed(&file, offset),
                     None => dies,
@@ -546,10 +547,13 @@ fn message(during: Message, release: Release, error: &WalError) -> String {
 }
 
 /// The time in the largest unit of which there are two.
-fn duration(seconds: u64) -> String {
-    let units = [("days", 86_400), ("hours", 3600), ("minutes", 60)];
-    let unit = units.into_iter().find(|unit| seconds >= 2 * unit.1).unwrap_or(("seconds", 1));
-    format!("{} {}", seconds / unit.1, unit.0)
+fn duration(seconds: u64) -> Phrase {
+    match seconds {
+        172_800.. => say!("{} days", seconds / 86_400),
+        7200.. => say!("{} hours", seconds / 3600),
+        120.. => say!("{} minutes", seconds / 60),
+        _ => say!("{seconds} seconds"),
+    }
 }
 
 /// A reason with its place.

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use files::report::DamageKind;
+use phrase::{Phrase, say};
 use prost::Message as _;
 
 use super::revisions::excerpt;
@@ -17,15 +18,15 @@ pub(in crate::datadir) struct Flaw {
     pub(in crate::datadir) kind: DamageKind,
     pub(in crate::datadir) key: Vec<u8>,
     /// What the row is, and its name.
-    pub(in crate::datadir) record: String,
-    pub(super) detail: String,
+    pub(in crate::datadir) record: Phrase,
+    pub(super) detail: Phrase,
     /// Whether it cannot be decoded, of which a booting server may die; else the value names another row.
     pub(in crate::datadir) is_unreadable: bool,
 }
 
 enum Fault {
-    Unreadable(String),
-    Misnamed(String),
+    Unreadable(Phrase),
+    Misnamed(Phrase),
 }
 
 impl Flaw {
@@ -43,22 +44,28 @@ impl Flaw {
         let name = if kind == DamageKind::Lease { hex(key) } else { excerpt(key) };
         let (detail, is_unreadable) = match fault {
             Fault::Unreadable(words) => (words, true),
-            Fault::Misnamed(name) => (format!("the value names {name}"), false),
+            Fault::Misnamed(name) => (say!("the value names {name}"), false),
         };
         let key = key.to_vec();
-        Some(Flaw { kind, key, record: format!("{kind} {name}"), detail, is_unreadable })
+        Some(Flaw {
+            kind,
+            key,
+            record: say!("damage" => "{} {name}", kind.words()),
+            detail,
+            is_unreadable,
+        })
     }
 }
 
 fn strictly(shape: &Shape, bytes: &[u8]) -> Result<(), Fault> {
-    strict::check(shape, bytes).map_err(|refused| Fault::Unreadable(refused.words().to_string()))
+    strict::check(shape, bytes).map_err(|refused| Fault::Unreadable(refused.words().into()))
 }
 
 /// A user or a role, whose first field is the name that it is under.
 fn named(shape: &Shape, key: &[u8], value: &Bytes) -> Result<(), Fault> {
     strictly(shape, value)?;
     match lent(value, 0x0a) {
-        Some((name, _)) if name != key => Err(Fault::Misnamed(excerpt(name))),
+        Some((name, _)) if name != key => Err(Fault::Misnamed(excerpt(name).into())),
         _ => Ok(()),
     }
 }
@@ -66,13 +73,13 @@ fn named(shape: &Shape, key: &[u8], value: &Bytes) -> Result<(), Fault> {
 fn lease(key: &[u8], value: &Bytes) -> Result<(), Fault> {
     strictly(&strict::LEASE, value)?;
     let lease = Lease::decode(value.clone());
-    let id = lease.map_err(|error| Fault::Unreadable(error.to_string()))?.id;
-    if id.to_be_bytes() == key { Ok(()) } else { Err(Fault::Misnamed(format!("lease {id:x}"))) }
+    let id = lease.map_err(|error| Fault::Unreadable(say!("{error}")))?.id;
+    if id.to_be_bytes() == key { Ok(()) } else { Err(Fault::Misnamed(say!("lease {id:x}"))) }
 }
 
 fn member(key: &[u8], value: &Bytes) -> Result<(), Fault> {
     let id = std::str::from_utf8(key).ok().and_then(|key| u64::from_str_radix(key, 16).ok());
-    let id = id.ok_or_else(|| Fault::Unreadable("the key is no id".into()))?;
+    let id = id.ok_or_else(|| Fault::Unreadable(say!("the key is no id")))?;
     let added = Cluster::default().add(id, value);
-    added.map_err(|error| Fault::Unreadable(error.to_string()))
+    added.map_err(|error| Fault::Unreadable(say!("{error}")))
 }

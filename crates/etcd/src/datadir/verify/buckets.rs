@@ -7,6 +7,7 @@
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
+use phrase::{Phrase, say, text};
 use prost::Message as _;
 
 use super::Dies;
@@ -49,7 +50,7 @@ pub(super) fn check(
     contents: &Contents,
     made: &State,
     later: &[raft::Entry],
-    not_checked: &mut Vec<String>,
+    not_checked: &mut Vec<Phrase>,
 ) -> Result<Vec<DamageAt>, Dies> {
     let mut found = Vec::new();
     // Nothing was there before the term in which all entries are.
@@ -57,12 +58,12 @@ pub(super) fn check(
     let is_settled = |bucket: Bucket| !later.iter().any(|entry| changes(entry, bucket));
     for (bucket, kind, is_same) in COMPARED.into_iter().filter(|compared| is_settled(compared.0)) {
         let shown = found.len() + SHOWN;
-        let mut differs = |pair: &Pair, detail: String| {
+        let mut differs = |pair: &Pair, detail: Phrase| {
             if found.len() >= shown {
                 return;
             }
             let place = (pair.value_offset, pair.value.len() as u64);
-            let record = format!("{kind} {}", excerpt(&pair.key));
+            let record = say!("damage" => "{} {}", kind.words(), excerpt(&pair.key));
             found.push(DamageAt::new(path, place, kind, record, detail));
         };
         let (mut missing, mut others) = (Vec::new(), Vec::new());
@@ -70,7 +71,7 @@ pub(super) fn check(
         beside(contents, bucket, expected, &mut |key, stored, made| match (stored, made) {
             (Some(stored), _) if is_flawed(bucket, stored) => {}
             (Some(stored), Some(made)) if !is_same(&stored.value, made) => {
-                differs(stored, "the log has another value; the server cannot notice".into());
+                differs(stored, say!("the log has another value; the server cannot notice"));
             }
             (Some(_), Some(_)) => {}
             (Some(stored), None) => others.push(stored.clone()),
@@ -78,13 +79,19 @@ pub(super) fn check(
         })?;
         for other in others.into_iter().take(SHOWN) {
             if let Some(name) = missing.iter().find(|name| is_a_bit_away(name, &other.key)) {
-                differs(&other, format!("in the log its name is {}", excerpt(name)));
+                differs(&other, say!("in the log its name is {}", excerpt(name)));
             }
         }
         if is_never_cut {
             found.extend(missing.into_iter().take(SHOWN).map(|name| {
-                let detail = "missing, although the log produces it";
-                DamageAt::new(path, (0, 0), kind, format!("{kind} {}", excerpt(&name)), detail)
+                let detail = text!("missing, although the log produces it");
+                DamageAt::new(
+                    path,
+                    (0, 0),
+                    kind,
+                    say!("damage" => "{} {}", kind.words(), excerpt(&name)),
+                    detail,
+                )
             }));
         }
     }
@@ -186,7 +193,7 @@ fn passwords(
     contents: &Contents,
     made: &State,
     found: &mut Vec<DamageAt>,
-    not_checked: &mut Vec<String>,
+    not_checked: &mut Vec<Phrase>,
 ) -> Result<(), Dies> {
     let (mut hashed, mut left) = (0, 0);
     contents.each(Bucket::AuthUsers.name(), &mut |pair| {
@@ -200,14 +207,14 @@ fn passwords(
         left += usize::from(is_same.is_none());
         if is_same == Some(false) {
             let place = (pair.value_offset, pair.value.len() as u64);
-            let detail = "it differs from the one in the log, which no longer works";
-            let record = format!("the password of user {}", excerpt(&pair.key));
+            let detail = text!("it differs from the one in the log, which no longer works");
+            let record = say!("the password of user {}", excerpt(&pair.key));
             found.push(DamageAt::new(path, place, DamageKind::User, record, detail));
         }
         Ok(())
     })?;
     not_checked.extend((left > 0).then(|| {
-        format!(
+        say!(
             "the passwords of {left} users, since hashing them takes \
                                                    long"
         )

@@ -1,6 +1,8 @@
 //! How far a store was compacted, by the two marks that a server keeps: it writes one when a compaction begins and
 //! the other when it is complete. At a boot it goes on with one that was broken off.
 
+use phrase::{Phrase, say};
+
 use super::Dies;
 use super::pages::Contents;
 use crate::datadir::backend::contents::REVISION_END;
@@ -33,18 +35,18 @@ impl Compaction {
     }
 
     /// What is wrong with the marks by themselves, in a store whose last stored revision is `newest`.
-    pub(super) fn flaw(self, newest: i64) -> Option<String> {
+    pub(super) fn flaw(self, newest: i64) -> Option<Phrase> {
         let Compaction { scheduled, finished } = self;
         if scheduled < finished {
-            let began =
-                if scheduled == 0 { "none".into() } else { format!("one up to {scheduled}") };
-            Some(format!(
-                "the last one that was completed went up to revision {finished}, the last one that began is \
-                 {began}"
-            ))
+            let completed = say!("the last one that was completed went up to revision {finished}");
+            Some(if scheduled == 0 {
+                say!("{completed}, the last one that began is none")
+            } else {
+                say!("{completed}, the last one that began is one up to {scheduled}")
+            })
         } else if scheduled > finished && scheduled > newest {
             // The last revisions go with the batch that completes it.
-            Some(format!("one up to revision {scheduled} began, and the last revision is {newest}"))
+            Some(say!("one up to revision {scheduled} began, and the last revision is {newest}"))
         } else {
             None
         }
@@ -56,10 +58,10 @@ impl Compaction {
     }
 
     /// What a server goes on with when it starts.
-    pub(super) fn broken_off(self) -> Option<String> {
+    pub(super) fn broken_off(self) -> Option<Phrase> {
         let Compaction { scheduled, finished } = self;
         (scheduled > finished).then(|| {
-            format!("a compaction is under way: the server completes it when it starts, and history up to revision {scheduled} is gone")
+            say!("a compaction is under way: the server completes it when it starts, and history up to revision {scheduled} is gone")
         })
     }
 

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
 use ordered::Map;
+use phrase::{Phrase, Text, say, text};
 use prost::Message as _;
 
 use super::log_damage::Scan;
@@ -31,13 +32,20 @@ pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
             && snap::files(directory).next().is_none() => {}
         None if etcd_2::is_one(directory) => {}
         None => {
-            let detail = "without a snapshot, a server creates a new one and fills it from the log";
-            let record = "the backend";
+            let detail =
+                text!("without a snapshot, a server creates a new one and fills it from the log");
+            let record = text!("part of a directory" => "the backend");
             found.push(DamageAt::new(&db, (0, 0), DamageKind::MissingFile, record, detail));
         }
         Some(file) if file.is_empty() => {
-            let detail = "the file is empty: a server creates a new database in it";
-            found.push(DamageAt::new(&db, (0, 0), DamageKind::Truncated, "the backend", detail));
+            let detail = text!("the file is empty: a server creates a new database in it");
+            found.push(DamageAt::new(
+                &db,
+                (0, 0),
+                DamageKind::Truncated,
+                text!("part of a directory" => "the backend"),
+                detail,
+            ));
         }
         Some(_) => {}
     }
@@ -48,7 +56,7 @@ pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
 fn stray(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in directory.files() {
         if let Some(words) = stray_words(&file.path) {
-            let record = "the file";
+            let record = text!("part of a directory" => "the file");
             found.push(DamageAt::new(
                 &file.path,
                 (0, file.len()),
@@ -65,12 +73,12 @@ fn empty_databases(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in directory.files().iter().filter(|file| file.is_empty()) {
         let name = file.path.strip_prefix(SNAP_DIRECTORY).and_then(DatabaseName::parse);
         if name.is_some() {
-            let detail = "the file is empty: a server that needs it starts without keys";
+            let detail = text!("the file is empty: a server that needs it starts without keys");
             found.push(DamageAt::new(
                 &file.path,
                 (0, 0),
                 DamageKind::EmptyFile,
-                "the database",
+                text!("part of a directory" => "the database"),
                 detail,
             ));
         }
@@ -82,12 +90,12 @@ pub(in crate::datadir) fn is_stray(file: &DataFile) -> bool {
     stray_words(&file.path).is_some()
 }
 
-fn stray_words(path: &str) -> Option<&'static str> {
+fn stray_words(path: &str) -> Option<Text> {
     if let Some(name) = path.strip_prefix(WAL_DIRECTORY) {
         let is_known = SegmentName::parse(name).is_some()
             || matches!(name, "0.tmp" | "1.tmp")
             || name.ends_with(".broken");
-        return (!is_known).then_some("ignored file in WAL directory");
+        return (!is_known).then_some(Text::of("ignored file in WAL directory"));
     }
     let name = path.strip_prefix(SNAP_DIRECTORY)?;
     let is_known = name == "db"
@@ -95,11 +103,11 @@ fn stray_words(path: &str) -> Option<&'static str> {
         || DatabaseName::parse(name).is_some()
         || name.ends_with(".broken");
     if name.starts_with("db.tmp") {
-        Some("found orphaned defragmentation file; deleting")
+        Some(Text::of("found orphaned defragmentation file; deleting"))
     } else if name.starts_with("tmp") {
-        Some("left over from a snapshot that was being received; a server removes it")
+        Some(text!("left over from a snapshot that was being received; a server removes it"))
     } else {
-        (!is_known).then_some("found unexpected non-snap file; skipping")
+        (!is_known).then_some(Text::of("found unexpected non-snap file; skipping"))
     }
 }
 
@@ -108,8 +116,9 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     let segments = directory.segments();
     let Some(first) = segments.first() else {
         if directory.files().iter().any(|file| file.path == format!("{SNAP_DIRECTORY}db")) {
-            let detail = "a server would begin a new log; with --wal-dir it is in another folder";
-            let record = "the log";
+            let detail =
+                text!("a server would begin a new log; with --wal-dir it is in another folder");
+            let record = text!("part of a directory" => "the log");
             found.push(DamageAt::new(
                 WAL_DIRECTORY,
                 (0, 0),
@@ -122,7 +131,7 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     };
     for segment in segments.iter().filter(|segment| segment.used() == 0) {
         let file = format!("{WAL_DIRECTORY}{}", segment.name);
-        let detail = "no records: every segment begins with a checksum and metadata";
+        let detail = text!("no records: every segment begins with a checksum and metadata");
         found.push(DamageAt::new(&file, (0, segment.len), DamageKind::Truncated, "#0", detail));
     }
     for pair in segments.windows(2) {
@@ -132,13 +141,13 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
             if found.len() > 100 {
                 break;
             }
-            let detail = format!("missing between {before} and {after}");
+            let detail = say!("missing between {before} and {after}");
             found.push(missing_segment(sequence, None, detail));
         }
     }
     if first.name.sequence > 0 && segments.len() < KEPT_BY_DEFAULT && !was_purged(directory) {
         let from = (first.name.sequence == 1).then_some(0);
-        let detail = format!(
+        let detail = say!(
             "the log begins with {}, but a server keeps --max-wals segments, {KEPT_BY_DEFAULT} by default, \
              and no snapshot was removed. With a lower --max-wals this is no damage",
             first.name
@@ -159,12 +168,12 @@ fn was_purged(directory: &DataDir) -> bool {
     }
 }
 
-fn missing_segment(sequence: u64, first_index: Option<u64>, detail: String) -> DamageAt {
+fn missing_segment(sequence: u64, first_index: Option<u64>, detail: Phrase) -> DamageAt {
     let name = match first_index {
         Some(first_index) => SegmentName { sequence, first_index }.to_string(),
         None => format!("{sequence:016x}-*.wal"),
     };
-    let record = format!("segment {sequence}");
+    let record = say!("part of a directory" => "segment {sequence}");
     DamageAt::new(
         &format!("{WAL_DIRECTORY}{name}"),
         (0, 0),
@@ -193,9 +202,11 @@ fn tail(directory: &DataDir, scan: &Scan) -> Option<DamageAt> {
         return None;
     }
     let number = scan.records.iter().filter(|good| good.segment + 1 == directory.segments().len());
-    let record = format!("after #{}", number.count().saturating_sub(1));
-    let detail = "the file ends directly after a record, where a server reserves space for more: records \
-                  may be missing";
+    let record = say!("after #{}", number.count().saturating_sub(1));
+    let detail = text!(
+        "the file ends directly after a record, where a server reserves space for more: records \
+                  may be missing"
+    );
     Some(DamageAt::new(&file, (last.len, 0), DamageKind::Truncated, record, detail))
 }
 
@@ -214,10 +225,10 @@ fn metadata(segments: &[Segment], found: &mut Vec<DamageAt>) {
     for (name, record) in &named {
         let data = record.data.clone().unwrap_or_default();
         if Some(&data) != usual.as_ref() {
-            let detail = format!(
+            let detail = say!(
                 "{}, the other segments have {}",
                 ids(&data),
-                usual.as_ref().map_or_else(String::new, ids)
+                usual.as_ref().map_or_else(Phrase::new, ids)
             );
             let file = format!("{WAL_DIRECTORY}{name}");
             let at = (record.position.offset, record.length);
@@ -245,18 +256,18 @@ fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
             Ok(snapshot) => {
                 let (index, term) = (snapshot.metadata.index, snapshot.metadata.term);
                 if snap::name(file).is_some_and(|name| (name.index, name.term) != (index, term)) {
-                    (0, format!("the file contains the snapshot of index {index}, term {term}"))
+                    (0, say!("the file contains the snapshot of index {index}, term {term}"))
                 } else if let Err(reason) = members::cluster_of(&snapshot) {
                     (0, reason)
                 } else {
                     continue;
                 }
             }
-            Err(error) => (error.offset().unwrap_or(0), error.reason()),
+            Err(error) => (error.offset().unwrap_or(0), error.reason().into()),
         };
         let record = snap::name(file).map_or_else(
-            || "a snapshot".into(),
-            |name| format!("snapshot of index {}, term {}", name.index, name.term),
+            || say!("part of a directory" => "a snapshot"),
+            |name| say!("snapshot of index {}, term {}", name.index, name.term),
         );
         found.push(DamageAt::new(
             &file.path,
@@ -270,8 +281,8 @@ fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
         let name = SnapName { index: mark.index, term: mark.term };
         if !directory.files().iter().any(|file| snap::name(file) == Some(name)) {
             let path = format!("{SNAP_DIRECTORY}{:016x}-{:016x}.snap", mark.term, mark.index);
-            let record = format!("snapshot of index {}, term {}", mark.index, mark.term);
-            let detail = "the log refers to it, but the file is missing";
+            let record = say!("snapshot of index {}, term {}", mark.index, mark.term);
+            let detail = text!("the log refers to it, but the file is missing");
             found.push(DamageAt::new(&path, (0, 0), DamageKind::MissingFile, record, detail));
         }
     }

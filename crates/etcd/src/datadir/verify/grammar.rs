@@ -5,6 +5,7 @@
 //! of hard states never go back. An entry follows the last one or takes its place, but never that
 //! of a committed one; only behind a snapshot's mark may there be a leap.
 
+use phrase::{Phrase, say};
 use prost::Message as _;
 
 use crate::proto::strict::{self, Shape};
@@ -40,7 +41,7 @@ impl Grammar {
     }
 
     /// Takes a record with the right checksum, and says what is wrong with it here.
-    pub(super) fn take(&mut self, kind: RecordKind, data: &[u8]) -> Option<String> {
+    pub(super) fn take(&mut self, kind: RecordKind, data: &[u8]) -> Option<Phrase> {
         let number = self.count;
         self.count += 1;
         let is_placed = match kind {
@@ -49,7 +50,7 @@ impl Grammar {
             RecordKind::Entry | RecordKind::State | RecordKind::Snapshot => number > 1,
         };
         if !is_placed {
-            return Some(format!("a record of type {} as number {number}", kind.as_str()));
+            return Some(say!("a record of type {} as number {number}", kind.as_str()));
         }
         let (shape, name): (&Shape, _) = match kind {
             RecordKind::Crc => return None,
@@ -59,7 +60,7 @@ impl Grammar {
             RecordKind::Snapshot => (&strict::SNAPSHOT_MARK, "walpb.Snapshot"),
         };
         if let Err(refused) = strict::check(shape, data) {
-            return Some(format!("no {name}: {}", refused.words()));
+            return Some(say!("protobuf" => "no {name}: {}", refused.words()));
         }
         match kind {
             RecordKind::Entry => self.entry(&raftpb::Entry::decode(data).ok()?),
@@ -74,26 +75,27 @@ impl Grammar {
         }
     }
 
-    fn entry(&mut self, entry: &raftpb::Entry) -> Option<String> {
+    fn entry(&mut self, entry: &raftpb::Entry) -> Option<Phrase> {
         let before = self.last_index.replace(entry.index);
         let index = entry.index;
         if !(0..=2).contains(&entry.r#type) {
-            return Some(format!("an entry of type {}", entry.r#type));
+            return Some(say!("an entry of type {}", entry.r#type));
         }
         if index <= self.commit {
-            return Some(format!("entry {index} in place of one that is committed"));
+            return Some(say!("entry {index} in place of one that is committed"));
         }
         let leap = before.filter(|before| index > before.saturating_add(1))?;
-        Some(format!("entry {index} after {leap}"))
+        Some(say!("entry {index} after {leap}"))
     }
 
-    fn state(&mut self, state: &raftpb::HardState) -> Option<String> {
+    fn state(&mut self, state: &raftpb::HardState) -> Option<Phrase> {
         let (term, commit) = (self.term, self.commit);
         (self.term, self.commit) = (term.max(state.term), commit.max(state.commit));
         if state.term < term || state.commit < commit {
-            return Some(format!(
+            return Some(say!(
                 "term {} and commit {} after term {term} and commit {commit}",
-                state.term, state.commit
+                state.term,
+                state.commit
             ));
         }
         None

@@ -6,6 +6,7 @@
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind, Follows};
+use phrase::{Phrase, say, text};
 use prost::Message as _;
 
 use super::bit::flipped_bit;
@@ -143,8 +144,8 @@ impl Scanner {
         let damage = &mut self.found.damage[damage];
         let (byte, bit) = (header + u64::from(bit / 8), (bit % 8) as u8);
         damage.byte = Some(byte);
-        let words = format!("; bit {bit} of byte {byte}, in the length, is flipped");
-        damage.detail.push_str(&words);
+        damage.detail =
+            say!("{}; bit {bit} of byte {byte}, in the length, is flipped", damage.detail);
         self.found.flips.push(Flip { file: damage.file.clone(), byte, bit });
     }
 
@@ -158,7 +159,7 @@ impl Scanner {
             return end;
         }
         let read = frame.body.len() - frame.record.len();
-        let detail = format!("the header specifies {read} bytes of padding");
+        let detail = say!("the header specifies {read} bytes of padding");
         let number = self.found.damage.len();
         let at = (frame.offset, FRAME_HEADER_BYTES);
         self.report(segment, at, count, (DamageKind::Length, detail), frame);
@@ -184,18 +185,15 @@ impl Scanner {
             Ok(record) => record,
             Err(words) => {
                 let (kind, detail) = if frame.body.iter().all(|byte| *byte == 0) {
-                    (
-                        DamageKind::Torn,
-                        "the record has a length, and contains only zeros".to_string(),
-                    )
+                    (DamageKind::Torn, say!("the record has a length, and contains only zeros"))
                 } else {
-                    (DamageKind::Record, format!("no walpb.Record: {words}"))
+                    (DamageKind::Record, say!("no walpb.Record: {words}"))
                 };
                 return self.damaged(segment, frame, count, (kind, detail), is_last, budget);
             }
         };
         let Some(kind) = RecordKind::from_number(record.r#type) else {
-            let detail = format!("unexpected block type {}", record.r#type);
+            let detail = format!("unexpected block type {}", record.r#type).into();
             self.report(
                 segment,
                 (frame.offset, frame.length()),
@@ -224,7 +222,7 @@ impl Scanner {
             return Some(end);
         }
         if kind == RecordKind::Crc {
-            let detail = format!(
+            let detail = say!(
                 "the segment begins with checksum {:08x}, but the previous one ended with {computed:08x}",
                 record.crc
             );
@@ -255,7 +253,7 @@ impl Scanner {
         segment: &Segment,
         frame: &Frame,
         count: u64,
-        (kind, detail): (DamageKind, String),
+        (kind, detail): (DamageKind, Phrase),
         is_last: bool,
         budget: &mut usize,
     ) -> Option<u64> {
@@ -290,27 +288,23 @@ impl Scanner {
         let next = resync(segment, at, budget);
         let left = segment.len - at;
         let (kind, length, detail) = if left < FRAME_HEADER_BYTES {
-            (DamageKind::Truncated, left, format!("the file ends {left} bytes into a header"))
+            (DamageKind::Truncated, left, say!("the file ends {left} bytes into a header"))
         } else {
             let asked = length_of(&header);
             match next {
                 Some(next) => (
                     DamageKind::Length,
                     next - at,
-                    format!("the header specifies {asked} bytes, but only {left} are left"),
+                    say!("the header specifies {asked} bytes, but only {left} are left"),
                 ),
                 None if asked < RECORD_BYTES_MAX => (
                     DamageKind::Truncated,
                     left,
-                    format!("the file ends within a record of {asked} bytes"),
+                    say!("the file ends within a record of {asked} bytes"),
                 ),
                 None => {
                     let used = segment.used();
-                    (
-                        DamageKind::Garbage,
-                        used.max(at + 8) - at,
-                        "no record begins here".to_string(),
-                    )
+                    (DamageKind::Garbage, used.max(at + 8) - at, say!("no record begins here"))
                 }
             }
         };
@@ -331,7 +325,7 @@ impl Scanner {
             } else {
                 DamageKind::ZeroHole
             };
-            let detail = format!(
+            let detail = say!(
                 "{zeros} bytes of zeros in place of a length: a server stops reading here, but records \
                  follow"
             );
@@ -341,9 +335,10 @@ impl Scanner {
         } else {
             let from = (at + leading_zeros(segment, at)) / 8 * 8;
             let used = segment.used();
-            let detail =
-                "bytes after the end of the log, which should be zeros; a server overwrites them";
-            let what = (DamageKind::Garbage, detail.to_string());
+            let detail = text!(
+                "bytes after the end of the log, which should be zeros; a server overwrites them"
+            );
+            let what = (DamageKind::Garbage, detail.into());
             self.push(segment, (from, used - from), count, what, None);
         }
     }
@@ -381,7 +376,7 @@ impl Scanner {
         segment: &Segment,
         at: (u64, u64),
         count: u64,
-        what: (DamageKind, String),
+        what: (DamageKind, Phrase),
         frame: &Frame,
     ) {
         self.push(segment, at, count, what, describe(&frame.record));
@@ -392,12 +387,14 @@ impl Scanner {
         segment: &Segment,
         (offset, length): (u64, u64),
         count: u64,
-        (kind, detail): (DamageKind, String),
+        (kind, detail): (DamageKind, Phrase),
         record: Option<Described>,
     ) {
         let index = record.as_ref().and_then(|record| record.index);
-        let record = record.map_or_else(String::new, |record| format!(" {}", record.text));
-        let record = format!("#{count}{record}");
+        let record = match record {
+            Some(record) => say!("#{count} {}", record.text),
+            None => format!("#{count}").into(),
+        };
         let file = format!("{WAL_DIRECTORY}{}", segment.name);
         if kind != DamageKind::Order {
             self.grammar.skip();
@@ -436,17 +433,17 @@ fn mismatch(
     record: &walpb::Record,
     computed: u32,
     is_last: bool,
-) -> ((DamageKind, String), Option<Wrong>) {
+) -> ((DamageKind, Phrase), Option<Wrong>) {
     let (stored, end) = (record.crc, frame.offset + frame.length());
     let zeros = zero_sectors(frame);
     if is_last && let Some((from, to)) = zeros {
-        let detail = format!(
+        let detail = say!(
             "bytes {from} to {to} are zeros, so a server treats the record as torn; checksum {stored:08x} \
              stored, {computed:08x} computed"
         );
         return ((DamageKind::Torn, detail), Some((from, None)));
     }
-    let sums = format!("checksum {stored:08x} stored, {computed:08x} computed");
+    let sums = say!("checksum {stored:08x} stored, {computed:08x} computed");
     let next = candidate(segment, end);
     let follows = |crc: u32| next.as_ref().is_some_and(|next| next.is_after(crc));
     let data_start = end
@@ -454,7 +451,7 @@ fn mismatch(
         - record.data.as_ref().map_or(0, |data| data.len() as u64);
     let mut wrong = flipped_in_checksum(frame, end, stored ^ computed);
     let detail = if follows(computed) {
-        format!(
+        say!(
             "{sums}; the next record continues the computed one: the data are intact, the stored checksum \
              is damaged"
         )
@@ -463,11 +460,11 @@ fn mismatch(
     {
         let at = data_start + within;
         wrong = Some((at, Some(bit)));
-        format!("{sums}; bit {bit} of byte {at} is flipped")
+        say!("{sums}; bit {bit} of byte {at} is flipped")
     } else if (stored ^ computed).is_power_of_two() {
-        format!("{sums}: they differ in one bit, so the stored checksum may be damaged")
+        say!("{sums}: they differ in one bit, so the stored checksum may be damaged")
     } else if follows(stored) {
-        format!("{sums}; the next record continues the stored one: the data are damaged")
+        say!("{sums}; the next record continues the stored one: the data are damaged")
     } else {
         sums
     };
@@ -599,7 +596,7 @@ fn zero_sectors(frame: &Frame) -> Option<(u64, u64)> {
 
 /// What a record is by its first bytes.
 struct Described {
-    text: String,
+    text: Phrase,
     /// Index of its entry.
     index: Option<u64>,
 }
@@ -615,7 +612,7 @@ fn describe(record: &[u8]) -> Option<Described> {
     let numbers = leading_numbers(data);
     let field = |number| numbers.iter().find(|field| field.0 == number).map(|field| field.1);
     let (term, index) = (field(2)?, field(3)?);
-    Some(Described { text: format!("{name}, index {index}, term {term}"), index: Some(index) })
+    Some(Described { text: say!("{name}, index {index}, term {term}"), index: Some(index) })
 }
 
 fn head(segment: &Segment, at: u64) -> Option<Described> {

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use files::report::{Lost, LostKind};
+use phrase::{Phrase, Text, say, text};
 
 use super::against_log::Told;
 use super::boot::Boot;
@@ -24,7 +25,7 @@ pub(super) fn lost(
     boot: &Boot,
     scan: &Scan,
     told: &[Told],
-    not_checked: &mut Vec<String>,
+    not_checked: &mut Vec<Phrase>,
 ) -> Vec<Lost> {
     let mut found = Vec::new();
     if boot.died.is_some() {
@@ -69,7 +70,8 @@ fn entries_behind(directory: &DataDir, boot: &Boot, scan: &Scan, found: &mut Vec
     }
     if is_held {
         let name = directory.segments()[segment].name;
-        let detail = "they follow the end that the server finds; the database has their changes";
+        let detail =
+            text!("they follow the end that the server finds; the database has their changes");
         let mut one = Lost::new(LostKind::Entries, &format!("{WAL_DIRECTORY}{name}"), detail);
         one.index = Some(last_index(boot) + 1);
         one.last_index = Some(consistent);
@@ -82,7 +84,7 @@ fn entries_behind(directory: &DataDir, boot: &Boot, scan: &Scan, found: &mut Vec
 fn ahead_of_log(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     let last = last_index(boot);
     if let Some((consistent, path)) = boot.backend.as_ref().filter(|backend| backend.0 > last) {
-        let detail = format!(
+        let detail = say!(
             "the consistent index is {consistent}, but the log ends at {last}: the entries between are \
              missing in the log, and the server drops new writes up to index {consistent}, which it \
              considers applied"
@@ -97,9 +99,10 @@ fn ahead_of_log(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     }
     for file in snap::files(directory) {
         let Some(name) = snap::name(file).filter(|name| name.index > last) else { continue };
-        let detail = format!(
+        let detail = say!(
             "a snapshot of index {}, term {}, but the log ends at {last}",
-            name.index, name.term
+            name.index,
+            name.term
         );
         let mut one = Lost::new(LostKind::Snapshot, &file.path, detail);
         one.index = Some(last + 1);
@@ -111,27 +114,25 @@ fn ahead_of_log(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
 /// Revisions on the pages that the restore does not come to, or that no search finds afterwards.
 fn unread_revisions(boot: &Boot, found: &mut Vec<Lost>) {
     let path = boot.backend.as_ref().map_or("member/snap/db", |backend| backend.1.as_str());
-    let dies = "a server that reads it panics: range failed to find revision pair";
-    for (listed, why) in [(&boot.hidden, "the server does not find it"), (&boot.deadly, dies)] {
+    let dies = text!("a server that reads it panics: range failed to find revision pair");
+    for (listed, why) in
+        [(&boot.hidden, text!("the server does not find it")), (&boot.deadly, dies)]
+    {
         found.extend(listed.shown.iter().map(|pair| unread_revision(path, pair, why)));
         let more = listed.count - listed.shown.len();
         if more > 0 {
-            found.push(Lost::new(
-                LostKind::Revisions,
-                path,
-                format!("{more} more revisions: {why}"),
-            ));
+            found.push(Lost::new(LostKind::Revisions, path, say!("{more} more revisions: {why}")));
         }
     }
 }
 
-fn unread_revision(path: &str, pair: &Pair, why: &str) -> Lost {
+fn unread_revision(path: &str, pair: &Pair, why: Text) -> Lost {
     let stored = Revision::from_bytes(&pair.key);
     let detail = stored.map_or_else(
-        || format!("the key {} is not a revision: {why}", excerpt(&pair.key)),
+        || say!("the key {} is not a revision: {why}", excerpt(&pair.key)),
         |stored| {
             let Revision { main, sub } = stored.revision;
-            format!("revision {main}_{sub} of {}: {why}", key(&pair.value))
+            say!("revision {main}_{sub} of {}: {why}", key(&pair.value))
         },
     );
     let revision = stored.map(|stored| stored.revision.main);
@@ -143,7 +144,7 @@ fn missing_revisions(
     told: &[Told],
     boot: &Boot,
     found: &mut Vec<Lost>,
-    not_checked: &mut Vec<String>,
+    not_checked: &mut Vec<Phrase>,
 ) {
     let Some(state) = &boot.state else { return };
     if boot.hidden.count > boot.hidden.shown.len() {
@@ -152,7 +153,7 @@ fn missing_revisions(
     let lacking = |told| lacking(told, state.store(), |key| boot.hidden.has(key));
     let missing: Vec<Revision> = told.iter().flat_map(lacking).take(SHOWN).collect();
     if let Some(problem) = state.problem() {
-        not_checked.push(format!("revisions against the log: {problem}"));
+        not_checked.push(say!("revisions against the log: {problem}"));
     } else {
         let path = boot.backend.as_ref().map_or("member/snap/db", |backend| backend.1.as_str());
         found.extend(missing.into_iter().map(|revision| missing_revision(path, revision)));
@@ -179,7 +180,7 @@ fn lacking(
 }
 
 fn missing_revision(path: &str, Revision { main, sub }: Revision) -> Lost {
-    let detail = format!("the log produces revision {main}_{sub}, which the server does not have");
+    let detail = say!("the log produces revision {main}_{sub}, which the server does not have");
     Lost { revision: Some(main), ..Lost::new(LostKind::Revision, path, detail) }
 }
 
@@ -198,7 +199,7 @@ fn resurrected(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
         let kind = EntryType::EntryNormal;
         let text =
             request_of(kind, &entry.data).map_or_else(|reason| reason, |request| request.text);
-        let detail = format!(
+        let detail = say!(
             "an overwritten entry comes back in place of the one that the cluster agreed on (etcd issue \
              22442): {}",
             cut(&text)
@@ -210,10 +211,10 @@ fn resurrected(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     }
 }
 
-fn key(value: &Bytes) -> String {
+fn key(value: &Bytes) -> Phrase {
     use prost::Message as _;
     crate::proto::mvccpb::KeyValue::decode(value.clone())
-        .map_or_else(|_| "an unreadable key".into(), |kv| excerpt(&kv.key))
+        .map_or_else(|_| say!("an unreadable key"), |kv| excerpt(&kv.key).into())
 }
 
 fn cut(text: &str) -> String {

@@ -3,6 +3,8 @@
 //! Some releases do not write every change of the members to the database. Up to 3.5 no server minds, since it lists
 //! what the `.snap` file and the log contain; from 3.6 on the database is what it lists.
 
+use phrase::{Phrase, Text, say, text};
+
 use super::backend::Opened;
 use super::{Dies, Release, Rule, api_2};
 use crate::datadir::DataDir;
@@ -12,13 +14,17 @@ use crate::datadir::request::{changed_member, sets_cluster};
 use crate::membership::{Cluster, Member, promote_context};
 
 /// For clusters that have not reached 3.6 yet.
-const UPGRADE: &str =
-    "Upgrade all members to 3.5.26 or later, wait until they are healthy, and only then to 3.6";
+const UPGRADE: Text = text!(
+    "Upgrade all members to 3.5.26 or later, wait until they are healthy, and only then to 3.6"
+);
 /// For a member that its cluster has removed.
-const LEFT: &str = "the cluster has removed this member: the server exits a second after its start. To join again, add \
-                    the member (`etcdctl member add`) and start it with an empty directory";
+const LEFT: Text = text!(
+    "the cluster has removed this member: the server exits a second after its start. To join again, add \
+                    the member (`etcdctl member add`) and start it with an empty directory"
+);
 /// For clusters that have reached 3.6.
-const RESTORE: &str = "A snapshot of the leader that is restored on all members has the right list";
+const RESTORE: Text =
+    text!("A snapshot of the leader that is restored on all members has the right list");
 
 impl Members {
     /// The members with which a server of a release starts.
@@ -50,7 +56,7 @@ impl Members {
         entry: &raft::Entry,
         applied: u64,
         release: Release,
-    ) -> Result<(), String> {
+    ) -> Result<(), Phrase> {
         if !release.has(Rule::ClusterRequests) && sets_cluster(entry) {
             return Ok(());
         }
@@ -67,7 +73,7 @@ impl Members {
 }
 
 /// Takes an entry as a release does.
-fn apply(entry: &raft::Entry, cluster: &mut Cluster, release: Release) -> Result<(), String> {
+fn apply(entry: &raft::Entry, cluster: &mut Cluster, release: Release) -> Result<(), Phrase> {
     let is_learner = |id: &u64| cluster.member(*id).is_some_and(|member| member.is_learner);
     let learner = changed_member(entry).filter(is_learner);
     let moved = learner.filter(|_| release.has(Rule::KeepsLearners));
@@ -89,12 +95,12 @@ fn correct_learners(database: &mut Cluster, in_snapshot: &Cluster) {
 }
 
 /// What needs care, each with the next step: differences that show already, or with the upgrade to 3.6.
-pub(super) fn warnings(directory: &DataDir, release: Release) -> Vec<String> {
+pub(super) fn warnings(directory: &DataDir, release: Release) -> Vec<Phrase> {
     let log = Contents::of(directory);
     let Ok(Members { raft, database }) = log.members(directory) else { return Vec::new() };
     let own = log.metadata().map_or(0, |metadata| metadata.node_id);
     if raft.is_removed(own) {
-        return vec![LEFT.to_owned()];
+        return vec![LEFT.into()];
     }
     let in_snapshot = members::newest(directory).unwrap_or_default();
     // A release that keeps learners lists as voters only those whom an older one has put into a snapshot so.
@@ -102,7 +108,7 @@ pub(super) fn warnings(directory: &DataDir, release: Release) -> Vec<String> {
         release.has(Rule::KeepsLearners) && in_snapshot.member(id).is_none_or(|it| it.is_learner)
     };
     let listed = raft.members().filter(|member| !is_kept(member.id));
-    let mut found: Vec<String> = listed.filter_map(|member| without_vote(member, &raft)).collect();
+    let mut found: Vec<Phrase> = listed.filter_map(|member| without_vote(member, &raft)).collect();
     found.extend(api_2::warning(directory, release, &raft));
     if let Some(rows) = database.filter(|rows| rows.members().next().is_some()) {
         let database = Database { rows, in_snapshot, raft, own, release };
@@ -123,7 +129,7 @@ struct Database {
 impl Database {
     /// What a server lists wrongly that reads the database, now or after the upgrade. What it corrects in memory alone
     /// comes back once the log no longer has it, so that only promotions, which it also writes, are settled by the log.
-    fn differences(self, log: &[raft::Entry]) -> Vec<String> {
+    fn differences(self, log: &[raft::Entry]) -> Vec<Phrase> {
         let is_now = self.release.has(Rule::MembersInDatabase);
         let reader =
             if is_now { self.release } else { Release::newest_of("3.6").expect("a known line") };
@@ -133,7 +139,7 @@ impl Database {
             correct_learners(&mut listed, &self.in_snapshot);
         }
         let is_wrong = |member: &&Member| member.is_learner && self.raft.has_vote(member.id);
-        let wrong: Vec<String> =
+        let wrong: Vec<Phrase> =
             listed.members().filter(is_wrong).map(|it| self.name(it)).collect();
         let stops = wrong.len() > 1;
         if !reader.has(Rule::StartsWithoutSnapFiles) {
@@ -144,64 +150,73 @@ impl Database {
         }
         let mut found = Vec::new();
         if stops && !is_now {
-            let words = "come back as learners in 3.6, though they have votes: their promotions are missing in the \
-                         database. 3.6 then refuses to start (`too many learner members in cluster`)";
-            found.push(format!("{} {words}. {cure}", wrong.join(" and ")));
+            found.push(say!("{} come back as learners in 3.6, though they have votes: their promotions are missing in the \
+                 database. 3.6 then refuses to start (`too many learner members in cluster`). {cure}", Phrase::join(wrong, text!("list" => " and "))));
         }
         if !is_now && listed.member(self.own).is_none() {
-            let words = "the database does not list this member, without which 3.6 panics";
-            found.push(format!("{words}. {cure}"));
+            found.push(say!(
+                "the database does not list this member, without which 3.6 panics. {cure}"
+            ));
         }
         for row in self.rows.members() {
             let is_learner = !stops && listed.member(row.id).is_some_and(|it| it.is_learner);
             let what = self.difference(row, is_learner, is_now);
-            found.extend(what.map(|what| format!("{} {what}. {cure}", self.name(row))));
+            found.extend(what.map(|what| say!("{what}. {cure}")));
         }
         found
     }
 
     /// What is wrong with a member in the list, on which it is a learner or not.
-    fn difference(&self, row: &Member, is_learner: bool, is_now: bool) -> Option<String> {
-        let tense = |now: &'static str, later| if is_now { now } else { later };
+    fn difference(&self, row: &Member, is_learner: bool, is_now: bool) -> Option<Phrase> {
+        let who = self.name(row);
         let Some(known) = self.raft.member(row.id) else {
-            let does = tense("is listed again", "comes back in the member list of 3.6");
-            return Some(format!("{does}, though it was removed: the database still has it"));
+            return Some(if is_now {
+                say!("{who} is listed again, though it was removed: the database still has it")
+            } else {
+                say!(
+                    "{who} comes back in the member list of 3.6, though it was removed: the database still has it"
+                )
+            });
         };
         if is_learner && self.raft.has_vote(row.id) {
-            let does = tense("is listed as a learner", "comes back as a learner in 3.6");
-            let why = "though it has a vote: its promotion is missing in the database";
-            return Some(format!("{does}, {why}"));
+            return Some(if is_now {
+                say!(
+                    "{who} is listed as a learner, though it has a vote: its promotion is missing in the database"
+                )
+            } else {
+                say!(
+                    "{who} comes back as a learner in 3.6, though it has a vote: its promotion is missing in the database"
+                )
+            });
         }
-        (row.peer_urls != known.peer_urls).then(|| {
-            let does = tense("is listed with", "gets back in 3.6");
-            format!(
-                "{does} its old peer URL, {}: the database still has it",
-                row.peer_urls.join(",")
-            )
+        let url = (row.peer_urls != known.peer_urls).then(|| row.peer_urls.join(","))?;
+        Some(if is_now {
+            say!("{who} is listed with its old peer URL, {url}: the database still has it")
+        } else {
+            say!("{who} gets back in 3.6 its old peer URL, {url}: the database still has it")
         })
     }
 
     /// A member's name, which the database may lack.
-    fn name(&self, row: &Member) -> String {
+    fn name(&self, row: &Member) -> Phrase {
         name(self.raft.member(row.id).unwrap_or(row))
     }
 }
 
 /// A learner whose peer URL was changed: the list calls it a voter from then on.
-fn without_vote(listed: &Member, raft: &Cluster) -> Option<String> {
+fn without_vote(listed: &Member, raft: &Cluster) -> Option<Phrase> {
     let is_learner = raft.member(listed.id).is_some() && !raft.has_vote(listed.id);
     (is_learner && !listed.is_learner).then(|| {
-        format!(
-            "{} is listed as a voter, but has no vote: it is a learner whose peer URL was changed. It cannot be \
+        say!("{} is listed as a voter, but has no vote: it is a learner whose peer URL was changed. It cannot be \
              promoted. Remove it and add it again",
             name(listed)
         )
     })
 }
 
-fn name(member: &Member) -> String {
+fn name(member: &Member) -> Phrase {
     match member.name.as_str() {
-        "" => format!("member {:x}", member.id),
-        name => format!("member {name} ({:x})", member.id),
+        "" => say!("member {:x}", member.id),
+        name => say!("member {name} ({:x})", member.id),
     }
 }

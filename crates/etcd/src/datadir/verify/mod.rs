@@ -32,6 +32,7 @@ mod revisions;
 mod walk;
 
 use advice::Cause;
+use phrase::{Phrase, say, text};
 
 use super::kind::SNAP_DIRECTORY;
 use super::request::v2_request;
@@ -51,7 +52,7 @@ pub use release::{Release, UnknownRelease};
 /// A server's last words.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Dies {
-    reason: String,
+    reason: Phrase,
     file: Option<String>,
     offset: Option<u64>,
     /// Why, where more is known than the words say.
@@ -59,11 +60,11 @@ pub(super) struct Dies {
 }
 
 impl Dies {
-    fn new(reason: impl Into<String>) -> Dies {
+    fn new(reason: impl Into<Phrase>) -> Dies {
         Dies { reason: reason.into(), file: None, offset: None, cause: None }
     }
 
-    fn at(reason: impl Into<String>, offset: u64) -> Dies {
+    fn at(reason: impl Into<Phrase>, offset: u64) -> Dies {
         Dies { offset: Some(offset), ..Dies::new(reason) }
     }
 
@@ -153,26 +154,28 @@ fn member(directory: &DataDir, release: Release) -> Verification {
 }
 
 /// Warns of a log that is not where a server looks for it, or not that of the store.
-fn log_warning(directory: &DataDir) -> Option<String> {
+fn log_warning(directory: &DataDir) -> Option<Phrase> {
     if let Some(folder) = directory.log_folder() {
-        return Some(format!("the log is in {folder}: start the server with --wal-dir"));
+        return Some(say!("the log is in {folder}: start the server with --wal-dir"));
     }
     older_log(directory).filter(|log| *log == OlderLog::Applied).map(|log| log.warning().into())
 }
 
 /// Says that the first patches of 3.7 may panic on what 3.6 still translates. No such server was tried.
-fn api_2_in_log(boot: &boot::Boot, release: Release) -> Option<String> {
+fn api_2_in_log(boot: &boot::Boot, release: Release) -> Option<Phrase> {
     let entries = &boot.read.as_ref()?.entries;
     let is_there = release.has(Rule::StartsWithoutSnapFiles)
         && entries.iter().any(|entry| v2_request(entry).is_some_and(|it| !it.path.is_empty()));
-    let words = "entries of API 2 in the log, on which 3.7.0 and 3.7.1 may panic: let 3.6 take a snapshot first";
-    is_there.then(|| words.to_owned())
+    let words = text!(
+        "entries of API 2 in the log, on which 3.7.0 and 3.7.1 may panic: let 3.6 take a snapshot first"
+    );
+    is_there.then(|| words.into())
 }
 
 /// Says that a release is newer than the rules that are known.
-fn newer(release: Release) -> Option<String> {
+fn newer(release: Release) -> Option<Phrase> {
     let judged_as = release.judged_as()?;
-    Some(format!("what is new in etcd {release}: the rules are those of {judged_as}"))
+    Some(say!("what is new in etcd {release}: the rules are those of {judged_as}"))
 }
 
 /// What is wrong with a backend, beside the log too, and what the log tells of it; adds what could not be
@@ -181,7 +184,7 @@ pub(super) fn backend_damage(
     directory: &DataDir,
     path: &str,
     release: Release,
-    not_checked: &mut Vec<String>,
+    not_checked: &mut Vec<Phrase>,
 ) -> (Vec<DamageAt>, Vec<Told>) {
     let mut damage = Vec::new();
     let walked = Walked::over(directory, path);
@@ -201,8 +204,8 @@ fn name_death(dies: &Dies, damage: &mut Vec<DamageAt>) {
             && (known.offset..=known.offset.saturating_add(known.length)).contains(&offset)
     };
     if !damage.iter().any(is_named) {
-        let record = "where the server exits";
-        damage.push(DamageAt::new(file, (offset, 0), DamageKind::Fatal, record, &*dies.reason));
+        let record = text!("where the server exits");
+        damage.push(DamageAt::new(file, (offset, 0), DamageKind::Fatal, record, &dies.reason));
     }
 }
 

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind, Served, Verdict, Verification};
+use phrase::{Say, say, text};
 
 use super::backend::Opened;
 use super::mapped::{Mapped, Pair};
@@ -87,8 +88,8 @@ impl Walked {
         let page_bytes = u64::from(bolt.meta().page_bytes);
         let mut found = Vec::new();
         for (page, fault) in bolt.meta_faults() {
-            let record = format!("meta page {page}");
-            let detail = format!("{fault}; the other meta page is used");
+            let record = say!("meta page {page}");
+            let detail = say!("{fault}; the other meta page is used");
             let at = (page * page_bytes, page_bytes);
             found.push(DamageAt::new(&self.path, at, DamageKind::MetaPage, record, detail));
         }
@@ -99,10 +100,10 @@ impl Walked {
     }
 
     fn of_problem(&self, problem: &Problem, page_bytes: u64) -> DamageAt {
-        let detail = problem.fault.to_string();
+        let detail = problem.fault.say();
         if problem.offset >= self.len {
             // A page of the freelist that there is not.
-            let record = format!("page {}", problem.page);
+            let record = say!("of a database" => "page {}", problem.page);
             return DamageAt::new(&self.path, (self.len, 0), DamageKind::Page, record, detail);
         }
         let in_page = problem.offset % page_bytes;
@@ -114,9 +115,9 @@ impl Walked {
         };
         let record = match (in_page.checked_sub(16), kind) {
             (Some(elements), DamageKind::Element | DamageKind::KeyOrder) => {
-                format!("page {} element {}", problem.page, elements / 16)
+                say!("page {} element {}", problem.page, elements / 16)
             }
-            _ => format!("page {}", problem.page),
+            _ => say!("of a database" => "page {}", problem.page),
         };
         DamageAt::new(&self.path, (problem.offset, length), kind, record, detail)
     }
@@ -124,12 +125,12 @@ impl Walked {
 
 /// What was read once and cannot be read again.
 pub(super) fn unreadable(path: &str, dies: &Dies) -> DamageAt {
-    let detail = format!("it can no longer be read: {}", dies.reason);
+    let detail = say!("it can no longer be read: {}", dies.reason);
     DamageAt::new(
         path,
         (dies.offset.unwrap_or(0), 0),
         DamageKind::Page,
-        "the tree of pages",
+        text!("the tree of pages"),
         detail,
     )
 }
@@ -139,7 +140,7 @@ pub(super) fn file(directory: &DataDir, release: Release) -> Verification {
     let mut found = Verification::new(release.to_string());
     let [only] = directory.files() else {
         found.verdict = Verdict::Refuses;
-        found.reason = "no such file".into();
+        found.reason = say!("no such file");
         return found;
     };
     let is_snapshot = directory.kind() == Kind::EtcdSnapshot;
@@ -147,7 +148,7 @@ pub(super) fn file(directory: &DataDir, release: Release) -> Verification {
         let (_, detail) = error.parts();
         found.verdict = Verdict::Refuses;
         found.reason.clone_from(&detail);
-        let record = "SHA-256 of all bytes before it";
+        let record = text!("SHA-256 of all bytes before it");
         let at = (error.offset().unwrap_or(0), 32);
         found.damage.push(DamageAt::new(&only.path, at, DamageKind::Digest, record, detail));
     }
@@ -175,18 +176,20 @@ pub(super) fn file(directory: &DataDir, release: Release) -> Verification {
         }
     }
     if found.reason.is_empty() {
-        let opens = "the database opens";
+        let opens = text!("the database opens");
         let is_backend = contents.as_ref().is_some_and(Contents::is_of_etcd);
         found.reason = if is_snapshot || !is_backend {
             opens.into()
         } else {
             // What `snapshot save` wrote has one: it may have been cut off.
-            format!("{opens}; without a digest `etcdctl snapshot restore` needs --skip-hash-check")
+            say!("{opens}; without a digest `etcdctl snapshot restore` needs --skip-hash-check")
         };
     }
     if only.is_packed() {
-        let words = "the file is in an archive, which etcdctl does not read (`snapshot missing hash but \
-                     --skip-hash-check=false`): unpack it first";
+        let words = text!(
+            "the file is in an archive, which etcdctl does not read (`snapshot missing hash but \
+                     --skip-hash-check=false`): unpack it first"
+        );
         found.warnings.push(words.into());
     }
     found.not_checked.extend(super::newer(release));
@@ -221,7 +224,7 @@ pub(super) fn check(
     }
     let contents = contents(directory, &walked.path, opened);
     if contents.is_none() && walked.check.problems.is_empty() {
-        let (record, detail) = ("the tree of pages", "it cannot be followed");
+        let (record, detail) = (text!("the tree of pages"), text!("it cannot be followed"));
         found.push(DamageAt::new(&walked.path, (0, 0), DamageKind::Page, record, detail));
     }
     contents
@@ -254,29 +257,26 @@ fn contents(directory: &DataDir, path: &str, opened: Option<Opened>) -> Option<C
 fn length(path: &str, len: u64, bolt: &File, found: &mut Vec<DamageAt>) {
     let (page_bytes, expected) = (u64::from(bolt.meta().page_bytes), bolt.size_bytes());
     let (kind, detail) = if len < expected {
-        (DamageKind::Truncated, format!("the file ends after {len} of {expected} bytes"))
+        (DamageKind::Truncated, say!("the file ends after {len} of {expected} bytes"))
     } else if !len.is_multiple_of(page_bytes) {
-        (
-            DamageKind::Length,
-            format!("{len} bytes are not a multiple of the page size, {page_bytes}"),
-        )
+        (DamageKind::Length, say!("{len} bytes are not a multiple of the page size, {page_bytes}"))
     } else {
         return;
     };
-    let record = format!("page {}", len / page_bytes);
+    let record = say!("of a database" => "page {}", len / page_bytes);
     let missing = expected.saturating_sub(len);
     found.push(DamageAt::new(path, (len, missing), kind, record, detail));
 }
 
 fn metas(path: &str, len: u64, error: &OpenError) -> Vec<DamageAt> {
     let page_bytes = 4096.min(len);
-    let of = |page: u64, fault: &dyn std::fmt::Display| {
-        let detail = format!("{fault}; neither meta page can be used");
+    let of = |page: u64, fault: &dyn Say| {
+        let detail = say!("{}; neither meta page can be used", fault.say());
         DamageAt::new(
             path,
             (page * page_bytes, page_bytes),
             DamageKind::MetaPage,
-            format!("meta page {page}"),
+            say!("meta page {page}"),
             detail,
         )
     };

@@ -5,6 +5,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use phrase::{Phrase, Say, say};
+
 use crate::mvcc::Rules;
 use crate::server::Version;
 use crate::wal::RecordLimit;
@@ -20,8 +22,8 @@ const FIRST_MINOR: u16 = 4;
 const LAST_PATCHES: [u16; 4] = [45, 33, 14, 1];
 
 /// The text is no release that is known here.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error(
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
+#[say(
     "unknown version {text:?}: 3.4.0 to 3.4.45, 3.5.0 to 3.5.33, 3.6.0 to 3.6.14 and 3.7.0 to 3.7.1 are known; \
      a newer one is judged by the newest rules"
 )]
@@ -170,14 +172,13 @@ impl Release {
     }
 
     /// Warns if this release is more than one minor version after the newest of a directory's versions.
-    pub(super) fn skipped_since(self, versions: &[String]) -> Option<String> {
+    pub(super) fn skipped_since(self, versions: &[String]) -> Option<Phrase> {
         let newest = versions.iter().filter_map(|version| major_and_minor(version)).max()?;
         // 3.0 proves nothing: every cluster has that version until its members have agreed on one.
         let (3, minor @ 1..) = newest else { return None };
         let next = minor.saturating_add(1);
         (next < u64::from(self.0.minor)).then(|| {
-            format!(
-                "the data are of etcd 3.{minor}, and {self} skips 3.{next}: etcd supports upgrades by one minor version at \
+            say!("the data are of etcd 3.{minor}, and {self} skips 3.{next}: etcd supports upgrades by one minor version at \
                  a time. Upgrade to the newest 3.{next} first"
             )
         })

@@ -7,6 +7,7 @@
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
 use ordered::SharedMap;
+use phrase::{Phrase, say, text};
 use prost::Message as _;
 
 use super::Dies;
@@ -39,25 +40,25 @@ const BUCKETS: [&str; 10] = [
 const SHOWN: usize = 100;
 
 /// The alarms that stand, with what servers refuse for them, and a compaction that was broken off.
-pub(super) fn warnings(contents: &Contents) -> Vec<String> {
+pub(super) fn warnings(contents: &Contents) -> Vec<Phrase> {
     let compaction = Compaction::of(contents).ok();
-    let mut found: Vec<String> = compaction.and_then(Compaction::broken_off).into_iter().collect();
+    let mut found: Vec<Phrase> = compaction.and_then(Compaction::broken_off).into_iter().collect();
     // What cannot be read is damage, and reported as such.
     let _ = contents.each("alarm", &mut |pair| {
         let Ok(alarm) = AlarmMember::decode(pair.key.clone()) else { return Ok(()) };
         let words = match alarm.alarm() {
             AlarmType::Nospace => {
-                "NOSPACE: writes that take space are refused until it is disarmed. First compact (`etcdctl compact \
+                text!("alarm NOSPACE: writes that take space are refused until it is disarmed. First compact (`etcdctl compact \
                  REVISION`), then defragment (`etcdctl defrag`), then disarm (`etcdctl alarm disarm`). If that frees too little, delete keys or raise \
-                 --quota-backend-bytes"
+                 --quota-backend-bytes")
             }
             AlarmType::Corrupt => {
-                "CORRUPT: the members have different data. Writes are refused, reads are served. Replace the member that \
-                 differs, then disarm (`etcdctl alarm disarm`), which by itself cures nothing"
+                text!("alarm CORRUPT: the members have different data. Writes are refused, reads are served. Replace the member that \
+                 differs, then disarm (`etcdctl alarm disarm`), which by itself cures nothing")
             }
             AlarmType::None => return Ok(()),
         };
-        found.push(format!("alarm {words}"));
+        found.push(words.into());
         Ok(())
     });
     found
@@ -104,8 +105,8 @@ impl Checker<'_> {
                 Ok(())
             })?;
             if !BUCKETS.contains(&name) {
-                let detail = format!("{keys} keys in a bucket that etcd does not know");
-                let record = format!("bucket {:?}", excerpt(name.as_bytes()));
+                let detail = say!("{keys} keys in a bucket that etcd does not know");
+                let record = say!("bucket {:?}", excerpt(name.as_bytes()));
                 let at = (first.unwrap_or(0), 0);
                 self.found.push(DamageAt::new(self.path, at, DamageKind::Bucket, record, detail));
             }
@@ -117,18 +118,18 @@ impl Checker<'_> {
                 self.path,
                 (0, 0),
                 DamageKind::CompactRevision,
-                "compactions in bucket meta",
+                text!("compactions in bucket meta"),
                 detail,
             )
         }));
         Ok(())
     }
 
-    fn add(&mut self, pair: &Pair, kind: DamageKind, what: &str, detail: String) {
+    fn add(&mut self, pair: &Pair, kind: DamageKind, what: &Phrase, detail: Phrase) {
         let of_kind = self.found.iter().filter(|found| found.kind == kind).count();
         if of_kind < SHOWN {
             let page = pair.offset / self.page_bytes;
-            let record = format!("page {page} element {}: {what}", pair.index);
+            let record = say!("page {page} element {}: {what}", pair.index);
             let length = pair.value_offset + pair.value.len() as u64;
             let at = pair.value_offset - pair.key.len() as u64;
             let place = (at, length.saturating_sub(at));
@@ -147,23 +148,23 @@ impl Checker<'_> {
             b"confState" => serde_json::from_slice::<serde::de::IgnoredAny>(&pair.value).is_ok(),
             b"storageVersion" => pair.value.is_ascii(),
             _ => {
-                let detail = "a key that etcd does not know".into();
-                return self.add(pair, DamageKind::Meta, &format!("meta {name:?}"), detail);
+                let detail = say!("a key that etcd does not know");
+                return self.add(pair, DamageKind::Meta, &say!("meta {name:?}"), detail);
             }
         };
         if !is_right {
-            let detail = format!("it holds {}", excerpt(&pair.value));
+            let detail = say!("it holds {}", excerpt(&pair.value));
             let is_index = pair.key[..] == *b"consistent_index";
             let kind = if is_index { DamageKind::ConsistentIndex } else { DamageKind::Meta };
-            self.add(pair, kind, &format!("meta {name}"), detail);
+            self.add(pair, kind, &say!("meta {name}"), detail);
         }
     }
 
     /// etcd has no buckets within its buckets.
     fn nested(&mut self, pair: &Pair, name: &str) {
         if pair.is_bucket {
-            let what = format!("bucket {name}, key {}", excerpt(&pair.key));
-            self.add(pair, DamageKind::Element, &what, "it is marked as a bucket".into());
+            let what = say!("bucket {name}, key {}", excerpt(&pair.key));
+            self.add(pair, DamageKind::Element, &what, say!("it is marked as a bucket"));
         }
     }
 
@@ -174,8 +175,8 @@ impl Checker<'_> {
         contents.each("key", &mut |pair| {
             self.nested(pair, "key");
             let Some(stored) = Revision::from_bytes(&pair.key) else {
-                let detail = format!("{} is no revision", excerpt(&pair.key));
-                self.add(pair, DamageKind::Revision, "bucket key", detail);
+                let detail = say!("{} is no revision", excerpt(&pair.key));
+                self.add(pair, DamageKind::Revision, &say!("bucket key"), detail);
                 return Ok(());
             };
             self.gap(pair, stored, before, compact);
@@ -191,8 +192,8 @@ impl Checker<'_> {
                 Ok(kv) => self.version(pair, stored, &kv, &mut keys, compact),
                 Err(words) => {
                     let Revision { main, sub } = stored.revision;
-                    let detail = format!("failed to unmarshal mvccpb.KeyValue: {words}");
-                    self.add(pair, DamageKind::Value, &format!("revision {main}_{sub}"), detail);
+                    let detail = format!("failed to unmarshal mvccpb.KeyValue: {words}").into();
+                    self.add(pair, DamageKind::Value, &say!("revision {main}_{sub}"), detail);
                 }
             }
             Ok(())
@@ -214,11 +215,12 @@ impl Checker<'_> {
         // Compacted revisions may be missing.
         let expected = expected.max(Revision::new(compact.saturating_add(1), 0));
         if stored.revision > expected && main > compact {
-            let detail = format!(
+            let detail = say!(
                 "revisions {}_{} to before {main}_{sub} are missing",
-                expected.main, expected.sub
+                expected.main,
+                expected.sub
             );
-            self.add(pair, DamageKind::MissingRevision, &format!("revision {main}_{sub}"), detail);
+            self.add(pair, DamageKind::MissingRevision, &say!("revision {main}_{sub}"), detail);
         }
     }
 
@@ -238,35 +240,30 @@ impl Checker<'_> {
         let wrong = if is_tombstone {
             let rest = KeyValue { key: Bytes::new(), ..kv.clone() };
             if rest != KeyValue::default() {
-                Some("a tombstone that contains more than its key".to_string())
+                Some(say!("a tombstone that contains more than its key"))
             } else if before.is_none() && main > compact {
-                Some("it deletes a key that did not exist".to_string())
+                Some(say!("it deletes a key that did not exist"))
             } else {
                 None
             }
         } else if kv.mod_revision != main {
-            Some(format!("the value has mod_revision {}", kv.mod_revision))
+            Some(say!("the value has mod_revision {}", kv.mod_revision))
         } else if kv.create_revision > main
             || kv.create_revision < 1
             // Each version took a revision of its own.
             || !(1..=main - kv.create_revision + 1).contains(&kv.version)
         {
-            Some(format!("create_revision {}, version {}", kv.create_revision, kv.version))
+            Some(say!("create_revision {}, version {}", kv.create_revision, kv.version))
         } else if (kv.version == 1) != (kv.create_revision == main) && sub == 0 {
-            Some(format!("version {} with create_revision {}", kv.version, kv.create_revision))
+            Some(say!("version {} with create_revision {}", kv.version, kv.create_revision))
         } else if is_first && kv.version > 1 && main > compact {
-            Some(format!("version {} of a key whose previous version is missing", kv.version))
+            Some(say!("version {} of a key whose previous version is missing", kv.version))
         } else {
             before.filter(|_| !is_first).and_then(|before| follows(before, kv))
         };
         if let Some(detail) = wrong {
             let key = excerpt(&kv.key);
-            self.add(
-                pair,
-                DamageKind::Value,
-                &format!("revision {main}_{sub} of key {key}"),
-                detail,
-            );
+            self.add(pair, DamageKind::Value, &say!("revision {main}_{sub} of key {key}"), detail);
         }
         let newest = Newest { main, create: kv.create_revision, version: kv.version, is_tombstone };
         match keys.get_mut(&kv.key[..]) {
@@ -281,13 +278,17 @@ fn key_value(value: &Bytes) -> Result<KeyValue, String> {
     KeyValue::decode(value.clone()).map_err(|error| error.to_string())
 }
 
-fn follows(before: &Newest, kv: &KeyValue) -> Option<String> {
+fn follows(before: &Newest, kv: &KeyValue) -> Option<Phrase> {
     let is_next = before.version.checked_add(1) == Some(kv.version);
     let is_right = is_next && before.create == kv.create_revision;
     (!is_right).then(|| {
-        format!(
+        say!(
             "create_revision {}, version {}, after create_revision {}, version {} at revision {}",
-            kv.create_revision, kv.version, before.create, before.version, before.main
+            kv.create_revision,
+            kv.version,
+            before.create,
+            before.version,
+            before.main
         )
     })
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use ordered::{SharedMap, SharedSet};
+use phrase::text;
 
 use super::Dies;
 use super::mapped::{Mapped, PageAt, Pair, Root};
@@ -89,10 +90,9 @@ struct Walk<'a> {
 
 impl Walk<'_> {
     fn spend(&mut self, page: &PageAt) -> Result<(), Dies> {
-        self.budget = self
-            .budget
-            .checked_sub(1)
-            .ok_or_else(|| Dies::at("elements lie over each other without end", page.offset))?;
+        self.budget = self.budget.checked_sub(1).ok_or_else(|| {
+            Dies::at(text!("elements lie over each other without end"), page.offset)
+        })?;
         Ok(())
     }
 

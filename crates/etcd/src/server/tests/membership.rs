@@ -111,7 +111,7 @@ fn a_directory_whose_log_has_urls_that_are_none_is_told_to_kill_its_server() {
     lab.ticks(2);
     let fatal = lab.machines[leader].died_of.take().expect("it stops").reason;
     let found = verify(&lab);
-    assert_eq!((found.verdict, &found.reason), (Verdict::Refuses, &fatal));
+    assert_eq!((found.verdict, &*found.reason), (Verdict::Refuses, &*fatal));
     assert!(found.damage.iter().any(|one| one.detail == fatal), "{:?}", found.damage);
 }
 

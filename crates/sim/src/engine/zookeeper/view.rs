@@ -311,7 +311,7 @@ impl Log {
                     offset: place.offset,
                     length: place.length,
                     kind,
-                    summary: summary.into_english(),
+                    summary,
                     bytes,
                     fields: fields.collect(),
                     ..Piece::default()
@@ -364,14 +364,7 @@ fn header(bytes: Vec<u8>) -> Piece {
     let magic = Field { ok: Some(bytes.starts_with(b"ZKLG")), ..Field::new("magic", 0..4) };
     let fields = vec![magic.text_of(&bytes[..4]), number("version", 4, 8), number("dbid", 8, 16)];
     let (kind, summary) = ("header".to_owned(), say!("FileHeader: no checksum covers it"));
-    Piece {
-        length: HEADER_BYTES,
-        kind,
-        summary: summary.into_english(),
-        bytes,
-        fields,
-        ..Piece::default()
-    }
+    Piece { length: HEADER_BYTES, kind, summary, bytes, fields, ..Piece::default() }
 }
 
 /// What kind of transaction a record has, and what that does.

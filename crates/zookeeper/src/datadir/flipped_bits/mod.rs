@@ -7,9 +7,8 @@
 mod record;
 mod snapshot;
 
-use std::fmt;
-
 use files::DataFile;
+use phrase::{Phrase, Say, say};
 
 pub(super) use self::record::Search;
 pub(super) use self::snapshot::find as in_snapshot;
@@ -32,9 +31,9 @@ pub(super) struct Flip {
     pub(super) bit: u32,
 }
 
-impl fmt::Display for Flip {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "bit {} of byte {} was flipped; `repair` restores it", self.bit, self.byte)
+impl Say for Flip {
+    fn say(&self) -> Phrase {
+        say!("bit {} of byte {} was flipped; `repair` restores it", self.bit, self.byte)
     }
 }
 
@@ -65,7 +64,7 @@ fn candidates(
 }
 
 /// The directory without the single flipped bits, and what was restored.
-pub(super) fn restored(directory: &DataDir) -> (DataDir, Vec<String>) {
+pub(super) fn restored(directory: &DataDir) -> (DataDir, Vec<Phrase>) {
     let (mut restored, mut done) = (directory.clone(), Vec::new());
     for _ in 0..ROUNDS {
         let snapshots = restored.database.snapshots.iter().filter_map(|snapshot| {
@@ -79,7 +78,7 @@ pub(super) fn restored(directory: &DataDir) -> (DataDir, Vec<String>) {
         let Some(next) = next else { break };
         restored = next;
         done.extend(flips.iter().map(|(file, Flip { byte, bit })| {
-            format!("{file}: bit {bit} of byte {byte} was flipped, by the checksum; it is restored")
+            say!("{file}: bit {bit} of byte {byte} was flipped, by the checksum; it is restored")
         }));
     }
     (restored, done)

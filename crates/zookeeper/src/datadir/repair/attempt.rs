@@ -2,6 +2,7 @@
 
 use files::DataFile;
 use ordered::Map;
+use phrase::{Phrase, Say, Text, say, text};
 
 use super::super::{DataDir, export};
 use super::RepairError;
@@ -11,13 +12,15 @@ use crate::jute::LENGTH_MAX;
 use crate::snapshot::SnapshotFile;
 use crate::{FileKind, Zxid};
 
+const DAMAGE: Text = text!("break in a log" => "the damage");
+
 /// The files, and what was done to them.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Attempt {
     pub(super) files: Map<String, DataFile>,
-    pub(super) done: Vec<String>,
-    pub(super) given_up: Vec<String>,
-    pub(super) warnings: Vec<String>,
+    pub(super) done: Vec<Phrase>,
+    pub(super) given_up: Vec<Phrase>,
+    pub(super) warnings: Vec<Phrase>,
 }
 
 /// What is intact in a directory.
@@ -27,7 +30,7 @@ pub(super) struct Intact<'a> {
     /// Each snapshot with the last transaction that it contains completely.
     snapshots: Vec<(&'a SnapshotFile, Zxid)>,
     /// Snapshots that cannot be read, and why.
-    damaged: Vec<(&'a SnapshotFile, String)>,
+    damaged: Vec<(&'a SnapshotFile, Phrase)>,
     log: Parts<'a>,
 }
 
@@ -45,9 +48,9 @@ impl Attempt {
     }
 
     /// The directory that consists of these files.
-    pub(super) fn directory(&self) -> Result<DataDir, String> {
+    pub(super) fn directory(&self) -> Result<DataDir, Phrase> {
         let files = self.files.iter().map(|(path, file)| file.at(path.clone()));
-        DataDir::from_files(files).map_err(|error| error.to_string())
+        DataDir::from_files(files).map_err(|error| error.say())
     }
 }
 
@@ -59,8 +62,8 @@ impl<'a> Intact<'a> {
                 Ok(snapshot) if file.is_candidate() => {
                     snapshots.push((file, snapshot.complete_until(file.zxid)));
                 }
-                Ok(_) => damaged.push((file, "it does not end as a snapshot does".to_owned())),
-                Err(error) => damaged.push((file, error.to_string())),
+                Ok(_) => damaged.push((file, say!("it does not end as a snapshot does"))),
+                Err(error) => damaged.push((file, error.say())),
             }
         }
         Intact { directory, snapshots, damaged, log: Parts::of(directory) }
@@ -90,8 +93,8 @@ impl<'a> Intact<'a> {
         let mut older = attempt.clone();
         for (SnapshotFile { file, .. }, _) in self.snapshots.iter().rev() {
             older.files.remove(&file.path);
-            let why = format!("it has parts of transactions after {last}, which are lost");
-            older.done.push(format!("left {} out: {why}", file.path));
+            let why = say!("it has parts of transactions after {last}, which are lost");
+            older.done.push(say!("left {} out: {why}", file.path));
             if state(&older).is_some_and(|older| is_better(&older)) {
                 *attempt = older;
                 return;
@@ -104,19 +107,19 @@ impl<'a> Intact<'a> {
         let continuous = self.attempt(true)?;
         let restored = continuous
             .directory()
-            .and_then(|directory| directory.state().map_err(|error| error.to_string()));
+            .and_then(|directory| directory.state().map_err(|error| error.say()));
         let mut restored = restored.map_err(RepairError::Refused)?;
         let closed = restored.database.tree.close_without_acl();
         let snapshot = self.snapshot(&restored.database);
         let mut attempt = self.without_log();
         attempt.given_up = continuous.given_up;
         let last = restored.database.last_processed;
-        attempt.done.push(format!("wrote the tree after transaction {last} to {}", snapshot.path));
+        attempt.done.push(say!("wrote the tree after transaction {last} to {}", snapshot.path));
         attempt.given_up.extend(closed.iter().map(export::lost_acl));
         let long = self.log.intact.iter().filter(|part| part.is_too_long && part.first <= last);
         attempt.done.extend(long.map(|Part { log, first, .. }| {
             let path = &log.file.path;
-            format!("left {first} out of {path}: it is too long for a server, and that snapshot has its changes")
+            say!("left {first} out of {path}: it is too long for a server, and that snapshot has its changes")
         }));
         let is_read = SnapshotFile::of(&snapshot).is_some_and(|file| file.read(LENGTH_MAX).is_ok());
         // Otherwise a server would take an older one without a message.
@@ -139,10 +142,10 @@ impl<'a> Intact<'a> {
         };
         attempt.files.retain(|path, _| !is_read(path));
         if let Some(folder) = &self.directory.log_folder {
-            attempt.done.push(format!("left no log among the snapshots: all of it is in {folder}"));
+            attempt.done.push(say!("left no log among the snapshots: all of it is in {folder}"));
         }
         for (file, why) in &self.damaged {
-            attempt.done.push(format!("left {} out: {why}", file.file.path));
+            attempt.done.push(say!("left {} out: {why}", file.file.path));
         }
         attempt
     }
@@ -154,10 +157,10 @@ impl<'a> Intact<'a> {
         }
         if !self.directory.begins_with_the_first() {
             let why = self.directory.state().err();
-            return Err(RepairError::NoTree(why.map_or_else(String::new, |why| why.to_string())));
+            return Err(RepairError::NoTree(why.map_or_else(Phrase::new, |why| why.say())));
         }
         attempt.keep(self.snapshot(&Database::new()));
-        let done = "added the empty snapshot.0, from which a server replays the log";
+        let done = text!("added the empty snapshot.0, from which a server replays the log");
         attempt.done.push(done.into());
         Ok(())
     }
@@ -176,9 +179,11 @@ impl<'a> Intact<'a> {
             let is_next = || reached.is_some_and(|last| last.is_followed_by(part.first));
             let here = match part.before {
                 Before::Nothing => None,
-                Before::TornTail => (!is_next()).then_some("the damage"),
-                Before::Hole => ends_at_holes.then_some("missing transactions"),
-                Before::Damage => Some("the damage"),
+                Before::TornTail => (!is_next()).then_some(DAMAGE),
+                Before::Hole => {
+                    ends_at_holes.then_some(text!("break in a log" => "missing transactions"))
+                }
+                Before::Damage => Some(DAMAGE),
             };
             let follows = |last: Zxid| last.next() >= part.first;
             let is_joined = reached.is_some_and(follows) || contained.is_some_and(follows);
@@ -210,7 +215,7 @@ impl<'a> Intact<'a> {
             let cut = parts.last().filter(|last| damage.is_none() && Some(last.end) < end);
             if let Some(Part { last, end, .. }) = cut {
                 let path = &log.file.path;
-                attempt.done.push(format!("cut {path} at offset {end}, after transaction {last}"));
+                attempt.done.push(say!("cut {path} at offset {end}, after transaction {last}"));
             }
             for piece in parts.chunk_by(|a, b| a.end == b.offset) {
                 let (first, last) = (piece[0], piece[piece.len() - 1]);
@@ -252,21 +257,21 @@ impl<'a> Intact<'a> {
     }
 }
 
-fn given_up(part: &Part<'_>, cause: &str) -> String {
+fn given_up(part: &Part<'_>, cause: Text) -> Phrase {
     let Part { first, last, transactions, offset, log, .. } = part;
     let path = &log.file.path;
-    format!(
+    say!(
         "{transactions} intact transactions, {first} to {last}, after {cause} ({path} from offset {offset} on)"
     )
 }
 
 /// What was done to a damaged file.
-fn cut(Damage { log, offset, kind }: &Damage<'_>, kept: &[Part<'_>]) -> String {
+fn cut(Damage { log, offset, kind }: &Damage<'_>, kept: &[Part<'_>]) -> Phrase {
     let is_left_out = !kept.iter().any(|part| std::ptr::eq(part.log, *log));
-    let what = match (is_left_out, offset) {
-        (true, _) => "left out",
-        (false, 0) => "wrote a new header for",
-        (false, _) => "cut",
-    };
-    format!("{what} {} at offset {offset}: {kind}", log.file.path)
+    let path = &log.file.path;
+    match (is_left_out, offset) {
+        (true, _) => say!("left out {path} at offset {offset}: {kind}"),
+        (false, 0) => say!("wrote a new header for {path} at offset {offset}: {kind}"),
+        (false, _) => say!("cut {path} at offset {offset}: {kind}"),
+    }
 }

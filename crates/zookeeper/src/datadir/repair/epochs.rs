@@ -1,6 +1,7 @@
 //! The two epochs of a member of an ensemble, in a repaired directory.
 
 use files::DataFile;
+use phrase::say;
 
 use super::super::DataDir;
 use super::super::verify::{self, ACCEPTED, CURRENT};
@@ -27,8 +28,10 @@ impl Attempt {
                 let text = epoch.to_string();
                 let len = text.len() as u64;
                 self.keep(DataFile::new(path, text, len));
-                let before = written.map_or("nothing".into(), |epoch| epoch.to_string());
-                self.done.push(format!("wrote {epoch} to {name}, which had {before}"));
+                self.done.push(match written {
+                    Some(before) => say!("wrote {epoch} to {name}, which had {before}"),
+                    None => say!("wrote {epoch} to {name}, which had nothing"),
+                });
             }
         }
     }

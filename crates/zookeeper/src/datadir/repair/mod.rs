@@ -15,6 +15,7 @@ use std::cell::LazyCell;
 
 use files::report::{DamageAt, DamageKind, Served, Verdict, Verification};
 use files::{DataFile, NewFiles, ReadError};
+use phrase::{Phrase, Say, say};
 
 use self::attempt::{Attempt, Intact};
 use super::verify::membership::{self, Removed};
@@ -51,11 +52,11 @@ pub struct Repaired {
     /// The last transaction that a server has after the start.
     pub served: Zxid,
     /// What was changed.
-    pub done: Vec<String>,
+    pub done: Vec<Phrase>,
     /// What was left out.
-    pub given_up: Vec<String>,
+    pub given_up: Vec<Phrase>,
     /// What must be known before a server starts with it.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Phrase>,
 }
 
 impl From<Repaired> for NewFiles {
@@ -66,13 +67,13 @@ impl From<Repaired> for NewFiles {
 }
 
 /// Why there is nothing to start with.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RepairError {
     /// No snapshot can be read, and the log does not begin with the first transaction.
-    #[error("there is no tree to start from: {0}")]
-    NoTree(String),
+    #[say("there is no tree to start from: {0}")]
+    NoTree(Phrase),
     /// A file cannot be read.
-    #[error("{file}: {error}")]
+    #[say("{file}: {error}")]
     Read {
         /// Which.
         file: String,
@@ -80,8 +81,8 @@ pub enum RepairError {
         error: ReadError,
     },
     /// The result would not do.
-    #[error("the repaired directory would be refused too: {0}")]
-    Refused(String),
+    #[say("the repaired directory would be refused too: {0}")]
+    Refused(Phrase),
 }
 
 impl DataDir {
@@ -91,7 +92,7 @@ impl DataDir {
         let (directory, flipped) = flipped_bits::restored(self);
         // It reads every file, and most directories need no repair.
         let intact = LazyCell::new(|| Intact::of(&directory));
-        let mut refusal = String::new();
+        let mut refusal = Phrase::new();
         for source in SOURCES {
             let attempt = match source {
                 Source::Directory => Attempt::copy(&directory),
@@ -118,8 +119,8 @@ impl Attempt {
         damaged: &DataDir,
         release: Release,
         source: Source,
-    ) -> Result<Repaired, String> {
-        let text = |error: StateError| error.to_string();
+    ) -> Result<Repaired, Phrase> {
+        let text = |error: StateError| error.say();
         let restored = self.directory()?.state().map_err(text)?;
         let last = restored.database.last_processed;
         self.write_epochs(damaged, last);
@@ -129,15 +130,14 @@ impl Attempt {
         let is_too_long = longest > usize::try_from(LENGTH_MAX).ok();
         if source == Source::Tree && is_too_long {
             let longest = longest.unwrap_or_default();
-            self.warnings.push(format!(
-                "a node has {longest} bytes: start the server with -Djute.maxbuffer={longest}, and its clients too. \
+            self.warnings.push(say!("a node has {longest} bytes: start the server with -Djute.maxbuffer={longest}, and its clients too. \
                  Without it the server does not start"
             ));
         } else {
             check(&found, last, source)?;
         }
         let dropped = found.lost.iter();
-        let dropped = dropped.map(|one| format!("{}: {}", one.title(), one.detail));
+        let dropped = dropped.map(|one| say!("{}: {}", one.title(), one.detail));
         self.given_up.extend(dropped);
         self.warnings.extend(found.warnings);
         self.warnings.extend(membership::removed(damaged, &restored).map(Removed::warning));
@@ -148,7 +148,7 @@ impl Attempt {
 }
 
 /// Whether a server has everything with these files, or why not.
-fn check(found: &Verification, last: Zxid, source: Source) -> Result<(), String> {
+fn check(found: &Verification, last: Zxid, source: Source) -> Result<(), Phrase> {
     if found.verdict == Verdict::Refuses {
         return Err(found.reason.clone());
     }
@@ -161,8 +161,8 @@ fn check(found: &Verification, last: Zxid, source: Source) -> Result<(), String>
     if source != Source::Tree
         && let Some(damage) = damage.next()
     {
-        return Err(format!("{} at offset {}: {}", damage.file, damage.offset, damage.detail));
+        return Err(say!("{} at offset {}: {}", damage.file, damage.offset, damage.detail));
     }
     let is_served = found.served == Some(Served::Transaction(last));
-    if is_served { Ok(()) } else { Err(format!("a server would not get to transaction {last}")) }
+    if is_served { Ok(()) } else { Err(say!("a server would not get to transaction {last}")) }
 }

@@ -5,6 +5,7 @@
 
 use files::report::{Lost, LostKind};
 use ordered::Set;
+use phrase::say;
 
 use crate::database::{Database, Restored, Unreadable};
 use crate::snapshot::Remains;
@@ -24,17 +25,16 @@ fn of_snapshot(skipped: &Unreadable, restored: &Restored) -> Vec<Lost> {
         let node = tree.node(path).filter(|node| node.stat.ephemeral_owner != *owner)?;
         // Since then an ephemeral node may have been deleted, and another one created in its place.
         let is_same = node.stat.czxid <= written;
-        let when = match Owner::decode(*owner) {
-            Owner::Session(id) if !known.contains(&id) && !alive.contains_key(&id) => "at the start",
-            Owner::Ttl(_) if is_same => "at the start",
-            Owner::Container if is_same => "as soon as it has no children",
+        let is_at_start = match Owner::decode(*owner) {
+            Owner::Session(id) if !known.contains(&id) && !alive.contains_key(&id) => true,
+            Owner::Ttl(_) if is_same => true,
+            Owner::Container if is_same => false,
             Owner::Nobody | Owner::Session(_) | Owner::Ttl(_) | Owner::Container => return None,
         };
         let below = tree.below(path).count();
-        let detail = format!(
-            "{path} and {below} nodes below it are deleted {when}: the damaged snapshot has {owner:#x} as the \
-             ephemeralOwner of {path}, and a server remembers that although it restores the tree from other files"
-        );
+        let deleted = if is_at_start { say!("{path} and {below} nodes below it are deleted at the start") } else { say!("{path} and {below} nodes below it are deleted as soon as it has no children") };
+let detail = say!("{deleted}: the damaged snapshot has {owner:#x} as the ephemeralOwner of {path}, and a server remembers that \
+             although it restores the tree from other files");
         Some(Lost::new(LostKind::Nodes, file, detail))
     });
     lost.collect()

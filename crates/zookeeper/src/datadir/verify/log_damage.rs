@@ -1,6 +1,7 @@
 //! Damage to the log, and what explains it: a single flipped bit, or zeros that were written over a record.
 
 use files::report::{DamageAt, DamageKind, Follows};
+use phrase::{Say, say};
 
 use super::super::flipped_bits::Search;
 use super::super::{DataDir, Record, Records, scan};
@@ -45,21 +46,21 @@ fn explained(mut damage: DamageAt, record: &Record<'_>, search: &mut Search<'_>)
     let explanation = match *search.find(record.offset) {
         [flip] => {
             damage.byte = Some(flip.byte);
-            flip.to_string()
+            flip.say()
         }
         [] => match zeros() {
             Some((first, length)) => {
                 damage.byte = Some(first);
-                format!(
+                say!(
                     "{length} zeros from byte {first} on: they were written over it, as by a server whose preAllocSize is \
                      smaller than a transaction, or the disk lost them"
                 )
             }
             None => return damage,
         },
-        _ => "several single flipped bits explain it, so `repair` restores none".into(),
+        _ => say!("several single flipped bits explain it, so `repair` restores none"),
     };
-    damage.detail = format!("{}: {explanation}", damage.detail);
+    damage.detail = say!("{}: {explanation}", damage.detail);
     damage
 }
 
@@ -67,7 +68,7 @@ fn explained(mut damage: DamageAt, record: &Record<'_>, search: &mut Search<'_>)
 fn out_of_order(record: &Record<'_>, zxid: Zxid, last: Zxid, number: usize) -> DamageAt {
     let place = (record.offset, record.length);
     let name = format!("#{}, zxid {zxid}", number + 1);
-    let detail = format!("it follows {last}: transactions only grow");
+    let detail = say!("it follows {last}: transactions only grow");
     let mut damage = DamageAt::new(&record.log.file.path, place, DamageKind::Order, name, detail);
     damage.zxid = Some(zxid);
     damage
@@ -95,8 +96,12 @@ fn at(record: &Record<'_>, end: &EndKind, number: usize) -> DamageAt {
         format!(" {}{path}, zxid {}", logged.txn.name(), logged.header.zxid)
     });
     let place = (*offset, *length);
-    let name = if *offset == 0 { "header".into() } else { format!("#{}{what}", number + 1) };
-    let mut damage = DamageAt::new(&log.file.path, place, kind(end, log), name, end.to_string());
+    let name = if *offset == 0 {
+        say!("part of a file" => "header")
+    } else {
+        format!("#{}{what}", number + 1).into()
+    };
+    let mut damage = DamageAt::new(&log.file.path, place, kind(end, log), name, end.say());
     damage.zxid = logged.map(|logged| logged.header.zxid);
     damage
 }

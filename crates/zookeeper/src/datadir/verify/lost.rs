@@ -2,6 +2,7 @@
 //! file contains, those of a snapshot that it skips, and nodes that it deletes by mistake.
 
 use files::report::{Lost, LostKind};
+use phrase::{Say, say, text};
 
 use super::super::{DataDir, Records};
 use super::doomed;
@@ -17,9 +18,9 @@ pub(super) fn find(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
             let file = file_of(directory, *next);
             let until = restored.complete_until;
             let detail = if (begin..=end).contains(&until) {
-                format!("no file contains them, but the snapshot has the changes up to {until}")
+                say!("no file contains them, but the snapshot has the changes up to {until}")
             } else {
-                "no file contains them".into()
+                say!("no file contains them")
             };
             lost.push(missing(&file, begin, end, &detail));
         }
@@ -38,8 +39,9 @@ fn after_damage(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
         let (offset, first) = beyond.find(|(_, logged)| logged.header.zxid >= from)?;
         let first = first.header.zxid;
         let last = beyond.last().map_or(first, |(_, logged)| logged.header.zxid);
-        let detail = "they are intact, after damage at which a server stops reading the file";
-        Some(Lost { offset: Some(offset), ..missing(&log.file.path, first, last, detail) })
+        let detail =
+            text!("they are intact, after damage at which a server stops reading the file");
+        Some(Lost { offset: Some(offset), ..missing(&log.file.path, first, last, &detail) })
     };
     directory.database.logs.iter().filter_map(of_file).collect()
 }
@@ -53,14 +55,16 @@ fn in_snapshot(directory: &DataDir, restored: &Restored) -> Option<Lost> {
         return None;
     }
     let detail = if newest.read(i32::MAX).is_ok() {
-        "they are in this snapshot, which is intact, but has a longer node than jute.maxbuffer allows: a server skips it"
+        text!(
+            "they are in this snapshot, which is intact, but has a longer node than jute.maxbuffer allows: a server skips it"
+        )
     } else {
-        "they were in this snapshot, which is damaged, and the log does not contain them"
+        text!("they were in this snapshot, which is damaged, and the log does not contain them")
     };
-    Some(missing(&newest.file.path, first, newest.zxid, detail))
+    Some(missing(&newest.file.path, first, newest.zxid, &detail))
 }
 
-fn missing(file: &str, first: Zxid, last: Zxid, detail: &str) -> Lost {
+fn missing(file: &str, first: Zxid, last: Zxid, detail: &dyn Say) -> Lost {
     let what = if first == last { LostKind::Transaction } else { LostKind::Transactions };
     Lost { zxid: Some(first), last_zxid: Some(last), ..Lost::new(what, file, detail) }
 }

@@ -1,5 +1,7 @@
 //! Whether the ensemble still has this member.
 
+use phrase::{Phrase, say};
+
 use super::super::DataDir;
 use crate::Zxid;
 use crate::database::Restored;
@@ -16,24 +18,24 @@ pub(in super::super) struct Removed {
 
 impl Removed {
     /// What happened.
-    pub(super) fn cause(self) -> String {
+    pub(super) fn cause(self) -> Phrase {
         let Removed { id, since } = self;
-        format!(
+        say!(
             "the ensemble removed member {id} with transaction {since}: /zookeeper/config no longer lists it"
         )
     }
 
     /// What helps. No change of its files does.
-    pub(super) fn cure(self) -> String {
-        format!(
+    pub(super) fn cure(self) -> Phrase {
+        say!(
             "add it again with `reconfig -add server.{}=…` on another member, and give it a configuration that lists it",
             self.id
         )
     }
 
     /// Both in one line.
-    pub(in super::super) fn warning(self) -> String {
-        format!("{}. The server refuses to start until you {}", self.cause(), self.cure())
+    pub(in super::super) fn warning(self) -> Phrase {
+        say!("{}. The server refuses to start until you {}", self.cause(), self.cure())
     }
 }
 

@@ -17,6 +17,7 @@ pub(super) use epochs::{ACCEPTED, CURRENT, epoch};
 pub use release::{Release, UnknownRelease};
 
 use files::report::{Served, Verdict, Verification};
+use phrase::say;
 
 use self::membership::Removed;
 use super::DataDir;
@@ -102,7 +103,7 @@ impl DataDir {
             found.warnings = warnings::of(self, restored);
         }
         if release.is_unknown() {
-            let note = format!("{release} is newer than the rules that are known here");
+            let note = say!("{release} is newer than the rules that are known here");
             found.not_checked.push(note);
         }
         (found, restored)
@@ -110,7 +111,7 @@ impl DataDir {
 
     fn refuse(&self, found: &mut Verification, refusal: &Refusal) {
         found.verdict = Verdict::Refuses;
-        found.reason = refusal.message();
+        found.reason = refusal.message().into();
         found.advice = Some(advice::of(self, refusal));
         found.served = None;
         found.lost.clear();

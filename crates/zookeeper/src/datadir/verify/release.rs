@@ -3,6 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use phrase::Say;
+
 /// A release of 3.8 or 3.9.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Release {
@@ -11,8 +13,8 @@ pub struct Release {
 }
 
 /// A version whose rules are not known.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a release of ZooKeeper 3.8 or 3.9, such as 3.8.4 or 3.9")]
+#[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
+#[say("{0:?} is not a release of ZooKeeper 3.8 or 3.9, such as 3.8.4 or 3.9")]
 pub struct UnknownRelease(String);
 
 impl Release {

@@ -1,6 +1,7 @@
 //! Damage to snapshots, and what they lack.
 
 use files::report::{DamageAt, DamageKind};
+use phrase::{Say, say, text};
 
 use super::super::{DataDir, flipped_bits};
 use crate::FileKind;
@@ -17,34 +18,50 @@ fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
     let SnapshotError { offset, kind } = file.read(i32::MAX).err()?;
     let path = &file.file.path;
     if file.file.is_empty() {
-        let detail = "the file has no bytes, as after a full disk";
-        return Some(DamageAt::new(path, (0, 0), DamageKind::EmptyFile, "snapshot", detail));
+        let detail = text!("the file has no bytes, as after a full disk");
+        return Some(DamageAt::new(
+            path,
+            (0, 0),
+            DamageKind::EmptyFile,
+            text!("part of a file" => "snapshot"),
+            detail,
+        ));
     }
     let is_plain = file.compression() == Compression::None;
     let zeros = is_plain.then(|| tail_of_zeros(&file.file)).flatten();
     if let Some(first) = zeros {
-        let detail = format!(
+        let detail = say!(
             "all bytes from {first} on are zeros, as after a power cut: the file system had not written them yet"
         );
         let place = (first, file.file.len() - first);
-        let mut damage = DamageAt::new(path, place, DamageKind::ZeroHole, "snapshot", detail);
+        let mut damage = DamageAt::new(
+            path,
+            place,
+            DamageKind::ZeroHole,
+            text!("part of a file" => "snapshot"),
+            detail,
+        );
         damage.zxid = Some(file.zxid);
         return Some(damage);
     }
     let (damage, record) = match &kind {
-        SnapshotErrorKind::Field(ErrorKind::End) => (DamageKind::Truncated, "snapshot"),
-        SnapshotErrorKind::Field(ErrorKind::Length(_)) => (DamageKind::Length, "snapshot"),
-        SnapshotErrorKind::Field(_) => (DamageKind::Record, "snapshot"),
-        SnapshotErrorKind::Magic(_) => (DamageKind::Magic, "header"),
-        SnapshotErrorKind::Parent(_) => (DamageKind::Order, "node"),
-        SnapshotErrorKind::Checksum { .. } => (DamageKind::Crc, "seal"),
+        SnapshotErrorKind::Field(ErrorKind::End) => {
+            (DamageKind::Truncated, text!("part of a file" => "snapshot"))
+        }
+        SnapshotErrorKind::Field(ErrorKind::Length(_)) => {
+            (DamageKind::Length, text!("part of a file" => "snapshot"))
+        }
+        SnapshotErrorKind::Field(_) => (DamageKind::Record, text!("part of a file" => "snapshot")),
+        SnapshotErrorKind::Magic(_) => (DamageKind::Magic, text!("part of a file" => "header")),
+        SnapshotErrorKind::Parent(_) => (DamageKind::Order, text!("part of a file" => "node")),
+        SnapshotErrorKind::Checksum { .. } => (DamageKind::Crc, text!("part of a file" => "seal")),
     };
-    let detail = SnapshotError { offset, kind }.to_string();
+    let detail = SnapshotError { offset, kind }.say();
     let mut damage = DamageAt::new(path, (offset, 0), damage, record, detail);
     damage.zxid = Some(file.zxid);
     if let [flip] = *flipped_bits::in_snapshot(file) {
         damage.byte = Some(flip.byte);
-        damage.detail = format!("{}: {flip}", damage.detail);
+        damage.detail = say!("{}: {flip}", damage.detail);
     }
     Some(damage)
 }
@@ -77,11 +94,10 @@ pub(super) fn missing_acls(directory: &DataDir, restored: &Restored) -> Vec<Dama
     let tree = &restored.database.tree;
     let damage = tree.without_acl().map(|path| {
         let acl = tree.node(path).map_or(0, |node| node.acl.0);
-        let detail = format!(
-            "its access list, number {acl}, is missing: get, set, getAcl and delete of {path} fail with MarshallingError. \
+        let detail = say!("its access list, number {acl}, is missing: get, set, getAcl and delete of {path} fail with MarshallingError. \
              `repair` gives it one for the superuser alone"
         );
-        DamageAt::new(&file, (0, 0), DamageKind::Record, format!("node {path}"), detail)
+        DamageAt::new(&file, (0, 0), DamageKind::Record, say!("part of a file" => "node {path}"), detail)
     });
     damage.collect()
 }

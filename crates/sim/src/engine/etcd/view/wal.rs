@@ -368,7 +368,7 @@ pub fn wal_row_without_fields(segment: u64, offset: u64, frame: &Bytes, chain: u
             offset,
             length: frame.len() as u64,
             kind: said.kind,
-            summary: said.summary.into_english(),
+            summary: said.summary,
             bytes: frame[..shown].to_vec(),
             ..Piece::default()
         },
