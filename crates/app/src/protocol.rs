@@ -523,7 +523,7 @@ pub enum Event {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Booted {
     /// Who they are, and what was not known.
-    pub said: phrase::Phrase,
+    pub said: Phrase,
     /// Whether they are no majority of their cluster.
     pub is_short: bool,
 }

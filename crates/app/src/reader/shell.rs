@@ -52,9 +52,7 @@ impl Open {
         };
         let Question::Make(rewrite) = question else { return (directory.answer(question), None) };
         let made = directory.rewrite(rewrite);
-        match made.and_then(|made| {
-            written(made).map_err(|error| say!("the browser does not take the file: {error}"))
-        }) {
+        match made.and_then(|made| written(made).map_err(|error| say!("{error}"))) {
             Ok((written, file)) => (Told::Written(Box::new(written)), Some(file)),
             Err(why) => (Told::Refused(why), None),
         }
@@ -72,7 +70,7 @@ fn written(made: Rewritten) -> io::Result<(Written, File)> {
 }
 
 fn refused(error: &JsValue) -> io::Error {
-    io::Error::other(format!("{error:?}"))
+    io::Error::other(format!("the browser does not take the file: {error:?}"))
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "seconds since 1970")]

@@ -20,6 +20,7 @@ pub struct Problem {
 impl Say for Problem {
     fn say(&self) -> Phrase {
         let Problem { page, offset, fault } = self;
+        // A page that there is not is nowhere.
         if matches!(fault, Fault::OutOfBounds { .. }) {
             say!("page {page}: {fault}")
         } else {

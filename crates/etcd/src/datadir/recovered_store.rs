@@ -329,7 +329,8 @@ impl Sources<'_> {
         let (path, count) = (&self.path, changed.len());
         let mut base = Base { store, ..base };
         base.done.extend(changed.iter().min().map(|first| {
-            say!("{path}: {count} damaged or missing revisions are restored from the log, from revision \
+            say!(
+                "{path}: {count} damaged or missing revisions are restored from the log, from revision \
                  {first} on"
             )
         }));

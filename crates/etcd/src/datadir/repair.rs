@@ -335,7 +335,8 @@ fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairE
     repaired.served = found.revision();
     repaired.is_one_of_several = found.quorum.is_some();
     repaired.warnings.extend(found.quorum.map(|quorum| {
-        say!("the member is one of {} voters, and serves clients only together with a majority of them. \
+        say!(
+            "the member is one of {} voters, and serves clients only together with a majority of them. \
              `export` makes a directory for a single server",
             quorum.voters
         )

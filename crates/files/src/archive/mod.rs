@@ -437,7 +437,6 @@ impl Collector {
     fn refused(&self, entry: &str, mut detail: Phrase) -> ArchiveError {
         let separator = if entry.is_empty() { "" } else { ": " };
         let source_name = format!("{}{separator}{entry}", self.source_name);
-
         if CUT_OFF.iter().any(|words| detail.contains(words)) {
             detail = say!(
                 "{detail}: the archive is incomplete. Unpack what it still contains, and open the folder",

@@ -126,7 +126,10 @@ impl Say for Quorum {
 
 /// Entries in the log of a member that does not know whether its cluster has committed them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Say)]
-#[say("{}: this directory does not show whether the cluster has committed them; if it has, it serves them too", self.left_out())]
+#[say(
+    "{}: this directory does not show whether the cluster has committed them; if it has, it serves them too",
+    self.left_out()
+)]
 pub struct Uncommitted {
     /// Index of the first one.
     pub first: u64,

@@ -81,7 +81,8 @@ fn room(bytes: u64) -> Phrase {
 /// What autopurge would delete by mistake.
 fn purge_breaks(files: &[String]) -> Option<Phrase> {
     (!files.is_empty()).then(|| {
-        say!("WARNING: autopurge would delete {}, from which the tree is restored: the newer snapshots are damaged",
+        say!(
+            "WARNING: autopurge would delete {}, from which the tree is restored: the newer snapshots are damaged",
             files.join(", ")
         )
     })

@@ -275,7 +275,8 @@ fn identity(
     let mut cluster = log.members(directory).map_err(ExportError::Members)?.raft;
     let known = log.replay.as_ref().and_then(|replay| replay.entries.last());
     if let Some(last) = known.filter(|last| last.index > state.applied_index()) {
-        given_up.push(say!("entries {} to {}: this directory does not show that they were committed; the cluster may have \
+        given_up.push(say!(
+            "entries {} to {}: this directory does not show that they were committed; the cluster may have \
              acknowledged them",
             state.applied_index() + 1,
             last.index
@@ -298,7 +299,8 @@ fn identity(
     let gone: Vec<u64> =
         cluster.members().map(|member| member.id).filter(|other| *other != id).collect();
     for other in gone {
-        given_up.push(say!("member {other:x}: the new directory is a cluster of one. Keep it apart from the old members, \
+        given_up.push(say!(
+            "member {other:x}: the new directory is a cluster of one. Keep it apart from the old members, \
              which would consider themselves removed"
         ));
         cluster.remove(other);

@@ -220,7 +220,8 @@ fn log_behind(boot: &Boot) -> Option<Phrase> {
     let (database, _) = boot.backend.as_ref()?;
     let last = boot.read.as_ref()?.entries.last().map_or(boot.snapshot.index, |entry| entry.index);
     (*database > last).then(|| {
-        say!("the database is at entry {database}, but the log ends at {last}: it was copied first, or its end is \
+        say!(
+            "the database is at entry {database}, but the log ends at {last}: it was copied first, or its end is \
              missing. The server ignores new writes until the log has passed entry {database}"
         )
     })

@@ -150,8 +150,11 @@ impl Database {
         }
         let mut found = Vec::new();
         if stops && !is_now {
-            found.push(say!("{} come back as learners in 3.6, though they have votes: their promotions are missing in the \
-                 database. 3.6 then refuses to start (`too many learner members in cluster`). {cure}", Phrase::join(wrong, text!("list" => " and "))));
+            let who = Phrase::join(wrong, text!("list" => " and "));
+            found.push(say!(
+                "{who} come back as learners in 3.6, though they have votes: their promotions are missing in the \
+                 database. 3.6 then refuses to start (`too many learner members in cluster`). {cure}"
+            ));
         }
         if !is_now && listed.member(self.own).is_none() {
             found.push(say!(
@@ -207,7 +210,8 @@ impl Database {
 fn without_vote(listed: &Member, raft: &Cluster) -> Option<Phrase> {
     let is_learner = raft.member(listed.id).is_some() && !raft.has_vote(listed.id);
     (is_learner && !listed.is_learner).then(|| {
-        say!("{} is listed as a voter, but has no vote: it is a learner whose peer URL was changed. It cannot be \
+        say!(
+            "{} is listed as a voter, but has no vote: it is a learner whose peer URL was changed. It cannot be \
              promoted. Remove it and add it again",
             name(listed)
         )

@@ -178,7 +178,8 @@ impl Release {
         let (3, minor @ 1..) = newest else { return None };
         let next = minor.saturating_add(1);
         (next < u64::from(self.0.minor)).then(|| {
-            say!("the data are of etcd 3.{minor}, and {self} skips 3.{next}: etcd supports upgrades by one minor version at \
+            say!(
+                "the data are of etcd 3.{minor}, and {self} skips 3.{next}: etcd supports upgrades by one minor version at \
                  a time. Upgrade to the newest 3.{next} first"
             )
         })

@@ -48,13 +48,17 @@ pub(super) fn warnings(contents: &Contents) -> Vec<Phrase> {
         let Ok(alarm) = AlarmMember::decode(pair.key.clone()) else { return Ok(()) };
         let words = match alarm.alarm() {
             AlarmType::Nospace => {
-                text!("alarm NOSPACE: writes that take space are refused until it is disarmed. First compact (`etcdctl compact \
+                text!(
+                    "alarm NOSPACE: writes that take space are refused until it is disarmed. First compact (`etcdctl compact \
                  REVISION`), then defragment (`etcdctl defrag`), then disarm (`etcdctl alarm disarm`). If that frees too little, delete keys or raise \
-                 --quota-backend-bytes")
+                 --quota-backend-bytes"
+                )
             }
             AlarmType::Corrupt => {
-                text!("alarm CORRUPT: the members have different data. Writes are refused, reads are served. Replace the member that \
-                 differs, then disarm (`etcdctl alarm disarm`), which by itself cures nothing")
+                text!(
+                    "alarm CORRUPT: the members have different data. Writes are refused, reads are served. Replace the member that \
+                 differs, then disarm (`etcdctl alarm disarm`), which by itself cures nothing"
+                )
             }
             AlarmType::None => return Ok(()),
         };

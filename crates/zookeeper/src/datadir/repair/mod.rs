@@ -130,7 +130,8 @@ impl Attempt {
         let is_too_long = longest > usize::try_from(LENGTH_MAX).ok();
         if source == Source::Tree && is_too_long {
             let longest = longest.unwrap_or_default();
-            self.warnings.push(say!("a node has {longest} bytes: start the server with -Djute.maxbuffer={longest}, and its clients too. \
+            self.warnings.push(say!(
+                "a node has {longest} bytes: start the server with -Djute.maxbuffer={longest}, and its clients too. \
                  Without it the server does not start"
             ));
         } else {

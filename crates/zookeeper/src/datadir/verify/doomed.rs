@@ -32,9 +32,15 @@ fn of_snapshot(skipped: &Unreadable, restored: &Restored) -> Vec<Lost> {
             Owner::Nobody | Owner::Session(_) | Owner::Ttl(_) | Owner::Container => return None,
         };
         let below = tree.below(path).count();
-        let deleted = if is_at_start { say!("{path} and {below} nodes below it are deleted at the start") } else { say!("{path} and {below} nodes below it are deleted as soon as it has no children") };
-let detail = say!("{deleted}: the damaged snapshot has {owner:#x} as the ephemeralOwner of {path}, and a server remembers that \
-             although it restores the tree from other files");
+        let deleted = if is_at_start {
+            say!("{path} and {below} nodes below it are deleted at the start")
+        } else {
+            say!("{path} and {below} nodes below it are deleted as soon as it has no children")
+        };
+        let detail = say!(
+            "{deleted}: the damaged snapshot has {owner:#x} as the ephemeralOwner of {path}, and a server remembers that \
+             although it restores the tree from other files"
+        );
         Some(Lost::new(LostKind::Nodes, file, detail))
     });
     lost.collect()

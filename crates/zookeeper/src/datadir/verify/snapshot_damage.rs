@@ -94,10 +94,12 @@ pub(super) fn missing_acls(directory: &DataDir, restored: &Restored) -> Vec<Dama
     let tree = &restored.database.tree;
     let damage = tree.without_acl().map(|path| {
         let acl = tree.node(path).map_or(0, |node| node.acl.0);
-        let detail = say!("its access list, number {acl}, is missing: get, set, getAcl and delete of {path} fail with MarshallingError. \
+        let detail = say!(
+            "its access list, number {acl}, is missing: get, set, getAcl and delete of {path} fail with MarshallingError. \
              `repair` gives it one for the superuser alone"
         );
-        DamageAt::new(&file, (0, 0), DamageKind::Record, say!("part of a file" => "node {path}"), detail)
+        let record = say!("part of a file" => "node {path}");
+        DamageAt::new(&file, (0, 0), DamageKind::Record, record, detail)
     });
     damage.collect()
 }
