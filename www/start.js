@@ -1,15 +1,50 @@
 // Starts the page. A file of its own rather than Trunk's inline script, so that a strict
-// Content-Security-Policy fits. Until `init` returns, the visitor reads the text of index.html.
-const js = document.getElementById("engine-js").href;
-const wasm = document.getElementById("engine-wasm").href;
+// Content-Security-Policy fits. Until `init` returns, the visitor reads the text of the document.
+const root = document.documentElement;
+const meta = (name) => document.querySelector(`meta[name=${name}]`)?.content;
+
+// The language that the visitor chose, or else the first one of the browser that the site has.
+function language() {
+  const tags = meta("languages").split(",").map((one) => one.split("=")[0]);
+  const wanted = [...navigator.languages];
+  try {
+    wanted.unshift(localStorage.getItem("quorarium-language") ?? "");
+  } catch {
+    // No storage: the browser decides.
+  }
+  const near = (want) => tags.find((tag) => tag === want) ?? tags.find((tag) => tag.split("-")[0] === want.split("-")[0]);
+  return wanted.map(near).find(Boolean) ?? root.lang;
+}
+
+// Title, card and address follow `lang`: each language has a document, from which they are taken.
+let written = root.lang;
+async function follow() {
+  const tag = root.lang;
+  if (tag === written) return;
+  const address = tag === "en" ? "./" : `${tag}.html`;
+  const response = await fetch(address);
+  const other = new DOMParser().parseFromString(await response.text(), "text/html");
+  if (tag !== root.lang || other.documentElement.lang !== tag) return;
+  written = tag;
+  history.replaceState(null, "", address + location.search + location.hash);
+  for (const part of ["title", "[name=description]", "[property^=og]", "#shell"]) {
+    const theirs = other.querySelectorAll(part);
+    document.querySelectorAll(part).forEach((ours, at) => ours.replaceWith(theirs[at]));
+  }
+}
+new MutationObserver(follow).observe(root, { attributeFilter: ["lang"] });
+
+root.lang = language();
+if (meta(root.lang)) {
+  const words = { rel: "preload", as: "fetch", crossOrigin: "", href: meta(root.lang) };
+  document.head.append(Object.assign(document.createElement("link"), words));
+}
 
 try {
-  const { default: init } = await import(js);
-  await init({ module_or_path: wasm });
+  const { default: init } = await import(document.getElementById("engine-js").href);
+  await init({ module_or_path: document.getElementById("engine-wasm").href });
 } catch (error) {
   const say = document.getElementById("shell-say");
-  if (say) {
-    say.textContent = `Quorarium could not start: ${error}. It needs a browser with WebAssembly and modules.`;
-  }
+  if (say) say.textContent = document.getElementById("shell-failed").textContent.replace("ERROR", () => error);
   throw error;
 }

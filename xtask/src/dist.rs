@@ -38,8 +38,14 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     tools::ensure(tools::FOR_THE_PAGE)?;
     build(SITE)?;
     if let Some(address) = address {
-        let page = Path::new(SITE).join("index.html");
-        std::fs::write(&page, with_address(&std::fs::read_to_string(&page)?, &address)?)?;
+        for entry in std::fs::read_dir(SITE)? {
+            let name = entry?.file_name().to_string_lossy().into_owned();
+            let page = Path::new(SITE).join(&name);
+            if page.extension().is_some_and(|extension| extension == "html") {
+                let document = if name == "index.html" { "" } else { &name };
+                std::fs::write(&page, with_address(&std::fs::read_to_string(&page)?, &address, document)?)?;
+            }
+        }
     }
     println!("{SITE}/: the site, for any static web server");
     let archive = pack(Path::new(SITE))?;
@@ -63,10 +69,10 @@ fn site_address(text: &str) -> Result<String, Failure> {
 }
 
 /// The page whose card names its picture by the whole address.
-fn with_address(page: &str, address: &str) -> Result<String, Failure> {
+fn with_address(page: &str, address: &str, document: &str) -> Result<String, Failure> {
     const PICTURE: &str = r#"<meta property="og:image" content=""#;
     let (before, after) = page.split_once(PICTURE).ok_or("index.html has no og:image")?;
-    let own = format!(r#"<meta property="og:url" content="{address}">"#);
+    let own = format!(r#"<meta property="og:url" content="{address}{document}">"#);
     Ok(format!("{before}{own}{PICTURE}{address}{after}"))
 }
 
@@ -127,7 +133,7 @@ mod tests {
     #[test]
     fn the_picture_of_a_card_gets_a_whole_address() {
         let address = site_address("https://lab.example/a").expect("an address");
-        let page = with_address(include_str!("../../index.html"), &address).expect("it has one");
+        let page = with_address(include_str!("../../index.html"), &address, "").expect("it has one");
         assert!(
             page.contains(r#"<meta property="og:image" content="https://lab.example/a/card.png">"#)
         );

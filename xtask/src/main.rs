@@ -19,6 +19,7 @@ mod test;
 mod times;
 mod tools;
 mod weight;
+mod words;
 
 use std::process::ExitCode;
 
@@ -36,6 +37,7 @@ usage: cargo xtask COMMAND
   fmt [--check]        format every Rust file, or say which are not
   dist [site]          build the static site into dist/ and as an archive, and the command with the
                        page in it
+  words [TAG]          bring the files of the languages in step with the English texts, or begin one
   conformance DIR      run upstream's raft cases that DIR holds
   bench AREA           measure raft, etcd or sim beside its peers, or the page: [--json] [--wasm]
                        [--wasm-page] [--filter WORD] [--repetitions N]
@@ -68,6 +70,7 @@ fn run() -> Result<ExitCode, Failure> {
         "lint" => lint::run(),
         "dist" => dist::run(&rest),
         "name-by-content" => names::run(),
+        "words" => words::run(&rest),
         "conformance" => conformance(&rest),
         "bench" => bench::run(&rest),
         "compare" => compare::run(&rest).map(|()| ExitCode::SUCCESS),

@@ -9,13 +9,11 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::Path;
 use std::process::ExitCode;
 
-use crate::Failure;
+use crate::{Failure, words};
 
 const DOCUMENT: &str = "index.html";
 /// All scenarios, one after the other, for the gallery.
 const SCENARIOS: &str = "scenarios.txt";
-/// Which scenarios these are, and in which order.
-const GALLERY: &str = "www/gallery.txt";
 /// What Trunk leaves without a hash, and in which files each name is mentioned. Whoever is mentioned
 /// comes first: a name changes what mentions it.
 const FILES: [(&str, &[&str]); 15] = [
@@ -41,29 +39,16 @@ pub(crate) fn run() -> Result<ExitCode, Failure> {
     let folder = std::env::var_os("TRUNK_STAGING_DIR");
     let folder =
         folder.ok_or("Trunk calls this, and says in TRUNK_STAGING_DIR where its site is")?;
-    fs::write(Path::new(&folder).join(SCENARIOS), scenarios()?)?;
+    fs::write(Path::new(&folder).join(SCENARIOS), words::stories::gallery()?)?;
     name_by_content(Path::new(&folder))?;
     if let Ok(address) = std::env::var("QUORARIUM_PROJECT") {
         let page = Path::new(&folder).join(DOCUMENT);
         fs::write(&page, crate::dist::with_project(&fs::read_to_string(&page)?, &address)?)?;
     }
+    words::site::add_languages(Path::new(&folder))?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// The groups of the gallery, each after `== NAME`, and in them the scenarios, each after `=== NAME MINUTES`.
-fn scenarios() -> Result<String, Failure> {
-    let mut all = String::new();
-    for line in fs::read_to_string(GALLERY)?.lines().filter(|line| !line.starts_with('#')) {
-        if let Some(group) = line.strip_prefix("= ") {
-            all.extend(["== ", group, "\n"]);
-        } else {
-            let name = line.split(' ').next().unwrap_or_default();
-            let text = fs::read_to_string(format!("www/scenarios/{name}.scn"))?;
-            all.extend(["=== ", line, "\n", &text]);
-        }
-    }
-    Ok(all)
-}
 
 fn name_by_content(folder: &Path) -> Result<(), Failure> {
     for (name, mentioned_in) in FILES {
@@ -93,7 +78,7 @@ fn has_hash(name: &str) -> bool {
 }
 
 /// `worker.js` as `worker-0123456789abcdef.js`.
-fn hashed(name: &str, content: &[u8]) -> String {
+pub(crate) fn hashed(name: &str, content: &[u8]) -> String {
     let mut hasher = DefaultHasher::new();
     content.hash(&mut hasher);
     let (stem, extension) = name.split_once('.').unwrap_or((name, ""));

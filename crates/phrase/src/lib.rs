@@ -25,6 +25,8 @@ mod catalog;
 #[doc(hidden)]
 pub mod fact;
 mod form;
+#[cfg(feature = "yew")]
+mod html;
 mod phrase;
 mod text;
 

@@ -115,6 +115,16 @@ impl Phrase {
         &self.english
     }
 
+    /// Returns it in the language that is spoken.
+    pub fn into_spoken(self) -> String {
+        self.translated().unwrap_or(self.english)
+    }
+
+    fn translated(&self) -> Option<String> {
+        let catalog = Catalog::spoken();
+        (!self.form.is_empty() && !catalog.is_english()).then(|| form::written(&self.form, catalog))
+    }
+
     /// Returns it in English, and forgets its pattern.
     pub fn into_english(self) -> String {
         self.english
@@ -129,12 +139,7 @@ impl Say for Phrase {
 
 impl fmt::Display for Phrase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let catalog = Catalog::spoken();
-        if self.form.is_empty() || catalog.is_english() {
-            f.pad(&self.english)
-        } else {
-            f.pad(&form::written(&self.form, catalog))
-        }
+        f.pad(self.translated().as_deref().unwrap_or(&self.english))
     }
 }
 

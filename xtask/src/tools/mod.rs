@@ -54,6 +54,7 @@ pub(crate) const EVERYTHING: &[Tool] = &[
     Tool::NpmPackages,
     Tool::Chromium,
     Tool::Firefox,
+    Tool::ChineseFont,
     Tool::Etcd,
     Tool::ZooKeeper,
     Tool::Kazoo,
@@ -70,6 +71,7 @@ pub(crate) enum Tool {
     NpmPackages,
     Chromium,
     Firefox,
+    ChineseFont,
     Etcd,
     EtcdSource,
     ZooKeeper,
@@ -120,6 +122,7 @@ impl Tool {
             Tool::NpmPackages => "the set of npm packages for the end-to-end tests".to_owned(),
             Tool::Chromium => "Chromium with its driver".to_owned(),
             Tool::Firefox => "Firefox".to_owned(),
+            Tool::ChineseFont => "a font for the screens in Chinese".to_owned(),
             Tool::Etcd => "etcd with etcdctl, which the acceptance tests boot".to_owned(),
             Tool::ZooKeeper => "ZooKeeper with Java, which our server is compared with".to_owned(),
             Tool::Kazoo => "kazoo, the Python client that `serve` is tested with".to_owned(),
@@ -140,6 +143,7 @@ impl Tool {
             Tool::Node
             | Tool::Chromium
             | Tool::Firefox
+            | Tool::ChineseFont
             | Tool::Etcd
             | Tool::EtcdSource
             | Tool::ZooKeeper => "about a minute",
@@ -181,6 +185,7 @@ impl Tool {
             Tool::Chromium => Browser::find().is_some(),
             // Where the packages cannot be had, the tests that need them say so and pass.
             Tool::Firefox => on_path("apt-get").is_none() || firefox().is_some(),
+            Tool::ChineseFont => on_path("apt-get").is_none() || process::output_of("fc-list", &[":lang=zh-cn"]).is_some_and(|fonts| !fonts.is_empty()),
             Tool::Etcd => {
                 on_path("apt-get").is_none()
                     || (on_path("etcd").is_some() && on_path("etcdctl").is_some())
@@ -235,6 +240,7 @@ impl Tool {
             }
             Tool::Chromium => install_packages(&["chromium", "chromium-driver"]),
             Tool::Firefox => install_packages(&["firefox-esr"]),
+            Tool::ChineseFont => install_packages(&["fonts-noto-cjk", "fontconfig"]),
             Tool::Etcd => install_packages(&["etcd-server", "etcd-client"]),
             Tool::Kazoo => install_packages(&["python3-kazoo"]),
             Tool::EtcdSource => install_packages(ETCD_SOURCE),
@@ -255,6 +261,7 @@ impl Tool {
             Tool::Gungraun => {
                 format!("cargo install gungraun-runner --version {GUNGRAUN} --locked")
             }
+            Tool::ChineseFont => "apt-get install fonts-noto-cjk".to_owned(),
             Tool::Node if cfg!(target_os = "macos") => "brew install node".to_owned(),
             Tool::Node if on_path("apt-get").is_none() => {
                 "install Node.js with npm from your system's packages or https://nodejs.org"

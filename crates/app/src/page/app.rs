@@ -2,8 +2,10 @@
 
 use std::rc::Rc;
 
+use phrase::Phrase;
 use yew::prelude::*;
 
+use crate::page::actions::language::{self, Language};
 use crate::bridge::{Bridge, Word};
 use crate::page::actions::files::use_drop;
 use crate::page::actions::reader::importer;
@@ -33,10 +35,19 @@ use crate::page::panels::{cards, glyph};
 use crate::page::words::{self, EngineText};
 use crate::protocol::Opening;
 
+/// What the page begins with.
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    /// Why it is not in the visitor's language.
+    pub(crate) refusal: Option<Phrase>,
+}
+
 /// Draws the page.
 #[component]
-pub(crate) fn App() -> Html {
+pub(crate) fn App(props: &Props) -> Html {
     let page = use_reducer(|| Page::remembered(browser::stored_theme(), browser::stored_draft()));
+    let refused = page.dispatcher();
+    use_effect_with(props.refusal.clone(), move |why| why.iter().for_each(|why| refused.dispatch(PageEvent::Refused(why.clone()))));
     let motion = (*use_state(SharedMotion::default)).clone();
     let actions = use_worker(&page, &motion);
     actions.see(&page);
@@ -48,6 +59,7 @@ pub(crate) fn App() -> Html {
     use_selection(&page, &actions);
     use_drop(actions.reader());
     html! {
+        <ContextProvider<Language> context={Language(language::current())}>
         <ContextProvider<Actions> context={actions.clone()}>
         <ContextProvider<&'static EngineText> context={EngineText::of(page.engine)}>
             <ContextProvider<Sources> context={Sources(page.sources.clone())}>
@@ -58,6 +70,7 @@ pub(crate) fn App() -> Html {
                 </ContextProvider<Sources>>
         </ContextProvider<&'static EngineText>>
         </ContextProvider<Actions>>
+        </ContextProvider<Language>>
     }
 }
 
@@ -113,7 +126,7 @@ fn panels(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
                 || *opening != Opening::Scenario
         }),
         storage: page.storage.clone(),
-        refusal: page.refusal.clone().map(AttrValue::from),
+        refusal: page.refusal.as_ref().map(|why| why.to_string().into()),
         violation: page
             .new_violation()
             .filter(|_| told.is_none() && page.search.is_none())

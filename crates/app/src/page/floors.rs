@@ -36,6 +36,17 @@ fn model_and_words_need_no_browser() {
     }
 }
 
+#[test]
+fn every_component_follows_the_language() {
+    for (_, file, text) in sources() {
+        for component in text.split("#[component]").skip(1) {
+            let body = component.split("\n}\n").next().unwrap_or_default();
+            let hooks = ["use_language()", "use_actions()", "use_engine()"];
+            assert!(hooks.iter().any(|hook| body.contains(hook)), "{file}: {body}");
+        }
+    }
+}
+
 /// Where an engine may be named. What wrote an opened directory is a matter of that directory.
 const OF_ENGINES: [&str; 9] = [
     "model/engine/",

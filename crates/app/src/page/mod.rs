@@ -24,11 +24,14 @@ pub(crate) mod model;
 mod panels;
 mod words;
 
-/// Mounts the page in place of the text of `index.html`.
+/// Mounts the page in place of the text of `index.html`, once the visitor's language is there.
 pub fn start() {
     console_error_panic_hook::set_once();
     let document = web_sys::window().and_then(|window| window.document());
     if let Some(root) = document.and_then(|document| document.get_element_by_id("app")) {
-        yew::Renderer::<app::App>::with_root(root).render();
+        wasm_bindgen_futures::spawn_local(async move {
+            let refusal = actions::language::begin().await;
+            yew::Renderer::<app::App>::with_root_and_props(root, app::Props { refusal }).render();
+        });
     }
 }

@@ -69,9 +69,11 @@ impl Site {
     pub(super) fn file(&self, path: &str) -> Option<Served<'_>> {
         let path = if path.is_empty() { INDEX } else { path };
         let bytes = self.files.get(path)?;
-        // All names but this one carry a hash of what is in the file.
-        let caching = if path == INDEX { "no-cache" } else { "max-age=31536000, immutable" };
-        Some(Served { bytes, content_type: content_type(path), caching })
+        // All names but those of documents carry a hash of what is in the file.
+        let content_type = content_type(path);
+        let is_document = content_type.starts_with("text/html");
+        let caching = if is_document { "no-cache" } else { "max-age=31536000, immutable" };
+        Some(Served { bytes, content_type, caching })
     }
 
     pub(super) fn policy(&self) -> Option<&str> {

@@ -61,7 +61,7 @@ pub use program::{Does, PROGRAMS_MAX, Program};
 pub use quantity::{
     MILLISECOND_NS, SECOND_NS, TIME_MAX_NS, parse_time, print_share, print_size, print_time,
 };
-pub use remark::{Question, Remark};
+pub use remark::{Question, Remark, is_translation};
 pub use typed::{decode_text, read_command};
 pub use verb::{Group, Verb, find as find_verb, verbs};
 

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use super::World;
-use crate::scenario::{Action, Condition, Cue, Line, Look, Question, Remark, Scenario, Statement};
+use crate::scenario::{Action, Condition, Cue, Line, Look, Question, Remark, Scenario, Statement, is_translation};
 use crate::view::{GuessView, LookView, NarrationView};
 
 /// Where a story stops.
@@ -90,7 +90,7 @@ impl Reader {
     /// Gives the comments so far their time.
     fn comment(&mut self, at_ns: u64) {
         for line in std::mem::take(&mut self.comments) {
-            if let Statement::Comment(text) = &line.statement {
+            if let Statement::Comment(text) = &line.statement && !is_translation(text) {
                 self.timed(at_ns).say(text.trim());
             }
             self.lines.push((at_ns, line));
@@ -209,7 +209,8 @@ impl Narration {
         }
         let number = self.reached(now_ns);
         let stop = number.checked_sub(1).map(|place| &self.stops[place]);
-        let about = || heading.iter().skip(1).map(|line| line.trim()).collect::<Vec<_>>().join(" ");
+        let about = heading.iter().skip(1).filter(|line| !is_translation(line));
+        let about = || about.map(|line| line.trim()).collect::<Vec<_>>().join(" ");
         let answered = guesses.iter().find(|(place, _)| place + 2 == number);
         let guess = answered.and_then(|(place, answer)| self.stops[*place].outcome((*answer)?));
         let open = self.question(now_ns, guesses);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use sim::scenario::{Action, Line, Remark, Statement};
+use sim::scenario::{Action, Line, Remark, Statement, is_translation};
 use sim::{Scenario, World};
 
 /// Scenarios that the gallery gives some minutes to, by name.
@@ -44,6 +44,7 @@ fn play(scenario: &Scenario) -> (World, Vec<(u64, String)>) {
             let is_dark = !world.machine(look.node).is_up();
             let has_memory = ["raft", "loop", "keys"].contains(&&*look.panel);
             assert!(!is_dark || !has_memory, "{} has lost what it shows: {}", look.node, told.text);
+            assert!(!told.text.contains("zh-CN"), "a translation is told: {}", told.text);
             stops.push((world.event(), told.text));
         }
     }
@@ -75,7 +76,7 @@ fn a_story_says_nothing_by_the_clock() {
     for (name, scenario) in stories() {
         for line in &scenario.lines {
             let is_timed = match &line.statement {
-                Statement::Comment(_) => true,
+                Statement::Comment(text) => !is_translation(text),
                 Statement::Say(_, cue, remark) => {
                     cue.when.is_empty() && !matches!(remark, Remark::Meanwhile(_))
                 }

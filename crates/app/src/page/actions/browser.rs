@@ -20,6 +20,8 @@ use crate::protocol::Command;
 use super::Actions;
 
 const THEME_KEY: &str = "quorarium-theme";
+/// As in www/start.js.
+pub(super) const LANGUAGE_KEY: &str = "quorarium-language";
 const DRAFT_KEY: &str = "quorarium-scenario";
 
 /// Element of the console that has the prompt.
@@ -118,12 +120,20 @@ pub(crate) fn use_draft(draft: Option<Rc<str>>) {
 #[hook]
 pub(crate) fn use_theme(theme: Theme) {
     use_effect_with(theme, |theme| {
-        let root = document().document_element();
-        let applied = root.and_then(|root| root.set_attribute("data-theme", theme.name()).ok());
-        let kept = storage().and_then(|storage| storage.set_item(THEME_KEY, theme.name()).ok());
-        // Without storage the choice lasts as long as the page.
-        let _ = (applied, kept);
+        mark_root("data-theme", theme.name());
+        remember(THEME_KEY, theme.name());
     });
+}
+
+/// Sets an attribute of the root element.
+pub(super) fn mark_root(name: &str, value: &str) {
+    // It fails for a name that no attribute can have.
+    let _ = document().document_element().map(|root| root.set_attribute(name, value));
+}
+
+/// Remembers a choice; without storage it lasts as long as the page.
+pub(super) fn remember(key: &str, choice: &str) {
+    let _ = storage().map(|storage| storage.set_item(key, choice));
 }
 
 /// Opens a link that is put into the address later, and takes a link out of the address once the

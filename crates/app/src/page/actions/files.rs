@@ -1,5 +1,6 @@
 //! Files that come in: dropped on the page, or chosen. A dropped folder is walked to its end.
 
+use phrase::Phrase;
 use files::archive::FILES_MAX;
 use gloo::events::{EventListener, EventListenerOptions};
 use js_sys::{Array, Promise, Reflect};
@@ -56,7 +57,7 @@ fn show_target(is_shown: bool) {
     let Some(body) = body else { return };
     // The name is one that an attribute can have.
     let _ = if is_shown {
-        body.set_attribute("data-drop", words::DROP_HERE)
+        body.set_attribute("data-drop", words::DROP_HERE.spoken())
     } else {
         body.remove_attribute("data-drop")
     };
@@ -79,7 +80,7 @@ fn take(reader: &Reader, dropped: &DataTransfer) {
     spawn_local(async move {
         let name = match &entries[..] {
             [one] => one.name(),
-            several => format!("{} files", several.len()),
+            several => words::files(several.len()),
         };
         match walk(entries).await {
             Ok(files) => reader.open_and_forget(name, files),
@@ -92,16 +93,16 @@ fn take(reader: &Reader, dropped: &DataTransfer) {
 }
 
 /// All files below some entries.
-async fn walk(mut left: Vec<FileSystemEntry>) -> Result<Vec<PathAndFile>, String> {
+async fn walk(mut left: Vec<FileSystemEntry>) -> Result<Vec<PathAndFile>, Phrase> {
     let mut files = Vec::new();
     let mut seen = 0;
     while let Some(entry) = left.pop() {
         seen += 1;
         if seen > FILES_MAX {
-            return Err(format!("more than {FILES_MAX} files and folders"));
+            return Err(words::too_many_files(FILES_MAX));
         }
         let path = entry.full_path();
-        let said = |error: JsValue| format!("{path} cannot be read: {error:?}");
+        let said = |error: JsValue| words::unreadable(&path, &format!("{error:?}"));
         // Not by their types: not every browser has those by name.
         if entry.is_directory() {
             left.extend(inside(entry.unchecked_ref()).await.map_err(said)?);

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use phrase::{Phrase, Say as _};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{RequestInit, Response};
@@ -32,8 +33,8 @@ pub(crate) fn start(actions: &Actions) {
 }
 
 /// Follows until another run is on the stage.
-async fn follow(actions: &Actions) -> Result<(), String> {
-    let refused = |refusal: Refusal| refusal.to_string();
+async fn follow(actions: &Actions) -> Result<(), Phrase> {
+    let refused = |refusal: Refusal| refusal.say();
     let (mut piece, mut begins) = (post("live", "0").await?, true);
     // The lines of the cluster are those without a time.
     let text = piece
@@ -47,7 +48,7 @@ async fn follow(actions: &Actions) -> Result<(), String> {
         for (id, line) in lines {
             let actions = actions.clone();
             spawn_local(
-                async move { actions.send(Command::Forwarded(id, post("do", &line).await)) },
+                async move { actions.send(Command::Forwarded(id, post("do", &line).await.map_err(Phrase::into_english))) },
             );
         }
         yew::platform::time::sleep(EVERY).await;
@@ -56,7 +57,7 @@ async fn follow(actions: &Actions) -> Result<(), String> {
     Ok(())
 }
 
-async fn post(path: &str, body: &str) -> Result<String, String> {
+async fn post(path: &str, body: &str) -> Result<String, Phrase> {
     let request = RequestInit::new();
     request.set_method("POST");
     request.set_body(&body.into());
@@ -67,7 +68,7 @@ async fn post(path: &str, body: &str) -> Result<String, String> {
     };
     match answer.await {
         Ok((200, Some(text))) => Ok(text),
-        Ok((400 | 403 | 409, Some(why))) => Err(why),
-        Ok(_) | Err(_) => Err(words::NO_LAB.to_owned()),
+        Ok((400 | 403 | 409, Some(why))) => Err(why.into()),
+        Ok(_) | Err(_) => Err(words::NO_LAB.into()),
     }
 }

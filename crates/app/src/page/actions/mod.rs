@@ -6,6 +6,7 @@
 pub(crate) mod browser;
 pub(crate) mod files;
 pub(crate) mod keyboard;
+pub(crate) mod language;
 pub(crate) mod live;
 pub(crate) mod reader;
 pub(crate) mod scenarios;
@@ -155,7 +156,7 @@ impl Actions {
     /// Gives the visitor a file.
     pub(crate) fn download(&self, name: &str, bytes: &[u8]) {
         if let Err(error) = browser::download(name, bytes) {
-            self.dispatch(PageEvent::Refused(format!("{error:?}")));
+            self.dispatch(PageEvent::Refused(format!("{error:?}").into()));
         }
     }
 
@@ -188,7 +189,7 @@ impl Actions {
                     }));
                 }
                 Ok(_) => {}
-                Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.to_string())),
+                Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),
             }
         });
     }
@@ -220,7 +221,7 @@ impl Actions {
             let files = match actions.request(|id| Command::Disk { id, node }).await {
                 Ok(Answer::Disk(files)) => files,
                 Ok(_) => return,
-                Err(refusal) => return actions.dispatch(PageEvent::Refused(refusal.to_string())),
+                Err(refusal) => return actions.dispatch(PageEvent::Refused(refusal.say())),
             };
             let file = |(path, length, bytes): (String, u64, Vec<u8>)| {
                 Ok((path.clone(), browser::file(&path, length, &bytes)?))
@@ -228,7 +229,7 @@ impl Actions {
             let files: Result<Vec<_>, JsValue> = files.into_iter().map(file).collect();
             match files {
                 Ok(files) => actions.reader.open_at(words::disk_of(node), files, page).await,
-                Err(error) => actions.dispatch(PageEvent::Refused(format!("{error:?}"))),
+                Err(error) => actions.dispatch(PageEvent::Refused(format!("{error:?}").into())),
             }
         });
     }
@@ -260,19 +261,21 @@ impl Actions {
 /// Says why something is refused, if it is.
 async fn said(actions: Actions, reply: Coming) {
     if let Err(refusal) = reply.await {
-        actions.dispatch(PageEvent::Refused(refusal.to_string()));
+        actions.dispatch(PageEvent::Refused(refusal.say()));
     }
 }
 
 /// Returns the actions of this page.
 #[hook]
 pub(crate) fn use_actions() -> Actions {
+    language::use_language();
     use_context::<Actions>().expect("every component of the page is inside its App")
 }
 
 /// Returns the texts of the engine on the stage.
 #[hook]
 pub(crate) fn use_engine() -> &'static EngineText {
+    language::use_language();
     use_context().unwrap_or_else(|| EngineText::of(&ENGINES[0]))
 }
 

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
+use phrase::Say as _;
 use futures_channel::oneshot;
 use js_sys::{Array, ArrayBuffer, Uint8Array};
 use ordered::Map;
@@ -13,6 +14,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::{ErrorEvent, File, MessageEvent, Worker};
 use yew::UseReducerDispatcher;
 
+use crate::page::words;
 use crate::api::{Imported, content};
 use crate::bridge::{self, Bridge};
 use crate::page::model::directory::{Look, ROWS, ReadingEvent};
@@ -184,7 +186,7 @@ impl Reader {
     pub(crate) fn save(&self, name: &str) {
         let saved = self.inner.written(name).map(|file| browser::save(name, &file));
         if let Some(Err(error)) = saved {
-            self.inner.page.dispatch(PageEvent::Refused(format!("{error:?}")));
+            self.inner.page.dispatch(PageEvent::Refused(format!("{error:?}").into()));
         }
     }
 
@@ -235,7 +237,7 @@ impl Inner {
             Err(message) => Err(Refusal::NotPossible { message }),
         };
         if let Err(why) = opened {
-            self.page.dispatch(PageEvent::Refused(format!("{name}: {why}")));
+            self.page.dispatch(PageEvent::Refused(words::refused_file(name, &why)));
         }
     }
 
@@ -250,7 +252,7 @@ impl Inner {
                 worker.ask(|id| Command::Load { id, text });
             }
             (Ok(_), None) => {}
-            (Err(why), _) => self.page.dispatch(PageEvent::Refused(format!("{name}: {why}"))),
+            (Err(why), _) => self.page.dispatch(PageEvent::Refused(words::refused_file(name, &why))),
         }
     }
 
@@ -320,7 +322,7 @@ impl Inner {
             let Bootable { file, said } = session;
             let opened = worker.request(|id| Command::OpenFile { id, file, boots: Some(said) });
             if let Err(why) = opened.await {
-                inner.page.dispatch(PageEvent::Refused(why.to_string()));
+                inner.page.dispatch(PageEvent::Refused(why.say()));
             }
         });
     }

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use phrase::{Phrase, Say as _};
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 
@@ -14,7 +15,7 @@ use crate::protocol::{Answer, Command, Speed};
 use super::{Actions, site};
 
 /// Loads all scenarios.
-pub(crate) async fn load() -> Result<Vec<Scenario>, String> {
+pub(crate) async fn load() -> Result<Vec<Scenario>, Phrase> {
     Ok(parse(&String::from_utf8_lossy(&site::load("scenarios").await?)))
 }
 
@@ -57,7 +58,7 @@ pub(crate) fn fetch_text(actions: Actions, now: UseStateHandle<Option<Rc<str>>>)
         match actions.request(|id| Command::Text { id }).await {
             Ok(Answer::Text(text)) => now.set(Some(text.into())),
             Ok(_) => {}
-            Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.to_string())),
+            Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),
         }
     });
 }

@@ -40,12 +40,12 @@ fn start(actions: &Actions, search: Search) {
         Heard::Error(event) => {
             event.prevent_default();
             heard.dispatch(PageEvent::Search(None));
-            heard.dispatch(PageEvent::Refused(bridge::why(&event).to_string()));
+            heard.dispatch(PageEvent::Refused(bridge::why(&event)));
         }
     });
     match program {
         Ok(program) => drop(searcher.0.replace(Some(program))),
-        Err(error) => actions.dispatch(PageEvent::Refused(format!("{error:?}"))),
+        Err(error) => actions.dispatch(PageEvent::Refused(format!("{error:?}").into())),
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::rc::Rc;
 
+use phrase::Say as _;
+
 use crate::page::model::card::Card;
 use crate::page::model::page::PageEvent;
 use crate::page::model::sessions::Sessions;
@@ -44,7 +46,7 @@ fn carry_out(actions: &Actions, closes: bool, command: impl FnOnce(RequestId) ->
             Ok(Answer::File(bytes)) => return actions.download(SESSION_FILE, &bytes),
             Ok(_) if !closes => return show(&actions),
             Ok(_) => PageEvent::Done(|card| matches!(card, Card::Sessions(_))),
-            Err(refusal) => PageEvent::Refused(refusal.to_string()),
+            Err(refusal) => PageEvent::Refused(refusal.say()),
         };
         actions.dispatch(event);
     });

@@ -1,5 +1,6 @@
 //! Files of the site that a first visit does without: each is loaded when it is wanted.
 
+use phrase::Phrase;
 use js_sys::Uint8Array;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -13,11 +14,11 @@ use crate::page::words;
 use super::{Actions, browser};
 
 /// Loads a file that the document names.
-pub(super) async fn load(name: &str) -> Result<Vec<u8>, String> {
+pub(super) async fn load(name: &str) -> Result<Vec<u8>, Phrase> {
     let loaded = async {
         let response: Response = JsFuture::from(browser::fetch(name)?).await?.dyn_into()?;
         if !response.ok() {
-            return Err(JsValue::from(format!("status {}", response.status())));
+            return Err(JsValue::from(format!("HTTP {}", response.status())));
         }
         JsFuture::from(response.array_buffer()?).await
     };
@@ -48,7 +49,7 @@ pub(crate) fn open_sample(actions: &Actions, folder: String) {
         let name = "samples";
         let file = load(name)
             .await
-            .and_then(|bytes| browser::file(name, 0, &bytes).map_err(|error| format!("{error:?}")));
+            .and_then(|bytes| browser::file(name, 0, &bytes).map_err(|error| format!("{error:?}").into()));
         match file {
             Ok(file) => {
                 reader.hold(name.to_owned(), vec![(name.to_owned(), file)]);

@@ -3,6 +3,8 @@
 //! Buttons, keys, `aria-keyshortcuts` and the list of keys in the help come from this table. A new action is a name in
 //! [`Action`], a row, and its texts in `words`; a panel that has a button for it draws that from the row.
 
+use phrase::Text;
+
 use crate::page::model::card::Card;
 use crate::page::model::directory::ReadingEvent;
 use crate::page::model::inspected::Panel;
@@ -55,11 +57,11 @@ pub(crate) struct Row {
     /// The keys as people read them.
     pub(crate) caps: &'static str,
     /// What the help says of them; rows with the same text share a line there.
-    pub(crate) help: &'static str,
+    pub(crate) help: Text,
     /// Text of the button, or its name if it has only a picture.
-    pub(crate) word: &'static str,
+    pub(crate) word: Text,
     /// What the button says when the pointer rests on it.
-    pub(crate) title: Option<&'static str>,
+    pub(crate) title: Option<Text>,
     /// Picture on the button.
     pub(crate) icon: Option<Icon>,
     /// Whether it is possible now.
@@ -97,8 +99,8 @@ const NOTHING: Row = Row {
     keys: &[],
     free: Free::Uncovered,
     caps: "",
-    help: "",
-    word: "",
+    help: Text::of(""),
+    word: Text::of(""),
     title: None,
     icon: None,
     is_possible: |page| page.scene.is_some(),
@@ -402,10 +404,10 @@ impl Row {
 }
 
 /// Gives the keys of each line of the help, and what they do.
-pub(crate) fn keys() -> impl Iterator<Item = (Vec<&'static str>, &'static str)> {
+pub(crate) fn keys() -> impl Iterator<Item = (Vec<&'static str>, Text)> {
     let lines = TABLE.chunk_by(|row, next| row.help == next.help);
     let lines = lines.map(|rows| (rows.iter().map(|row| row.caps).collect(), rows[0].help));
-    lines.filter(|(_, help)| !help.is_empty())
+    lines.filter(|(_, help)| *help != NOTHING.help)
 }
 
 /// The actions that are possible at a moment, for panels that do not have the page.

@@ -1,5 +1,6 @@
 //! Time: it runs, stops, makes a step, or has another speed.
 
+use crate::page::words;
 use crate::protocol::{Command, Speed};
 
 use super::Actions;
@@ -33,6 +34,21 @@ pub(crate) fn rung(speed: Speed, up: bool) -> Speed {
     } else {
         Speed::LADDER.into_iter().rfind(|rung| is_below(rung, &speed)).unwrap_or(slowest)
     }
+}
+
+/// Goes to the moment that a visitor describes. The simulator reads English, so words of an event are looked for here.
+pub(crate) fn find(actions: &Actions, text: &str) {
+    let (page, wanted) = (actions.page(), text.trim().to_ascii_lowercase());
+    let by_number = words::FIND_BY.iter().find_map(|(word, english)| {
+        let number: u64 = wanted.strip_prefix(word.spoken())?.trim().parse().ok()?;
+        (word.spoken() != word.english()).then(|| format!("{english} {number}"))
+    });
+    let by_words = || {
+        let now = page.scene.as_ref().filter(|_| !wanted.starts_with(|sign: char| sign.is_ascii_digit()) && !super::language::is_english())?.event;
+        Some(format!("event {}", page.timeline.mark_with(&wanted, now)?.event))
+    };
+    let text = by_number.or_else(by_words).unwrap_or_else(|| text.to_owned());
+    actions.try_to(|id| Command::Find { id, text });
 }
 
 #[cfg(test)]

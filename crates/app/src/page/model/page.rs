@@ -7,6 +7,7 @@
 
 use std::rc::Rc;
 
+use phrase::Phrase;
 use files::report::Piece;
 use ordered::Set;
 
@@ -113,7 +114,7 @@ pub(crate) struct Page {
     /// How the session began, until the visitor has read it.
     pub(crate) opening: Option<Opening>,
     /// What the last act was refused for, until the visitor has read it.
-    pub(crate) refusal: Option<String>,
+    pub(crate) refusal: Option<Phrase>,
     /// The server that the panels show, once chosen.
     pub(crate) selected: Option<Node>,
     /// Servers that the next partition cuts off from the others.
@@ -264,6 +265,8 @@ pub(crate) enum PageEvent {
     ViolationsRead,
     /// Something about the directory that is open.
     Reading(ReadingEvent),
+    /// Another language is spoken: everything is drawn again.
+    Language,
     /// A theme was chosen.
     Theme(Theme),
     /// A search through other runs begins, or was read.
@@ -275,7 +278,7 @@ pub(crate) enum PageEvent {
     /// The sentence about how the session began was read.
     OpeningRead,
     /// Something that was asked for is refused: why.
-    Refused(String),
+    Refused(Phrase),
     /// The refusal was read.
     RefusalRead,
     /// No more hints.
@@ -341,6 +344,7 @@ impl Page {
             PageEvent::Reading(event) => {
                 self.reading = Rc::new(Rc::unwrap_or_clone(self.reading).after(event));
             }
+            PageEvent::Language => self.said.clear(),
             PageEvent::Theme(theme) => self.theme = theme,
             PageEvent::OpeningRead => self.opening = None,
             PageEvent::Refused(why) => {
@@ -573,7 +577,7 @@ impl Page {
             }
             // Below a line of the console its refusal stands already.
             Err(refusal) if !self.console.knows(id) => {
-                self.refusal = Some(refusal.in_console().to_string());
+                self.refusal = Some(refusal.in_console());
             }
             Ok(_) | Err(_) => {}
         }

@@ -32,6 +32,16 @@ impl Timeline {
         self.marks.iter().rfind(|mark| mark.event < event)
     }
 
+    /// Finds the next mark after an event that has some words as it is shown, or else the first one.
+    pub(crate) fn mark_with(&self, words: &str, event: u64) -> Option<&Mark> {
+        let has_words = |mark: &&Mark| {
+            let node = mark.node.map(|node| node.to_string()).unwrap_or_default();
+            format!("{node} {}", mark.text).to_ascii_lowercase().contains(words)
+        };
+        let mut found = self.marks.iter().filter(has_words);
+        found.clone().find(|mark| mark.event > event).or_else(|| found.next())
+    }
+
     /// Finds the branch on the stage.
     pub(crate) fn branch(&self) -> Option<&BranchView> {
         self.branches.iter().find(|branch| branch.id == self.on)

@@ -9,6 +9,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
 use crate::page::actions::browser::PROMPT;
 use crate::page::actions::{Actions, use_actions, use_engine};
 use crate::page::model::completion;
@@ -58,7 +59,7 @@ pub(crate) fn Console(props: &Props) -> Html {
                 { summary(&actions, props.promises) }
             </div>
             <div class="transcript" ref={list} role="log" tabindex="0" aria-label={words::CONSOLE}>
-                if lines == 0 { <p class="quiet">{ with_code(engine.console_hello) }</p> }
+                if lines == 0 { <p class="quiet">{ with_code(engine.console_hello.spoken()) }</p> }
                 { for props.transcript.exchanges.iter().map(|exchange| html! {
                     <Said key={exchange.id} exchange={exchange.clone()} will_end={props.playing || exchange.answer.is_some()} />
                 }) }
@@ -105,6 +106,7 @@ struct SaidProps {
 
 #[component]
 fn Said(props: &SaidProps) -> Html {
+    use_language();
     let Exchange { at, line, answer, .. } = &props.exchange;
     let took = answer.as_ref().filter(|answer| answer.took_ns > 0);
     let told = took.map(|answer| words::answered_by(answer.node, answer.took_ns));
@@ -125,12 +127,13 @@ fn reply(exchange: &Exchange, will_end: bool) -> Html {
         return html! { <div class="waiting">{ said }</div> };
     };
     // Some acts are answered by themselves.
-    let said = answer.output.trim_end();
-    let said = if said == exchange.line.trim() { words::DONE } else { said };
+    let output = answer.output.to_string();
+    let said = output.trim_end();
+    let said = if said == exchange.line.trim() { words::DONE.spoken() } else { said };
     html! {
         <>
             if !answer.output.is_empty() { <pre class="said">{ said }</pre> }
-            if let Some(error) = &answer.error { <pre class="said error">{ with_code(error) }</pre> }
+            if let Some(error) = &answer.error { <pre class="said error">{ with_code(&error.to_string()) }</pre> }
         </>
     }
 }

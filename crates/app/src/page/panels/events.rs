@@ -8,11 +8,10 @@ use sim::view::{LogLine, Tone};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-use crate::page::actions::{Actions, use_actions};
+use crate::page::actions::{self, Actions, use_actions};
 use crate::page::model::timeline::Timeline;
 use crate::page::words;
 use crate::page::words::quantity::time;
-use crate::protocol::Command;
 
 use super::place::linked;
 use super::source::{Room, source};
@@ -39,7 +38,7 @@ pub(crate) fn EventLog(props: &Props) -> Html {
             let input = press.target_dyn_into::<HtmlInputElement>();
             let text = input.map(|input| input.value()).unwrap_or_default();
             if press.key() == "Enter" && !text.trim().is_empty() {
-                actions.try_to(move |id| Command::Find { id, text });
+                actions::time::find(&actions, &text);
             }
         })
     };

@@ -6,6 +6,7 @@ use sim::scenario::Node;
 use sim::view::{LogView, NodeView};
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
 use crate::page::model::logs::{Cell, Column, cell, columns, conflicts, differs, would_vote};
 use crate::page::model::scene::{Part, Scene};
 use crate::page::words;
@@ -59,6 +60,7 @@ pub(crate) struct Props {
 /// The tab.
 #[component]
 pub(crate) fn Logs(Props { cluster, selected }: &Props) -> Html {
+    use_language();
     let candidate = use_state(|| None::<Node>);
     let logs: Vec<&LogView> = cluster.rows.iter().map(|row| &row.2).collect();
     let (columns, leading) = (columns(&logs), cluster.log(candidate.or(cluster.leader)));
@@ -88,7 +90,7 @@ pub(crate) fn Logs(Props { cluster, selected }: &Props) -> Html {
             { head(&logs, &columns) }
             { for cluster.rows.iter().map(row) }
             { legend() }
-            <p aria-live="polite">{ said.as_deref().unwrap_or(words::LOGS_HINT) }</p>
+            <p aria-live="polite">{ said.as_deref().unwrap_or(words::LOGS_HINT.spoken()) }</p>
             { explained(&words::LOGS_EXPLAINED) }
         </div>
     }

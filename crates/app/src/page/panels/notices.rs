@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use phrase::Text;
 use sim::check::Violation;
 use sim::hunt::Fate;
 use yew::prelude::*;
@@ -178,7 +179,7 @@ fn force(actions: &Actions) {
 
 fn act(
     actions: &Actions,
-    word: &'static str,
+    word: Text,
     strong: bool,
     act: impl Fn(&Actions) + 'static,
 ) -> Html {
@@ -188,6 +189,6 @@ fn act(
     }
 }
 
-fn dismiss(actions: &Actions, word: &'static str, event: fn() -> PageEvent) -> Html {
+fn dismiss(actions: &Actions, word: Text, event: fn() -> PageEvent) -> Html {
     html! { <button onclick={actions.dispatching(move |_| event())}>{ word }</button> }
 }

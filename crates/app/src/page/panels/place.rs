@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 
+use phrase::Phrase;
 use sim::scenario::Node;
 use yew::prelude::*;
 
@@ -20,9 +21,11 @@ pub(crate) fn place(actions: &Actions, node: Node, file: &str, offset: u64) -> H
     }
 }
 
-/// Draws a message of a server. Servers write the place of a fault into the message with which they exit.
-pub(crate) fn linked(actions: &Actions, node: Node, message: &str) -> Html {
-    let Some((record, named)) = place_in(message) else { return message.into() };
+/// Draws what a server says. Servers write the place of a fault into the message with which they exit.
+pub(crate) fn linked(actions: &Actions, node: Node, said: &Phrase) -> Html {
+    let message = said.to_string();
+    let place = place_in(said.english()).and_then(|(record, file)| Some((record, named(&message, file, record.offset)?)));
+    let Some((record, named)) = place else { return message.into() };
     html! {
         <>
             { &message[..named.start] }
@@ -43,8 +46,8 @@ fn link(actions: &Actions, node: Node, record: RecordPick, name: &str) -> Html {
     html! { <button class="link" onclick={go}>{ name }</button> }
 }
 
-/// Finds the first place in a log that a server's message names, and where it does.
-fn place_in(message: &str) -> Option<(RecordPick, Range<usize>)> {
+/// Finds the first place in a log that a server's message names, with its file.
+fn place_in(message: &str) -> Option<(RecordPick, &str)> {
     let places =
         [" at offset ", ": offset "].into_iter().flat_map(|said| message.match_indices(said));
     places.into_iter().find_map(|(end, said)| {
@@ -52,8 +55,15 @@ fn place_in(message: &str) -> Option<(RecordPick, Range<usize>)> {
         let number = &message[end + said.len()..];
         let digits = number.bytes().take_while(u8::is_ascii_digit).count();
         let record = RecordPick::in_file(&message[start..end], number[..digits].parse().ok()?)?;
-        Some((record, start..end + said.len() + digits))
+        Some((record, &message[start..end]))
     })
+}
+
+/// Finds where a message in any language names a place: from its file to its offset, if that comes after it.
+fn named(message: &str, file: &str, offset: u64) -> Option<Range<usize>> {
+    let (start, offset) = (message.find(file)?, offset.to_string());
+    let end = start + file.len();
+    Some(start..end + message[end..].find(&offset).map_or(0, |at| at + offset.len()))
 }
 
 #[cfg(test)]
@@ -64,15 +74,16 @@ mod tests {
     fn the_place_in_a_servers_last_words_is_found() {
         let said =
             "wal: crc mismatch (0000000000000001-000000000000000a.wal at offset 496), code 1";
-        let (place, named) = place_in(said).expect("it is there");
+        let (place, file) = place_in(said).expect("it is there");
         assert_eq!(place, RecordPick { segment: 1, offset: 496 });
-        assert_eq!(&said[named], "0000000000000001-000000000000000a.wal at offset 496");
+        assert_eq!(&said[named(said, file, 496).unwrap()], "0000000000000001-000000000000000a.wal at offset 496");
     }
 
     #[test]
     fn the_place_in_a_file_of_transactions_is_found() {
-        let (place, named) = place_in("log.1f at offset 120: checksum").expect("it is there");
-        assert_eq!((place.segment, place.offset, named), (31, 120, 0..20));
+        let (place, file) = place_in("log.1f at offset 120: checksum").expect("it is there");
+        assert_eq!((place.segment, place.offset, file), (31, 120, "log.1f"));
+        assert_eq!(named("见 log.1f，偏移量 120：", file, 120), Some(4..26));
     }
 
     #[test]

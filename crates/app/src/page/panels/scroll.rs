@@ -8,10 +8,13 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
+use phrase::Text;
 use sim::view::Window;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
+
+use crate::page::actions::language::use_language;
 
 use super::size::watch;
 
@@ -27,7 +30,7 @@ const FEW: f64 = 4.0;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) class: &'static str,
-    pub(crate) label: &'static str,
+    pub(crate) label: Text,
     /// How many rows there are in all …
     pub(crate) total: u64,
     /// … the number of the first one that is there …
@@ -54,6 +57,7 @@ pub(crate) struct Props {
 /// The list.
 #[component]
 pub(crate) fn Scroll(props: &Props) -> Html {
+    use_language();
     use_scroll(props)
 }
 

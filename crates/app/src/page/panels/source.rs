@@ -51,7 +51,7 @@ fn Functions(Props { of, room }: &Props) -> Html {
         Room::Line => rows.map(|row| links(row, usize::MAX)).collect(),
         Room::List => {
             let row = |row: &Source| {
-                within("p", "", html! { <>{ &row.label }{ links(row, usize::MAX) }</> })
+                within("p", "", html! { <>{ words::source_label(&row.label) }{ links(row, usize::MAX) }</> })
             };
             within("div", "sources", html! { <>{ switch }{ for rows.map(row) }</> })
         }
@@ -60,7 +60,7 @@ fn Functions(Props { of, room }: &Props) -> Html {
 
 fn links(row: &Source, most: usize) -> Html {
     let link = |(name, address): &(String, String)| {
-        html! { <a class="source" href={address.clone()} title={row.label.clone()} target="_blank" rel="noreferrer">{ name }</a> }
+        html! { <a class="source" href={address.clone()} title={words::source_label(&row.label).to_owned()} target="_blank" rel="noreferrer">{ name }</a> }
     };
     row.functions.iter().take(most).map(link).collect()
 }

@@ -1,6 +1,7 @@
 //! Tabs: the looks inside a server when the screen is wide, every panel when it is narrow. And the way
 //! along any other list that is one stop of the tab key.
 
+use phrase::Text;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
@@ -19,7 +20,7 @@ pub(crate) struct Props {
     /// The one that is shown.
     pub(crate) shown: Panel,
     /// What the row is about.
-    pub(crate) label: &'static str,
+    pub(crate) label: Text,
 }
 
 /// A row of tabs; arrow keys go along it.

@@ -1,7 +1,10 @@
 //! Small pieces that many panels draw.
 
+use phrase::Text;
 use yew::prelude::*;
 use yew::virtual_dom::VTag;
+
+use crate::page::words::SLOT;
 
 /// Sets what stands between backticks as code.
 pub(crate) fn with_code(text: &str) -> Html {
@@ -31,10 +34,23 @@ pub(crate) fn around(tag: &'static str, class: &'static str, parts: Vec<Html>) -
 }
 
 /// Draws a button with a word on it.
-pub(crate) fn button(
-    class: &'static str,
-    word: &'static str,
-    onclick: Callback<MouseEvent>,
-) -> Html {
+pub(crate) fn button(class: &'static str, word: Text, onclick: Callback<MouseEvent>) -> Html {
     html! { <button {class} {onclick}>{ word }</button> }
+}
+
+/// Draws a sentence with something at its [`SLOT`], wherever its language has that.
+pub(crate) fn slotted(sentence: &str, inside: Html) -> Html {
+    let (before, after) = sentence.split_once(SLOT).unwrap_or((sentence, ""));
+    [with_code(before), inside, with_code(after)].into_iter().collect()
+}
+
+/// Draws a fact whose number is bold.
+pub(crate) fn counted(sentence: &str, number: impl Into<Html>) -> Html {
+    within("span", "", slotted(sentence, within("b", "", number)))
+}
+
+/// Draws the head of a table: each column's class and name.
+pub(crate) fn columns(columns: &[(&'static str, Text)]) -> Html {
+    let cells = columns.iter().map(|(class, name)| within("th", class, *name));
+    within("thead", "", within("tr", "", cells.collect::<Html>()))
 }

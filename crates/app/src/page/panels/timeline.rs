@@ -1,5 +1,6 @@
 //! The whole run as one line: any moment by pointer or key, and marks for what happened.
 
+use phrase::Text;
 use sim::hunt::{FUTURES, Moment};
 use sim::timeline::{Mark, MarkKind};
 use wasm_bindgen::JsCast;
@@ -48,12 +49,12 @@ pub(crate) fn strip(actions: &Actions, props: &Shown) -> Html {
             </div>
             { track(actions, props) }
             if span.is_earlier {
-                <button class="strong newest" onclick={actions.running(Action::Newest)} title={newest.title}
-                    aria-label={newest.word} aria-keyshortcuts={newest.shortcut()}><span class="word">{ words::NEWEST_WAY }</span>{ words::NOW }</button>
+                <button class="strong newest" onclick={actions.running(Action::Newest)} title={newest.title.map(Text::spoken)}
+                    aria-label={newest.word} aria-keyshortcuts={newest.shortcut()}><span class="word">{ newest.word }</span><span class="short">{ words::NOW }</span></button>
             }
             if let Some(branch) = props.timeline.branch().filter(|_| props.timeline.branches.len() > 1) {
                 <button class="plain branch" onclick={actions.dispatching(|_| PageEvent::Open(Card::Branches(None)))}
-                    title={words::BRANCHES_TITLE}>{ &branch.name }</button>
+                    title={words::BRANCHES_TITLE}>{ words::branch_name(&branch.name) }</button>
             }
         </section>
     }

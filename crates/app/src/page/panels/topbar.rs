@@ -1,13 +1,14 @@
-//! Name, cluster, storage, share, theme, help.
+//! Name, cluster, storage, share, language, theme, help.
 
 use std::rc::Rc;
 
+use phrase::Text;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use crate::page::actions::table::Action;
-use crate::page::actions::{Actions, sessions, use_actions};
+use crate::page::actions::{Actions, language, sessions, use_actions};
 use crate::page::model::engine::{WELCOMES, Welcome};
 use crate::page::model::page::{PageEvent, Theme};
 use crate::page::words::{self, EngineText};
@@ -50,6 +51,7 @@ pub(crate) fn TopBar(props: &Props) -> Html {
                 { button(&actions, Action::Source, Some(if props.has_sources { "to-source on" } else { "to-source" })) }
                 { button(&actions, Action::Open, None) }
                 { button(&actions, Action::Share, None) }
+                { next_language(&actions) }
                 <button class="plain" aria-label={words::theme(theme)} title={words::theme(theme)}
                     onclick={actions.dispatching(move |_| PageEvent::Theme(theme.next()))}>
                     { theme_icon(theme).draw() }
@@ -64,7 +66,7 @@ pub(crate) fn TopBar(props: &Props) -> Html {
 fn button(actions: &Actions, action: Action, class: Option<&'static str>) -> Html {
     let row = action.row();
     html! {
-        <button class={classes!("plain", class)} onclick={actions.running(action)} title={row.title} aria-label={row.word}
+        <button class={classes!("plain", class)} onclick={actions.running(action)} title={row.title.map(Text::spoken)} aria-label={row.word}
             aria-keyshortcuts={row.shortcut()}>
             { row.icon.map(Icon::draw) }
             if action != Action::Help { <span class="word">{ row.word }</span> }
@@ -101,6 +103,15 @@ fn cluster(actions: &Actions, props: &Props, servers: usize) -> Html {
     }
 }
 
+/// Draws the way to the next language, in that language: who needs it may not read this one.
+fn next_language(actions: &Actions) -> Html {
+    let Some((tag, name)) = language::next() else { return Html::default() };
+    let (title, lang) = (words::to_language(&name), tag.clone());
+    html! {
+        <button class="plain language" {lang} {title} onclick={actions.clicking(move |actions| language::choose(actions, tag.clone()))}>{ name }</button>
+    }
+}
+
 fn theme_icon(theme: Theme) -> Icon {
     match theme {
         Theme::Auto => Icon::ThemeAuto,
@@ -116,7 +127,7 @@ fn storage(actions: &Actions, status: &StorageStatus) -> Html {
     let (word, title, state) = words::storage(status);
     html! {
         <button class="plain storage" data-state={state} {title} onclick={show}
-            aria-label={format!("{}: {word}", words::SESSIONS_CHIP)}>
+            aria-label={words::sessions_chip(&word)}>
             <span class="dot" aria-hidden="true" />{ word }
         </button>
     }

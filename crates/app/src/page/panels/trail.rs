@@ -3,6 +3,7 @@
 
 use std::rc::Rc;
 
+use phrase::Text;
 use sim::view::{RequestKind, Trail};
 use yew::prelude::*;
 
@@ -55,13 +56,13 @@ pub(crate) fn TrailStrip(props: &Props) -> Html {
 
 /// Draws the buttons that walk a way.
 pub(crate) fn controls(actions: &Actions, way: &Way, is_playing: bool) -> Html {
-    let to = |word: &'static str,
-              label: Option<&'static str>,
+    let to = |word: Text,
+              label: Option<Text>,
               place: Option<usize>,
               plays: bool| {
         let go =
             place.map(|place| actions.clicking(move |actions| walk::go(actions, place, plays)));
-        html! { <button disabled={go.is_none()} aria-label={label} title={label.or(plays.then_some(words::WALK_TITLE))} onclick={go}>{ word }</button> }
+        html! { <button disabled={go.is_none()} aria-label={label.map(Text::spoken)} title={label.or(plays.then_some(words::WALK_TITLE)).map(Text::spoken)} onclick={go}>{ word }</button> }
     };
     let from = way.at.filter(|_| is_playing || way.on.is_some()).unwrap_or(0);
     html! {

@@ -4,6 +4,7 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
 use crate::page::actions::table::Action;
 use crate::page::actions::time::set_speed;
 use crate::page::actions::{Actions, use_actions};
@@ -28,8 +29,9 @@ pub(crate) struct Props {
 /// The time controls.
 #[component]
 pub(crate) fn Transport(props: &Props) -> Html {
+    use_language();
     html! {
-        <div class="transport" role="group" aria-label="Time">
+        <div class="transport" role="group" aria-label={words::TIME}>
             <Controls playback={props.playback} ready={props.ready} />
             <div class="clock">
                 <span class="time">{ props.ready.then(|| quantity::time(props.now_ns)) }</span>
@@ -41,8 +43,8 @@ pub(crate) fn Transport(props: &Props) -> Html {
 
 fn note(props: &Props) -> String {
     match props.playback {
-        Playback { stalled: true, .. } => words::STALLED.to_owned(),
-        Playback { behind: true, .. } => words::BEHIND.to_owned(),
+        Playback { stalled: true, .. } => words::STALLED.to_string(),
+        Playback { behind: true, .. } => words::BEHIND.to_string(),
         _ => words::event(props.event),
     }
 }

@@ -20,16 +20,18 @@ pub(crate) fn watches(engine: &EngineText, clients: &ClientsView) -> Html {
 }
 
 fn watch(engine: &EngineText, watcher: &WatcherView) -> Html {
-    let (kind, state) = match (&watcher.ended, watcher.connected) {
-        (Some(why), _) => ("broken", format!("ended: {why}")),
-        (None, true) => ("agreed", format!("at {}", watcher.node)),
-        (None, false) => ("undecided", format!("looking for {}", watcher.node)),
+    let kind = match (&watcher.ended, watcher.connected) {
+        (Some(_), _) => "broken",
+        (None, true) => "agreed",
+        (None, false) => "undecided",
     };
+    let ended = watcher.ended.as_ref().map(ToString::to_string);
+    let state = words::watch_state(ended, watcher.connected, watcher.node);
     let skipped = watcher.latest.len().saturating_sub(LINES);
     html! {
         <li key={watcher.watcher}>
             <p><b>{ (engine.watch)(&watcher.command) }</b>{ " " }<span class={kind}>{ state }</span>
-                <span class="quiet">{ words::events(watcher.events) }</span></p>
+                <span class="quiet">{ " · " }{ words::events(watcher.events) }</span></p>
             { for watcher.latest.iter().skip(skipped).map(|event| html! { <pre>{ event.trim_end().replace('\n', "  ") }</pre> }) }
         </li>
     }

@@ -2,6 +2,7 @@
 //!
 //! What is the same for all of them, such as "crash" or "synced", is in [`words`](super) itself.
 
+use phrase::{Text, text};
 use sim::view::{NodeView, WalRow, ZabPhase};
 
 use crate::page::model::engine::{Consensus, ENGINES, Engine};
@@ -10,6 +11,7 @@ use crate::page::model::scene::Part;
 use crate::page::model::trail::Stage;
 
 use super::scenarios::{ENSEMBLE_SETTINGS, RAFT_SETTINGS, Setting};
+use super::walk;
 
 /// A row.
 #[derive(Debug)]
@@ -19,50 +21,46 @@ pub(crate) struct EngineText {
     /// As people write it.
     pub(crate) name: &'static str,
     /// Names of those panels that are called otherwise elsewhere.
-    panel_names: &'static [(Panel, &'static str)],
+    panel_names: &'static [(Panel, Text)],
     /// Parts of a server that are called otherwise elsewhere.
-    part_names: &'static [(Part, &'static str)],
-    /// What the time of one leader is called.
-    pub(crate) term_name: &'static str,
-    /// What an entry of its log is called.
-    entry_name: &'static str,
+    part_names: &'static [(Part, Text)],
     /// Writes an entry's number as people read it.
     number_text: fn(u64) -> String,
     /// What an entry's number is called over a column.
-    pub(crate) number_name: &'static str,
+    pub(crate) number_name: Text,
     /// Stages of a write that are called otherwise elsewhere.
-    stage_names: &'static [(Stage, &'static str)],
+    stage_names: &'static [(Stage, Text)],
     /// What a write is applied to, where it has no revision.
-    pub(crate) applied_to: Option<&'static str>,
+    pub(crate) applied_to: Option<Text>,
     /// A write to begin with.
     pub(crate) first_write: &'static str,
     /// In the console before the first line.
-    pub(crate) console_hello: &'static str,
+    pub(crate) console_hello: Text,
     /// In place of a write's way before the first write.
-    pub(crate) trail_empty: &'static str,
+    pub(crate) trail_empty: Text,
     /// Of a server without power.
-    pub(crate) log_is_left: &'static str,
+    pub(crate) log_is_left: Text,
     /// What the console's lasting business with servers is called.
-    pub(crate) watches: &'static str,
+    pub(crate) watches: Text,
     /// Names one of them by the command that began it.
     pub(crate) watch: fn(&str) -> &str,
     /// What this place is, on the first screen.
-    pub(crate) welcome: &'static str,
-    /// What happens at each stage of a write; `{}` is the server.
-    stage_texts: &'static [(Stage, &'static str)],
+    pub(crate) welcome: Text,
+    /// What happens at each stage of a write; its server is named.
+    stage_text: fn(Stage, &str) -> Option<String>,
     /// What the laboratory is, for its page of help.
-    pub(crate) about: &'static str,
+    pub(crate) about: Text,
     /// Shapes of servers there.
-    pub(crate) shapes: &'static [(Part, &'static str)],
+    pub(crate) shapes: &'static [(Part, Text)],
     /// Shapes of messages: class, whether it is an answer, letter, word.
-    pub(crate) messages: &'static [(&'static str, bool, char, &'static str)],
+    pub(crate) messages: &'static [(&'static str, bool, char, Text)],
     /// The same below the stage.
-    pub(crate) legend: &'static [(&'static str, &'static str)],
+    pub(crate) legend: &'static [(&'static str, Text)],
 }
 
-const REQUEST: (&str, bool, char, &str) = ("client", false, 'Q', "a client's request");
-const REPLY: (&str, bool, char, &str) = ("client", true, 'R', "reply");
-const LOST: (&str, bool, char, &str) = ("lost", false, '✕', "lost on its way");
+const REQUEST: (&str, bool, char, Text) = ("client", false, 'Q', text!("a client's request"));
+const REPLY: (&str, bool, char, Text) = ("client", true, 'R', text!("reply"));
+const LOST: (&str, bool, char, Text) = ("lost", false, '✕', text!("lost on its way"));
 
 /// The engines of which a new cluster can be set up, each with its settings.
 pub(crate) static FORMS: [(&EngineText, &[Setting]); 2] =
@@ -72,47 +70,28 @@ pub(crate) static FORMS: [(&EngineText, &[Setting]); 2] =
 const STANDALONE: EngineText = EngineText {
     facts: &ENGINES[1],
     name: "ZooKeeper",
-    panel_names: &[(Panel::Raft, "Transactions"), (Panel::Wal, "Log"), (Panel::Keys, "Tree")],
-    part_names: &[(Part::Leader, "standalone")],
-    term_name: "epoch",
-    entry_name: "transaction",
+    panel_names: &[(Panel::Raft, text!("Transactions")), (Panel::Wal, text!("of transactions" => "Log")), (Panel::Keys, text!("Tree"))],
+    part_names: &[(Part::Leader, text!("standalone"))],
     number_text: |zxid| format!("{zxid:#x}"),
-    number_name: "zxid",
+    number_name: Text::of("zxid"),
     stage_names: &[
-        (Stage::Entry, "Transaction"),
-        (Stage::Record, "Log record"),
-        (Stage::Revision, "Applied"),
+        (Stage::Entry, text!("Transaction")),
+        (Stage::Record, text!("Log record")),
+        (Stage::Revision, text!("Applied")),
     ],
-    applied_to: Some("to the tree"),
+    applied_to: Some(text!("to the tree")),
     first_write: "create /greeting hello",
-    console_hello: "zkCli's words, and the laboratory's: create, get, set, ls, delete, crash, restart, load. `as worker create -e /lock` is another client. Tab completes, ↑ recalls, help lists them all.",
-    trail_empty: "Create a node in the console: the way of that write from request to reply appears here, step by step.",
-    log_is_left: "The transaction log is still on the disk: see Log.",
-    watches: "Sessions",
+    console_hello: text!("zkCli's words, and the laboratory's: create, get, set, ls, delete, crash, restart, load. `as worker create -e /lock` is another client. Tab completes, ↑ recalls, help lists them all."),
+    trail_empty: text!("Create a node in the console: the way of that write from request to reply appears here, step by step."),
+    log_is_left: text!("The transaction log is still on the disk: see Log."),
+    watches: text!("Sessions"),
     watch: session_of,
-    welcome: "A ZooKeeper server runs in this tab, down to the bytes on its disk. Break it, and watch it recover.",
-    stage_texts: &[
-        (
-            Stage::Entry,
-            "{} checks the request against the tree, and makes it a transaction with the next zxid.",
-        ),
-        (
-            Stage::Record,
-            "{} appends the transaction to its log, with checksum and length. A power cut could still lose it.",
-        ),
-        (
-            Stage::Synced,
-            "The fsync of {} is done: the transaction is on disk, with all others of its batch.",
-        ),
-        (
-            Stage::Revision,
-            "{} applies the transaction to its tree, and fires the watches on what changed.",
-        ),
-    ],
-    about: "A standalone ZooKeeper 3.8 server, reimplemented in Rust: sessions, tree, transaction log and snapshots, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link.",
-    shapes: &[(Part::Leader, "serves"), (Part::Booting, "booting"), (Part::Down, "down")],
+    welcome: text!("A ZooKeeper server runs in this tab, down to the bytes on its disk. Break it, and watch it recover."),
+    stage_text: walk::standalone,
+    about: text!("A standalone ZooKeeper 3.8 server, reimplemented in Rust: sessions, tree, transaction log and snapshots, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."),
+    shapes: &[(Part::Leader, text!("serves")), (Part::Booting, text!("booting")), (Part::Down, text!("down"))],
     messages: &[REQUEST, REPLY],
-    legend: &[("client", "request")],
+    legend: &[("client", text!("request"))],
 };
 
 /// Texts of all engines, in the order of [`ENGINES`].
@@ -120,128 +99,82 @@ pub(crate) static TEXTS: [EngineText; 3] = [
     EngineText {
         facts: &ENGINES[0],
         name: "etcd",
-        panel_names: &[(Panel::Raft, "Raft"), (Panel::Wal, "WAL"), (Panel::Keys, "Keys")],
+        panel_names: &[(Panel::Raft, Text::of("Raft")), (Panel::Wal, Text::of("WAL")), (Panel::Keys, text!("Keys"))],
         part_names: &[],
-        term_name: "term",
-        entry_name: "entry",
         number_text: |index| index.to_string(),
-        number_name: "index/term",
+        number_name: text!("index/term"),
         stage_names: &[
-            (Stage::Entry, "Raft entry"),
-            (Stage::Record, "WAL record"),
-            (Stage::Revision, "Revision"),
+            (Stage::Entry, text!("Raft entry")),
+            (Stage::Record, text!("WAL record")),
+            (Stage::Revision, text!("Revision")),
         ],
         applied_to: None,
         first_write: "put greeting hello",
-        console_hello: "etcdctl's words, and the laboratory's: put, get, del, compact, crash, restart, isolate, heal, load. Tab completes, ↑ recalls, help lists them all.",
-        trail_empty: "Put something in the console: its way from request to reply appears here, step by step.",
-        log_is_left: "The write-ahead log is still on the disk: see WAL.",
-        watches: "Watches",
+        console_hello: text!("etcdctl's words, and the laboratory's: put, get, del, compact, crash, restart, isolate, heal, load. Tab completes, ↑ recalls, help lists them all."),
+        trail_empty: text!("Put something in the console: its way from request to reply appears here, step by step."),
+        log_is_left: text!("The write-ahead log is still on the disk: see WAL."),
+        watches: text!("Watches"),
         watch: |command| command,
-        welcome: "An etcd cluster runs in this tab, down to the bytes on its disks. Break it, and watch it recover.",
-        stage_texts: &[
-            (
-                Stage::Entry,
-                "The leader {} gives the request an index and its term, and sends this entry to the others.",
-            ),
-            (
-                Stage::Record,
-                "{} appends the entry to its write-ahead log, with length and checksum. A power cut could still lose it.",
-            ),
-            (Stage::Synced, "The fsync of {} is done, and so a majority has the entry on disk."),
-            (
-                Stage::Committed,
-                "{} counts a majority that has the entry, and commits it: every later leader has it too.",
-            ),
-            (Stage::Revision, "{} applies the entry to its key-value store."),
-            (Stage::Scheduled, "{} notes in its database that a compaction has begun."),
-            (Stage::Walked, "{} has removed the old revisions from its index in memory."),
-            (Stage::Batch, "{} deletes a batch of them from the database."),
-            (Stage::Finished, "{} notes in its database that the compaction is complete."),
-        ],
-        about: "An etcd 3.4 cluster, reimplemented in Rust: raft, WAL and MVCC store, with etcd's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link.",
+        welcome: text!("An etcd cluster runs in this tab, down to the bytes on its disks. Break it, and watch it recover."),
+        stage_text: walk::raft,
+        about: text!("An etcd 3.4 cluster, reimplemented in Rust: raft, WAL and MVCC store, with etcd's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."),
         shapes: &[
-            (Part::Leader, "leader"),
-            (Part::Candidate, "candidate: asks for votes"),
-            (Part::Follower, "follower"),
-            (Part::Learner, "learner: has no vote"),
-            (Part::Down, "down"),
+            (Part::Leader, text!("leader")),
+            (Part::Candidate, text!("candidate: asks for votes")),
+            (Part::Follower, text!("follower")),
+            (Part::Learner, text!("learner: has no vote")),
+            (Part::Down, text!("down")),
         ],
         messages: &[
-            ("append", false, 'A', "entries; hollow: the answer"),
-            ("heartbeat", false, 'H', "heartbeat"),
-            ("vote", false, 'V', "vote"),
-            ("snapshot", false, 'S', "snapshot: the whole database"),
+            ("append", false, 'A', text!("entries; hollow: the answer")),
+            ("heartbeat", false, 'H', text!("heartbeat")),
+            ("vote", false, 'V', text!("vote")),
+            ("snapshot", false, 'S', text!("snapshot: the whole database")),
             REQUEST,
-            ("client", false, 'P', "a write, passed on to the leader"),
-            ("heartbeat", false, 'I', "a read asks for the commit index"),
+            ("client", false, 'P', text!("a write, passed on to the leader")),
+            ("heartbeat", false, 'I', text!("a read asks for the commit index")),
             REPLY,
-            ("heartbeat", false, '·', "anything else, such as a new connection"),
+            ("heartbeat", false, '·', text!("anything else, such as a new connection")),
             LOST,
         ],
-        legend: &[("append", "entries"), ("heartbeat", "heartbeat"), ("vote", "vote")],
+        legend: &[("append", text!("entries")), ("heartbeat", text!("heartbeat")), ("vote", text!("vote"))],
     },
     STANDALONE,
     EngineText {
         facts: &ENGINES[2],
         part_names: &[
-            (Part::Leader, "LEADING"),
-            (Part::Candidate, "LOOKING"),
-            (Part::Follower, "FOLLOWING"),
-            (Part::Learner, "OBSERVING"),
+            (Part::Leader, Text::of("LEADING")),
+            (Part::Candidate, Text::of("LOOKING")),
+            (Part::Follower, Text::of("FOLLOWING")),
+            (Part::Learner, Text::of("OBSERVING")),
         ],
         stage_names: &[
-            (Stage::Entry, "Proposal"),
-            (Stage::Record, "Log record"),
-            (Stage::Revision, "Applied"),
+            (Stage::Entry, text!("Proposal")),
+            (Stage::Record, text!("Log record")),
+            (Stage::Revision, text!("Applied")),
         ],
-        welcome: "A ZooKeeper ensemble runs in this tab, down to the bytes on its disks. Break it, and watch it recover.",
-        stage_texts: &[
-            (
-                Stage::Forwarded,
-                "{} does not lead, so it passes the write on to the leader in a REQUEST.",
-            ),
-            (
-                Stage::Entry,
-                "The leader {} checks the request, makes it a transaction with the next zxid, and sends each follower a PROPOSAL.",
-            ),
-            (
-                Stage::Record,
-                "{} appends the transaction to its log, as each follower does when the PROPOSAL arrives. A power cut could still lose it.",
-            ),
-            (
-                Stage::Synced,
-                "The fsync of {} is done, and so a quorum has the transaction on disk. A follower answers with an ACK.",
-            ),
-            (
-                Stage::Committed,
-                "{} has the ACKs of a quorum, and commits: followers get a COMMIT, observers an INFORM.",
-            ),
-            (
-                Stage::Revision,
-                "{} applies the transaction to its tree, and fires the watches of its own clients.",
-            ),
-        ],
-        about: "A ZooKeeper 3.8 ensemble, reimplemented in Rust: election, synchronisation, broadcast and sessions, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link.",
+        welcome: text!("A ZooKeeper ensemble runs in this tab, down to the bytes on its disks. Break it, and watch it recover."),
+        stage_text: walk::ensemble,
+        about: text!("A ZooKeeper 3.8 ensemble, reimplemented in Rust: election, synchronisation, broadcast and sessions, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."),
         shapes: &[
-            (Part::Leader, "LEADING"),
-            (Part::Candidate, "LOOKING: an arrow is its vote"),
-            (Part::Follower, "FOLLOWING: its ring is the leader's silence"),
-            (Part::Learner, "OBSERVING: has no vote"),
-            (Part::Down, "down"),
+            (Part::Leader, Text::of("LEADING")),
+            (Part::Candidate, text!("LOOKING: an arrow is its vote")),
+            (Part::Follower, text!("FOLLOWING: its ring is the leader's silence")),
+            (Part::Learner, text!("OBSERVING: has no vote")),
+            (Part::Down, text!("down")),
         ],
         messages: &[
-            ("vote", false, '3', "a vote, here for n3"),
-            ("append", false, 'P', "PROPOSAL; other packets have their initial too"),
-            ("append", true, 'A', "ACK"),
-            ("snapshot", false, 'S', "SNAP: the whole tree"),
-            ("heartbeat", false, 'P', "PING"),
+            ("vote", false, '3', text!("a vote, here for n3")),
+            ("append", false, 'P', text!("PROPOSAL; other packets have their initial too")),
+            ("append", true, 'A', Text::of("ACK")),
+            ("snapshot", false, 'S', text!("SNAP: the whole tree")),
+            ("heartbeat", false, 'P', Text::of("PING")),
             REQUEST,
             REPLY,
-            ("heartbeat", false, '·', "a connection begins or ends"),
+            ("heartbeat", false, '·', text!("a connection begins or ends")),
             LOST,
         ],
-        legend: &[("append", "broadcast"), ("heartbeat", "ping"), ("vote", "vote")],
+        legend: &[("append", text!("broadcast")), ("heartbeat", text!("ping")), ("vote", text!("vote"))],
         ..STANDALONE
     },
 ];
@@ -265,35 +198,35 @@ impl EngineText {
 
     /// What is on the stage: `etcd 3.4.34, 3 servers`.
     pub(crate) fn cluster(&self, version: Option<&str>, servers: usize) -> String {
-        super::cluster(&self.release(version), servers)
+        super::share::cluster(&self.release(version), servers, self.is_raft())
     }
 
     /// A tab's name.
-    pub(crate) fn panel(&self, panel: Panel) -> &'static str {
+    pub(crate) fn panel(&self, panel: Panel) -> Text {
         named(self.panel_names, &panel).unwrap_or(match panel {
-            Panel::Logs => "Logs",
-            Panel::Ensemble => "Ensemble",
-            Panel::Loop => "Loop",
-            Panel::Trail => "Write",
-            Panel::Sessions => "Sessions",
-            Panel::Recovery => "Recovery",
+            Panel::Logs => text!("Logs"),
+            Panel::Ensemble => text!("Ensemble"),
+            Panel::Loop => text!("Loop"),
+            Panel::Trail => text!("a tab" => "Write"),
+            Panel::Sessions => text!("Sessions"),
+            Panel::Recovery => text!("Recovery"),
             Panel::Console => super::CONSOLE,
             Panel::Raft | Panel::Wal | Panel::Keys | Panel::Log => super::LOG,
         })
     }
 
     /// A server's part in the cluster.
-    pub(crate) fn part(&self, part: Part) -> &'static str {
+    pub(crate) fn part(&self, part: Part) -> Text {
         named(self.part_names, &part).unwrap_or(match part {
-            Part::Leader => "leader",
-            Part::PreCandidate => "pre-candidate",
-            Part::Candidate => "candidate",
-            Part::Follower => "follower",
-            Part::Learner => "learner",
-            Part::Booting => "booting",
-            Part::New => "not started",
-            Part::Down => "down",
-            Part::Failed => "exited",
+            Part::Leader => text!("leader"),
+            Part::PreCandidate => text!("pre-candidate"),
+            Part::Candidate => text!("candidate"),
+            Part::Follower => text!("follower"),
+            Part::Learner => text!("learner"),
+            Part::Booting => text!("booting"),
+            Part::New => text!("not started"),
+            Part::Down => text!("down"),
+            Part::Failed => text!("exited"),
         })
     }
 
@@ -304,18 +237,24 @@ impl EngineText {
 
     /// Names an entry of the log, and its term where there are some: `entry 5 of term 2`.
     pub(crate) fn entry(&self, index: u64, term: Option<u64>) -> String {
-        let entry = format!("{} {}", self.entry_name, self.number(index));
+        let index = self.number(index);
         match self.term(term) {
-            Some(term) => format!("{entry} of term {term}"),
-            None => entry,
+            Some(term) => said!("entry {index} of term {term}"),
+            None if self.is_raft() => said!("entry {index}"),
+            None => said!("transaction {index}"),
         }
+    }
+
+    /// Names the time of one leader: `term 2`.
+    pub(crate) fn term_named(&self, term: u64) -> String {
+        if self.is_raft() { said!("term {term}") } else { said!("epoch {term}") }
     }
 
     /// Says where an entry of the log is: `5 in term 2`.
     pub(crate) fn entry_at(&self, index: u64, term: Option<u64>) -> String {
         let index = self.number(index);
         match self.term(term) {
-            Some(term) => format!("{index} in term {term}"),
+            Some(term) => said!("{index} in term {term}"),
             None => index,
         }
     }
@@ -340,23 +279,23 @@ impl EngineText {
     }
 
     /// A stage of the way of a write.
-    pub(crate) fn stage(&self, stage: Stage) -> &'static str {
+    pub(crate) fn stage(&self, stage: Stage) -> Text {
         named(self.stage_names, &stage).unwrap_or(match stage {
-            Stage::Request => "Request",
-            Stage::Forwarded => "Forwarded",
-            Stage::Synced => "Synced",
-            Stage::Committed => "Committed",
-            Stage::Scheduled => "Scheduled",
-            Stage::Walked => "Index walked",
-            Stage::Batch => "Batch",
-            Stage::Finished => "Finished",
-            Stage::Entry | Stage::Record | Stage::Revision | Stage::Reply => "Reply",
+            Stage::Request => text!("Request"),
+            Stage::Forwarded => text!("Forwarded"),
+            Stage::Synced => text!("Synced"),
+            Stage::Committed => text!("Committed"),
+            Stage::Scheduled => text!("Scheduled"),
+            Stage::Walked => text!("Index walked"),
+            Stage::Batch => text!("Batch"),
+            Stage::Finished => text!("Finished"),
+            Stage::Entry | Stage::Record | Stage::Revision | Stage::Reply => text!("Reply"),
         })
     }
 
     /// Says what a server does at a stage of a write.
     pub(crate) fn stage_text(&self, stage: Stage, server: &str) -> Option<String> {
-        named(self.stage_texts, &stage).map(|text| text.replace("{}", server))
+        (self.stage_text)(stage, server)
     }
 
     /// A server as it is heard.
@@ -370,11 +309,11 @@ impl EngineText {
         let part = self.part(role);
         match self.facts.consensus {
             Consensus::Raft => {
-                format!("{name}, {part}, term {term}, commit {commit}, applied {applied}")
+                said!("{name}, {part}, term {term}, commit {commit}, applied {applied}")
             }
-            Consensus::Standalone => format!("{name}, {part}, last transaction {applied:#x}"),
+            Consensus::Standalone => said!("{name}, {part}, last transaction {applied:#x}"),
             Consensus::Zab => {
-                format!("{name}, {part}, epoch {term}, last transaction {applied:#x}")
+                said!("{name}, {part}, epoch {term}, last transaction {applied:#x}")
             }
         }
     }
@@ -383,9 +322,9 @@ impl EngineText {
     pub(crate) fn server_line(&self, role: Part, term: u64) -> String {
         let part = self.part(role);
         if role.is_up() && self.facts.consensus != Consensus::Standalone {
-            format!("{part} · {} {term}", self.term_name)
+            [part.to_string(), self.term_named(term)].join(" · ")
         } else {
-            part.to_owned()
+            part.to_string()
         }
     }
 
@@ -394,11 +333,11 @@ impl EngineText {
         let [last, commit] = [node.last_index, node.commit].map(|number| self.number(number));
         match (node.phase, node.vote) {
             (Some(ZabPhase::Election), Some(vote)) => format!("{last} → {vote}"),
-            (Some(ZabPhase::Discovery), _) => "discovery".to_owned(),
-            (Some(ZabPhase::Synchronization), _) => "synchronisation".to_owned(),
+            (Some(ZabPhase::Discovery), _) => said!("discovery"),
+            (Some(ZabPhase::Synchronization), _) => said!("synchronisation"),
             _ if self.facts.is_ensemble() => format!("zxid {last}"),
-            _ if self.is_raft() => format!("log {last} · commit {commit}"),
-            _ => format!("log {last} · applied {commit}"),
+            _ if self.is_raft() => said!("log {last} · commit {commit}"),
+            _ => said!("log {last} · applied {commit}"),
         }
     }
 }
@@ -407,11 +346,11 @@ impl EngineText {
 fn session_of(command: &str) -> &str {
     match command.strip_prefix("as ") {
         Some(client) => client.split(" connect").next().unwrap_or(client),
-        None => super::CONSOLE_TAG,
+        None => super::CONSOLE_TAG.spoken(),
     }
 }
 
-fn named<T: PartialEq>(names: &[(T, &'static str)], wanted: &T) -> Option<&'static str> {
+fn named<T: PartialEq>(names: &[(T, Text)], wanted: &T) -> Option<Text> {
     names.iter().find(|(one, _)| one == wanted).map(|(_, name)| *name)
 }
 
@@ -428,7 +367,7 @@ mod tests {
     fn every_tab_has_a_name_of_its_own() {
         for engine in &TEXTS {
             let mut names: Vec<&str> =
-                engine.facts.panels.iter().map(|panel| engine.panel(*panel)).collect();
+                engine.facts.panels.iter().map(|panel| engine.panel(*panel).english()).collect();
             names.dedup();
             assert_eq!(names.len(), engine.facts.panels.len(), "{names:?}");
             assert!(

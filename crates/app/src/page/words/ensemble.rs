@@ -1,99 +1,95 @@
 //! What is said of an ensemble: titles, columns and sentences of its tables, with the names of its source.
 
-use phrase::Phrase;
+use phrase::{Phrase, Text, text};
 use sim::view::{Remark, SheetKind};
 
-pub(crate) const ENSEMBLE_EXPLAINED: [&str; 4] = [
-    "Election: each server votes for itself, and takes over any better vote that it hears (`totalOrderPredicate`). When a quorum has one vote and nothing better comes for 200 ms, it is decided: a better server that is late follows.",
-    "Discovery: the leader takes the highest `acceptedEpoch` of a quorum, plus one. From then on these servers refuse any older leader.",
-    "Synchronisation: each learner gets the leader's history (`syncFollower`), and writes `currentEpoch`. When a quorum has acknowledged NEWLEADER, all of that history is committed.",
-    "Broadcast: a proposal is committed when a quorum has it on disk. Whatever goes wrong, a server closes the connections of its clients and begins again with the election.",
+pub(crate) const ENSEMBLE_EXPLAINED: [Text; 4] = [
+    text!("Election: each server votes for itself, and takes over any better vote that it hears (`totalOrderPredicate`). When a quorum has one vote and nothing better comes for 200 ms, it is decided: a better server that is late follows."),
+    text!("Discovery: the leader takes the highest `acceptedEpoch` of a quorum, plus one. From then on these servers refuse any older leader."),
+    text!("Synchronisation: each learner gets the leader's history (`syncFollower`), and writes `currentEpoch`. When a quorum has acknowledged NEWLEADER, all of that history is committed."),
+    text!("Broadcast: a proposal is committed when a quorum has it on disk. Whatever goes wrong, a server closes the connections of its clients and begins again with the election."),
 ];
-pub(crate) const PROPOSALS_EXPLAINED: [&str; 3] = [
-    "The leader makes each write a transaction (`PrepRequestProcessor`). Its zxid has the leader's epoch in the upper 32 bits and a counter in the lower ones. One that fails is logged too, as `error`.",
-    "A server logs a proposal at once, and applies it when it is committed (`CommitProcessor`). A server that leaves its role applies the rest of its log too, but serves no client until a leader has kept or cut off that rest.",
-    "The log has no record of a commit. What is shown as committed here is what the whole ensemble knows.",
+pub(crate) const PROPOSALS_EXPLAINED: [Text; 3] = [
+    text!("The leader makes each write a transaction (`PrepRequestProcessor`). Its zxid has the leader's epoch in the upper 32 bits and a counter in the lower ones. One that fails is logged too, as `error`."),
+    text!("A server logs a proposal at once, and applies it when it is committed (`CommitProcessor`). A server that leaves its role applies the rest of its log too, but serves no client until a leader has kept or cut off that rest."),
+    text!("The log has no record of a commit. What is shown as committed here is what the whole ensemble knows."),
 ];
-pub(crate) const MOVES_EXPLAINED: [&str; 2] = [
-    "A session belongs to the ensemble. Each learner reports the clients that it has heard from in its PING. When a session's time is over, the leader proposes a `closeSession`, which deletes its ephemeral nodes on every server.",
-    "A client whose server is gone tries the next one, with its session and the last zxid that it saw. A server that is behind that zxid refuses it. Watches belong to the connection, so the client sets them again.",
+pub(crate) const MOVES_EXPLAINED: [Text; 3] = [
+    text!("A session belongs to the ensemble. Each learner reports the clients that it has heard from in its PING. When a session's time is over, the leader proposes a `closeSession`, which deletes its ephemeral nodes on every server."),
+    text!("A client whose server is gone tries the next one, with its session and the last zxid that it saw. A server that is behind that zxid refuses it. Watches belong to the connection, so the client sets them again."),
+    super::WATCH_EXPLAINED,
 ];
 
 /// Gives the class of a table in the style sheet, its title, and the names of its columns.
-pub(crate) fn sheet(kind: SheetKind) -> (&'static str, &'static str, &'static [&'static str]) {
+pub(crate) fn sheet(kind: SheetKind) -> (&'static str, Text, &'static [Text]) {
     match kind {
         SheetKind::Phases => (
             "phases",
-            "From election to broadcast",
-            &["server", "election: vote", "discovery: epoch", "synchronisation", "broadcast: zxid"],
+            text!("From election to broadcast"),
+            const { &[text!("server"), text!("election: vote"), text!("discovery: epoch"), text!("synchronisation"), text!("broadcast: zxid")] },
         ),
         SheetKind::Votes => {
-            ("votes", "Who would win, and why", &["voter", "1. epoch", "2. last zxid", "3. id"])
+            ("votes", text!("Who would win, and why"), const { &[text!("voter"), text!("1. epoch"), text!("2. last zxid"), text!("3. id")] })
         }
-        SheetKind::Logs => ("tails", "The ends of the logs", &[]),
+        SheetKind::Logs => ("tails", text!("The ends of the logs"), &[]),
         SheetKind::Learners => {
-            ("", "The leader's learners", &["learner", "phase", "by", "last ACK"])
+            ("", text!("The leader's learners"), const { &[text!("learner"), text!("phase"), text!("by"), text!("last ACK")] })
         }
         SheetKind::Proposals => {
-            ("", "Outstanding proposals", &["zxid", "transaction", "acknowledged by"])
+            ("", text!("Outstanding proposals"), const { &[text!("zxid"), text!("transaction"), text!("acknowledged by")] })
         }
-        SheetKind::Configuration => ("", "Configuration", &["server", "role"]),
+        SheetKind::Configuration => ("", text!("Configuration"), const { &[text!("server"), text!("role")] }),
     }
 }
 
 /// Writes a sentence about a table.
 pub(crate) fn remark(remark: Remark, values: &[Phrase]) -> String {
-    let parts = sentence(remark).split("{}");
-    let values = values.iter().map(ToString::to_string).chain([String::new()]);
-    parts.zip(values).flat_map(|(part, value)| [part.to_owned(), value]).collect()
-}
-
-fn sentence(remark: Remark) -> &'static str {
+    let [first, second, third, fourth] = [0, 1, 2, 3].map(|at| values.get(at).map(ToString::to_string).unwrap_or_default());
     match remark {
-        Remark::Votes => "{} is in round {} and votes for {}. It has counted that vote from {}.",
-        Remark::Listens => "{} has no vote. It asks the voters who leads.",
-        Remark::Discovers => "{} has acceptedEpoch {} and currentEpoch {}.",
-        Remark::Synchronizes => "{} serves clients once a quorum has acknowledged NEWLEADER.",
-        Remark::DiffOfNothing => "{} came with {} and lacked nothing: an empty DIFF.",
+        Remark::Votes => said!("{} is in round {} and votes for {}. It has counted that vote from {}.", first, second, third, fourth),
+        Remark::Listens => said!("{} has no vote. It asks the voters who leads.", first),
+        Remark::Discovers => said!("{} has acceptedEpoch {} and currentEpoch {}.", first, second, third),
+        Remark::Synchronizes => said!("{} serves clients once a quorum has acknowledged NEWLEADER.", first),
+        Remark::DiffOfNothing => said!("{} came with {} and lacked nothing: an empty DIFF.", first, second),
         Remark::DiffFromMemory => {
-            "{} came with {}. The leader had the rest in memory: a DIFF of {}."
+            said!("{} came with {}. The leader had the rest in memory: a DIFF of {}.", first, second, third)
         }
         Remark::DiffFromDisk => {
-            "{} came with {}. The leader read the rest from its log: a DIFF of {}."
+            said!("{} came with {}. The leader read the rest from its log: a DIFF of {}.", first, second, third)
         }
-        Remark::Trunc => "{} came with {}, which was never committed: TRUNC cuts it off.",
+        Remark::Trunc => said!("{} came with {}, which was never committed: TRUNC cuts it off.", first, second),
         Remark::SnapAcrossEpochs => {
-            "{} came with {}, which was never committed. TRUNC does not cross epochs, so SNAP replaces its tree."
+            said!("{} came with {}, which was never committed. TRUNC does not cross epochs, so SNAP replaces its tree.", first, second)
         }
         Remark::SnapIsSmaller => {
-            "{} came with {}. It lacked too much of the log, so SNAP replaces its tree."
+            said!("{} came with {}. It lacked too much of the log, so SNAP replaces its tree.", first, second)
         }
         Remark::SnapOfUnknown => {
-            "{} came with {}. The leader's log does not lead on from there, so SNAP replaces its tree."
+            said!("{} came with {}. The leader's log does not lead on from there, so SNAP replaces its tree.", first, second)
         }
         Remark::LaterEpoch => {
-            "{} has the best vote: its epoch is later than that of {}, whatever their zxids are."
+            said!("{} has the best vote: its epoch is later than that of {}, whatever their zxids are.", first, second)
         }
-        Remark::LaterZxid => "{} has the best vote: {} has the same epoch, but an older zxid.",
-        Remark::HigherId => "{} has the best vote: {} has the same epoch and zxid, but a lower id.",
+        Remark::LaterZxid => said!("{} has the best vote: {} has the same epoch, but an older zxid.", first, second),
+        Remark::HigherId => said!("{} has the best vote: {} has the same epoch and zxid, but a lower id.", first, second),
         Remark::Successor => {
-            "{} leads for as long as a quorum follows it. Of the others, {} would win."
+            said!("{} leads for as long as a quorum follows it. Of the others, {} would win.", first, second)
         }
         Remark::NoQuorum => {
-            "Only {} of {} voters can reach each other. That is no quorum, so no server can win."
+            said!("Only {} of {} voters can reach each other. That is no quorum, so no server can win.", first, second)
         }
-        Remark::CutOff => "The network keeps {} out of this election.",
+        Remark::CutOff => said!("The network keeps {} out of this election.", first),
         Remark::Logs => {
-            "A cell has the counter of a zxid. Dashed ones are not committed, and crossed ones never will be. A dot is in the tree, but not in this log."
+            said!("A cell has the counter of a zxid. Dashed ones are not committed, and crossed ones never will be. A dot is in the tree, but not in this log.")
         }
-        Remark::NoTransaction => "No log has a transaction yet.",
-        Remark::NoLeader => "No server leads.",
-        Remark::NoLearner => "No learner is connected to {}.",
-        Remark::NoProposal => "No proposal of {} waits for a quorum.",
-        Remark::Outstanding => "{} commits them in their order; it has {} in all.",
-        Remark::Quorum => "{} has version {}. A quorum is {} of its {} voters.",
+        Remark::NoTransaction => said!("No log has a transaction yet."),
+        Remark::NoLeader => said!("No server leads."),
+        Remark::NoLearner => said!("No learner is connected to {}.", first),
+        Remark::NoProposal => said!("No proposal of {} waits for a quorum.", first),
+        Remark::Outstanding => said!("{} commits them in their order; it has {} in all.", first, second),
+        Remark::Quorum => said!("{} has version {}. A quorum is {} of its {} voters.", first, second, third, fourth),
         Remark::Reconfigures => {
-            "Version {} is proposed. Until it is committed, a write needs a quorum of both."
+            said!("Version {} is proposed. Until it is committed, a write needs a quorum of both.", first)
         }
     }
 }

@@ -1,26 +1,27 @@
 //! Words of a cluster that serves programs, and of the tags of connections, sessions and leases on the stage.
 
+use phrase::{Phrase, Text, say, text};
 use sim::view::{LeaseView, ProgramView, SessionView};
 
-pub(crate) const LIVE: &str = "This is the cluster on your ports. What you do to it happens there, now. Pausing and going back only change what you see.";
-pub(crate) const NO_LAB: &str = "no quorarium lab --clients answers at this address";
+pub(crate) const LIVE: Text = text!("This is the cluster on your ports. What you do to it happens there, now. Pausing and going back only change what you see.");
+pub(crate) const NO_LAB: Text = text!("no quorarium lab --clients answers at this address");
 
 /// Says why the page has stopped following.
-pub(crate) fn not_followed(why: &str) -> String {
-    format!(
+pub(crate) fn not_followed(why: &Phrase) -> Phrase {
+    say!(
         "The page does not follow the cluster: {why}. What you do from here on happens in this tab alone."
     )
 }
 
 /// Names a connection as the recording does.
 pub(crate) fn program(number: u32) -> String {
-    format!("client {number}")
+    said!("client {number}")
 }
 
 /// Says what a connection is used for.
 pub(crate) fn program_does(program: &ProgramView) -> Vec<String> {
-    let request = program.request.as_deref().or(program.is_stream.then_some("watches"));
-    request.map(|request| shortened(request, 20)).into_iter().collect()
+    let request = program.request.as_deref().map(|request| shortened(request, 20));
+    request.or_else(|| program.is_stream.then(|| said!("a connection" => "watches"))).into_iter().collect()
 }
 
 /// Names a session or a lease by the end of its id.
@@ -32,21 +33,22 @@ pub(crate) fn id_end(id: i64) -> String {
 pub(crate) fn lease_holds(
     LeaseView { left_ms, keys: (key, total), .. }: &LeaseView,
 ) -> Vec<String> {
-    let left = format!("lease, {} s left", left_ms.div_ceil(1_000));
-    [left].into_iter().chain((*total > 0).then(|| holds("owns", key, *total))).collect()
+    let left = said!("lease, {} s left", left_ms.div_ceil(1_000));
+    [left].into_iter().chain((*total > 0).then(|| said!("owns {}", first_of(key, *total)))).collect()
 }
 
 /// Says what ends with a session.
 pub(crate) fn session_holds(session: &SessionView) -> Vec<String> {
-    let owns = session.ephemerals.first().map(|path| holds("owns", path, session.ephemerals_total));
+    let owns = session.ephemerals.first().map(|path| said!("owns {}", first_of(path, session.ephemerals_total)));
     let watches =
-        session.watches.first().map(|(path, _)| holds("watches", path, session.watches_total));
+        session.watches.first().map(|(path, _)| said!("watches {}", first_of(path, session.watches_total)));
     owns.into_iter().chain(watches).collect()
 }
 
-fn holds(verb: &str, first: &str, total: u64) -> String {
-    let more = if total > 1 { format!(" +{}", total - 1) } else { String::new() };
-    format!("{verb} {}{more}", shortened(first, 12))
+/// `/lock +2`.
+fn first_of(first: &str, total: u64) -> String {
+    let first = shortened(first, 12);
+    if total > 1 { format!("{first} +{}", total - 1) } else { first }
 }
 
 /// Cuts a text to a number of characters.

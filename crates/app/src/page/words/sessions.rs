@@ -1,5 +1,7 @@
 //! Words of the card with the sessions of this browser.
 
+use phrase::{Text, text};
+
 use crate::page::model::engine::Welcome;
 use crate::protocol::{Place, StoredSession};
 use crate::store::sessions::Entry;
@@ -8,28 +10,27 @@ use super::EngineText;
 use super::engine::TEXTS;
 use super::quantity::size;
 
-pub(crate) const SESSIONS: &str = "Sessions of this browser";
-pub(crate) const SESSIONS_CHIP: &str = "Sessions";
-pub(crate) const SESSIONS_TEXT: &str = "Each session is stored in this browser with the disks of its servers. Whatever you open or begin, the others stay as they are.";
-pub(crate) const NOT_STORED: &str = "The run on the stage is in memory only.";
-pub(crate) const KEEP_IT: &str = "Keep it as a session";
-pub(crate) const SESSION_NAME: &str = "Name of the session";
-pub(crate) const SESSION_OPEN: &str = "Open";
-pub(crate) const SESSION_SAVE: &str = "Save";
-pub(crate) const SESSION_DELETE: &str = "Delete";
-pub(crate) const SESSION_STAYS: &str = "Keep it";
-pub(crate) const SESSION_GOES: &str = "Delete it for good";
-pub(crate) const OTHER_CLUSTER: &str = "New cluster…";
-pub(crate) const OTHER_SESSIONS: &str = "Other sessions";
+pub(crate) const SESSIONS: Text = text!("Sessions of this browser");
+pub(crate) const SESSIONS_TEXT: Text = text!("Each session is stored in this browser with the disks of its servers. Whatever you open or begin, the others stay as they are.");
+pub(crate) const NOT_STORED: Text = text!("The run on the stage is in memory only.");
+pub(crate) const KEEP_IT: Text = text!("Keep it as a session");
+pub(crate) const SESSION_NAME: Text = text!("Name of the session");
+pub(crate) const SESSION_OPEN: Text = text!("Open");
+pub(crate) const SESSION_SAVE: Text = text!("Save");
+pub(crate) const SESSION_DELETE: Text = text!("Delete");
+pub(crate) const SESSION_STAYS: Text = text!("Keep it");
+pub(crate) const SESSION_GOES: Text = text!("Delete it for good");
+pub(crate) const OTHER_CLUSTER: Text = text!("New cluster…");
+pub(crate) const OTHER_SESSIONS: Text = text!("Other sessions");
 
 /// What begins a session.
 pub(crate) fn new_session(welcome: &Welcome) -> String {
-    format!("New: {}", EngineText::of(welcome.engine).cluster(None, welcome.servers))
+    said!("New: {}", EngineText::of(welcome.engine).cluster(None, welcome.servers))
 }
 
 /// A session that has no name.
 pub(crate) fn unnamed(number: u32) -> String {
-    format!("Session {number}")
+    said!("Session {number}")
 }
 
 /// What a session is called.
@@ -43,35 +44,41 @@ pub(crate) fn session(one: &StoredSession, now_ms: f64) -> String {
     let engine =
         TEXTS.iter().find(|engine| engine.facts.name == entry.engine).map(|engine| engine.name);
     let used = match one.place {
-        Place::Here => Some("on the stage".to_owned()),
-        Place::OtherTab => Some("open in another tab".to_owned()),
-        Place::Closed => ago("used", entry.opened_ms, now_ms),
+        Place::Here => Some(said!("on the stage")),
+        Place::OtherTab => Some(said!("open in another tab")),
+        Place::Closed => ago(entry.opened_ms, now_ms).map(|when| said!("used {when}")),
     };
     let facts = [engine.map(str::to_owned), (entry.bytes > 0).then(|| size(entry.bytes)), used];
-    let begun = ago("begun", entry.created_ms, now_ms);
+    let begun = ago(entry.created_ms, now_ms).map(|when| said!("begun {when}"));
     facts.into_iter().chain([begun]).flatten().collect::<Vec<_>>().join(" · ")
 }
 
-/// `used 5 minutes ago`; nothing if the time is unknown.
-fn ago(what: &str, then_ms: u64, now_ms: f64) -> Option<String> {
+/// `5 minutes ago`; nothing if the time is unknown.
+fn ago(then_ms: u64, now_ms: f64) -> Option<String> {
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is after 1970")]
     let minutes = (now_ms as u64).saturating_sub(then_ms) / 60_000;
-    let (number, unit) = match minutes {
-        0 => return (then_ms > 0).then(|| format!("{what} just now")),
-        1..60 => (minutes, "minute"),
-        60..1440 => (minutes / 60, "hour"),
-        _ => (minutes / 1440, "day"),
-    };
-    let plural = if number == 1 { "" } else { "s" };
-    (then_ms > 0).then(|| format!("{what} {number} {unit}{plural} ago"))
+    (then_ms > 0).then(|| match minutes {
+        0 => said!("just now"),
+        1 => said!("1 minute ago"),
+        2..60 => said!("{minutes} minutes ago"),
+        60..120 => said!("1 hour ago"),
+        120..1440 => said!("{} hours ago", minutes / 60),
+        1440..2880 => said!("1 day ago"),
+        _ => said!("{} days ago", minutes / 1440),
+    })
 }
 
 /// What goes with a session.
 pub(crate) fn doomed(one: &StoredSession) -> String {
     let (name, size) = (name(&one.entry), size(one.entry.bytes));
-    format!(
+    said!(
         "Delete “{name}”, {size} on the disks of its servers, with all its branches? Nothing brings it back but a file that you saved.",
     )
+}
+
+/// Names the button that says where the session is kept.
+pub(crate) fn sessions_chip(state: &str) -> String {
+    said!("Sessions: {state}")
 }
 
 #[cfg(test)]

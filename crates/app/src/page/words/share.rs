@@ -1,52 +1,57 @@
 //! Words of the share card, and what is pasted elsewhere: a link in Markdown, the text of an issue, a frame.
 
+use phrase::{Text, text};
 use sim::view::Condition;
 
 use crate::page::model::card::SharedRun;
 use crate::page::model::promises::firsts;
 
 use super::quantity::time;
-use super::{EngineText, NAME};
+use super::{EngineText, NAME, sentences};
 
-pub(crate) const SAVE: &str = "Save as a file";
-pub(crate) const SAVE_TEXT: &str = "A file holds the whole session with its disks, however long it is. Open brings it back, on any machine.";
-pub(crate) const SHARE_TITLE: &str = "This run, at this moment";
-pub(crate) const SHARE_TEXT: &str = "The link carries every action since the beginning. Whoever opens it sees the same run, paused here; nothing is uploaded anywhere.";
-pub(crate) const SHARE_WAIT: &str = "Making the link…";
-pub(crate) const SHARE_REFUSED: &str = "This session cannot be shared as a link:";
-pub(crate) const SHARE_BY_HAND: &str =
-    "This browser did not let the page copy. Select the link and copy it by hand.";
-pub(crate) const CAPTION_TITLE: &str = "Title";
-pub(crate) const CAPTION_SENTENCE: &str = "What to look at";
-pub(crate) const FROM_BEGINNING: &str = "Play from the beginning";
-pub(crate) const SENDER_SAYS: &str = "From the sender: ";
-pub(crate) const LINK: &str = "Link";
-pub(crate) const MARKDOWN: &str = "Markdown";
-pub(crate) const ISSUE: &str = "Text for an issue";
-pub(crate) const FRAME: &str = "For a web page";
-pub(crate) const SEEN: &str = "What happened";
-pub(crate) const SEEN_HERE: &str = "(Say here what you saw, and what you expected.)";
-pub(crate) const STEPS_TO_IT: &str = "How to see it";
-pub(crate) const STEPS_AS_TEXT: &str = "The same as a file for `quorarium run FILE.scn`:";
+pub(crate) const SAVE: Text = text!("Save as a file");
+pub(crate) const SAVE_TEXT: Text = text!("A file holds the whole session with its disks, however long it is. Open brings it back, on any machine.");
+pub(crate) const SHARE_TITLE: Text = text!("This run, at this moment");
+pub(crate) const SHARE_TEXT: Text = text!("The link carries every action since the beginning. Whoever opens it sees the same run, paused here; nothing is uploaded anywhere.");
+pub(crate) const SHARE_WAIT: Text = text!("Making the link…");
+pub(crate) const SHARE_REFUSED: Text = text!("This session cannot be shared as a link:");
+pub(crate) const SHARE_BY_HAND: Text =
+    text!("This browser did not let the page copy. Select the link and copy it by hand.");
+pub(crate) const CAPTION_TITLE: Text = text!("Title");
+pub(crate) const CAPTION_SENTENCE: Text = text!("What to look at");
+pub(crate) const FROM_BEGINNING: Text = text!("Play from the beginning");
+pub(crate) const SENDER_SAYS: Text = text!("From the sender: ");
+pub(crate) const LINK: Text = text!("Link");
+pub(crate) const MARKDOWN: Text = text!("Markdown");
+pub(crate) const ISSUE: Text = text!("Text for an issue");
+pub(crate) const FRAME: Text = text!("For a web page");
+pub(crate) const SEEN: Text = text!("What happened");
+pub(crate) const SEEN_HERE: Text = text!("(Say here what you saw, and what you expected.)");
+pub(crate) const STEPS_TO_IT: Text = text!("How to see it");
+pub(crate) const STEPS_AS_TEXT: Text = text!("The same as a file for `quorarium run FILE.scn`:");
 
-/// A run without a title.
-pub(crate) fn cluster(engine: &str, servers: usize) -> String {
-    let plural = if servers == 1 { "" } else { "s" };
-    format!("{engine}, {servers} server{plural}")
+/// Names a run without a title. Some languages have another word for the servers of each engine.
+pub(super) fn cluster(engine: &str, servers: usize, is_raft: bool) -> String {
+    match (servers, is_raft) {
+        (1, true) => said!("with raft" => "{engine}, 1 server"),
+        (_, true) => said!("with raft" => "{engine}, {servers} servers"),
+        (1, false) => said!("{engine}, 1 server"),
+        (_, false) => said!("{engine}, {servers} servers"),
+    }
 }
 
 /// An expectation that was not met.
 pub(crate) fn unmet(expected: &str, found: &str) -> String {
-    format!("Expected: {expected}. Found: {found}")
+    said!("Expected: {expected}. Found: {found}")
 }
 
 /// A server that stopped by itself.
 pub(crate) fn exited(name: &str, reason: &str) -> String {
-    format!("{name} exited: {reason}")
+    said!("{name} exited: {reason}")
 }
 
-pub(crate) const FULL_PAGE: &str =
-    "Open this run in Quorarium, with every server's log, disk and keys";
+pub(crate) const FULL_PAGE: Text =
+    text!("Open this run in Quorarium, with every server's log, disk and keys");
 
 /// The run as it was when its link was made, in words.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -64,14 +69,15 @@ impl RunReport {
     pub(crate) fn of(SharedRun { engine, version, scene }: &SharedRun) -> RunReport {
         let Some(scene) = scene else { return RunReport::default() };
         let title = match &scene.narration {
-            Some(told) => told.title.clone(),
+            Some(told) => super::story_title(&told.title),
             None => EngineText::of(engine).cluster(version.as_deref(), scene.nodes.len()),
         };
         let broken = firsts(&scene.violations).map(|(one, _)| {
-            format!("{}: {} {}", one.promise.id(), one.promise.info().says, one.detail)
+            let said = sentences(&[one.promise.info().says.to_string(), one.detail.to_string()]);
+            said!("{}: {said}", one.promise.id())
         });
         let missed = scene.expectations.iter().filter(|one| one.ok == Some(false));
-        let missed = missed.map(|one| unmet(&one.text, &one.detail));
+        let missed = missed.map(|one| unmet(&one.text, &one.detail.to_string()));
         let exits = scene.nodes.iter().filter_map(|node| match &node.condition {
             Condition::Failed { reason } => Some(exited(&node.name, reason)),
             Condition::Up | Condition::Booting | Condition::Down => None,
@@ -124,7 +130,7 @@ fn escaped(text: &str, signs: &str, code: impl Fn(char) -> String) -> String {
 pub(crate) fn issue(seen: &RunReport, address: &str, scenario: &str) -> String {
     let wrong = &seen.wrong;
     let wrong =
-        if wrong.is_empty() { SEEN_HERE.to_owned() } else { format!("- {}", wrong.join("\n- ")) };
+        if wrong.is_empty() { SEEN_HERE.to_string() } else { format!("- {}", wrong.join("\n- ")) };
     // A scenario can have such a line as well.
     let longest =
         scenario.lines().map(|line| line.len() - line.trim_start_matches('`').len()).max();
@@ -174,6 +180,6 @@ mod tests {
         );
         assert!(text.contains("- R10: lost\n- n2 exited\n"), "{text}");
         assert!(text.contains("\n````text\n# x\n```\n1s end\n````\n"), "{text}");
-        assert!(issue(&seen("Run"), "", "1s end").contains(SEEN_HERE));
+        assert!(issue(&seen("Run"), "", "1s end").contains(SEEN_HERE.english()));
     }
 }

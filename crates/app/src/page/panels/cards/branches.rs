@@ -29,7 +29,7 @@ fn differences(comparison: &Comparison) -> Html {
             <table>
                 <thead><tr><th>{ words::DIFFERENCES }</th><th>{ words::HERE }</th><th>{ words::there(branch, *event) }</th></tr></thead>
                 <tbody>{ for differences.iter().map(|one| html! {
-                    <tr><th scope="row">{ one.what.to_string() }</th><td>{ one.here.to_string() }</td><td>{ one.there.to_string() }</td></tr>
+                    <tr><th scope="row">{ &one.what }</th><td>{ &one.here }</td><td>{ &one.there }</td></tr>
                 }) }</tbody>
             </table>
             if differences.is_empty() { <p>{ words::NO_DIFFERENCE }</p> }
@@ -69,7 +69,7 @@ fn Branch(props: &BranchProps) -> Html {
     };
     html! {
         <li data-on={is_on.to_string()}>
-            <BranchName {id} name={branch.name.clone()} />
+            <BranchName {id} name={words::branch_name(&branch.name)} />
             <span class="tag">{ words::branch(branch) }</span>
             <span class="choices">
                 if *is_asked {

@@ -12,7 +12,7 @@ use crate::page::words::{self, EngineText};
 pub(super) fn help(engine: &EngineText) -> Html {
     html! {
         <>
-            <p>{ engine.about }{ " " }{ words::VERSION }{ " " }{ project() }</p>
+            <p>{ words::about(engine) }{ " " }{ project() }</p>
             <div class="columns">
                 <div>
                     <h3>{ words::HELP_KEYS }</h3>

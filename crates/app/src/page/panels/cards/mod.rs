@@ -7,6 +7,7 @@ mod sandbox;
 mod sessions;
 mod share;
 
+use phrase::Text;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
@@ -56,7 +57,7 @@ fn opened(actions: &Actions, page: &Page, card: &Card) -> Html {
 
 #[derive(Properties, PartialEq)]
 struct FrameProps {
-    title: &'static str,
+    title: Text,
     #[prop_or_default]
     class: &'static str,
     /// Whether there is a button that closes the card.

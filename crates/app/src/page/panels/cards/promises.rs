@@ -6,6 +6,7 @@ use sim::hunt::Fate;
 use sim::view::{ExpectationView, PromiseView};
 use yew::prelude::*;
 
+use crate::page::panels::text::slotted;
 use crate::page::actions::Actions;
 use crate::page::model::card::Card;
 use crate::page::model::page::PageEvent;
@@ -89,7 +90,6 @@ fn expectation(actions: &Actions, expectation: &ExpectationView) -> Html {
 
 fn violation(actions: &Actions, engine: &EngineText, violation: &Violation, times: u64) -> Html {
     let info = violation.promise.info();
-    let servers: Vec<String> = violation.nodes.iter().map(ToString::to_string).collect();
     let event = violation.event;
     let look = {
         let actions = actions.clone();
@@ -104,11 +104,11 @@ fn violation(actions: &Actions, engine: &EngineText, violation: &Violation, time
                 <b class="broken">{ format!("✗ {} ", info.id) }</b>{ info.says }{ " " }
                 if times > 1 { <span class="quiet">{ words::broken_first(times) }</span> }
             </p>
-            <p class="fatal">{ violation.detail.to_string() }</p>
-            <p class="tag">{ format!("{} · {} · {}", time(violation.virtual_ns), words::event(event), servers.join(", ")) }</p>
+            <p class="fatal">{ &violation.detail }</p>
+            <p class="tag">{ format!("{} · {} · {}", time(violation.virtual_ns), words::event(event), words::list(&violation.nodes)) }</p>
             if let Some(involved) = words::evidence(engine, violation) { <p class="tag">{ involved }</p> }
             { for violation.records.iter().map(|record| html! {
-                <p class="tag">{ words::wrote(record.node) }{ place(actions, record.node, &record.file, record.offset) }{ words::bytes_long(record.length) }</p>
+                <p class="tag">{ slotted(&words::wrote(record.node, record.length), place(actions, record.node, &record.file, record.offset)) }</p>
             }) }
             <div class="choices">
                 <button onclick={look}>{ words::LOOK_BEFORE }</button>

@@ -1,9 +1,11 @@
 //! A `MemoryStorage` to play with: its array, and a small form for each method.
 
+use phrase::Text;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
 use crate::page::model::sandbox::{Returned, Sandbox};
 use crate::page::panels::glyph::drawn;
 use crate::page::panels::source::{Room, source};
@@ -15,19 +17,20 @@ type State = UseStateHandle<(Sandbox, Option<(&'static str, Returned)>)>;
 
 #[component]
 pub(super) fn Storage() -> Html {
+    use_language();
     let state: State = use_state(|| (Sandbox::filled(), None));
     let ((sandbox, last), emptied) = (&*state, state.setter());
     let ents = sandbox.ents();
     let has_failed = matches!(last, Some((_, Returned::Error(_) | Returned::TooLong)));
     html! {
         <>
-            { within("p", "", with_code(words::SANDBOX_TEXT)) }
+            { within("p", "", with_code(words::SANDBOX_TEXT.spoken())) }
             { array(&ents) }
             { within("p", "tag", words::sandbox_facts(&ents, sandbox.snapshot())) }
             <pre role="status" class={has_failed.then_some("broken")}>{ last.as_ref().map(|(name, returned)| words::returned(name, returned)) }</pre>
             <div class="methods">
                 { for words::METHODS.into_iter().map(|method| form(&state, method)) }
-                { button("mono", words::SANDBOX_NEW, Callback::from(move |_| emptied.set(Default::default()))) }
+                { button("mono", Text::of(words::SANDBOX_NEW), Callback::from(move |_| emptied.set(Default::default()))) }
             </div>
             { source("@storage", Room::List) }
         </>

@@ -2,6 +2,8 @@
 
 use std::rc::Rc;
 
+use phrase::Text;
+use phrase::Say as _;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
@@ -46,7 +48,7 @@ enum Form {
 }
 
 impl Form {
-    const ALL: [(Form, &'static str); 4] = [
+    const ALL: [(Form, Text); 4] = [
         (Form::Link, words::LINK),
         (Form::Markdown, words::MARKDOWN),
         (Form::Issue, words::ISSUE),
@@ -106,7 +108,7 @@ fn Shared(props: &Props) -> Html {
             }
         })
     };
-    let choice = |(one, word): (Form, &'static str)| {
+    let choice = |(one, word): (Form, Text)| {
         let chosen = form.clone();
         let choose = Callback::from(move |_| chosen.set(one));
         html! { <button class="plain" aria-pressed={(*form == one).to_string()} onclick={choose}>{ word }</button> }
@@ -136,7 +138,7 @@ fn caption(actions: &Actions, link: &UseStateHandle<(String, String)>) -> Html {
             {
                 Ok(Answer::Link(hash)) => made.set((hash, title)),
                 Ok(_) => {}
-                Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.to_string())),
+                Err(refusal) => actions.dispatch(PageEvent::Refused(refusal.say())),
             }
         });
     });

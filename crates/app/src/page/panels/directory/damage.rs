@@ -1,14 +1,14 @@
 //! What a server would make of the directory, what is wrong with it and where.
 
+use phrase::Text;
 use files::report::{Advice, Field, Finding, Findings, Verdict};
 use yew::prelude::*;
 
 use crate::page::actions::Actions;
 use crate::page::model::directory::Directory;
 use crate::page::panels::server::hex::Bytes;
-use crate::page::panels::text::with_code;
+use crate::page::panels::text::{slotted, with_code, within};
 use crate::page::words;
-use crate::page::words::quantity::count;
 use crate::reader::protocol::{FileBytes, Question};
 
 use super::records::{field, jump};
@@ -29,15 +29,15 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
             { field(words::AS_RELEASE, found.release.clone(), "text", as_release) }
             { verdict(found) }
             if is_repairable(found) { { repair(actions, directory, &found.release) } }
-            { for found.warnings.iter().map(|what| html! { <p><b class="undecided">{ "warning: " }</b>{ what }</p> }) }
+            { for found.warnings.iter().map(|what| html! { <p><b class="undecided">{ words::WARNING }</b>{ " " }{ what }</p> }) }
             if found.damage_total + found.lost_total == 0 { { clean(found) } }
             <ul>
-                { for found.damage.iter().map(|row| finding(actions, row, ("broken", "✗"), bytes)) }
-                { for found.lost.iter().map(|row| finding(actions, row, ("undecided", "silently lost:"), bytes)) }
+                { for found.damage.iter().map(|row| finding(actions, row, ("broken", Text::of("✗")), bytes)) }
+                { for found.lost.iter().map(|row| finding(actions, row, ("undecided", words::SILENTLY_LOST), bytes)) }
             </ul>
             { left_out(found.damage.len(), found.damage_total) }
             { left_out(found.lost.len(), found.lost_total) }
-            { for found.not_checked.iter().map(|why| html! { <p class="tag">{ format!("not checked: {why}") }</p> }) }
+            { for found.not_checked.iter().map(|why| html! { <p class="tag">{ words::not_checked(&why.to_string()) }</p> }) }
         </div>
     }
 }
@@ -62,16 +62,14 @@ fn verdict(found: &Findings) -> Html {
         Verdict::Refuses => "broken",
         Verdict::Boots | Verdict::Repairs => "undecided",
     };
+    let (sentence, verdict) = words::verdict(found);
     html! {
         <div class="verdict" data-kind={kind}>
-            <p><b>{ format!("{} {}", found.server, found.verdict) }</b>
-                if let Some(served) = &found.served { { format!(" and serves {served}") } }
-                if found.lost_total > 0 { { words::LOSES } }
-            </p>
+            <p>{ slotted(&sentence, within("b", "", verdict)) }</p>
             if !found.reason.is_empty() { <pre>{ &found.reason }</pre> }
             if let Some(Advice { cause, cure }) = &found.advice {
-                <p><b>{ "Why: " }</b>{ cause }</p>
-                <p><b>{ "Next: " }</b>{ with_code(cure) }</p>
+                <p><b>{ words::WHY }</b>{ " " }{ cause }</p>
+                <p><b>{ words::WHAT_NEXT }</b>{ " " }{ with_code(&cure.to_string()) }</p>
             }
         </div>
     }
@@ -81,7 +79,7 @@ fn verdict(found: &Findings) -> Html {
 fn finding(
     actions: &Actions,
     row: &Finding,
-    (class, what): (&'static str, &'static str),
+    (class, what): (&'static str, Text),
     bytes: Option<&FileBytes>,
 ) -> Html {
     html! {
@@ -139,5 +137,5 @@ fn left_out(shown: usize, total: u64) -> Html {
     if left == 0 {
         return html! {};
     }
-    html! { <p class="tag">{ format!("and {} more", count(left)) }</p> }
+    html! { <p class="tag">{ words::more(left) }</p> }
 }

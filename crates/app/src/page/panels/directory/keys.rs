@@ -5,6 +5,7 @@ use std::rc::Rc;
 use sim::view::{HistoryView, KeyView, StoreView, Window};
 use yew::prelude::*;
 
+use crate::page::panels::text::counted;
 use crate::page::actions::Actions;
 use crate::page::model::directory::{Directory, ROWS, ReadingEvent};
 use crate::page::panels::scroll::Scroll;
@@ -57,7 +58,7 @@ fn head(actions: &Actions, directory: &Directory, keys: &Keys) -> Html {
     html! {
         <>
             <p class="keys-head">
-                <span>{ "revision " }<b>{ store.revision }</b>{ format!(" of {}", keys.last_revision) }</span>
+                { counted(&words::at_revision(Some(keys.last_revision)), store.revision) }
                 { how_many(store) }
                 if store.compact_revision > 0 { <span>{ words::compacted(store.compact_revision) }</span> }
                 if let Some(history) = &store.history { { choice(actions, directory.has_numbers, history, keys) } }
@@ -122,7 +123,7 @@ fn table(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Html {
         };
     }
     html! {
-        <Scroll class="keys-list" label="Keys" total={keys.store.total} first={u64::from(keys.first)} rows={shown.len()} ask={asks.rows}>
+        <Scroll class="keys-list" label={words::KEYS} total={keys.store.total} first={u64::from(keys.first)} rows={shown.len()} ask={asks.rows}>
             { rows(&shown, None, &open, true, &toggle) }
         </Scroll>
     }

@@ -10,6 +10,7 @@ mod rewrite;
 use std::rc::Rc;
 
 use ::files::report::{Overview, Topic};
+use phrase::Text;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
@@ -49,7 +50,7 @@ pub(crate) fn ReadingCard(props: &Props) -> Html {
         Reading::Closed => return html! {},
         Reading::Open(directory) => directory.description.name.clone(),
         Reading::Choosing | Reading::Opening(_) | Reading::Refused(..) | Reading::Several(..) => {
-            words::OPEN_CARD.to_owned()
+            words::OPEN_CARD.to_string()
         }
     };
     html! {
@@ -90,7 +91,7 @@ fn boot(actions: &Actions) -> Html {
     html! { <button class="choice" title={words::BOOT_TITLE} onclick={boot}>{ words::BOOT }</button> }
 }
 
-fn waiting(actions: &Actions, title: &'static str, inside: &Html) -> Html {
+fn waiting(actions: &Actions, title: Text, inside: &Html) -> Html {
     html! {
         <div class="reading-card">
             <h2>{ title }</h2>
@@ -118,7 +119,7 @@ fn several(actions: &Actions, name: &str, folders: &[String]) -> Html {
     };
     html! {
         <>
-            <p>{ format!("{name} holds {} data directories.", folders.len()) }</p>
+            <p>{ words::several(name, folders.len()) }</p>
             <div class="choices">{ for folders.iter().map(choice) }</div>
             <div class="choices">{ boot(actions) }</div>
         </>
@@ -214,15 +215,15 @@ fn look_id(look: Look) -> &'static str {
     }
 }
 
-fn look_word(look: Look, server: Server) -> &'static str {
+fn look_word(look: Look, server: Server) -> Text {
     match look {
-        Look::Keys if server == Server::Zookeeper => "Nodes",
-        Look::Summary => "Summary",
-        Look::Damage => "Damage",
-        Look::Records => "Records",
-        Look::Keys => "Keys",
+        Look::Keys if server == Server::Zookeeper => words::NODES,
+        Look::Summary => words::SUMMARY,
+        Look::Damage => words::DAMAGE,
+        Look::Records => words::RECORDS,
+        Look::Keys => words::KEYS,
         Look::Export => words::EXPORT,
-        Look::Pages => "Pages",
+        Look::Pages => words::PAGES,
     }
 }
 

@@ -3,6 +3,7 @@
 use sim::view::Window;
 use yew::prelude::*;
 
+use crate::page::panels::text::{columns, counted};
 use crate::page::actions::Actions;
 use crate::page::model::directory::{Directory, ROWS, ReadingEvent};
 use crate::page::panels::scroll::Scroll;
@@ -46,8 +47,8 @@ fn head(actions: &Actions, nodes: &Nodes) -> Html {
     html! {
         <>
             <p class="keys-head">
-                <span>{ "after transaction " }<b>{ &nodes.zxid }</b>{ format!(" of {}", nodes.last_zxid) }</span>
-                <span>{ "nodes " }<b>{ count(nodes.total) }</b></span>
+                { counted(&words::after_transaction(Some(&nodes.last_zxid)), &nodes.zxid) }
+                { counted(&words::nodes_counted(), count(nodes.total)) }
             </p>
             <div class="reading-bar">
                 { field(words::BELOW, below, "text", from) }
@@ -65,12 +66,9 @@ fn table(actions: &Actions, directory: &Directory, nodes: &Nodes) -> Html {
     let reader = actions.reader().clone();
     let toggle = Callback::from(move |path| reader.dispatch(ReadingEvent::ToggleKey(path)));
     html! {
-        <Scroll class="keys-list" label="Nodes" total={nodes.total} first={u64::from(nodes.first)} rows={nodes.rows.len()} ask={go}>
+        <Scroll class="keys-list" label={words::NODES} total={nodes.total} first={u64::from(nodes.first)} rows={nodes.rows.len()} ask={go}>
             <table class="keys-table">
-                <thead><tr>
-                    <th>{ "node" }</th><th>{ "data" }</th><th class="number">{ "version" }</th>
-                    <th class="number">{ "children" }</th><th class="number">{ "mZxid" }</th>
-                </tr></thead>
+                { columns(&words::NODE_COLUMNS) }
                 <tbody>{ for nodes.rows.iter().map(|node| row(node, directory.open_keys.contains(&node.path), &toggle)) }</tbody>
             </table>
         </Scroll>

@@ -9,6 +9,7 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
+use crate::page::panels::text::columns;
 use crate::page::actions::reader::window_of;
 use crate::page::actions::use_actions;
 use crate::page::model::directory::ROWS;
@@ -91,12 +92,10 @@ pub(super) fn PieceList(props: &Props) -> Html {
                 </section>
             }
             <div class="wal">
-                <Scroll class="wal-list" label="Pages" total={window.total} first={window.first} rows={window.rows.len()}
+                <Scroll class="wal-list" label={words::PAGES} total={window.total} first={window.first} rows={window.rows.len()}
                     at={chosen} ask={go} onkeydown={|event: KeyboardEvent| go_along(&event)}>
                     <table class="wal-table pieces">
-                        <thead><tr>
-                            <th>{ "offset" }</th><th>{ "kind" }</th><th class="number">{ "size" }</th><th>{ "holds" }</th>
-                        </tr></thead>
+                        { columns(&[("", words::OFFSET), ("", words::KIND), ("number", words::SIZE), ("", words::HOLDS)]) }
                         <tbody>{ for window.rows.iter().zip(window.first..).map(|(row, number)| html! {
                             <Row key={number} {number} piece={row.clone()} picked={chosen == Some(number)} is_stop={number == stop} pick={pick.clone()} />
                         }) }</tbody>

@@ -2,12 +2,15 @@
 
 use std::rc::Rc;
 
+use phrase::Text;
 use files::report::Piece;
 use sim::view::{WalRow, Window};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
+use crate::page::panels::text::columns;
 use crate::page::actions::reader::Reader;
 use crate::page::actions::use_actions;
 use crate::page::model::directory::ROWS;
@@ -75,13 +78,10 @@ pub(super) fn RecordList(props: &Props) -> Html {
                 </section>
             }
             <div class="wal">
-                <Scroll class="wal-list" label="Records" total={window.total} first={window.first} rows={window.rows.len()}
+                <Scroll class="wal-list" label={words::RECORDS} total={window.total} first={window.first} rows={window.rows.len()}
                     at={chosen} ask={go} onkeydown={|event: KeyboardEvent| go_along(&event)}>
                     <table class="wal-table">
-                        <thead><tr>
-                            <th>{ "offset" }</th><th>{ "kind" }</th>
-                            <th class="number">{ if props.server == Server::Etcd { "index/term" } else { "zxid" } }</th><th>{ "crc" }</th><th>{ "says" }</th>
-                        </tr></thead>
+                        { columns(&[("", words::OFFSET), ("", words::KIND), ("number", Text::of(if props.server == Server::Etcd { "index/term" } else { "zxid" })), ("", words::CRC), ("", words::SAYS)]) }
                         <tbody>{ for window.rows.iter().zip(window.first..).enumerate().map(|(n, (row, number))| html! {
                             <key={number}>
                                 { segment_head(window, n) }
@@ -107,7 +107,7 @@ fn segment_head(window: &Records, n: usize) -> Html {
     match segment {
         Some(segment) => html! {
             <tr class="segment"><td colspan="5" title={segment.name.clone()}>
-                { format!("{} · {} of {}", segment.name, size(segment.used_bytes), size(segment.bytes)) }
+                { words::filled(&segment.name, segment.used_bytes, segment.bytes) }
             </td></tr>
         },
         None => html! {},
@@ -139,6 +139,7 @@ pub(super) struct RowProps {
 
 #[component]
 pub(super) fn Row(props: &RowProps) -> Html {
+    use_language();
     let (piece, number) = (&props.piece, props.number);
     let text =
         piece.damage.as_ref().map_or_else(|| piece.summary.clone(), |damage| format!("✗ {damage}"));
@@ -160,7 +161,7 @@ pub(super) fn Row(props: &RowProps) -> Html {
 
 /// A field that takes a transaction with Enter, as zkCli writes it or as a decimal number.
 pub(super) fn transaction_field(
-    label: &'static str,
+    label: Text,
     value: String,
     take: impl Fn(u64) + 'static,
 ) -> Html {
@@ -177,7 +178,7 @@ pub(super) fn transaction(text: &str) -> Option<u64> {
 }
 
 /// A field that takes a number with Enter.
-pub(super) fn number_field(label: &'static str, value: i64, take: impl Fn(u64) + 'static) -> Html {
+pub(super) fn number_field(label: Text, value: i64, take: impl Fn(u64) + 'static) -> Html {
     let value = if value > 0 { value.to_string() } else { String::new() };
     field(label, value, "numeric", move |text| {
         let number = if text.is_empty() { Some(0) } else { text.parse().ok() };
@@ -188,7 +189,7 @@ pub(super) fn number_field(label: &'static str, value: i64, take: impl Fn(u64) +
 /// A field that gives its text with Enter; `take` says whether it is one. `mode` is the keyboard that a
 /// phone shows.
 pub(super) fn field(
-    label: &'static str,
+    label: Text,
     value: String,
     mode: &'static str,
     take: impl Fn(&str) -> bool + 'static,
@@ -197,7 +198,7 @@ pub(super) fn field(
         let input = event.target().and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
         if let Some(input) = input {
             let is_taken = event.key() != "Enter" || take(input.value().trim());
-            input.set_custom_validity(if is_taken { "" } else { words::WANTS_A_NUMBER });
+            input.set_custom_validity(if is_taken { "" } else { words::WANTS_A_NUMBER.spoken() });
             input.report_validity();
         }
         if event.key() != "Escape" {

@@ -1,5 +1,6 @@
 //! Repair and export: new files to save, with the list of what is not in them.
 
+use phrase::Text;
 use files::report::{Note, NoteKind};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -49,9 +50,9 @@ fn start(actions: &Actions, making: &Making, rewrite: Rewrite) -> Html {
 }
 
 /// What came of it. The status is there from the beginning, so that screen readers say what changes in it.
-fn made(actions: &Actions, making: &Making, working: &'static str) -> Html {
+fn made(actions: &Actions, making: &Making, working: Text) -> Html {
     let status = match making {
-        Making::Not | Making::Refused(_) => "",
+        Making::Not | Making::Refused(_) => Text::of(""),
         Making::Working => working,
         Making::Made(written) => words::written(written),
     };
@@ -121,13 +122,13 @@ pub(super) fn Export(props: &Props) -> Html {
             }
         })
     };
-    let form = |(name, text): (&'static str, &'static str), snapshot: bool| {
+    let form = |(name, text): (Text, Text), snapshot: bool| {
         let chosen = is_snapshot.clone();
         let choose = Callback::from(move |_| chosen.set(snapshot));
         html! {
             <label class="form">
                 <input type="radio" name="form" checked={*is_snapshot == snapshot} onchange={choose} />
-                <span><b>{ name }</b>{ " " }{ with_code(text) }</span>
+                <span><b>{ name }</b>{ " " }{ with_code(text.spoken()) }</span>
             </label>
         }
     };
@@ -168,7 +169,7 @@ const DECIMAL: &str = "[0-9]{1,18}";
 const TRANSACTION: &str = "0x[0-9a-fA-F]{1,16}|[0-9]{1,19}";
 
 fn number(
-    (name, text): (&'static str, &'static str),
+    (name, text): (Text, Text),
     pattern: &'static str,
     field: NodeRef,
 ) -> Html {

@@ -1,5 +1,6 @@
 //! A new cluster: each setting with what it means.
 
+use phrase::Text;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -56,11 +57,11 @@ pub(super) fn Fresh() -> Html {
         })
     };
     let (engine, settings) = FORMS[chosen.form];
-    let engines = FORMS.map(|(engine, _)| (engine.name, engine.facts.name));
+    let engines = FORMS.map(|(engine, _)| (Text::of(engine.name), engine.facts.name));
     let mut rows =
-        vec![row(&chosen, 0, ["system", words::SYSTEM, ""], &engines, engine.facts.name)];
+        vec![row(&chosen, 0, ("system", words::SYSTEM, Text::of("")), &engines, engine.facts.name)];
     for (place, (one, value)) in (1..).zip(settings.iter().zip(&chosen.values)) {
-        rows.push(row(&chosen, place, [one.key, one.name, one.says], one.options, value));
+        rows.push(row(&chosen, place, (one.key, one.name, one.says), one.options, value));
     }
     html! {
         <>
@@ -77,8 +78,8 @@ pub(super) fn Fresh() -> Html {
 fn row(
     chosen: &UseStateHandle<Chosen>,
     place: usize,
-    [id, name, says]: [&'static str; 3],
-    options: &[(&'static str, &'static str)],
+    (id, name, says): (&'static str, Text, Text),
+    options: &[(Text, &'static str)],
     value: &str,
 ) -> Html {
     let handle = chosen.clone();

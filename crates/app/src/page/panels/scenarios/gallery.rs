@@ -17,7 +17,7 @@ pub(super) fn gallery(actions: &Actions, scenarios: Option<&Vec<Scenario>>) -> H
         <div class="gallery">
             { for groups.map(|group| html! {
                 <section key={group[0].group.clone()}>
-                    <h3>{ &group[0].group }</h3>
+                    <h3>{ words::story(&group[0].group) }</h3>
                     <ul class="tales">{ for group.iter().map(|scenario| card(actions, scenario)) }</ul>
                 </section>
             }) }
@@ -29,9 +29,9 @@ fn card(actions: &Actions, scenario: &Scenario) -> Html {
     html! {
         <li key={scenario.name.clone()}>
             <button onclick={opening(actions, scenario.text.clone())}>
-                <b>{ &scenario.title }</b>
+                <b>{ words::story(&scenario.title) }</b>
                 if scenario.minutes > 0 { <span class="tag">{ words::minutes(scenario.minutes) }</span> }
-                <span class="says">{ &scenario.says }</span>
+                <span class="says">{ words::story(&scenario.says) }</span>
             </button>
             if scenario.has_bug {
                 <button class="plain mended" onclick={opening(actions, words::fixed(scenario))} title={words::MENDED_TITLE}>{ words::MENDED }</button>
@@ -68,8 +68,8 @@ impl Sequel {
         let scenario = &scenarios[place];
         let other = match (scenario.has_bug, scenario.title == told.title) {
             (false, _) => None,
-            (true, true) => Some((words::WITHOUT_BUG.to_owned(), words::fixed(scenario))),
-            (true, false) => Some((words::WITH_BUG.to_owned(), scenario.text.clone())),
+            (true, true) => Some((words::WITHOUT_BUG.to_string(), words::fixed(scenario))),
+            (true, false) => Some((words::WITH_BUG.to_string(), scenario.text.clone())),
         };
         let next = scenarios[place + 1..].iter().find(|next| next.minutes > 0);
         let next = next.map(|next| (words::next_story(&next.title), next.text.clone()));

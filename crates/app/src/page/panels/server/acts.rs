@@ -1,5 +1,6 @@
 //! Below a picture of a server: what can be done to what it shows, and what is seen of it in words.
 
+use phrase::Text;
 use yew::prelude::*;
 
 use crate::page::actions::Actions;
@@ -10,7 +11,7 @@ use crate::page::words;
 pub(super) fn doing(
     actions: &Actions,
     word: &str,
-    title: &'static str,
+    title: Text,
     line: Option<String>,
 ) -> Html {
     let (actions, is_idle) = (actions.clone(), line.is_none());

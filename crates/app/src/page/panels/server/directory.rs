@@ -14,7 +14,6 @@ use crate::page::model::inspected::RecordPick;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::{drawn, path};
 use crate::page::words;
-use crate::page::words::quantity::size;
 
 use super::acts::{doing, explained};
 
@@ -63,12 +62,12 @@ pub(crate) fn log(
                 { for segments.iter().map(|one| segment(one, snapshots, chosen, pick)) }
                 if let Some(bytes) = shown.prepared_bytes {
                     <div class="segment prepared" title={words::PREPARED}>
-                        { drawn(format!("<svg height=\"24\" width=\"100%\"></svg><span>next: {}</span>", size(bytes))) }
+                        { drawn(format!("<svg height=\"24\" width=\"100%\"></svg><span>{}</span>", words::next_segment(bytes))) }
                     </div>
                 }
             </div>
             if !snapshots.is_empty() {
-                <p class="snaps">{ words::SNAPSHOTS }{ for snapshots.iter().map(|mark| snapshot(mark, pick)) }</p>
+                <p class="snaps">{ words::SNAPSHOTS }{ " " }{ for snapshots.iter().map(|mark| snapshot(mark, pick)) }</p>
             }
         </>
     }
@@ -196,11 +195,11 @@ pub(super) fn acts(actions: &Actions, node: Node, wal: &WalView) -> Html {
     html! {
         <>
             <button title={words::OPEN_DISK_TITLE} onclick={open}>{ words::OPEN_DISK }</button>
-            { doing(actions, words::FLIP_BIT.0, words::FLIP_BIT.1, flip) }
-            { doing(actions, words::LOSE_PAGE.0, words::LOSE_PAGE.1, lose) }
-            { doing(actions, words::FAIL_SYNC.0, words::FAIL_SYNC.1, Some(format!("disk fail-sync {node}"))) }
-            { doing(actions, words::FAKE_SYNC.0, words::FAKE_SYNC.1, Some(format!("disk lie {node}"))) }
-            { doing(actions, words::TEAR.0, words::TEAR.1, Some(format!("crash {node} torn"))) }
+            { doing(actions, words::FLIP_BIT.0.spoken(), words::FLIP_BIT.1, flip) }
+            { doing(actions, words::LOSE_PAGE.0.spoken(), words::LOSE_PAGE.1, lose) }
+            { doing(actions, words::FAIL_SYNC.0.spoken(), words::FAIL_SYNC.1, Some(format!("disk fail-sync {node}"))) }
+            { doing(actions, words::FAKE_SYNC.0.spoken(), words::FAKE_SYNC.1, Some(format!("disk lie {node}"))) }
+            { doing(actions, words::TEAR.0.spoken(), words::TEAR.1, Some(format!("crash {node} torn"))) }
         </>
     }
 }

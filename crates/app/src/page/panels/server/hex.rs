@@ -4,6 +4,7 @@
 use files::report::{Field, Piece};
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
 use crate::page::words;
 use crate::page::words::quantity::size;
 
@@ -25,6 +26,7 @@ pub(crate) struct Props {
 /// A record beside its bytes.
 #[component]
 pub(crate) fn Record(props: &Props) -> Html {
+    use_language();
     let piece = &props.piece;
     let lit = use_state_eq(|| None::<usize>);
     let light = {
@@ -71,6 +73,7 @@ pub(crate) struct BytesProps {
 /// Bytes, eight to a line.
 #[component]
 pub(crate) fn Bytes(props: &BytesProps) -> Html {
+    use_language();
     let cells: Vec<Cell> = cells(props);
     html! {
         <div class="hex" role="img" aria-label={format!("{} bytes", props.bytes.len())}>
@@ -134,13 +137,14 @@ struct FieldsProps {
 
 #[component]
 fn Fields(props: &FieldsProps) -> Html {
+    use_language();
     let one = |(n, field): (usize, &Field)| {
         let (enter, leave) = (props.light.clone(), props.light.clone());
         html! {
             <tr class={classes!((props.lit == Some(n)).then_some("lit"))}
                 onmouseenter={Callback::from(move |_| enter.emit(Some(n)))}
                 onmouseleave={Callback::from(move |_| leave.emit(None))}>
-                <td>{ &field.name }</td><td>{ field.content() }{ (field.ok == Some(false)).then_some(" ✗ wrong") }</td>
+                <td>{ &field.name }</td><td>{ field.content() }if field.ok == Some(false) { { " ✗ " }{ words::WRONG } }</td>
                 <td>{ format!("{}–{}", field.start, field.end.saturating_sub(1)) }</td>
             </tr>
         }

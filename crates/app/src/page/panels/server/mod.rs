@@ -11,6 +11,7 @@ mod zookeeper;
 
 use std::rc::Rc;
 
+use phrase::Text;
 use sim::view::{Condition, NodeView};
 use yew::prelude::*;
 
@@ -59,7 +60,7 @@ pub(crate) fn Server(props: &Props) -> Html {
             </div>
             <div class="server-body" role="tabpanel" tabindex="0" aria-label={engine.panel(props.inspected.tab)}>
                 if let Condition::Failed { reason } = &node.condition {
-                    <p class="fatal"><b>{ "✖ exited: " }</b>{ linked(&actions, node.node, reason) }</p>
+                    <p class="fatal"><b>{ "✖ " }{ words::EXITED }</b>{ " " }{ linked(&actions, node.node, &reason.into()) }</p>
                 }
                 if let Some(depth) = &props.depth { { inside(&actions, engine, props, node, depth) } }
                 { source(props.inspected.tab.source(), Room::List) }
@@ -109,6 +110,6 @@ fn inside(
     }
 }
 
-fn empty(why: &[&'static str]) -> Html {
+fn empty(why: &[Text]) -> Html {
     html! { <div class="empty">{ for why.iter().map(|line| html! { <p>{ *line }</p> }) }</div> }
 }

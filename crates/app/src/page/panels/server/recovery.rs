@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use phrase::Text;
 use sim::view::{Rebuilt, RecoveryView, StepKind, StepView};
 use yew::prelude::*;
 
@@ -57,7 +58,7 @@ pub(super) fn Recovery(props: &Props) -> Html {
 }
 
 /// Draws a button that leads to another step.
-fn walk(actions: &Actions, word: &'static str, to: Option<u64>) -> Html {
+fn walk(actions: &Actions, word: Text, to: Option<u64>) -> Html {
     html! { <button disabled={to.is_none()} onclick={actions.dispatching(move |_| PageEvent::PickStep(to))}>{ word }</button> }
 }
 

@@ -1,5 +1,6 @@
 //! Entries of a log as a strip of cells, the newest last; facts above it, and one entry in detail below.
 
+use phrase::Text;
 use sim::view::EntryState;
 use web_sys::Element;
 use yew::prelude::*;
@@ -17,7 +18,7 @@ const LINE: u32 = 8;
 
 /// What is shown.
 pub(super) struct Strip {
-    pub(super) label: &'static str,
+    pub(super) label: Text,
     /// How many entries there are.
     pub(super) total: u64,
     /// Number of the first cell, from 0.
@@ -122,7 +123,7 @@ pub(super) fn legend(states: &[EntryState], with_covered: bool) -> Html {
 }
 
 /// Draws what stands above the strip.
-pub(super) fn facts(facts: &[(&'static str, String)]) -> Html {
+pub(super) fn facts(facts: &[(Text, String)]) -> Html {
     html! {
         <dl class="facts">
             { for facts.iter().map(|(name, value)| html! { <div><dt>{ *name }</dt><dd>{ value }</dd></div> }) }
@@ -131,7 +132,7 @@ pub(super) fn facts(facts: &[(&'static str, String)]) -> Html {
 }
 
 /// Draws an entry in detail, with the way to the moment at which it was appended.
-pub(super) fn detail(actions: &Actions, index: u64, rows: &[(&'static str, String)]) -> Html {
+pub(super) fn detail(actions: &Actions, index: u64, rows: &[(Text, String)]) -> Html {
     let actions = actions.clone();
     let go = Callback::from(move |_| {
         let text = format!("index {index}");
@@ -140,7 +141,7 @@ pub(super) fn detail(actions: &Actions, index: u64, rows: &[(&'static str, Strin
     html! {
         <dl class="entry-detail">
             { for rows.iter().map(|(name, value)| html! { <><dt>{ *name }</dt><dd>{ value }</dd></> }) }
-            <dt>{ "moment" }</dt><dd><button class="plain moment" onclick={go}>{ words::GO_TO_FIRST }</button></dd>
+            <dt>{ words::WHEN }</dt><dd><button class="plain moment" onclick={go}>{ words::GO_TO_FIRST }</button></dd>
         </dl>
     }
 }

@@ -6,13 +6,13 @@ use sim::scenario::Node;
 use sim::view::{SegmentView, WalRow, WalView};
 use yew::prelude::*;
 
+use crate::page::panels::text::columns;
 use crate::page::actions::{use_actions, use_engine};
 use crate::page::model::inspected::RecordPick;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::place::place;
 use crate::page::panels::scroll::Scroll;
 use crate::page::panels::tabs::go_along;
-use crate::page::words::quantity::size;
 use crate::page::words::{self, EngineText};
 
 use super::directory::directory;
@@ -64,14 +64,11 @@ fn List(props: &ListProps) -> Html {
     // The one that the tab key leads to is among those that are there.
     let stop = props.shown.clamp(wal.first, wal.first + wal.rows.len().saturating_sub(1) as u64);
     html! {
-        <Scroll class="wal-list" label="Records" total={wal.total} first={wal.first} rows={wal.rows.len()}
+        <Scroll class="wal-list" label={words::RECORDS} total={wal.total} first={wal.first} rows={wal.rows.len()}
             follows={props.follows} at={props.picked.then_some(props.shown)} ask={actions.dispatching(PageEvent::Scroll)}
             onkeydown={|event: KeyboardEvent| go_along(&event)}>
             <table class="wal-table">
-                <thead><tr>
-                    <th>{ "offset" }</th><th>{ "kind" }</th>
-                    <th class="number">{ engine.number_name }</th><th>{ "crc" }</th><th>{ "synced" }</th>
-                </tr></thead>
+                { columns(&[("", words::OFFSET), ("", words::KIND), ("number", engine.number_name), ("", words::CRC), ("", words::SYNCED)]) }
                 <tbody>
                     { for wal.rows.iter().zip(wal.first..).enumerate().map(|(n, (row, number))| html! {
                         <key={number}>
@@ -81,7 +78,7 @@ fn List(props: &ListProps) -> Html {
                     }) }
                 </tbody>
             </table>
-            if let Some(damage) = &wal.damage { <p class="fatal"><b>{ "✖ damage: " }</b>{ place(&actions, props.node, &damage.file, damage.offset) }{ format!(": {}", damage.why) }</p> }
+            if let Some(damage) = &wal.damage { <p class="fatal"><b>{ "✖ " }{ words::DAMAGE_AT }</b>{ " " }{ place(&actions, props.node, &damage.file, damage.offset) }{ format!(": {}", damage.why) }</p> }
         </Scroll>
     }
 }
@@ -99,7 +96,7 @@ fn segment_head(wal: &WalView, n: usize) -> Html {
 fn segment_line(segment: &SegmentView) -> Html {
     html! {
         <tr class="segment"><td colspan="5" title={segment.name.clone()}>
-            { format!("{} · {} of {}", segment.name, size(segment.used_bytes), size(segment.bytes)) }
+            { words::filled(&segment.name, segment.used_bytes, segment.bytes) }
         </td></tr>
     }
 }
@@ -156,16 +153,16 @@ fn Row(props: &RowProps) -> Html {
 /// A checksum's mark.
 pub(crate) fn crc(ok: bool) -> Html {
     if ok {
-        html! { <span class="crc-ok" title="the checksum fits the records before it">{ "✓" }</span> }
+        html! { <span class="crc-ok" title={words::CRC_FITS}>{ "✓" }</span> }
     } else {
-        html! { <span class="crc-bad" title="the checksum does not fit">{ "✗" }</span> }
+        html! { <span class="crc-bad" title={words::CRC_WRONG}>{ "✗" }</span> }
     }
 }
 
 fn synced(synced: bool) -> Html {
     if synced {
-        html! { <span class="quiet">{ "yes" }</span> }
+        html! { <span class="quiet">{ words::IS_SYNCED }</span> }
     } else {
-        html! { <span class="undecided" title="a power cut now would lose it">{ "not yet" }</span> }
+        html! { <span class="undecided" title={words::NOT_SYNCED.1}>{ words::NOT_SYNCED.0 }</span> }
     }
 }

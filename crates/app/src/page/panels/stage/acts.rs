@@ -46,7 +46,7 @@ fn act(actions: &Actions, props: &Props, selected: Node, action: Action) -> Html
     let is_cut = action == Action::Partition;
     let word = if is_cut && !props.marked.is_empty() { words::CUT_OFF } else { row.word };
     let partition = props.partition.as_deref().filter(|_| is_cut).map(words::partition_title);
-    let title = partition.or_else(|| row.title.map(str::to_owned));
+    let title = partition.or_else(|| row.title.map(|title| title.to_string()));
     let marks = action == Action::Mark;
     let pressed = marks.then(|| props.marked.contains(&selected).to_string());
     html! {

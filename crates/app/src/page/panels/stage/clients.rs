@@ -5,6 +5,7 @@ use std::rc::Rc;
 use sim::view::ClientsView;
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
 use crate::page::words;
 
 use super::ring::Ring;
@@ -18,9 +19,10 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn Clients(props: &Props) -> Html {
+    use_language();
     html! {
         <g aria-hidden="true">
-            { tag(&props.ring, 0, words::CONSOLE_TAG.to_owned(), None) }
+            { tag(&props.ring, 0, words::CONSOLE_TAG.to_string(), None) }
             { for props.clients.loads.iter().map(|load| {
                 tag(&props.ring, load.client, words::load(load.client), Some(&load.command))
             }) }

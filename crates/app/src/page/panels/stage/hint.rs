@@ -1,5 +1,6 @@
 //! One sentence that says what to try, and does it when asked to.
 
+use phrase::Text;
 use yew::prelude::*;
 
 use crate::page::actions::{Actions, scenarios, use_actions, use_engine};
@@ -38,7 +39,7 @@ pub(crate) fn HintLine(props: &Props) -> Html {
 
 /// The ways on from the first tour.
 fn doors(actions: &Actions) -> Html {
-    let door = |(name, behind): (&'static str, &'static str), open: fn(&Actions)| {
+    let door = |(name, behind): (Text, Text), open: fn(&Actions)| {
         html! { <button class="door" onclick={actions.clicking(open)}><b>{ name }</b><span>{ behind }</span></button> }
     };
     html! {

@@ -7,6 +7,8 @@ use sim::scenario::Node;
 use sim::view::{NodeView, ZabPhase};
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
+
 use super::ring::{Point, Ring};
 
 /// What is drawn.
@@ -22,6 +24,7 @@ const MESH_MAX: usize = 9;
 
 #[component]
 pub(super) fn Links(props: &Props) -> Html {
+    use_language();
     let servers = props.ring.places.len();
     let pairs = (0..servers).flat_map(|one| (one + 1..servers).map(move |other| (one, other)));
     html! {

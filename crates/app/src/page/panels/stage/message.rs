@@ -1,5 +1,6 @@
 //! A message that the visitor picked up: what is in it, and what can be done with it.
 
+use phrase::Text;
 use sim::view::{Endpoint, MessageView};
 use yew::prelude::*;
 
@@ -14,13 +15,13 @@ pub(super) fn picked(actions: &Actions, engine: &EngineText, message: &MessageVi
     let MessageView { id, from, to, kind, term, label, is_held, .. } = message;
     let is_between_servers = matches!((from, to), (Endpoint::Node(_), Endpoint::Node(_)));
     let is_ensemble = engine.facts.is_ensemble();
-    let act = |word: &'static str, verb: &'static str| {
+    let act = |word: Text, verb: &'static str| {
         let (actions, line) = (actions.clone(), format!("{verb} message={id}"));
         html! { <button onclick={Callback::from(move |_| actions.perform(line.clone()))}>{ word }</button> }
     };
     html! {
         <p class="hint told picked" aria-live="polite">
-            <span><b>{ kind }</b><span class="tag">{ words::way(engine, *from, *to, *term) }</span>{ label }{ source(&message.source, Room::Name) }</span>
+            <span><b>{ kind }</b><span class="tag">{ " " }{ words::way(engine, *from, *to, *term) }{ " " }</span>{ label }{ source(&message.source, Room::Name) }</span>
             if is_between_servers {
                 if !is_held { { act(words::HOLD, "hold") } }
                 { act(words::DELIVER, "deliver") }

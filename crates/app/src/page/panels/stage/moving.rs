@@ -16,6 +16,7 @@ use web_sys::{
 };
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
 use crate::page::actions::Actions;
 use crate::page::model::page::PageEvent;
 use crate::page::model::scene::Part;
@@ -38,6 +39,7 @@ pub(super) struct Props {
 
 #[component]
 pub(super) fn Moving(props: &Props) -> Html {
+    use_language();
     let (timers, messages) = (use_node_ref(), use_node_ref());
     let cast = use_mut_ref(Cast::default);
     {

@@ -25,10 +25,10 @@ pub(super) fn narration(
     html! {
         <p class="hint told" aria-live="polite">
             <span>
-                <b>{ title }</b><span class="tag">{ words::told(*number, *of) }</span>
-                if let Some(guess) = guess { <b>{ words::guessed(guess) }</b> }
-                { said }
-                if is_over { { words::STORY_OVER } }
+                <b>{ words::story_title(title) }</b><span class="tag">{ words::told(*number, *of) }</span>
+                if let Some(guess) = guess { <b>{ words::guessed(guess) }</b>{ " " } }
+                { words::story(said) }
+                if is_over { { " " }{ words::STORY_OVER } }
                 if scene.has_bugs && scene.sides.is_empty() { { " " }{ search::beside_fix(actions, "link") } }
             </span>
             if !answers.is_empty() {
@@ -36,7 +36,7 @@ pub(super) fn narration(
             } else if is_over {
                 { scenarios::sequel(actions, sequel) }
             } else {
-                { button(actions, words::NEXT, Command::PlayToStop, is_playing) }
+                { button(actions, words::NEXT.spoken(), Command::PlayToStop, is_playing) }
             }
         </p>
     }
@@ -44,7 +44,7 @@ pub(super) fn narration(
 
 fn question(actions: &Actions, answers: &[String]) -> Html {
     let answer = |(place, word): (usize, &String)| {
-        button(actions, word, Command::Predict { answer: Some(place) }, false)
+        button(actions, words::story(word), Command::Predict { answer: Some(place) }, false)
     };
     let skip = actions.clone();
     let skip = Callback::from(move |_| skip.send(Command::Predict { answer: None }));

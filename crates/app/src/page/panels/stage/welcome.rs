@@ -1,5 +1,6 @@
 //! The first look at the stage: what this place is, and what rings and letters mean, written where they are.
 
+use phrase::Text;
 use sim::view::NodeView;
 use yew::prelude::*;
 
@@ -32,8 +33,8 @@ pub(super) fn labels(ring: &Ring, nodes: &[NodeView]) -> Html {
     let way = top.towards(*left, 0.4);
     html! {
         <>
-            { lines("label", Point { x: top.x + ring.radius + 18.0, y: top.y - LINE }, &ring_words) }
-            if left.y - top.y > 10.0 * LINE { { lines("label end", Point { x: way.x - 26.0, y: way.y - LINE }, &words::LETTERS) } }
+            { lines("label", Point { x: top.x + ring.radius + 18.0, y: top.y - LINE }, &ring_words.spoken().lines().collect::<Vec<_>>()) }
+            if left.y - top.y > 10.0 * LINE { { lines("label end", Point { x: way.x - 26.0, y: way.y - LINE }, &words::LETTERS.map(Text::spoken)) } }
         </>
     }
 }

@@ -1,6 +1,7 @@
 //! The raft log as the array that it is: the sentinel, then a cell an entry with its position, the newest last.
 //! Below it are the cells that went last.
 
+use phrase::Text;
 use sim::scenario::Node;
 use sim::view::{DroppedView, EntryState, EntryView, RaftView, RebuiltLog, Window};
 use yew::prelude::*;
@@ -29,9 +30,8 @@ pub(super) fn strip(raft: &RaftView, picked: Option<u64>, follows: bool) -> Stri
 }
 
 fn cell_of(raft: &RaftView, entry: &EntryView) -> Cell {
-    let EntryView { index, term, state, summary, .. } = entry;
+    let EntryView { index, term, state, .. } = entry;
     let is_covered = *index <= raft.snapshot_index;
-    let covered = if is_covered { ", covered by the snapshot" } else { "" };
     Cell {
         index: *index,
         state: *state,
@@ -39,7 +39,7 @@ fn cell_of(raft: &RaftView, entry: &EntryView) -> Cell {
         at: position(raft, entry),
         number: index.to_string(),
         below: format!("t{term}"),
-        label: format!("{index} in term {term}: {summary}, {}{covered}", words::entry_word(*state)),
+        label: words::entry_label(entry, is_covered),
     }
 }
 
@@ -50,7 +50,7 @@ pub(super) fn array(raft: &RaftView, list: Html) -> Html {
 
 fn sentinel(raft: &RaftView) -> Html {
     html! {
-        <div class="entry sentinel" role="img" aria-label={format!("{}: {} in term {}", words::SENTINEL, raft.sentinel_index, raft.sentinel_term)}
+        <div class="entry sentinel" role="img" aria-label={words::sentinel_label(raft)}
             title={words::SENTINEL}>
             <span class="at">{ "◇[0]" }</span>
             <span class="index">{ raft.sentinel_index }</span>
@@ -104,7 +104,7 @@ pub(super) fn acts(
     let compact = (to > raft.sentinel_index).then(|| format!("raft compact {node} {to}"));
     html! {
         <div class="picture-acts">
-            { doing(actions, words::SNAPSHOT_NOW, words::SNAPSHOT_TITLE, take) }
+            { doing(actions, words::SNAPSHOT_NOW.spoken(), words::SNAPSHOT_TITLE, take) }
             { doing(actions, &words::compact_to(to), words::COMPACT_TITLE, compact) }
             if !follows {
                 <button onclick={actions.dispatching(|_| PageEvent::Scroll(Window::newest(ROWS)))}>{ words::FOLLOW }</button>
@@ -119,9 +119,9 @@ pub(crate) fn rebuilt(after: &RebuiltLog) -> Html {
     let RebuiltLog { sentinel: (index, term), entries, .. } = after;
     let applied = after.consistent_index.map_or_else(|| "–".to_owned(), |index| index.to_string());
     let facts = [
-        ("term", after.term.to_string()),
-        ("commit", after.commit.to_string()),
-        ("consistent index", applied),
+        (words::TERM, after.term.to_string()),
+        (words::COMMIT, after.commit.to_string()),
+        (Text::of("consistent index"), applied),
     ];
     let facts = facts.map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
     let left_out = entries.first().map_or(0, |first| first.0 - index - 1);

@@ -10,11 +10,12 @@ use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
+use crate::page::actions::language::use_language;
 use crate::page::actions::{Actions, use_actions};
 use crate::page::model::page::PageEvent;
 use crate::page::panels::scroll::Scroll;
 use crate::page::panels::server::acts::{doing, explained};
-use crate::page::panels::text::with_code;
+use crate::page::panels::text::{counted, slotted, within};
 use crate::page::words;
 use crate::page::words::quantity::count;
 
@@ -44,7 +45,7 @@ pub(super) fn Keys(props: &Props) -> Html {
     html! {
         <>
             <p class="keys-head">
-                <span>{ "revision " }<b>{ store.revision }</b></span>
+                { counted(&words::at_revision(None), store.revision) }
                 { how_many(store) }
                 if store.compact_revision > 0 { <span>{ words::compacted(store.compact_revision) }</span> }
                 <span class="cutting">{ steps(history, &asks) }{ compacting(&actions, store, history) }</span>
@@ -107,6 +108,7 @@ pub(crate) struct RevisionsProps {
 /// Draws keys × revisions, and what becomes of the key that is pointed at.
 #[component]
 pub(crate) fn Revisions(props: &RevisionsProps) -> Html {
+    use_language();
     let lit = use_state_eq(|| 0);
     let store = &props.store;
     let Some(history) = &store.history else { return html! {} };
@@ -118,7 +120,7 @@ pub(crate) fn Revisions(props: &RevisionsProps) -> Html {
         <>
             { table(props, history, light) }
             if let Some((key, row)) = store.keys.get(*lit).zip(history.rows.get(*lit)) {
-                <p class="fate"><code>{ &key.key }</code>{ with_code(&words::fate(row, history.at)) }</p>
+                <p class="fate">{ slotted(&words::fate(row, history.at), within("code", "", &key.key)) }</p>
             }
         </>
     }
@@ -139,7 +141,7 @@ fn table(props: &RevisionsProps, history: &HistoryView, light: Callback<usize>) 
     html! {
         <div class="history" onmouseover={move |event: MouseEvent| pointed(event.target())}
             onfocusin={move |event: FocusEvent| focused(event.target())}>
-            <Scroll class="keys-list" label="Keys" total={store.total} first={store.first} rows={store.keys.len()}
+            <Scroll class="keys-list" label={words::KEYS} total={store.total} first={store.first} rows={store.keys.len()}
                 ask={asks.rows.clone()}>
                 { rows(&store.keys, Some((&asks.cut, history)), open, *show_more, &asks.toggle) }
             </Scroll>
@@ -149,12 +151,7 @@ fn table(props: &RevisionsProps, history: &HistoryView, light: Callback<usize>) 
 
 /// Draws how many keys there are, and how many more once were.
 pub(crate) fn how_many(store: &StoreView) -> Html {
-    html! {
-        <span>
-            { "keys " }<b>{ count(store.total - store.deleted) }</b>
-            if store.deleted > 0 { { format!(" and {} deleted", count(store.deleted)) } }
-        </span>
-    }
+    counted(&words::keys_counted(store.deleted), count(store.total - store.deleted))
 }
 
 /// Keys, and the history of those that are open. Those without one open too if they show more of
@@ -199,13 +196,14 @@ struct KeyProps {
 
 #[component]
 fn Key(props: &KeyProps) -> Html {
+    use_language();
     let view = &props.view;
     html! {
         <>
             <tr data-row={props.row.to_string()} class={classes!(view.value.is_none().then_some("tombstone"), (props.open && props.show_more).then_some("whole"))}>
                 <td class="key">
                     { toggle(props) }
-                    if view.lease != 0 { <span class="lease">{ format!("lease {:x}", view.lease) }</span> }
+                    if view.lease != 0 { <span class="lease">{ words::lease(view.lease) }</span> }
                 </td>
                 { value(view.value.as_ref(), props.show_more) }
                 if let Some(strip) = &props.strip {
@@ -237,7 +235,7 @@ fn earlier(revision: &KeyRevision, props: &KeyProps) -> Html {
     let (is_whole, number) = (props.show_more, revision.revision);
     html! {
         <tr data-row={props.row.to_string()} class={classes!("past", revision.value.is_none().then_some("tombstone"), is_whole.then_some("whole"))}>
-            <td class="key">{ "before" }</td>
+            <td class="key">{ words::BEFORE }</td>
             { value(revision.value.as_ref(), is_whole) }
             if props.strip.is_some() {
                 <td>{ words::revision(number) }</td>

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use phrase::Text;
 use sim::scenario::Node;
 use sim::view::{EntryState, EntryView, NodeView, RaftView};
 use yew::prelude::*;
@@ -43,16 +44,16 @@ impl Facts {
         }
     }
 
-    fn rows(&self, role: &str) -> [(&'static str, String); 6] {
+    fn rows(&self, role: Text) -> [(Text, String); 6] {
         let named =
             |node: Option<Node>| node.map_or_else(|| "—".to_owned(), |node| node.to_string());
         [
-            ("role", role.to_owned()),
-            ("term", self.term.to_string()),
-            ("vote", named(self.vote)),
-            ("leader", named(self.leader)),
-            ("commit", self.commit.to_string()),
-            ("applied", self.applied.to_string()),
+            (words::ROLE, role.to_string()),
+            (words::TERM, self.term.to_string()),
+            (words::VOTE, named(self.vote)),
+            (Text::of("leader"), named(self.leader)),
+            (words::COMMIT, self.commit.to_string()),
+            (words::APPLIED, self.applied.to_string()),
         ]
     }
 }
@@ -90,32 +91,19 @@ pub(super) fn Raft(props: &Props) -> Html {
 /// Draws the numbers that the log is known by.
 fn range(raft: &RaftView) -> Html {
     if raft.last_index < raft.first_index {
-        return html! { <h3>{ format!("log empty after {}", raft.sentinel_index) }</h3> };
+        return html! { <h3>{ words::log_empty(raft.sentinel_index) }</h3> };
     }
-    let snapshot =
-        if raft.snapshot_index == 0 { "none".to_owned() } else { raft.snapshot_index.to_string() };
-    let snapshot = match raft.being_saved {
-        Some(index) => format!("{index}, being saved"),
-        None => snapshot,
-    };
-    let named = [
-        ("first index", raft.first_index.to_string()),
-        ("last index", raft.last_index.to_string()),
-        ("unstable from", raft.unstable_offset.to_string()),
-        ("snapshot", snapshot),
-        ("consistent index", raft.consistent_index.to_string()),
-    ];
-    let named = named.map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
+    let named = words::log_facts(raft).map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
     drawn(format!("<h3>{named}</h3>"))
 }
 
 fn detail(actions: &Actions, entry: &EntryView) -> Html {
     let rows = [
-        ("entry", format!("{} in term {}", entry.index, entry.term)),
-        ("kind", entry.kind.to_string()),
-        ("says", entry.summary.to_string()),
-        ("data", size(entry.bytes)),
-        ("state", words::entry_state(entry.state).to_owned()),
+        (words::ENTRY, words::in_term(entry.index, entry.term)),
+        (words::KIND, entry.kind.to_string()),
+        (words::SAYS, entry.summary.to_string()),
+        (words::DATA, size(entry.bytes)),
+        (words::STATE, words::entry_state(entry.state).to_string()),
     ];
     strip::detail(actions, entry.index, &rows)
 }

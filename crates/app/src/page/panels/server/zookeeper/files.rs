@@ -7,7 +7,7 @@ use yew::prelude::*;
 use crate::page::actions::Actions;
 use crate::page::panels::server::directory::acts;
 use crate::page::panels::server::explained;
-use crate::page::panels::text::within;
+use crate::page::panels::text::{slotted, within};
 use crate::page::words;
 
 /// Transactions that are drawn in one place of the queue.
@@ -26,12 +26,12 @@ pub(crate) fn files(actions: &Actions, node: Node, wal: &WalView, waiting: Queue
 }
 
 fn queue(queue: QueueView) -> Html {
-    let place = |(name, count): (&str, u64)| {
+    let place = |(name, count): (String, u64)| {
         let drawn = "▪".repeat(usize::try_from(count).unwrap_or(DRAWN_MAX).min(DRAWN_MAX));
         within(
             "li",
             "",
-            html! { <>{ within("b", "", count) }{ " " }{ name }{ " " }{ within("span", "undecided", drawn) }</> },
+            html! { <>{ slotted(&name, within("b", "", count)) }{ " " }{ within("span", "undecided", drawn) }</> },
         )
     };
     within("ol", "queue", words::queue(queue).into_iter().map(place).collect::<Html>())

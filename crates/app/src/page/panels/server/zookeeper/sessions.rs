@@ -1,11 +1,12 @@
 //! The sessions of a ZooKeeper server or ensemble: who has them, how long they last without a word, and what ends with them.
 
+use phrase::Text;
 use sim::view::{SessionView, SessionsView};
 use yew::prelude::*;
 
 use crate::page::panels::text::{around, within};
 use crate::page::words;
-use crate::page::words::quantity::{count, span};
+use crate::page::words::quantity::span;
 
 /// Draws the sessions. Those of an ensemble have one clock, and a server each.
 pub(super) fn draw(SessionsView { shown, clock, total }: &SessionsView, is_ensemble: bool) -> Html {
@@ -56,7 +57,7 @@ fn time_left(left_ms: u64, timeout_ms: u64) -> Html {
 }
 
 /// Paths under a title, each with a word beside it or without.
-fn paths(title: &'static str, paths: &[(&String, &str)], total: u64) -> Html {
+fn paths(title: Text, paths: &[(&String, &str)], total: u64) -> Html {
     if total == 0 {
         return Html::default();
     }
@@ -78,5 +79,5 @@ fn more(hidden: u64) -> Html {
     if hidden == 0 {
         return Html::default();
     }
-    within("span", "quiet", format!("and {} more", count(hidden)))
+    within("span", "quiet", words::more(hidden))
 }

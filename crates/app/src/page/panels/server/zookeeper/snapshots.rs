@@ -3,29 +3,26 @@
 use sim::view::{SnapshotView, SnapshotsView};
 use yew::prelude::*;
 
+use crate::page::words;
 use crate::page::panels::text::{around, within};
-use crate::page::words::quantity::{count, size};
+use crate::page::words::quantity::size;
 
 /// Draws the snapshots, the newest one first.
 pub(super) fn draw(snapshots: &SnapshotsView) -> Html {
     let SnapshotsView { files, since, count: next } = snapshots;
-    let due = format!(
-        "{} transactions since the last one; the next comes after {} at the latest",
-        count(*since),
-        count(*next)
-    );
-    let head = around("h3", "", vec!["Snapshots".into(), within("span", "quiet", due)]);
+    let due = words::snapshot_due(*since, *next);
+    let head = around("h3", "", vec![words::SNAPSHOT_FILES.into(), within("span", "quiet", due)]);
     let list = within("ul", "", files.iter().rev().map(row).collect::<Html>());
-    html! { <section class="snapshots" aria-label="Snapshots">{ head }{ list }</section> }
+    html! { <section class="snapshots" aria-label={words::SNAPSHOT_FILES}>{ head }{ list }</section> }
 }
 
 fn row(snapshot: &SnapshotView) -> Html {
     let SnapshotView { zxid, bytes, is_under_way } = *snapshot;
     let parts = vec![
         within("span", "mono", format!("snapshot.{zxid:x}")),
-        within("span", "quiet", format!("up to {zxid:#x}")),
+        within("span", "quiet", words::up_to(zxid)),
         within("span", "", size(bytes)),
-        within("span", "undecided", if is_under_way { "being written" } else { "" }),
+        within("span", "undecided", if is_under_way { words::BEING_WRITTEN.spoken() } else { "" }),
     ];
     around("li", "", parts)
 }

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use phrase::Text;
 use sim::view::{EntryState, EntryView, TransactionsView};
 use yew::prelude::*;
 
@@ -16,7 +17,7 @@ use crate::page::words::quantity::size;
 pub(super) struct Props {
     pub(super) transactions: Rc<TransactionsView>,
     /// The server's part in its cluster.
-    pub(super) mode: &'static str,
+    pub(super) mode: Text,
     /// Whether transactions are committed in a step of their own.
     pub(super) is_ensemble: bool,
     /// The last transaction that it applied.
@@ -31,9 +32,9 @@ pub(super) fn Transactions(props: &Props) -> Html {
     let (actions, all) = (use_actions(), &props.transactions);
     let list = use_scroll(&strip::list(&actions, strip_of(all, props)));
     let facts = [
-        ("mode", props.mode.to_owned()),
-        ("last", zxid(all.newest)),
-        ("applied", zxid(props.applied)),
+        (words::MODE, props.mode.to_string()),
+        (words::LAST, zxid(all.newest)),
+        (words::APPLIED, zxid(props.applied)),
     ];
     let states: &[EntryState] = if props.is_ensemble {
         &[EntryState::Applied, EntryState::Committed, EntryState::Uncommitted]
@@ -44,7 +45,7 @@ pub(super) fn Transactions(props: &Props) -> Html {
         <>
             { strip::facts(&facts) }
             <div class="strip-wrap">
-                <h3>{ if all.total == 0 { words::NO_TRANSACTIONS.to_owned() } else { format!("log {} … {}", zxid(all.oldest), zxid(all.newest)) } }</h3>
+                <h3>{ if all.total == 0 { words::NO_TRANSACTIONS.to_string() } else { words::log_span(all.oldest, all.newest) } }</h3>
                 <div>{ list }</div>
                 { strip::legend(states, false) }
             </div>
@@ -75,18 +76,18 @@ fn cell(transaction: &EntryView) -> Cell {
         // A whole zxid of a later epoch is wider than a cell.
         at: words::epoch(*term),
         below: words::transaction(kind).to_owned(),
-        label: format!("{index:#x}: {summary}, {}", words::entry_word(*state)),
+        label: words::cell_label(&zxid(*index), &summary.to_string(), *state),
         number: zxid(index & 0xffff_ffff),
     }
 }
 
 fn detail(actions: &Actions, transaction: &EntryView) -> Html {
     let rows = [
-        ("zxid", zxid(transaction.index)),
-        ("kind", transaction.kind.to_string()),
-        ("says", transaction.summary.to_string()),
-        ("data", size(transaction.bytes)),
-        ("state", words::transaction_state(transaction.state).to_owned()),
+        (Text::of("zxid"), zxid(transaction.index)),
+        (words::KIND, transaction.kind.to_string()),
+        (words::SAYS, transaction.summary.to_string()),
+        (words::DATA, size(transaction.bytes)),
+        (words::STATE, words::transaction_state(transaction.state).to_string()),
     ];
     strip::detail(actions, transaction.index, &rows)
 }

@@ -5,6 +5,8 @@ use sim::view::{TreeView, ZnodeView};
 use yew::prelude::*;
 use zookeeper::Date;
 
+use crate::page::words;
+use crate::page::panels::text::{columns, counted};
 use crate::page::actions::Actions;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::scroll::Scroll;
@@ -19,16 +21,13 @@ pub(super) fn draw(actions: &Actions, tree: &TreeView, open: &Set<String>) -> Ht
     html! {
         <>
             <p class="keys-head">
-                <span>{ "after transaction " }<b>{ format!("{:#x}", tree.zxid) }</b></span>
-                <span>{ "nodes " }<b>{ count(tree.total) }</b></span>
+                { counted(&words::after_transaction(None), format!("{:#x}", tree.zxid)) }
+                { counted(&words::nodes_counted(), count(tree.total)) }
             </p>
-            <Scroll class="keys-list" label="Nodes" total={tree.total} first={tree.first} rows={tree.nodes.len()}
+            <Scroll class="keys-list" label={words::NODES} total={tree.total} first={tree.first} rows={tree.nodes.len()}
                 ask={actions.dispatching(PageEvent::Scroll)}>
                 <table class="keys-table tree">
-                    <thead><tr>
-                        <th>{ "node" }</th><th>{ "data" }</th><th class="number">{ "version" }</th>
-                        <th class="number">{ "children" }</th><th class="number">{ "mZxid" }</th>
-                    </tr></thead>
+                    { columns(&words::NODE_COLUMNS) }
                     <tbody>{ for tree.nodes.iter().map(|node| row(node, open.contains(&node.path), &toggle)) }</tbody>
                 </table>
             </Scroll>
@@ -41,7 +40,7 @@ fn row(node: &ZnodeView, is_open: bool, toggle: &Callback<String>) -> Html {
     let click = toggle.reform(move |_: MouseEvent| path.clone());
     let (above, name) = node.path.rsplit_once('/').unwrap_or_default();
     let depth = if name.is_empty() { 0 } else { above.matches('/').count() + 1 };
-    let ends = (node.ephemeral_owner != 0).then(|| format!("session {:#x}", node.ephemeral_owner));
+    let ends = (node.ephemeral_owner != 0).then(|| words::owner(node.ephemeral_owner));
     let data = node.data.clone();
     html! {
         <>

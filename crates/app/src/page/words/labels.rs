@@ -1,0 +1,167 @@
+//! Names of columns, facts and lists in the panels of a server and of a directory.
+
+use phrase::{Text, text};
+use sim::scenario::Node;
+use sim::view::{EntryState, EntryView, RaftView};
+
+use super::quantity::{count, size};
+use super::{SLOT, entry_word};
+
+pub(crate) const TIME: Text = text!("Time");
+pub(crate) const KEYS: Text = text!("Keys");
+pub(crate) const NODES: Text = text!("znodes" => "Nodes");
+pub(crate) const PAGES: Text = text!("Pages");
+pub(crate) const RECORDS: Text = text!("Records");
+pub(crate) const SUMMARY: Text = text!("a directory" => "Summary");
+pub(crate) const DAMAGE: Text = text!("Damage");
+pub(crate) const SNAPSHOT_FILES: Text = text!("Snapshots");
+
+pub(crate) const OFFSET: Text = text!("offset");
+pub(crate) const KIND: Text = text!("kind");
+pub(crate) const SIZE: Text = text!("size");
+pub(crate) const HOLDS: Text = text!("a column" => "holds");
+pub(crate) const SAYS: Text = text!("a column" => "says");
+pub(crate) const DATA: Text = text!("data");
+pub(crate) const STATE: Text = text!("state");
+pub(crate) const ENTRY: Text = text!("entry");
+pub(crate) const WHEN: Text = text!("moment");
+pub(crate) const BEFORE: Text = text!("a value" => "before");
+pub(crate) const ROLE: Text = text!("role");
+pub(crate) const TERM: Text = text!("term");
+pub(crate) const VOTE: Text = text!("of a server" => "vote");
+pub(crate) const MODE: Text = text!("mode");
+pub(crate) const LAST: Text = text!("a zxid" => "last");
+pub(crate) const COMMIT: Text = text!("an index" => "commit");
+pub(crate) const APPLIED: Text = text!("an index" => "applied");
+pub(crate) const BEING_WRITTEN: Text = text!("being written");
+
+/// The columns of a list of nodes, each with its class in the style sheet.
+pub(crate) const NODE_COLUMNS: [(&str, Text); 5] = [
+    ("", text!("a znode" => "node")),
+    ("", DATA),
+    ("number", Text::of("version")),
+    ("number", text!("children")),
+    ("number", Text::of("mZxid")),
+];
+pub(crate) const CRC: Text = Text::of("crc");
+pub(crate) const SYNCED: Text = text!("a column" => "synced");
+pub(crate) const IS_SYNCED: Text = text!("synced" => "yes");
+pub(crate) const NOT_SYNCED: (Text, Text) = (text!("not yet"), text!("a power cut now would lose it"));
+pub(crate) const CRC_FITS: Text = text!("the checksum fits the records before it");
+pub(crate) const CRC_WRONG: Text = text!("the checksum does not fit");
+pub(crate) const WRONG: Text = text!("wrong");
+pub(crate) const DAMAGE_AT: Text = text!("damage:");
+pub(crate) const EXITED: Text = text!("exited:");
+
+/// `revision` and its number in the [`SLOT`], with the last one where that is another.
+pub(crate) fn at_revision(last: Option<i64>) -> String {
+    match last {
+        Some(last) => said!("revision {SLOT} of {last}"),
+        None => said!("revision {SLOT}"),
+    }
+}
+
+/// The same for a transaction.
+pub(crate) fn after_transaction(last: Option<&str>) -> String {
+    match last {
+        Some(last) => said!("after transaction {SLOT} of {last}"),
+        None => said!("after transaction {SLOT}"),
+    }
+}
+
+/// Counts keys in the [`SLOT`], and those that once were.
+pub(crate) fn keys_counted(deleted: u64) -> String {
+    if deleted == 0 { said!("keys {SLOT}") } else { said!("keys {SLOT} and {} deleted", count(deleted)) }
+}
+
+/// Counts the nodes of a tree in the [`SLOT`].
+pub(crate) fn nodes_counted() -> String {
+    said!("nodes {SLOT}")
+}
+
+/// Ends a list that leaves some out.
+pub(crate) fn more(hidden: u64) -> String {
+    said!("and {} more", count(hidden))
+}
+
+/// Names the lease of a key.
+pub(crate) fn lease(id: i64) -> String {
+    said!("lease {id:x}")
+}
+
+/// Names the session of an ephemeral node.
+pub(crate) fn owner(session: i64) -> String {
+    said!("session {session:#x}")
+}
+
+/// Names the file that is prepared for the next segment.
+pub(crate) fn next_segment(bytes: u64) -> String {
+    said!("next: {}", size(bytes))
+}
+
+/// Stands in place of the numbers of a raft log without entries.
+pub(crate) fn log_empty(after: u64) -> String {
+    said!("log empty after {after}")
+}
+
+/// Gives the numbers that a raft log is known by.
+pub(crate) fn log_facts(raft: &RaftView) -> [(Text, String); 5] {
+    let snapshot = match (raft.being_saved, raft.snapshot_index) {
+        (Some(index), _) => said!("{index}, being saved"),
+        (None, 0) => said!("none"),
+        (None, index) => index.to_string(),
+    };
+    [
+        (Text::of("first index"), raft.first_index.to_string()),
+        (Text::of("last index"), raft.last_index.to_string()),
+        (text!("unstable from"), raft.unstable_offset.to_string()),
+        (text!("snapshot"), snapshot),
+        (Text::of("consistent index"), raft.consistent_index.to_string()),
+    ]
+}
+
+/// Says where an entry of the raft log is.
+pub(crate) fn in_term(index: u64, term: u64) -> String {
+    said!("{index} in term {term}")
+}
+
+/// Describes a cell of the raft log as it is heard.
+pub(crate) fn entry_label(entry: &EntryView, is_covered: bool) -> String {
+    let label = cell_label(&in_term(entry.index, entry.term), &entry.summary.to_string(), entry.state);
+    if is_covered { said!("{label}, covered by the snapshot") } else { label }
+}
+
+/// Describes a cell of any log as it is heard.
+pub(crate) fn cell_label(number: &str, summary: &str, state: EntryState) -> String {
+    said!("{number}: {summary}, {state}", state = entry_word(state))
+}
+
+/// Describes the sentinel as it is heard.
+pub(crate) fn sentinel_label(raft: &RaftView) -> String {
+    said!("{}: {}", super::SENTINEL, in_term(raft.sentinel_index, raft.sentinel_term))
+}
+
+/// Says where a log of transactions begins and ends.
+pub(crate) fn log_span(oldest: u64, newest: u64) -> String {
+    said!("log {oldest:#x} … {newest:#x}")
+}
+
+/// Says when the next snapshot of a tree is due.
+pub(crate) fn snapshot_due(since: u64, next: u64) -> String {
+    let (since, next) = (count(since), count(next));
+    said!("{since} transactions since the last one; the next comes after {next} at the latest")
+}
+
+/// Says what a snapshot of a tree has.
+pub(crate) fn up_to(zxid: u64) -> String {
+    said!("up to {zxid:#x}")
+}
+
+/// Says how a watch of the console stands.
+pub(crate) fn watch_state(ended: Option<String>, is_connected: bool, server: Node) -> String {
+    match ended {
+        Some(why) => said!("ended: {why}"),
+        None if is_connected => super::session_at(server),
+        None => said!("looking for {server}"),
+    }
+}
