@@ -20,11 +20,11 @@ const SCREENS = [
 ];
 
 /** The same claim for every screen. `look(visitor, screen, context, address)` takes the pictures and judges them. */
-export function onEveryScreen(claim, look) {
+export function onEveryScreen(claim, look, browser = {}) {
   return SCREENS.map(({ name, options, onRequest }) => ({
     claim: `${claim}: ${name}`,
     onRequest,
-    test: (place) => visit(place, (visitor, context) => look(visitor, name, context, place.address), options),
+    test: (place) => visit(place, (visitor, context) => look(visitor, name, context, place.address), { ...options, ...browser }),
   }));
 }
 
@@ -165,9 +165,9 @@ const SMALLEST = "320x568";
 /** Those whose panels stand as on none of the screens above. */
 const ARRANGEMENTS = ["2560x1440", "720x450"];
 
-async function everySize(visitor) {
+export async function everySize(visitor, clusters = [5, 9, 25]) {
   const { page } = visitor;
-  for (const servers of [5, 9, 25]) {
+  for (const servers of clusters) {
     await visitor.call("load", `cluster etcd nodes=${servers}\n`);
     await visitor.hurry();
     await visitor.call("pause");
@@ -184,6 +184,6 @@ export const looks = [
   ...onEveryScreen("the main states fit the screen and break no accessibility rule", mainStates),
   {
     claim: "on every size of screen the prompt is in reach, and nothing covers a server's name",
-    test: (place) => visit(place, everySize),
+    test: (place) => visit(place, (visitor) => everySize(visitor)),
   },
 ];

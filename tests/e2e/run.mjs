@@ -10,6 +10,7 @@ import { session } from "./session.mjs";
 import { survival } from "./survival.mjs";
 import { damage } from "./damage.mjs";
 import { ensemble } from "./ensemble.mjs";
+import { languages } from "./languages.mjs";
 import { live } from "./live.mjs";
 import { links } from "./links.mjs";
 import { tabs } from "./tabs.mjs";
@@ -60,7 +61,7 @@ const isWanted = ({ claim, onRequest }) =>
   words.length === 0 ? !onRequest : words.some((word) => claim.includes(word));
 
 // The longest first, so that none of them is left over at the end.
-const chosen = [looks, sources, live, moments, pictures, panels, sharing, messages, ensemble, zookeeper, survival, reading, damage, links, releases, keeping, tabs, session].flat().filter(isWanted);
+const chosen = [looks, languages, sources, live, moments, pictures, panels, sharing, messages, ensemble, zookeeper, survival, reading, damage, links, releases, keeping, tabs, session].flat().filter(isWanted);
 const together = chosen.filter(({ alone }) => !alone);
 const first = inFirefox(firefox.filter(isWanted), work).then(() => work(together));
 await Promise.all([first, ...Array.from({ length: JOBS - 1 }, () => work(together))]);
