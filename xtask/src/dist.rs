@@ -43,7 +43,10 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
             let page = Path::new(SITE).join(&name);
             if page.extension().is_some_and(|extension| extension == "html") {
                 let document = if name == "index.html" { "" } else { &name };
-                std::fs::write(&page, with_address(&std::fs::read_to_string(&page)?, &address, document)?)?;
+                std::fs::write(
+                    &page,
+                    with_address(&std::fs::read_to_string(&page)?, &address, document)?,
+                )?;
             }
         }
     }
@@ -133,7 +136,8 @@ mod tests {
     #[test]
     fn the_picture_of_a_card_gets_a_whole_address() {
         let address = site_address("https://lab.example/a").expect("an address");
-        let page = with_address(include_str!("../../index.html"), &address, "").expect("it has one");
+        let page =
+            with_address(include_str!("../../index.html"), &address, "").expect("it has one");
         assert!(
             page.contains(r#"<meta property="og:image" content="https://lab.example/a/card.png">"#)
         );

@@ -49,7 +49,6 @@ pub(crate) fn run() -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-
 fn name_by_content(folder: &Path) -> Result<(), Failure> {
     for (name, mentioned_in) in FILES {
         let renamed = hashed(name, &fs::read(folder.join(name))?);

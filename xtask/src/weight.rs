@@ -32,8 +32,11 @@ pub(crate) fn check(folder: &str) -> Result<(), Failure> {
     }
     // A first visit loads none of these.
     let later = ["card", "scenarios", "sources", "samples", "reader", "zookeeper_", "words"];
-    let is_loaded =
-        |name: &str| !is_program(name) && (name == "index.html" || !name.contains(".html")) && !later.iter().any(|one| name.starts_with(one));
+    let is_loaded = |name: &str| {
+        !is_program(name)
+            && (name == "index.html" || !name.contains(".html"))
+            && !later.iter().any(|one| name.starts_with(one))
+    };
     let rest: u64 = files.iter().filter(|(name, _)| is_loaded(name)).map(|(_, bytes)| bytes).sum();
     println!("scripts, styles and document: {} KB compressed", rest.div_ceil(KB));
     if over.is_empty() { Ok(()) } else { Err(over.join("\n").into()) }

@@ -185,7 +185,11 @@ impl Tool {
             Tool::Chromium => Browser::find().is_some(),
             // Where the packages cannot be had, the tests that need them say so and pass.
             Tool::Firefox => on_path("apt-get").is_none() || firefox().is_some(),
-            Tool::ChineseFont => on_path("apt-get").is_none() || process::output_of("fc-list", &[":lang=zh-cn"]).is_some_and(|fonts| !fonts.is_empty()),
+            Tool::ChineseFont => {
+                on_path("apt-get").is_none()
+                    || process::output_of("fc-list", &[":lang=zh-cn"])
+                        .is_some_and(|fonts| !fonts.is_empty())
+            }
             Tool::Etcd => {
                 on_path("apt-get").is_none()
                     || (on_path("etcd").is_some() && on_path("etcdctl").is_some())

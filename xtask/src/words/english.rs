@@ -48,7 +48,9 @@ pub(super) fn messages() -> Result<Vec<Message>, Failure> {
         }
     }
     let sources = read("www/sources.txt")?;
-    let labels = sources.lines().filter_map(|row| row.strip_prefix('@')?.split_once(" |")?.0.split_once(' '));
+    let labels = sources
+        .lines()
+        .filter_map(|row| row.strip_prefix('@')?.split_once(" |")?.0.split_once(' '));
     all.extend(labels.map(|(_, label)| Message::fixed("www/sources.txt", "source", label)));
     all.extend(stories::messages()?);
     let mut seen = BTreeSet::new();
@@ -90,11 +92,18 @@ fn in_code(code: TokenStream, file: &str, all: &mut Vec<Message>) {
 /// Reads `"context" => "format"` or `"format"`. A format of placeholders and blanks has nothing to translate.
 fn message(arguments: TokenStream, file: &str, is_fixed: bool) -> Option<Message> {
     let tokens: Vec<TokenTree> = arguments.into_iter().take(4).collect();
-    let string = |at: usize| syn::parse2::<syn::LitStr>(tokens.get(at)?.clone().into()).ok().map(|text| text.value());
+    let string = |at: usize| {
+        syn::parse2::<syn::LitStr>(tokens.get(at)?.clone().into()).ok().map(|text| text.value())
+    };
     let has_context = tokens.get(1).is_some_and(|sign| sign.to_string() == "=");
-    let (context, format) = if has_context { (string(0)?, string(3)?) } else { (String::new(), string(0)?) };
+    let (context, format) =
+        if has_context { (string(0)?, string(3)?) } else { (String::new(), string(0)?) };
     let text = if is_fixed { pattern::doubled(&format) } else { pattern::named(&format) };
-    (has_context || pattern::has_text(&text)).then(|| Message { file: file.to_owned(), context, text })
+    (has_context || pattern::has_text(&text)).then(|| Message {
+        file: file.to_owned(),
+        context,
+        text,
+    })
 }
 
 /// Lists the files of a kind below a folder, in the order of their paths.
@@ -125,7 +134,8 @@ mod tests {
         "#;
         let mut all = Vec::new();
         in_code(code.parse().unwrap(), "a.rs", &mut all);
-        let found: Vec<String> = all.iter().map(|one| format!("{}|{}", one.context, one.text)).collect();
+        let found: Vec<String> =
+            all.iter().map(|one| format!("{}|{}", one.context, one.text)).collect();
         assert_eq!(found, ["|entry {0} of {0}", "keyboard|{{Keys}}", "|{zxid}: {0}", "|none"]);
     }
 }

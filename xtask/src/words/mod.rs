@@ -49,7 +49,12 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
         for problem in problems.iter().take(20) {
             println!("{problem}");
         }
-        println!("{}: {} texts, {} to translate or mend", path.display(), messages.len(), problems.len());
+        println!(
+            "{}: {} texts, {} to translate or mend",
+            path.display(),
+            messages.len(),
+            problems.len()
+        );
         is_whole &= problems.is_empty();
     }
     Ok(if is_whole { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -70,7 +75,11 @@ fn languages() -> Result<Vec<Language>, Failure> {
     for path in english::files_in(&tools::workspace_root().join(FOLDER), "po")? {
         let tag = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         if !stories::is_tag(&tag) {
-            return Err(format!("{}: name it after language and region, such as de-DE.po", path.display()).into());
+            return Err(format!(
+                "{}: name it after language and region, such as de-DE.po",
+                path.display()
+            )
+            .into());
         }
         let file = po_file::parse(&path).map_err(|error| format!("{}: {error}", path.display()))?;
         languages.push(Language { stories: stories::translations(&tag)?, tag, file });
@@ -90,7 +99,10 @@ impl Language {
     }
 
     fn in_story(&self, message: &Message) -> Option<&str> {
-        self.stories.get(&message.text).filter(|_| message.context == stories::CONTEXT).map(String::as_str)
+        self.stories
+            .get(&message.text)
+            .filter(|_| message.context == stories::CONTEXT)
+            .map(String::as_str)
     }
 
     fn in_file(&self, message: &Message) -> Option<&dyn polib::message::MessageView> {
@@ -109,9 +121,12 @@ impl Language {
         merged.preheader.clone_from(&self.file.preheader);
         for message in messages.iter().filter(|message| self.in_story(message).is_none()) {
             let mut row = PoMessage::build_singular();
-            row.with_source(message.file.clone()).with_msgctxt(message.context.clone()).with_msgid(message.text.clone());
+            row.with_source(message.file.clone())
+                .with_msgctxt(message.context.clone())
+                .with_msgid(message.text.clone());
             if let Some(old) = self.in_file(message) {
-                row.with_msgstr(old.msgstr().unwrap_or_default().to_owned()).with_flags(old.flags().clone());
+                row.with_msgstr(old.msgstr().unwrap_or_default().to_owned())
+                    .with_flags(old.flags().clone());
                 row.with_translator_comments(old.translator_comments().to_owned());
             }
             merged.append_or_update(row.done());
@@ -124,11 +139,20 @@ impl Language {
         let (mut rows, mut problems) = (BTreeMap::new(), Vec::new());
         for message in messages {
             let translation = self.translation(message).ok_or_else(|| "it is missing".to_owned());
-            let problem = translation.and_then(|translation| pattern::compile(message, translation)).and_then(|(key, row)| {
-                let is_same = *rows.entry(key).or_insert_with(|| row.clone()) == row;
-                is_same.then_some(()).ok_or_else(|| "the same pattern is translated otherwise before; give one a context".to_owned())
-            });
-            problems.extend(problem.err().map(|why| format!("{}: {}: {:?}: {why}", self.tag, message.file, message.text)));
+            let problem = translation
+                .and_then(|translation| pattern::compile(message, translation))
+                .and_then(|(key, row)| {
+                    let is_same = *rows.entry(key).or_insert_with(|| row.clone()) == row;
+                    is_same.then_some(()).ok_or_else(|| {
+                        "the same pattern is translated otherwise before; give one a context"
+                            .to_owned()
+                    })
+                });
+            problems.extend(
+                problem.err().map(|why| {
+                    format!("{}: {}: {:?}: {why}", self.tag, message.file, message.text)
+                }),
+            );
         }
         (rows, problems)
     }
@@ -146,7 +170,12 @@ mod tests {
             let problems = language.compiled(&messages).1;
             assert!(problems.is_empty(), "see `cargo xtask words`:\n{}", problems.join("\n"));
             let wanted = language.merged(&messages).count();
-            assert_eq!(language.file.count(), wanted, "run `cargo xtask words`: {} has texts that are gone", language.tag);
+            assert_eq!(
+                language.file.count(),
+                wanted,
+                "run `cargo xtask words`: {} has texts that are gone",
+                language.tag
+            );
         }
     }
 

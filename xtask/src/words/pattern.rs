@@ -57,7 +57,11 @@ pub(super) fn has_text(text: &str) -> bool {
 
 /// Returns the pattern by which the page looks a message up, and its translation with a letter after each hole.
 pub(super) fn compile(message: &Message, translation: &str) -> Result<(String, String), String> {
-    let mut key = if message.context.is_empty() { String::new() } else { format!("{}{CONTEXT_END}", message.context) };
+    let mut key = if message.context.is_empty() {
+        String::new()
+    } else {
+        format!("{}{CONTEXT_END}", message.context)
+    };
     let mut holes = Vec::new();
     for part in parts(&message.text) {
         match part {
@@ -76,7 +80,8 @@ pub(super) fn compile(message: &Message, translation: &str) -> Result<(String, S
             Part::Text(text) => row.push_str(text),
             Part::Placeholder(name) => {
                 let at = holes.iter().position(|(_, one)| *one == name);
-                let at = at.ok_or_else(|| format!("English lacks {{{name}}}, or has it less often"))?;
+                let at =
+                    at.ok_or_else(|| format!("English lacks {{{name}}}, or has it less often"))?;
                 row.extend([HOLE, holes.remove(at).0]);
                 lacking.remove(name);
             }
@@ -89,7 +94,10 @@ pub(super) fn compile(message: &Message, translation: &str) -> Result<(String, S
 }
 
 fn same_apart_from_language(message: &Message, translation: &str) -> Result<(), String> {
-    let is_new = |sign: &char| (MARKUP.contains(sign) || sign.is_control() && *sign != '\n') && !message.text.contains(*sign);
+    let is_new = |sign: &char| {
+        (MARKUP.contains(sign) || sign.is_control() && *sign != '\n')
+            && !message.text.contains(*sign)
+    };
     if let Some(sign) = translation.chars().find(is_new) {
         return Err(format!("the translation has {sign:?}, which English has not"));
     }
@@ -120,7 +128,10 @@ mod tests {
 
     #[test]
     fn a_translation_orders_the_placeholders_as_it_needs_them() {
-        assert_eq!(compiled("", "{n} at {0}, {n} {{}}", "{0} {n} {{}}").unwrap(), "% at %, % {} = %b %a {}");
+        assert_eq!(
+            compiled("", "{n} at {0}, {n} {{}}", "{0} {n} {{}}").unwrap(),
+            "% at %, % {} = %b %a {}"
+        );
         assert_eq!(compiled("keyboard", "Keys", "快捷键").unwrap(), "keyboard|Keys = 快捷键");
     }
 

@@ -26,9 +26,16 @@ pub(crate) fn add_languages(folder: &Path) -> Result<(), Failure> {
     }
     let page = fs::read_to_string(folder.join("index.html"))?;
     let (before, after) = page.split_once(LISTED).ok_or("index.html lists no languages")?;
-    let page = format!(r#"{before}<meta name="languages" content="{}">{}{after}"#, listed.join(","), files.concat());
+    let page = format!(
+        r#"{before}<meta name="languages" content="{}">{}{after}"#,
+        listed.join(","),
+        files.concat()
+    );
     for language in &languages {
-        fs::write(folder.join(format!("{}.html", language.tag)), document(&page, language, folder)?)?;
+        fs::write(
+            folder.join(format!("{}.html", language.tag)),
+            document(&page, language, folder)?,
+        )?;
     }
     Ok(fs::write(folder.join("index.html"), page)?)
 }
@@ -37,7 +44,11 @@ pub(crate) fn add_languages(folder: &Path) -> Result<(), Failure> {
 fn words(language: &Language, messages: &[Message]) -> String {
     let (rows, problems) = language.compiled(messages);
     if !problems.is_empty() {
-        eprintln!("{}: {} texts stay in English; see `cargo xtask words`", language.tag, problems.len());
+        eprintln!(
+            "{}: {} texts stay in English; see `cargo xtask words`",
+            language.tag,
+            problems.len()
+        );
     }
     rows.iter().flat_map(|(pattern, translation)| [pattern, "\0", translation, "\0"]).collect()
 }

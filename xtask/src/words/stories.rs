@@ -38,7 +38,11 @@ pub(crate) fn gallery() -> Result<String, Failure> {
             all.extend(["== ", group, "\n"]);
         } else {
             all.extend(["=== ", line, "\n"]);
-            all.extend(read(&file_of(line))?.split_inclusive('\n').filter(|line| translation(line).is_none()));
+            all.extend(
+                read(&file_of(line))?
+                    .split_inclusive('\n')
+                    .filter(|line| translation(line).is_none()),
+            );
         }
     }
     Ok(all)
@@ -53,23 +57,34 @@ fn passages() -> Result<Vec<(String, Passage)>, Failure> {
     let mut all = Vec::new();
     for line in read(GALLERY)?.lines().filter(|line| !line.starts_with('#')) {
         if let Some(group) = line.strip_prefix("= ") {
-            all.push((GALLERY.to_owned(), Passage { texts: vec![group.to_owned()], ..Passage::default() }));
+            all.push((
+                GALLERY.to_owned(),
+                Passage { texts: vec![group.to_owned()], ..Passage::default() },
+            ));
         } else {
             let file = file_of(line);
-            all.extend(passages_of(&read(&file)?).into_iter().map(|passage| (file.clone(), passage)));
+            all.extend(
+                passages_of(&read(&file)?).into_iter().map(|passage| (file.clone(), passage)),
+            );
         }
     }
     Ok(all)
 }
 
 fn passages_of(scenario: &str) -> Vec<Passage> {
-    let heading = scenario.lines().filter(|line| translation(line).is_none()).map_while(|line| line.strip_prefix('#'));
+    let heading = scenario
+        .lines()
+        .filter(|line| translation(line).is_none())
+        .map_while(|line| line.strip_prefix('#'));
     let mut heading = heading.map(str::trim);
-    let texts = vec![heading.next().unwrap_or_default().to_owned(), heading.collect::<Vec<_>>().join(" ")];
+    let texts =
+        vec![heading.next().unwrap_or_default().to_owned(), heading.collect::<Vec<_>>().join(" ")];
     let mut passages = vec![Passage { texts, ..Passage::default() }];
     for (number, line) in (1..).zip(scenario.lines()) {
         match (translation(line), passages.last_mut()) {
-            (Some((tag, text)), Some(last)) => last.translations.push((number, tag.to_owned(), text.to_owned())),
+            (Some((tag, text)), Some(last)) => {
+                last.translations.push((number, tag.to_owned(), text.to_owned()))
+            }
             _ => passages.extend(remark(line).map(|texts| Passage { texts, ..Passage::default() })),
         }
     }
@@ -86,7 +101,9 @@ fn remark(line: &str) -> Option<Vec<String>> {
 
 /// Returns every text of the gallery.
 pub(super) fn messages() -> Result<Vec<Message>, Failure> {
-    let of = |(file, passage): (String, Passage)| passage.texts.into_iter().map(move |text| Message::fixed(&file, CONTEXT, &text));
+    let of = |(file, passage): (String, Passage)| {
+        passage.texts.into_iter().map(move |text| Message::fixed(&file, CONTEXT, &text))
+    };
     Ok(passages()?.into_iter().flat_map(of).collect())
 }
 
@@ -97,12 +114,22 @@ pub(super) fn translations(tag: &str) -> Result<BTreeMap<String, String>, Failur
         for (line, _, translation) in translations.iter().filter(|(_, one, _)| one == tag) {
             let parts: Vec<&str> = translation.splitn(texts.len(), " | ").collect();
             if parts.len() < texts.len() {
-                return Err(format!("{file}:{line}: {} parts are needed, with ` | ` between them", texts.len()).into());
+                return Err(format!(
+                    "{file}:{line}: {} parts are needed, with ` | ` between them",
+                    texts.len()
+                )
+                .into());
             }
             for (text, part) in texts.iter().zip(parts) {
                 let part = pattern::doubled(part);
-                if all.insert(pattern::doubled(text), part.clone()).is_some_and(|other| other != part) {
-                    return Err(format!("{file}:{line}: {text:?} is translated otherwise in another place").into());
+                if all
+                    .insert(pattern::doubled(text), part.clone())
+                    .is_some_and(|other| other != part)
+                {
+                    return Err(format!(
+                        "{file}:{line}: {text:?} is translated otherwise in another place"
+                    )
+                    .into());
                 }
             }
         }

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use phrase::Phrase;
 use yew::prelude::*;
 
-use crate::page::actions::language::{self, Language};
 use crate::bridge::{Bridge, Word};
 use crate::page::actions::files::use_drop;
+use crate::page::actions::language::{self, Language};
 use crate::page::actions::reader::importer;
 use crate::page::actions::table::Possible;
 use crate::page::actions::{Actions, browser, keyboard, live};
@@ -47,7 +47,9 @@ pub(crate) struct Props {
 pub(crate) fn App(props: &Props) -> Html {
     let page = use_reducer(|| Page::remembered(browser::stored_theme(), browser::stored_draft()));
     let refused = page.dispatcher();
-    use_effect_with(props.refusal.clone(), move |why| why.iter().for_each(|why| refused.dispatch(PageEvent::Refused(why.clone()))));
+    use_effect_with(props.refusal.clone(), move |why| {
+        why.iter().for_each(|why| refused.dispatch(PageEvent::Refused(why.clone())))
+    });
     let motion = (*use_state(SharedMotion::default)).clone();
     let actions = use_worker(&page, &motion);
     actions.see(&page);

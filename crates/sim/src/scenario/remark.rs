@@ -108,5 +108,8 @@ impl fmt::Display for Remark {
 
 /// Returns whether a comment, without its `#`, translates what stands before it: `zh-CN: …`. A story does not tell those.
 pub fn is_translation(comment: &str) -> bool {
-    matches!(comment.as_bytes(), [b'a'..=b'z', b'a'..=b'z', b'-', b'A'..=b'Z', b'A'..=b'Z', b':', b' ', ..])
+    matches!(
+        comment.as_bytes(),
+        [b'a'..=b'z', b'a'..=b'z', b'-', b'A'..=b'Z', b'A'..=b'Z', b':', b' ', ..]
+    )
 }

@@ -7,7 +7,9 @@
 use std::sync::Arc;
 
 use super::World;
-use crate::scenario::{Action, Condition, Cue, Line, Look, Question, Remark, Scenario, Statement, is_translation};
+use crate::scenario::{
+    Action, Condition, Cue, Line, Look, Question, Remark, Scenario, Statement, is_translation,
+};
 use crate::view::{GuessView, LookView, NarrationView};
 
 /// Where a story stops.
@@ -90,7 +92,9 @@ impl Reader {
     /// Gives the comments so far their time.
     fn comment(&mut self, at_ns: u64) {
         for line in std::mem::take(&mut self.comments) {
-            if let Statement::Comment(text) = &line.statement && !is_translation(text) {
+            if let Statement::Comment(text) = &line.statement
+                && !is_translation(text)
+            {
                 self.timed(at_ns).say(text.trim());
             }
             self.lines.push((at_ns, line));

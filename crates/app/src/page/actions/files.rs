@@ -1,9 +1,9 @@
 //! Files that come in: dropped on the page, or chosen. A dropped folder is walked to its end.
 
-use phrase::Phrase;
 use files::archive::FILES_MAX;
 use gloo::events::{EventListener, EventListenerOptions};
 use js_sys::{Array, Promise, Reflect};
+use phrase::Phrase;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{

@@ -47,9 +47,12 @@ async fn follow(actions: &Actions) -> Result<(), Phrase> {
     {
         for (id, line) in lines {
             let actions = actions.clone();
-            spawn_local(
-                async move { actions.send(Command::Forwarded(id, post("do", &line).await.map_err(Phrase::into_english))) },
-            );
+            spawn_local(async move {
+                actions.send(Command::Forwarded(
+                    id,
+                    post("do", &line).await.map_err(Phrase::into_english),
+                ))
+            });
         }
         yew::platform::time::sleep(EVERY).await;
         (piece, begins) = (post("live", &known.to_string()).await?, false);

@@ -20,6 +20,7 @@ pub(crate) mod walk;
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use phrase::Say as _;
 use sim::scenario::Node;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
@@ -200,9 +201,9 @@ impl Actions {
         let actions = self.clone();
         wasm_bindgen_futures::spawn_local(async move {
             let saved = worker.request(|id| Command::Save { id }).await;
-            let saved = saved.map_err(|refusal| refusal.to_string()).and_then(|answer| {
+            let saved = saved.map_err(|refusal| refusal.say()).and_then(|answer| {
                 let Answer::File(bytes) = answer else { return Ok(()) };
-                browser::download(SESSION_FILE, &bytes).map_err(|error| format!("{error:?}"))
+                browser::download(SESSION_FILE, &bytes).map_err(|error| format!("{error:?}").into())
             });
             match saved {
                 Ok(()) => {

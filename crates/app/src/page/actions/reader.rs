@@ -4,21 +4,21 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use phrase::Say as _;
 use futures_channel::oneshot;
 use js_sys::{Array, ArrayBuffer, Uint8Array};
 use ordered::Map;
+use phrase::{Phrase, Say as _};
 use sim::scenario::{TEXT_BYTES_MAX, decode_text};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{ErrorEvent, File, MessageEvent, Worker};
 use yew::UseReducerDispatcher;
 
-use crate::page::words;
 use crate::api::{Imported, content};
 use crate::bridge::{self, Bridge};
 use crate::page::model::directory::{Look, ROWS, ReadingEvent};
 use crate::page::model::page::{Page, PageEvent};
+use crate::page::words;
 use crate::protocol::{Command, Refusal};
 use crate::reader::protocol::{Bootable, Past, Question, Rewrite, Server, Told};
 use crate::store::file::{MAGIC, UNPACKED_BYTES_MAX};
@@ -31,7 +31,7 @@ const DATABASE: &str = "member/snap/db";
 /// A file with its path among those that came with it.
 pub(crate) type PathAndFile = (String, File);
 
-type Opening = oneshot::Sender<Result<JsValue, String>>;
+type Opening = oneshot::Sender<Result<JsValue, Phrase>>;
 
 /// A handle; clones speak to the same reader.
 #[derive(Clone)]
@@ -91,7 +91,7 @@ impl Reader {
         &self,
         name: String,
         files: Vec<PathAndFile>,
-    ) -> Result<JsValue, String> {
+    ) -> Result<JsValue, Phrase> {
         self.hold(name, files);
         self.open_below("").await
     }
@@ -124,7 +124,7 @@ impl Reader {
     }
 
     /// Opens the directory in a folder of these files.
-    pub(super) async fn open_below(&self, folder: &str) -> Result<JsValue, String> {
+    pub(super) async fn open_below(&self, folder: &str) -> Result<JsValue, Phrase> {
         let inner = &self.inner;
         inner.session.take();
         let (name, files) = {
@@ -136,7 +136,7 @@ impl Reader {
         match inner.start(&name, &files, folder) {
             Ok(inspection) => match inspection.await {
                 Ok(inspection) => inspection,
-                Err(_) => Err("it was closed, or another file was opened".to_owned()),
+                Err(_) => Err(words::READER_CLOSED.into()),
             },
             Err(why) => {
                 inner.dispatch(ReadingEvent::Failed(why.clone()));
@@ -252,7 +252,9 @@ impl Inner {
                 worker.ask(|id| Command::Load { id, text });
             }
             (Ok(_), None) => {}
-            (Err(why), _) => self.page.dispatch(PageEvent::Refused(words::refused_file(name, &why))),
+            (Err(why), _) => {
+                self.page.dispatch(PageEvent::Refused(words::refused_file(name, &why)))
+            }
         }
     }
 
@@ -265,9 +267,9 @@ impl Inner {
         name: &str,
         files: &Array,
         folder: &str,
-    ) -> Result<oneshot::Receiver<Result<JsValue, String>>, String> {
+    ) -> Result<oneshot::Receiver<Result<JsValue, Phrase>>, Phrase> {
         let worker = bridge::spawn("reader", "")
-            .map_err(|error| format!("the reader could not be started: {error:?}"))?;
+            .map_err(|error| words::reader_not_started(&format!("{error:?}")))?;
         let message = Closure::<dyn FnMut(MessageEvent)>::new({
             let inner = Rc::clone(self);
             move |event: MessageEvent| inner.hear(&event.data())
@@ -297,8 +299,8 @@ impl Inner {
     }
 
     /// The reader met a bug of ours, or the browser gave it no memory.
-    fn stopped(self: &Rc<Self>, message: &str) {
-        let why = format!("the reader stopped: {message}");
+    fn stopped(self: &Rc<Self>, message: &Phrase) {
+        let why = words::reader_stopped(message);
         let inner = Rc::clone(self);
         // The closure that runs now belongs to the session.
         spawn_local(async move {
@@ -358,7 +360,7 @@ impl Inner {
         if data.is_string() {
             let opening = session.opening.take()?;
             let posted = session.worker.post_message(&opening);
-            let refused = posted.err().map(|error| Told::Refused(format!("{error:?}")));
+            let refused = posted.err().map(|error| Told::Refused(format!("{error:?}").into()));
             return refused.map(|refused| (None, refused, JsValue::NULL));
         }
         let pair = data.dyn_ref::<Array>();
@@ -418,7 +420,9 @@ pub(crate) fn importer(reader: &Reader) -> impl Fn(File) -> Imported + 'static {
     let reader = reader.clone();
     move |file| {
         let reader = reader.clone();
-        Box::pin(async move { reader.open(file.name(), vec![(file.name(), file)]).await })
+        Box::pin(async move {
+            reader.open(file.name(), vec![(file.name(), file)]).await.map_err(Phrase::into_english)
+        })
     }
 }
 

@@ -1,7 +1,7 @@
 //! Files of the site that a first visit does without: each is loaded when it is wanted.
 
-use phrase::Phrase;
 use js_sys::Uint8Array;
+use phrase::Phrase;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Response;
@@ -47,9 +47,9 @@ pub(crate) fn open_sample(actions: &Actions, folder: String) {
     reader.dispatch(ReadingEvent::Opening(folder.clone()));
     spawn_local(async move {
         let name = "samples";
-        let file = load(name)
-            .await
-            .and_then(|bytes| browser::file(name, 0, &bytes).map_err(|error| format!("{error:?}").into()));
+        let file = load(name).await.and_then(|bytes| {
+            browser::file(name, 0, &bytes).map_err(|error| format!("{error:?}").into())
+        });
         match file {
             Ok(file) => {
                 reader.hold(name.to_owned(), vec![(name.to_owned(), file)]);

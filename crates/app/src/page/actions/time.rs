@@ -44,7 +44,14 @@ pub(crate) fn find(actions: &Actions, text: &str) {
         (word.spoken() != word.english()).then(|| format!("{english} {number}"))
     });
     let by_words = || {
-        let now = page.scene.as_ref().filter(|_| !wanted.starts_with(|sign: char| sign.is_ascii_digit()) && !super::language::is_english())?.event;
+        let now = page
+            .scene
+            .as_ref()
+            .filter(|_| {
+                !wanted.starts_with(|sign: char| sign.is_ascii_digit())
+                    && !super::language::is_english()
+            })?
+            .event;
         Some(format!("event {}", page.timeline.mark_with(&wanted, now)?.event))
     };
     let text = by_number.or_else(by_words).unwrap_or_else(|| text.to_owned());

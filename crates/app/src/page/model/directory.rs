@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use files::report::{Findings, Piece};
 use ordered::{Map, Set};
+use phrase::{Phrase, say};
 use sim::view::{KeyView, WalRow};
 
 use crate::reader::protocol::{
@@ -24,7 +25,7 @@ pub(crate) enum Reading {
     /// It is being read.
     Opening(String),
     /// It cannot be opened: its name, and why.
-    Refused(String, String),
+    Refused(String, Phrase),
     /// There are several: its name, and their folders.
     Several(String, Vec<String>),
     /// It is open.
@@ -58,7 +59,7 @@ pub(crate) enum Making {
     /// The reader is at work.
     Working,
     /// They cannot be made: why.
-    Refused(String),
+    Refused(Phrase),
     /// They are there, as one file, which the reader has.
     Made(Rc<Written>),
 }
@@ -85,7 +86,7 @@ pub(crate) struct Directory {
     /// A window of ZooKeeper's nodes, once read.
     pub(crate) nodes: Option<Rc<Nodes>>,
     /// Why the last question about keys or nodes has no answer.
-    pub(crate) keys_refused: Option<String>,
+    pub(crate) keys_refused: Option<Phrase>,
     /// Whether the keys have numbers in place of the picture of their revisions.
     pub(crate) has_numbers: bool,
     /// Keys and nodes that are open.
@@ -99,7 +100,7 @@ pub(crate) struct Directory {
     /// A copy of its state.
     pub(crate) exported: Making,
     /// Why the last other question has no answer.
-    pub(crate) refused: Option<String>,
+    pub(crate) refused: Option<Phrase>,
 }
 
 /// What changes it.
@@ -111,7 +112,7 @@ pub(crate) enum ReadingEvent {
     /// Something of that name is being read.
     Opening(String),
     /// It cannot be opened, or its reader stopped.
-    Failed(String),
+    Failed(Phrase),
     /// The reader answered; without a question, the opening.
     Told(Option<Question>, Told),
     /// A look was chosen.
@@ -237,7 +238,7 @@ impl Directory {
             }
             (_, Told::Refused(why)) => self.refused = Some(why),
             (Some(Question::Index { index }), Told::Found(None)) => {
-                self.refused = Some(format!("no entry has index {index} or a higher one"));
+                self.refused = Some(say!("no entry has index {index} or a higher one"));
             }
             // Where a record was found, the reader's handle asks for it at once. A new file comes as a turn of its own.
             (
@@ -277,7 +278,8 @@ mod tests {
 
     #[test]
     fn several_directories_are_a_choice() {
-        let told = Told::Several { why: String::new(), folders: vec!["n1/".into(), "n2/".into()] };
+        let told =
+            Told::Several { why: Default::default(), folders: vec!["n1/".into(), "n2/".into()] };
         let reading = Reading::Opening("x".into()).after(ReadingEvent::Told(None, told));
         assert_eq!(reading, Reading::Several("x".into(), vec!["n1/".into(), "n2/".into()]));
     }

@@ -7,9 +7,9 @@
 
 use std::rc::Rc;
 
-use phrase::Phrase;
 use files::report::Piece;
 use ordered::Set;
+use phrase::Phrase;
 
 use sim::check::Violation;
 use sim::scenario::Node;

@@ -9,8 +9,8 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
-use crate::page::actions::language::use_language;
 use crate::page::actions::browser::PROMPT;
+use crate::page::actions::language::use_language;
 use crate::page::actions::{Actions, use_actions, use_engine};
 use crate::page::model::completion;
 use crate::page::model::console::{Exchange, Transcript, lines};

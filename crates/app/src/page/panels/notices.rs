@@ -177,12 +177,7 @@ fn force(actions: &Actions) {
     actions.dispatch(PageEvent::OpeningRead);
 }
 
-fn act(
-    actions: &Actions,
-    word: Text,
-    strong: bool,
-    act: impl Fn(&Actions) + 'static,
-) -> Html {
+fn act(actions: &Actions, word: Text, strong: bool, act: impl Fn(&Actions) + 'static) -> Html {
     let actions = actions.clone();
     html! {
         <button class={classes!(strong.then_some("strong"))} onclick={Callback::from(move |_| act(&actions))}>{ word }</button>

@@ -24,7 +24,8 @@ pub(crate) fn place(actions: &Actions, node: Node, file: &str, offset: u64) -> H
 /// Draws what a server says. Servers write the place of a fault into the message with which they exit.
 pub(crate) fn linked(actions: &Actions, node: Node, said: &Phrase) -> Html {
     let message = said.to_string();
-    let place = place_in(said.english()).and_then(|(record, file)| Some((record, named(&message, file, record.offset)?)));
+    let place = place_in(said.english())
+        .and_then(|(record, file)| Some((record, named(&message, file, record.offset)?)));
     let Some((record, named)) = place else { return message.into() };
     html! {
         <>
@@ -76,7 +77,10 @@ mod tests {
             "wal: crc mismatch (0000000000000001-000000000000000a.wal at offset 496), code 1";
         let (place, file) = place_in(said).expect("it is there");
         assert_eq!(place, RecordPick { segment: 1, offset: 496 });
-        assert_eq!(&said[named(said, file, 496).unwrap()], "0000000000000001-000000000000000a.wal at offset 496");
+        assert_eq!(
+            &said[named(said, file, 496).unwrap()],
+            "0000000000000001-000000000000000a.wal at offset 496"
+        );
     }
 
     #[test]

@@ -51,7 +51,11 @@ fn Functions(Props { of, room }: &Props) -> Html {
         Room::Line => rows.map(|row| links(row, usize::MAX)).collect(),
         Room::List => {
             let row = |row: &Source| {
-                within("p", "", html! { <>{ words::source_label(&row.label) }{ links(row, usize::MAX) }</> })
+                within(
+                    "p",
+                    "",
+                    html! { <>{ words::source_label(&row.label) }{ links(row, usize::MAX) }</> },
+                )
             };
             within("div", "sources", html! { <>{ switch }{ for rows.map(row) }</> })
         }

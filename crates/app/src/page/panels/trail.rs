@@ -56,10 +56,7 @@ pub(crate) fn TrailStrip(props: &Props) -> Html {
 
 /// Draws the buttons that walk a way.
 pub(crate) fn controls(actions: &Actions, way: &Way, is_playing: bool) -> Html {
-    let to = |word: Text,
-              label: Option<Text>,
-              place: Option<usize>,
-              plays: bool| {
+    let to = |word: Text, label: Option<Text>, place: Option<usize>, plays: bool| {
         let go =
             place.map(|place| actions.clicking(move |actions| walk::go(actions, place, plays)));
         html! { <button disabled={go.is_none()} aria-label={label.map(Text::spoken)} title={label.or(plays.then_some(words::WALK_TITLE)).map(Text::spoken)} onclick={go}>{ word }</button> }

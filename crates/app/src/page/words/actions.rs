@@ -31,8 +31,9 @@ pub(crate) const OPEN_TITLE: Text =
 pub(crate) const SHARE: Text = text!("Share");
 
 pub(crate) const SOURCE: Text = text!("Source");
-pub(crate) const SOURCE_TITLE: Text =
-    text!("Name the real server's function beside each event, step and picture, with a link to its line");
+pub(crate) const SOURCE_TITLE: Text = text!(
+    "Name the real server's function beside each event, step and picture, with a link to its line"
+);
 pub(crate) const SOURCE_SHOW: Text = text!("Show the source");
 pub(crate) const SOURCE_HIDE: Text = text!("Hide the source");
 pub(crate) const SOURCE_HELP: Text = text!("show or hide the real server's functions");

@@ -1,24 +1,32 @@
 //! Words around new files that are made of an opened directory.
 
-use phrase::{Phrase, Text, say, text};
 use files::report::{Findings, NoteKind, Verdict};
+use phrase::{Phrase, Text, say, text};
 
 use crate::reader::protocol::Written;
 
 use super::SLOT;
 use super::quantity::size;
 
-pub(crate) const OPEN_TEXT: Text = text!("A data directory of etcd or ZooKeeper, as a folder, .tar.gz, .tar or .zip; a snapshot; a bbolt file. Or a scenario (.scn) or a saved session, which start a cluster of their own. Drop it anywhere on this page, or choose it. It is read in this tab, sent nowhere and never changed.");
+pub(crate) const OPEN_TEXT: Text = text!(
+    "A data directory of etcd or ZooKeeper, as a folder, .tar.gz, .tar or .zip; a snapshot; a bbolt file. Or a scenario (.scn) or a saved session, which start a cluster of their own. Drop it anywhere on this page, or choose it. It is read in this tab, sent nowhere and never changed."
+);
 pub(crate) const SAMPLES_TEXT: Text =
     text!("No directory at hand? Look inside one that a simulated server wrote:");
 /// Engines and states of the samples, each as in the names of their files and in words.
 pub(crate) const SAMPLE_ENGINES: [(&str, &str); 2] = [("etcd", "etcd"), ("zookeeper", "ZooKeeper")];
-pub(crate) const SAMPLE_STATES: [(&str, Text); 3] =
-    [("flipped", text!("One flipped bit")), ("torn", text!("A torn tail")), ("healthy", text!("Healthy"))];
+pub(crate) const SAMPLE_STATES: [(&str, Text); 3] = [
+    ("flipped", text!("One flipped bit")),
+    ("torn", text!("A torn tail")),
+    ("healthy", text!("Healthy")),
+];
 pub(crate) const VERIFYING: Text = text!("Checking how a server would boot from it…");
 pub(crate) const REPAIR: Text = text!("Repair");
-pub(crate) const REPAIR_TEXT: Text = text!("Writes everything that can still be read to new files, and lists what is lost. Your files stay as they are.");
-pub(crate) const REPAIRING: Text = text!("Repairing, and checking that a server starts with the result…");
+pub(crate) const REPAIR_TEXT: Text = text!(
+    "Writes everything that can still be read to new files, and lists what is lost. Your files stay as they are."
+);
+pub(crate) const REPAIRING: Text =
+    text!("Repairing, and checking that a server starts with the result…");
 pub(crate) const TO_REPAIR: Text = text!("Repair it");
 pub(crate) const TO_REPAIR_TEXT: Text =
     text!("What is readable can be saved to new files, with a list of what is lost.");
@@ -39,12 +47,15 @@ pub(crate) const AS_SNAPSHOT: (Text, Text) =
     (text!("Snapshot file"), text!("for `etcdctl snapshot restore`, on any number of members"));
 pub(crate) const AS_DIRECTORY: (Text, Text) =
     (text!("Data directory"), text!("a server starts with it as it is, as a cluster of one"));
-pub(crate) const UNTIL_REVISION: (Text, Text) = (text!("Up to revision"), text!("empty: the last one"));
+pub(crate) const UNTIL_REVISION: (Text, Text) =
+    (text!("Up to revision"), text!("empty: the last one"));
 pub(crate) const UNTIL_TRANSACTION: (Text, Text) =
     (text!("Up to transaction"), text!("such as 0x1f; empty: the last one"));
 pub(crate) const BUMP: (Text, Text) = (
     text!("Raise the revision by"),
-    text!("if clients have seen later revisions of the old cluster: by at least as many as are lost. Their watches are cancelled, and they read again"),
+    text!(
+        "if clients have seen later revisions of the old cluster: by at least as many as are lost. Their watches are cancelled, and they read again"
+    ),
 );
 
 pub(crate) const OPEN_MADE: Text = text!("Open it");
@@ -89,7 +100,7 @@ pub(crate) fn verdict(found: &Findings) -> (String, String) {
 }
 
 /// Names what the verdict does not cover.
-pub(crate) fn not_checked(why: &str) -> String {
+pub(crate) fn not_checked(why: &Phrase) -> String {
     said!("not checked: {why}")
 }
 
@@ -101,11 +112,6 @@ pub(crate) fn several(name: &str, directories: usize) -> String {
 /// Names files that were dropped together.
 pub(crate) fn files(number: usize) -> String {
     said!("{number} files")
-}
-
-/// Says that there is no such entry to go to.
-pub(crate) fn no_entry(index: u64) -> Phrase {
-    say!("no entry has index {index} or a higher one")
 }
 
 /// Refuses a folder that is too large.
@@ -124,7 +130,7 @@ pub(crate) fn reader_not_started(why: &str) -> Phrase {
 }
 
 /// Says why there is no reader any more.
-pub(crate) fn reader_stopped(why: &str) -> Phrase {
+pub(crate) fn reader_stopped(why: &Phrase) -> Phrase {
     say!("the reader stopped: {why}")
 }
 

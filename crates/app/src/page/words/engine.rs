@@ -70,7 +70,11 @@ pub(crate) static FORMS: [(&EngineText, &[Setting]); 2] =
 const STANDALONE: EngineText = EngineText {
     facts: &ENGINES[1],
     name: "ZooKeeper",
-    panel_names: &[(Panel::Raft, text!("Transactions")), (Panel::Wal, text!("of transactions" => "Log")), (Panel::Keys, text!("Tree"))],
+    panel_names: &[
+        (Panel::Raft, text!("Transactions")),
+        (Panel::Wal, text!("of transactions" => "Log")),
+        (Panel::Keys, text!("Tree")),
+    ],
     part_names: &[(Part::Leader, text!("standalone"))],
     number_text: |zxid| format!("{zxid:#x}"),
     number_name: Text::of("zxid"),
@@ -81,15 +85,27 @@ const STANDALONE: EngineText = EngineText {
     ],
     applied_to: Some(text!("to the tree")),
     first_write: "create /greeting hello",
-    console_hello: text!("zkCli's words, and the laboratory's: create, get, set, ls, delete, crash, restart, load. `as worker create -e /lock` is another client. Tab completes, ↑ recalls, help lists them all."),
-    trail_empty: text!("Create a node in the console: the way of that write from request to reply appears here, step by step."),
+    console_hello: text!(
+        "zkCli's words, and the laboratory's: create, get, set, ls, delete, crash, restart, load. `as worker create -e /lock` is another client. Tab completes, ↑ recalls, help lists them all."
+    ),
+    trail_empty: text!(
+        "Create a node in the console: the way of that write from request to reply appears here, step by step."
+    ),
     log_is_left: text!("The transaction log is still on the disk: see Log."),
     watches: text!("Sessions"),
     watch: session_of,
-    welcome: text!("A ZooKeeper server runs in this tab, down to the bytes on its disk. Break it, and watch it recover."),
+    welcome: text!(
+        "A ZooKeeper server runs in this tab, down to the bytes on its disk. Break it, and watch it recover."
+    ),
     stage_text: walk::standalone,
-    about: text!("A standalone ZooKeeper 3.8 server, reimplemented in Rust: sessions, tree, transaction log and snapshots, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."),
-    shapes: &[(Part::Leader, text!("serves")), (Part::Booting, text!("booting")), (Part::Down, text!("down"))],
+    about: text!(
+        "A standalone ZooKeeper 3.8 server, reimplemented in Rust: sessions, tree, transaction log and snapshots, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
+    ),
+    shapes: &[
+        (Part::Leader, text!("serves")),
+        (Part::Booting, text!("booting")),
+        (Part::Down, text!("down")),
+    ],
     messages: &[REQUEST, REPLY],
     legend: &[("client", text!("request"))],
 };
@@ -99,7 +115,11 @@ pub(crate) static TEXTS: [EngineText; 3] = [
     EngineText {
         facts: &ENGINES[0],
         name: "etcd",
-        panel_names: &[(Panel::Raft, Text::of("Raft")), (Panel::Wal, Text::of("WAL")), (Panel::Keys, text!("Keys"))],
+        panel_names: &[
+            (Panel::Raft, Text::of("Raft")),
+            (Panel::Wal, Text::of("WAL")),
+            (Panel::Keys, text!("Keys")),
+        ],
         part_names: &[],
         number_text: |index| index.to_string(),
         number_name: text!("index/term"),
@@ -110,14 +130,22 @@ pub(crate) static TEXTS: [EngineText; 3] = [
         ],
         applied_to: None,
         first_write: "put greeting hello",
-        console_hello: text!("etcdctl's words, and the laboratory's: put, get, del, compact, crash, restart, isolate, heal, load. Tab completes, ↑ recalls, help lists them all."),
-        trail_empty: text!("Put something in the console: its way from request to reply appears here, step by step."),
+        console_hello: text!(
+            "etcdctl's words, and the laboratory's: put, get, del, compact, crash, restart, isolate, heal, load. Tab completes, ↑ recalls, help lists them all."
+        ),
+        trail_empty: text!(
+            "Put something in the console: its way from request to reply appears here, step by step."
+        ),
         log_is_left: text!("The write-ahead log is still on the disk: see WAL."),
         watches: text!("Watches"),
         watch: |command| command,
-        welcome: text!("An etcd cluster runs in this tab, down to the bytes on its disks. Break it, and watch it recover."),
+        welcome: text!(
+            "An etcd cluster runs in this tab, down to the bytes on its disks. Break it, and watch it recover."
+        ),
         stage_text: walk::raft,
-        about: text!("An etcd 3.4 cluster, reimplemented in Rust: raft, WAL and MVCC store, with etcd's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."),
+        about: text!(
+            "An etcd 3.4 cluster, reimplemented in Rust: raft, WAL and MVCC store, with etcd's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
+        ),
         shapes: &[
             (Part::Leader, text!("leader")),
             (Part::Candidate, text!("candidate: asks for votes")),
@@ -137,7 +165,11 @@ pub(crate) static TEXTS: [EngineText; 3] = [
             ("heartbeat", false, '·', text!("anything else, such as a new connection")),
             LOST,
         ],
-        legend: &[("append", text!("entries")), ("heartbeat", text!("heartbeat")), ("vote", text!("vote"))],
+        legend: &[
+            ("append", text!("entries")),
+            ("heartbeat", text!("heartbeat")),
+            ("vote", text!("vote")),
+        ],
     },
     STANDALONE,
     EngineText {
@@ -153,9 +185,13 @@ pub(crate) static TEXTS: [EngineText; 3] = [
             (Stage::Record, text!("Log record")),
             (Stage::Revision, text!("Applied")),
         ],
-        welcome: text!("A ZooKeeper ensemble runs in this tab, down to the bytes on its disks. Break it, and watch it recover."),
+        welcome: text!(
+            "A ZooKeeper ensemble runs in this tab, down to the bytes on its disks. Break it, and watch it recover."
+        ),
         stage_text: walk::ensemble,
-        about: text!("A ZooKeeper 3.8 ensemble, reimplemented in Rust: election, synchronisation, broadcast and sessions, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."),
+        about: text!(
+            "A ZooKeeper 3.8 ensemble, reimplemented in Rust: election, synchronisation, broadcast and sessions, with ZooKeeper's file formats byte for byte. Only clock, network and disk are simulated, so every run is deterministic and can be broken on purpose and shared as a link."
+        ),
         shapes: &[
             (Part::Leader, Text::of("LEADING")),
             (Part::Candidate, text!("LOOKING: an arrow is its vote")),
@@ -174,7 +210,11 @@ pub(crate) static TEXTS: [EngineText; 3] = [
             ("heartbeat", false, '·', text!("a connection begins or ends")),
             LOST,
         ],
-        legend: &[("append", text!("broadcast")), ("heartbeat", text!("ping")), ("vote", text!("vote"))],
+        legend: &[
+            ("append", text!("broadcast")),
+            ("heartbeat", text!("ping")),
+            ("vote", text!("vote")),
+        ],
         ..STANDALONE
     },
 ];

@@ -4,19 +4,37 @@ use phrase::{Phrase, Text, text};
 use sim::view::{Remark, SheetKind};
 
 pub(crate) const ENSEMBLE_EXPLAINED: [Text; 4] = [
-    text!("Election: each server votes for itself, and takes over any better vote that it hears (`totalOrderPredicate`). When a quorum has one vote and nothing better comes for 200 ms, it is decided: a better server that is late follows."),
-    text!("Discovery: the leader takes the highest `acceptedEpoch` of a quorum, plus one. From then on these servers refuse any older leader."),
-    text!("Synchronisation: each learner gets the leader's history (`syncFollower`), and writes `currentEpoch`. When a quorum has acknowledged NEWLEADER, all of that history is committed."),
-    text!("Broadcast: a proposal is committed when a quorum has it on disk. Whatever goes wrong, a server closes the connections of its clients and begins again with the election."),
+    text!(
+        "Election: each server votes for itself, and takes over any better vote that it hears (`totalOrderPredicate`). When a quorum has one vote and nothing better comes for 200 ms, it is decided: a better server that is late follows."
+    ),
+    text!(
+        "Discovery: the leader takes the highest `acceptedEpoch` of a quorum, plus one. From then on these servers refuse any older leader."
+    ),
+    text!(
+        "Synchronisation: each learner gets the leader's history (`syncFollower`), and writes `currentEpoch`. When a quorum has acknowledged NEWLEADER, all of that history is committed."
+    ),
+    text!(
+        "Broadcast: a proposal is committed when a quorum has it on disk. Whatever goes wrong, a server closes the connections of its clients and begins again with the election."
+    ),
 ];
 pub(crate) const PROPOSALS_EXPLAINED: [Text; 3] = [
-    text!("The leader makes each write a transaction (`PrepRequestProcessor`). Its zxid has the leader's epoch in the upper 32 bits and a counter in the lower ones. One that fails is logged too, as `error`."),
-    text!("A server logs a proposal at once, and applies it when it is committed (`CommitProcessor`). A server that leaves its role applies the rest of its log too, but serves no client until a leader has kept or cut off that rest."),
-    text!("The log has no record of a commit. What is shown as committed here is what the whole ensemble knows."),
+    text!(
+        "The leader makes each write a transaction (`PrepRequestProcessor`). Its zxid has the leader's epoch in the upper 32 bits and a counter in the lower ones. One that fails is logged too, as `error`."
+    ),
+    text!(
+        "A server logs a proposal at once, and applies it when it is committed (`CommitProcessor`). A server that leaves its role applies the rest of its log too, but serves no client until a leader has kept or cut off that rest."
+    ),
+    text!(
+        "The log has no record of a commit. What is shown as committed here is what the whole ensemble knows."
+    ),
 ];
 pub(crate) const MOVES_EXPLAINED: [Text; 3] = [
-    text!("A session belongs to the ensemble. Each learner reports the clients that it has heard from in its PING. When a session's time is over, the leader proposes a `closeSession`, which deletes its ephemeral nodes on every server."),
-    text!("A client whose server is gone tries the next one, with its session and the last zxid that it saw. A server that is behind that zxid refuses it. Watches belong to the connection, so the client sets them again."),
+    text!(
+        "A session belongs to the ensemble. Each learner reports the clients that it has heard from in its PING. When a session's time is over, the leader proposes a `closeSession`, which deletes its ephemeral nodes on every server."
+    ),
+    text!(
+        "A client whose server is gone tries the next one, with its session and the last zxid that it saw. A server that is behind that zxid refuses it. Watches belong to the connection, so the client sets them again."
+    ),
     super::WATCH_EXPLAINED,
 ];
 
@@ -26,70 +44,154 @@ pub(crate) fn sheet(kind: SheetKind) -> (&'static str, Text, &'static [Text]) {
         SheetKind::Phases => (
             "phases",
             text!("From election to broadcast"),
-            const { &[text!("server"), text!("election: vote"), text!("discovery: epoch"), text!("synchronisation"), text!("broadcast: zxid")] },
+            const {
+                &[
+                    text!("server"),
+                    text!("election: vote"),
+                    text!("discovery: epoch"),
+                    text!("synchronisation"),
+                    text!("broadcast: zxid"),
+                ]
+            },
         ),
-        SheetKind::Votes => {
-            ("votes", text!("Who would win, and why"), const { &[text!("voter"), text!("1. epoch"), text!("2. last zxid"), text!("3. id")] })
-        }
+        SheetKind::Votes => (
+            "votes",
+            text!("Who would win, and why"),
+            const { &[text!("voter"), text!("1. epoch"), text!("2. last zxid"), text!("3. id")] },
+        ),
         SheetKind::Logs => ("tails", text!("The ends of the logs"), &[]),
-        SheetKind::Learners => {
-            ("", text!("The leader's learners"), const { &[text!("learner"), text!("phase"), text!("by"), text!("last ACK")] })
+        SheetKind::Learners => (
+            "",
+            text!("The leader's learners"),
+            const { &[text!("learner"), text!("phase"), text!("by"), text!("last ACK")] },
+        ),
+        SheetKind::Proposals => (
+            "",
+            text!("Outstanding proposals"),
+            const { &[text!("zxid"), text!("transaction"), text!("acknowledged by")] },
+        ),
+        SheetKind::Configuration => {
+            ("", text!("Configuration"), const { &[text!("server"), text!("role")] })
         }
-        SheetKind::Proposals => {
-            ("", text!("Outstanding proposals"), const { &[text!("zxid"), text!("transaction"), text!("acknowledged by")] })
-        }
-        SheetKind::Configuration => ("", text!("Configuration"), const { &[text!("server"), text!("role")] }),
     }
 }
 
 /// Writes a sentence about a table.
 pub(crate) fn remark(remark: Remark, values: &[Phrase]) -> String {
-    let [first, second, third, fourth] = [0, 1, 2, 3].map(|at| values.get(at).map(ToString::to_string).unwrap_or_default());
+    let [first, second, third, fourth] =
+        [0, 1, 2, 3].map(|at| values.get(at).map(ToString::to_string).unwrap_or_default());
     match remark {
-        Remark::Votes => said!("{} is in round {} and votes for {}. It has counted that vote from {}.", first, second, third, fourth),
+        Remark::Votes => said!(
+            "{} is in round {} and votes for {}. It has counted that vote from {}.",
+            first,
+            second,
+            third,
+            fourth
+        ),
         Remark::Listens => said!("{} has no vote. It asks the voters who leads.", first),
-        Remark::Discovers => said!("{} has acceptedEpoch {} and currentEpoch {}.", first, second, third),
-        Remark::Synchronizes => said!("{} serves clients once a quorum has acknowledged NEWLEADER.", first),
-        Remark::DiffOfNothing => said!("{} came with {} and lacked nothing: an empty DIFF.", first, second),
+        Remark::Discovers => {
+            said!("{} has acceptedEpoch {} and currentEpoch {}.", first, second, third)
+        }
+        Remark::Synchronizes => {
+            said!("{} serves clients once a quorum has acknowledged NEWLEADER.", first)
+        }
+        Remark::DiffOfNothing => {
+            said!("{} came with {} and lacked nothing: an empty DIFF.", first, second)
+        }
         Remark::DiffFromMemory => {
-            said!("{} came with {}. The leader had the rest in memory: a DIFF of {}.", first, second, third)
+            said!(
+                "{} came with {}. The leader had the rest in memory: a DIFF of {}.",
+                first,
+                second,
+                third
+            )
         }
         Remark::DiffFromDisk => {
-            said!("{} came with {}. The leader read the rest from its log: a DIFF of {}.", first, second, third)
+            said!(
+                "{} came with {}. The leader read the rest from its log: a DIFF of {}.",
+                first,
+                second,
+                third
+            )
         }
-        Remark::Trunc => said!("{} came with {}, which was never committed: TRUNC cuts it off.", first, second),
+        Remark::Trunc => {
+            said!("{} came with {}, which was never committed: TRUNC cuts it off.", first, second)
+        }
         Remark::SnapAcrossEpochs => {
-            said!("{} came with {}, which was never committed. TRUNC does not cross epochs, so SNAP replaces its tree.", first, second)
+            said!(
+                "{} came with {}, which was never committed. TRUNC does not cross epochs, so SNAP replaces its tree.",
+                first,
+                second
+            )
         }
         Remark::SnapIsSmaller => {
-            said!("{} came with {}. It lacked too much of the log, so SNAP replaces its tree.", first, second)
+            said!(
+                "{} came with {}. It lacked too much of the log, so SNAP replaces its tree.",
+                first,
+                second
+            )
         }
         Remark::SnapOfUnknown => {
-            said!("{} came with {}. The leader's log does not lead on from there, so SNAP replaces its tree.", first, second)
+            said!(
+                "{} came with {}. The leader's log does not lead on from there, so SNAP replaces its tree.",
+                first,
+                second
+            )
         }
         Remark::LaterEpoch => {
-            said!("{} has the best vote: its epoch is later than that of {}, whatever their zxids are.", first, second)
+            said!(
+                "{} has the best vote: its epoch is later than that of {}, whatever their zxids are.",
+                first,
+                second
+            )
         }
-        Remark::LaterZxid => said!("{} has the best vote: {} has the same epoch, but an older zxid.", first, second),
-        Remark::HigherId => said!("{} has the best vote: {} has the same epoch and zxid, but a lower id.", first, second),
+        Remark::LaterZxid => {
+            said!("{} has the best vote: {} has the same epoch, but an older zxid.", first, second)
+        }
+        Remark::HigherId => said!(
+            "{} has the best vote: {} has the same epoch and zxid, but a lower id.",
+            first,
+            second
+        ),
         Remark::Successor => {
-            said!("{} leads for as long as a quorum follows it. Of the others, {} would win.", first, second)
+            said!(
+                "{} leads for as long as a quorum follows it. Of the others, {} would win.",
+                first,
+                second
+            )
         }
         Remark::NoQuorum => {
-            said!("Only {} of {} voters can reach each other. That is no quorum, so no server can win.", first, second)
+            said!(
+                "Only {} of {} voters can reach each other. That is no quorum, so no server can win.",
+                first,
+                second
+            )
         }
         Remark::CutOff => said!("The network keeps {} out of this election.", first),
         Remark::Logs => {
-            said!("A cell has the counter of a zxid. Dashed ones are not committed, and crossed ones never will be. A dot is in the tree, but not in this log.")
+            said!(
+                "A cell has the counter of a zxid. Dashed ones are not committed, and crossed ones never will be. A dot is in the tree, but not in this log."
+            )
         }
         Remark::NoTransaction => said!("No log has a transaction yet."),
         Remark::NoLeader => said!("No server leads."),
         Remark::NoLearner => said!("No learner is connected to {}.", first),
         Remark::NoProposal => said!("No proposal of {} waits for a quorum.", first),
-        Remark::Outstanding => said!("{} commits them in their order; it has {} in all.", first, second),
-        Remark::Quorum => said!("{} has version {}. A quorum is {} of its {} voters.", first, second, third, fourth),
+        Remark::Outstanding => {
+            said!("{} commits them in their order; it has {} in all.", first, second)
+        }
+        Remark::Quorum => said!(
+            "{} has version {}. A quorum is {} of its {} voters.",
+            first,
+            second,
+            third,
+            fourth
+        ),
         Remark::Reconfigures => {
-            said!("Version {} is proposed. Until it is committed, a write needs a quorum of both.", first)
+            said!(
+                "Version {} is proposed. Until it is committed, a write needs a quorum of both.",
+                first
+            )
         }
     }
 }

@@ -3,7 +3,9 @@
 use phrase::{Phrase, Text, say, text};
 use sim::view::{LeaseView, ProgramView, SessionView};
 
-pub(crate) const LIVE: Text = text!("This is the cluster on your ports. What you do to it happens there, now. Pausing and going back only change what you see.");
+pub(crate) const LIVE: Text = text!(
+    "This is the cluster on your ports. What you do to it happens there, now. Pausing and going back only change what you see."
+);
 pub(crate) const NO_LAB: Text = text!("no quorarium lab --clients answers at this address");
 
 /// Says why the page has stopped following.
@@ -21,7 +23,10 @@ pub(crate) fn program(number: u32) -> String {
 /// Says what a connection is used for.
 pub(crate) fn program_does(program: &ProgramView) -> Vec<String> {
     let request = program.request.as_deref().map(|request| shortened(request, 20));
-    request.or_else(|| program.is_stream.then(|| said!("a connection" => "watches"))).into_iter().collect()
+    request
+        .or_else(|| program.is_stream.then(|| said!("a connection" => "watches")))
+        .into_iter()
+        .collect()
 }
 
 /// Names a session or a lease by the end of its id.
@@ -34,14 +39,22 @@ pub(crate) fn lease_holds(
     LeaseView { left_ms, keys: (key, total), .. }: &LeaseView,
 ) -> Vec<String> {
     let left = said!("lease, {} s left", left_ms.div_ceil(1_000));
-    [left].into_iter().chain((*total > 0).then(|| said!("owns {}", first_of(key, *total)))).collect()
+    [left]
+        .into_iter()
+        .chain((*total > 0).then(|| said!("owns {}", first_of(key, *total))))
+        .collect()
 }
 
 /// Says what ends with a session.
 pub(crate) fn session_holds(session: &SessionView) -> Vec<String> {
-    let owns = session.ephemerals.first().map(|path| said!("owns {}", first_of(path, session.ephemerals_total)));
-    let watches =
-        session.watches.first().map(|(path, _)| said!("watches {}", first_of(path, session.watches_total)));
+    let owns = session
+        .ephemerals
+        .first()
+        .map(|path| said!("owns {}", first_of(path, session.ephemerals_total)));
+    let watches = session
+        .watches
+        .first()
+        .map(|(path, _)| said!("watches {}", first_of(path, session.watches_total)));
     owns.into_iter().chain(watches).collect()
 }
 

@@ -46,7 +46,8 @@ pub(crate) const NODE_COLUMNS: [(&str, Text); 5] = [
 pub(crate) const CRC: Text = Text::of("crc");
 pub(crate) const SYNCED: Text = text!("a column" => "synced");
 pub(crate) const IS_SYNCED: Text = text!("synced" => "yes");
-pub(crate) const NOT_SYNCED: (Text, Text) = (text!("not yet"), text!("a power cut now would lose it"));
+pub(crate) const NOT_SYNCED: (Text, Text) =
+    (text!("not yet"), text!("a power cut now would lose it"));
 pub(crate) const CRC_FITS: Text = text!("the checksum fits the records before it");
 pub(crate) const CRC_WRONG: Text = text!("the checksum does not fit");
 pub(crate) const WRONG: Text = text!("wrong");
@@ -71,7 +72,11 @@ pub(crate) fn after_transaction(last: Option<&str>) -> String {
 
 /// Counts keys in the [`SLOT`], and those that once were.
 pub(crate) fn keys_counted(deleted: u64) -> String {
-    if deleted == 0 { said!("keys {SLOT}") } else { said!("keys {SLOT} and {} deleted", count(deleted)) }
+    if deleted == 0 {
+        said!("keys {SLOT}")
+    } else {
+        said!("keys {SLOT} and {} deleted", count(deleted))
+    }
 }
 
 /// Counts the nodes of a tree in the [`SLOT`].
@@ -127,7 +132,8 @@ pub(crate) fn in_term(index: u64, term: u64) -> String {
 
 /// Describes a cell of the raft log as it is heard.
 pub(crate) fn entry_label(entry: &EntryView, is_covered: bool) -> String {
-    let label = cell_label(&in_term(entry.index, entry.term), &entry.summary.to_string(), entry.state);
+    let label =
+        cell_label(&in_term(entry.index, entry.term), &entry.summary.to_string(), entry.state);
     if is_covered { said!("{label}, covered by the snapshot") } else { label }
 }
 

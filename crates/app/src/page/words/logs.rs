@@ -19,13 +19,20 @@ pub(crate) const LOGS_LEGEND: [(&str, Text); 5] = [
     ("stable conflict", text!("the leader lacks it")),
 ];
 pub(crate) const LOGS_EXPLAINED: [Text; 3] = [
-    text!("Logs that have the same term at an index are the same up to there. ≠ marks the columns in which they are not; a wide column stands for several entries."),
-    text!("◇ is the sentinel: a snapshot covers all up to it. A server that does not run shows what a start would read from its disk."),
-    text!("A leader never changes its own log. What it lacks is crossed out, and is overwritten if its entries arrive there (`raftLog.findConflict`); the term that was there stays in a corner of the cell."),
+    text!(
+        "Logs that have the same term at an index are the same up to there. ≠ marks the columns in which they are not; a wide column stands for several entries."
+    ),
+    text!(
+        "◇ is the sentinel: a snapshot covers all up to it. A server that does not run shows what a start would read from its disk."
+    ),
+    text!(
+        "A leader never changes its own log. What it lacks is crossed out, and is overwritten if its entries arrive there (`raftLog.findConflict`); the term that was there stays in a corner of the cell."
+    ),
 ];
 pub(crate) const BESIDE: Text = text!("Side by side");
 pub(crate) const BESIDE_FIX: Text = text!("Beside its fix");
-pub(crate) const BESIDE_TEXT: Text = text!("Two runs at the same virtual time. What differs is marked.");
+pub(crate) const BESIDE_TEXT: Text =
+    text!("Two runs at the same virtual time. What differs is marked.");
 pub(crate) const BESIDE_BEHIND: Text = text!("The second run is being played up to this moment …");
 pub(crate) const BESIDE_END: Text = text!("Back to one run");
 

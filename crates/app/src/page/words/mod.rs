@@ -16,7 +16,6 @@ mod ensemble;
 mod guests;
 mod labels;
 mod logs;
-mod storage;
 mod message;
 mod pictures;
 pub(crate) mod quantity;
@@ -25,6 +24,7 @@ mod scenarios;
 mod search;
 mod sessions;
 mod share;
+mod storage;
 mod transactions;
 mod turns;
 mod walk;
@@ -49,7 +49,6 @@ pub(crate) use ensemble::*;
 pub(crate) use guests::*;
 pub(crate) use labels::*;
 pub(crate) use logs::*;
-pub(crate) use storage::*;
 pub(crate) use message::*;
 pub(crate) use pictures::*;
 use quantity::{count, size, span, time};
@@ -58,6 +57,7 @@ pub(crate) use scenarios::*;
 pub(crate) use search::*;
 pub(crate) use sessions::*;
 pub(crate) use share::*;
+pub(crate) use storage::*;
 pub(crate) use transactions::*;
 pub(crate) use turns::*;
 pub(crate) use walk::*;
@@ -70,7 +70,9 @@ pub(crate) const TIMELINE: Text = text!("Timeline");
 pub(crate) const MOMENT: Text = text!("Moment of the run");
 pub(crate) const GO_TO_FIRST: Text = text!("Go to when it was appended first");
 pub(crate) const FIND: Text = text!("Find: revision 12, elected, 4.2 s");
-pub(crate) const FIND_TITLE: Text = text!("Find a moment: a revision, an index, an event, a time, or words of what happened. Enter goes on to the next one.");
+pub(crate) const FIND_TITLE: Text = text!(
+    "Find a moment: a revision, an index, an event, a time, or words of what happened. Enter goes on to the next one."
+);
 pub(crate) const BRANCHES: Text = text!("Branches");
 pub(crate) const BRANCHES_TITLE: Text = text!("All branches of this run");
 pub(crate) const BRANCHES_TEXT: Text =
@@ -112,7 +114,9 @@ pub(crate) const SHOW_BYTES: Text = text!("Show its bytes");
 pub(crate) const SHOW_RECORD: Text = text!("Show the record");
 pub(crate) const OPEN_ANOTHER: Text = text!("Open another");
 pub(crate) const BOOT: Text = text!("Boot this as a cluster");
-pub(crate) const BOOT_TITLE: Text = text!("Simulated servers start from copies of these files. Your files and your session stay as they are.");
+pub(crate) const BOOT_TITLE: Text = text!(
+    "Simulated servers start from copies of these files. Your files and your session stay as they are."
+);
 pub(crate) const BEGINNING_WITH: Text = text!("Beginning with");
 pub(crate) const WANTS_A_NUMBER: Text = text!("enter a number");
 pub(crate) const GO_TO_INDEX: Text = text!("Go to index");
@@ -191,7 +195,6 @@ pub(crate) fn sentences(sentences: &[String]) -> String {
     Phrase::sentences(sentences.iter().filter(|one| !one.is_empty())).into_spoken()
 }
 
-
 /// A broken promise in a sentence.
 pub(crate) fn violation(broken: &Violation) -> String {
     let info = broken.promise.info();
@@ -206,7 +209,8 @@ pub(crate) const NO_HINTS: Text = text!("No more hints");
 pub(crate) const PANELS: Text = text!("Panels");
 pub(crate) const LOOK_INSIDE: Text = text!("Look inside the server");
 pub(crate) const NOT_STARTED: Text = text!("This server has not started yet.");
-pub(crate) const SWITCHED_OFF: Text = text!("The server does not run: what it had in memory is gone.");
+pub(crate) const SWITCHED_OFF: Text =
+    text!("The server does not run: what it had in memory is gone.");
 
 /// How a mark of the timeline is drawn.
 pub(crate) fn mark(kind: MarkKind) -> &'static str {
@@ -267,18 +271,21 @@ pub(crate) fn event(number: u64) -> String {
 pub(crate) fn hint(engine: &EngineText, hint: &Hint) -> (String, Option<String>) {
     let is_alone = engine.facts.consensus == Consensus::Standalone;
     match hint {
-        Hint::Play => {
-            (said!("Paused. Press Play, or Step for one event."), None)
-        }
-        Hint::Earlier => {
-            (said!("An earlier moment. Play it on, or act here: that begins a branch, and this run stays as it is."), None)
-        }
+        Hint::Play => (said!("Paused. Press Play, or Step for one event."), None),
+        Hint::Earlier => (
+            said!(
+                "An earlier moment. Play it on, or act here: that begins a branch, and this run stays as it is."
+            ),
+            None,
+        ),
         Hint::Replay(event) => {
             (said!("The run is being replayed up to event {} …", count(*event)), None)
         }
         Hint::Election if is_alone => (said!("The server starts."), None),
         Hint::Election if engine.facts.is_ensemble() => (
-            said!("No leader. A follower waits syncLimit ticks for a silent one; then a quorum that is up and connected elects another."),
+            said!(
+                "No leader. A follower waits syncLimit ticks for a silent one; then a quorum that is up and connected elects another."
+            ),
             None,
         ),
         Hint::Election => {
@@ -304,21 +311,18 @@ pub(crate) fn hint(engine: &EngineText, hint: &Hint) -> (String, Option<String>)
             said!("{node} leads. Cut its power and see who takes over:"),
             Some("crash leader".into()),
         ),
-        Hint::Restart(node) => (
-            said!("{node} is down. Restart it from its disk:"),
-            Some(format!("restart {node}")),
-        ),
-        Hint::Look(node) => (
-            said!("{node} exited. Select it to see the reason."),
-            None,
-        ),
+        Hint::Restart(node) => {
+            (said!("{node} is down. Restart it from its disk:"), Some(format!("restart {node}")))
+        }
+        Hint::Look(node) => (said!("{node} exited. Select it to see the reason."), None),
         Hint::Partition(node) => (
             said!("Now cut the network around {node}, the leader:"),
             Some(format!("isolate {node}")),
         ),
-        Hint::Heal => {
-            (said!("The network is partitioned: only a side with a majority can commit. Heal it:"), Some("heal".into()))
-        }
+        Hint::Heal => (
+            said!("The network is partitioned: only a side with a majority can commit. Heal it:"),
+            Some("heal".into()),
+        ),
         Hint::Onward => (said!("Next:"), None),
     }
 }
@@ -395,7 +399,9 @@ pub(crate) fn stage_fact(engine: &EngineText, passed: &Passed) -> String {
         }
         (Stage::Synced, _) => Some(said!("{} of {} disks", passed.synced, passed.servers)),
         (Stage::Committed, _) => passed.node.map(|node| said!("on {node}")),
-        (Stage::Revision, _) if engine.applied_to.is_some() => engine.applied_to.map(|to| to.to_string()),
+        (Stage::Revision, _) if engine.applied_to.is_some() => {
+            engine.applied_to.map(|to| to.to_string())
+        }
         (Stage::Revision, _) if passed.compacts.is_some() => {
             passed.compacts.map(|floor| said!("floor is {floor}"))
         }
@@ -506,7 +512,9 @@ pub(crate) const WAITING_PAUSED: Text = text!("sent; time is paused: press Step 
 pub(crate) const STOPPED_TITLE: Text = text!("The engine stopped");
 pub(crate) const STOPPED_TEXT: Text =
     text!("Reload to continue from the last save; a run in memory is lost.");
-pub(crate) const STOPPED_LINK: Text = text!("This is a bug in Quorarium, not in the servers that it reimplements. The link replays the run up to it; please add it to your report.");
+pub(crate) const STOPPED_LINK: Text = text!(
+    "This is a bug in Quorarium, not in the servers that it reimplements. The link replays the run up to it; please add it to your report."
+);
 pub(crate) const RELOAD: Text = text!("Reload");
 
 pub(crate) const DELETED: Text = text!("deleted");
@@ -538,7 +546,9 @@ pub(crate) fn session_at(server: Node) -> String {
 pub(crate) fn session_clock(leader: Option<Node>) -> String {
     match leader {
         Some(leader) => said!("The leader {leader} counts the time of all sessions."),
-        None => said!("No leader serves, so no session ends. The next one gives each its full timeout."),
+        None => {
+            said!("No leader serves, so no session ends. The next one gives each its full timeout.")
+        }
     }
 }
 
@@ -560,10 +570,12 @@ pub(crate) fn about(engine: &EngineText) -> String {
 pub(crate) const HELP_KEYS: Text = text!("keyboard" => "Keys");
 pub(crate) const HELP_SERVERS: Text = text!("Servers");
 pub(crate) const HELP_MESSAGES: Text = text!("Messages");
-pub(crate) const HELP_COLOURS: Text = text!("Green: committed or healthy. Amber: undecided. Red: failed. Blue: your selection and requests.");
+pub(crate) const HELP_COLOURS: Text = text!(
+    "Green: committed or healthy. Amber: undecided. Red: failed. Blue: your selection and requests."
+);
 
 /// Above the keys of a directory whose log no server reads.
-pub(crate) fn without_log(why: &str) -> String {
+pub(crate) fn without_log(why: &Phrase) -> String {
     said!(
         "The log cannot be read: {why}. These keys come from the database file; newer writes that are only in the log are missing."
     )

@@ -57,14 +57,18 @@ pub(crate) fn explain_log(raft: &RaftView) -> Vec<String> {
     let RaftView { sentinel_index: sentinel, sentinel_term: term, .. } = *raft;
     let RaftView { first_index: first, last_index: last, snapshot_index: snapshot, .. } = *raft;
     let place = if sentinel == 0 {
-        said!("`MemoryStorage` keeps the log in the array `ents`. `ents[0]` is the sentinel, 0 as nothing was compacted yet: entry i is at `ents[i]`.")
+        said!(
+            "`MemoryStorage` keeps the log in the array `ents`. `ents[0]` is the sentinel, 0 as nothing was compacted yet: entry i is at `ents[i]`."
+        )
     } else {
         said!(
             "`MemoryStorage` keeps the log in the array `ents`. `ents[0]` is the sentinel: no command, only index {sentinel} and term {term} of the entry before the first one, so that an append after it can be checked. Entry i is at `ents[i-{sentinel}]`."
         )
     };
     let unstable = if raft.unstable_offset == last {
-        said!("Entry {last} is in `unstable.entries`: in memory alone until the write-ahead log is synced.")
+        said!(
+            "Entry {last} is in `unstable.entries`: in memory alone until the write-ahead log is synced."
+        )
     } else if raft.unstable_offset < last {
         said!(
             "{} from {} on are in `unstable.entries`: in memory alone until the write-ahead log is synced.",
@@ -102,12 +106,12 @@ pub(crate) fn explain_log(raft: &RaftView) -> Vec<String> {
 /// What a start makes of a crash right after a stage of a compaction; nothing where the disk is as before.
 pub(crate) fn crash_after(stage: Stage) -> Option<Text> {
     match stage {
-        Stage::Committed => Some(
-            text!("Crash here: the database knows nothing of the compaction, and the next start applies the entry again"),
-        ),
-        Stage::Scheduled => Some(
-            text!("Crash here: the next start finds scheduledCompactRev, and walks from the beginning"),
-        ),
+        Stage::Committed => Some(text!(
+            "Crash here: the database knows nothing of the compaction, and the next start applies the entry again"
+        )),
+        Stage::Scheduled => Some(text!(
+            "Crash here: the next start finds scheduledCompactRev, and walks from the beginning"
+        )),
         Stage::Batch => {
             Some(text!("Crash here: this batch stays deleted, and the next start walks again"))
         }
@@ -147,7 +151,11 @@ fn revisions(number: u64) -> String {
 pub(crate) fn changes(row: &KeyHistory) -> String {
     let change = |at: &ChangeView| {
         let revision = at.revision;
-        if at.is_tombstone { said!("a revision" => "deleted {revision}") } else { said!("a revision" => "put {revision}") }
+        if at.is_tombstone {
+            said!("a revision" => "deleted {revision}")
+        } else {
+            said!("a revision" => "put {revision}")
+        }
     };
     if row.changes.is_empty() {
         return said!("not changed by these revisions");
@@ -168,14 +176,28 @@ pub(crate) fn fate(row: &KeyHistory, at: i64) -> String {
             };
             sentences(&[held, said!("Nothing is compacted, so every revision can be read.")])
         }
-        (Some(stays), 0) => said!("{SLOT}: a reader at {at} needs revision {stays}, so it stays. `keyIndex.compact`"),
-        (Some(stays), 1) => said!("{SLOT}: a reader at {at} needs revision {stays}, so it stays; 1 revision before it goes. `keyIndex.compact`"),
-        (Some(stays), _) => said!("{SLOT}: a reader at {at} needs revision {stays}, so it stays; {gone} revisions before it go. `keyIndex.compact`"),
+        (Some(stays), 0) => said!(
+            "{SLOT}: a reader at {at} needs revision {stays}, so it stays. `keyIndex.compact`"
+        ),
+        (Some(stays), 1) => said!(
+            "{SLOT}: a reader at {at} needs revision {stays}, so it stays; 1 revision before it goes. `keyIndex.compact`"
+        ),
+        (Some(stays), _) => said!(
+            "{SLOT}: a reader at {at} needs revision {stays}, so it stays; {gone} revisions before it go. `keyIndex.compact`"
+        ),
         (None, 0) => said!("{SLOT}: all its revisions are newer than {at}, so all stay."),
-        (None, 1) => said!("{SLOT}: it did not exist at {at}, so 1 revision of an earlier life goes. `keyIndex.compact`"),
-        (None, _) => said!("{SLOT}: it did not exist at {at}, so {gone} revisions of earlier lives go. `keyIndex.compact`"),
+        (None, 1) => said!(
+            "{SLOT}: it did not exist at {at}, so 1 revision of an earlier life goes. `keyIndex.compact`"
+        ),
+        (None, _) => said!(
+            "{SLOT}: it did not exist at {at}, so {gone} revisions of earlier lives go. `keyIndex.compact`"
+        ),
     };
-    if generations > 1 { sentences(&[fate, said!("The key has {generations} generations.")]) } else { fate }
+    if generations > 1 {
+        sentences(&[fate, said!("The key has {generations} generations.")])
+    } else {
+        fate
+    }
 }
 
 /// How far the compaction has come.
@@ -185,9 +207,12 @@ pub(crate) fn compaction(compaction: Option<&CompactionView>) -> String {
     };
     let CompactionView { revision, stage, waiting, kept, batches, deleted, in_use_before } =
         *compaction;
-    let stay = if kept == 1 { said!("1 revision stays") } else { said!("{} revisions stay", count(kept)) };
+    let stay =
+        if kept == 1 { said!("1 revision stays") } else { said!("{} revisions stay", count(kept)) };
     let stage = match stage {
-        CompactionStage::Queued => said!("readers are refused below it already; the walk is queued"),
+        CompactionStage::Queued => {
+            said!("readers are refused below it already; the walk is queued")
+        }
         CompactionStage::Index => said!("walks over the index; {stay}"),
         CompactionStage::Backend(to) => said!(
             "index walked, {stay}; batch {batches} deleted up to revision {to} of {revision}, {deleted} in all"
@@ -231,10 +256,17 @@ pub(crate) fn explain_keys(store: &StoreView, history: &HistoryView) -> Vec<Stri
     };
     let room = &history.room;
     let mut said = vec![
-        said!("`treeIndex` has a `keyIndex` for each of {} keys: its revisions in `generations`, each from a creation to the tombstone (✕) that ends it. The values are in the database, by revision.", count(store.total)),
+        said!(
+            "`treeIndex` has a `keyIndex` for each of {} keys: its revisions in `generations`, each from a creation to the tombstone (✕) that ends it. The values are in the database, by revision.",
+            count(store.total)
+        ),
         readable,
-        said!("A delete only writes a tombstone. Watchers that are behind must still hear of it, reads at earlier revisions still need the values, and the write stays as cheap as a put. A compaction removes them later."),
-        said!("`compact R` moves that floor at once (`store.Compact`) and queues a walk (`fifoSched.Schedule`). The index keeps of each key the newest revision at or below R (ringed), and all later ones; then `scheduleCompaction` deletes the others from the database in batches, with a commit and a pause after each."),
+        said!(
+            "A delete only writes a tombstone. Watchers that are behind must still hear of it, reads at earlier revisions still need the values, and the write stays as cheap as a put. A compaction removes them later."
+        ),
+        said!(
+            "`compact R` moves that floor at once (`store.Compact`) and queues a walk (`fifoSched.Schedule`). The index keeps of each key the newest revision at or below R (ringed), and all later ones; then `scheduleCompaction` deletes the others from the database in batches, with a commit and a pause after each."
+        ),
     ];
     // Of an opened directory the pages are another picture.
     if room.size_bytes > 0 {
@@ -251,13 +283,16 @@ pub(crate) const DIRECTORY: Text = text!("Data directory");
 pub(crate) const PREPARED: Text = text!("A file of zeros that becomes the next segment");
 pub(crate) const SNAPSHOTS: Text = text!("snapshots");
 pub(crate) const OPEN_DISK: Text = text!("Open this disk");
-pub(crate) const OPEN_DISK_TITLE: Text =
-    text!("Read the directory as it is now: would the server start from it, and what is in each file?");
+pub(crate) const OPEN_DISK_TITLE: Text = text!(
+    "Read the directory as it is now: would the server start from it, and what is in each file?"
+);
 pub(crate) const FLIP_BIT: (Text, Text) =
     (text!("Flip a bit"), text!("Turn over a bit in the middle of the chosen record"));
 pub(crate) const LOSE_PAGE: (Text, Text) = (
     text!("Lose its page"),
-    text!("Never write the page that the chosen record is on, although it is synced. Only before it is synced"),
+    text!(
+        "Never write the page that the chosen record is on, although it is synced. Only before it is synced"
+    ),
 );
 pub(crate) const FAIL_SYNC: (Text, Text) =
     (text!("Fail the next sync"), text!("The next fsync of this disk returns an error"));
@@ -267,7 +302,9 @@ pub(crate) const FAKE_SYNC: (Text, Text) = (
 );
 pub(crate) const TEAR: (Text, Text) = (
     text!("Tear the tail"),
-    text!("Cut the power: of what is not synced by then, each sector survives with one chance in two"),
+    text!(
+        "Cut the power: of what is not synced by then, each sector survives with one chance in two"
+    ),
 );
 /// Each with its class in the style sheet.
 pub(crate) const PAGE_USES: [(PageUse, &str); 5] = [
@@ -310,7 +347,9 @@ pub(crate) fn pages(pages: &PagesView) -> String {
         0 | 1 => said!("{} pages", count(pages.total)),
         each => said!("{} pages ({each} a square)", count(pages.total)),
     };
-    said!("db: {all}: {meta} meta, {branch} branch, {revisions} with revisions, {other} with the rest, {free} free")
+    said!(
+        "db: {all}: {meta} meta, {branch} branch, {revisions} with revisions, {other} with the rest, {free} free"
+    )
 }
 
 /// The data directory: of a running server with the snapshots that its log names.
@@ -326,16 +365,32 @@ pub(crate) fn explain_directory(records: u64, snapshots: Option<&[SnapshotMark]>
                     mark.index
                 ),
             );
-            (said!("Tall ticks are entries, short ones hard states and marks; amber ones are not synced, and a power cut now would lose them."), begins)
+            (
+                said!(
+                    "Tall ticks are entries, short ones hard states and marks; amber ones are not synced, and a power cut now would lose them."
+                ),
+                begins,
+            )
         }
-        None => (said!("Tall ticks are entries, short ones hard states and marks."), said!("A server starts from the newest snapshot that the log names and that has a file (`ValidSnapshotEntries`), and reads the log after it.")),
+        None => (
+            said!("Tall ticks are entries, short ones hard states and marks."),
+            said!(
+                "A server starts from the newest snapshot that the log names and that has a file (`ValidSnapshotEntries`), and reads the log after it."
+            ),
+        ),
     };
     vec![
         sentences(&[said!("The log has {records} records, appended by `WAL.Save`."), ticks]),
-        said!("No record is ever changed. To overwrite a conflicting entry, a follower appends another one with the same index: when a start reads it, it drops the earlier one and all after it."),
-        said!("A full segment is followed by the file that was prepared for it (`WAL.cut`). Blue lines are the records that name snapshots."),
+        said!(
+            "No record is ever changed. To overwrite a conflicting entry, a follower appends another one with the same index: when a start reads it, it drops the earlier one and all after it."
+        ),
+        said!(
+            "A full segment is followed by the file that was prepared for it (`WAL.cut`). Blue lines are the records that name snapshots."
+        ),
         begins,
-        said!("The database `member/snap/db` is a tree of pages (bbolt). A commit writes changed pages to free ones, syncs, and then writes the other meta page: a crash in between leaves the state before."),
+        said!(
+            "The database `member/snap/db` is a tree of pages (bbolt). A commit writes changed pages to free ones, syncs, and then writes the other meta page: a crash in between leaves the state before."
+        ),
     ]
 }
 
@@ -356,7 +411,9 @@ pub(crate) fn step_of(number: u64, total: u64) -> String {
 pub(crate) fn memory_after(after: &RebuiltLog) -> String {
     let (sentinel, term) = after.sentinel;
     match (after.entries.first(), after.entries.last()) {
-        (Some((first, ..)), Some((last, ..))) => said!("sentinel {sentinel} of term {term}, entries {first} to {last}"),
+        (Some((first, ..)), Some((last, ..))) => {
+            said!("sentinel {sentinel} of term {term}, entries {first} to {last}")
+        }
         _ => said!("sentinel {sentinel} of term {term}, no entries yet"),
     }
 }
@@ -375,17 +432,27 @@ pub(crate) fn explain_recovery(after: &RebuiltLog) -> Vec<String> {
         Some(applied) => sentences(&[
             said!("The entries up to the commit index {} are applied again.", after.commit),
             if applied < after.commit {
-                said!("The database says that it has those up to {applied} (`consistentIndex`), so only later ones change it.")
+                said!(
+                    "The database says that it has those up to {applied} (`consistentIndex`), so only later ones change it."
+                )
             } else {
-                said!("The database says that it has those up to {applied} (`consistentIndex`), so none of them changes it.")
+                said!(
+                    "The database says that it has those up to {applied} (`consistentIndex`), so none of them changes it."
+                )
             },
         ]),
-        None => said!("At the end the committed entries are applied again. Those that the database has (`consistentIndex`) do not change it."),
+        None => said!(
+            "At the end the committed entries are applied again. Those that the database has (`consistentIndex`) do not change it."
+        ),
     };
     vec![
-        said!("`NewServer` opens the database, reads which snapshots the log names (`ValidSnapshotEntries`), and loads the newest one that has a file (`LoadNewestAvailable`)."),
+        said!(
+            "`NewServer` opens the database, reads which snapshots the log names (`ValidSnapshotEntries`), and loads the newest one that has a file (`LoadNewestAvailable`)."
+        ),
         begins,
-        said!("An entry with an index that was read before takes the place of the old one and of all after it: another leader had written them. A record that ends too early is cut off once (`wal.Repair`); any other damage ends the start."),
+        said!(
+            "An entry with an index that was read before takes the place of the old one and of all after it: another leader had written them. A record that ends too early is cut off once (`wal.Repair`); any other damage ends the start."
+        ),
         again,
     ]
 }

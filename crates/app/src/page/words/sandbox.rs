@@ -7,7 +7,9 @@ use crate::page::model::sandbox::{ENTRIES_MAX, Method, Returned};
 
 pub(crate) const SANDBOX: Text = text!("MemoryStorage");
 pub(crate) const TO_SANDBOX: Text = text!("Play with a MemoryStorage");
-pub(crate) const SANDBOX_TEXT: Text = text!("An array `ents` of its own, apart from the cluster. Try what no server does: append behind a gap, compact beyond the end, ask for an entry that is gone.");
+pub(crate) const SANDBOX_TEXT: Text = text!(
+    "An array `ents` of its own, apart from the cluster. Try what no server does: append behind a gap, compact beyond the end, ask for an entry that is gone."
+);
 pub(crate) const SANDBOX_NEW: &str = "NewMemoryStorage";
 
 /// A method, its name, and its parameters, each with a number to begin with.

@@ -1,6 +1,6 @@
 //! Words of the menu: scenarios, a new cluster, the run as text.
 
-use phrase::{Text, text, looked_up};
+use phrase::{Text, looked_up, text};
 use sim::view::GuessView;
 
 use crate::page::model::card::Menu;
@@ -27,7 +27,9 @@ pub(crate) const SYSTEM: Text = text!("System");
 pub(crate) const FRESH_COSTS: Text = text!("It begins a session of its own. Yours stays as it is.");
 
 pub(crate) const AS_TEXT: Text = text!("This run as text");
-pub(crate) const TEXT_SAYS: Text = text!("Everything that was done, as a scenario. Change it and run it again: the same text gives the same run everywhere.");
+pub(crate) const TEXT_SAYS: Text = text!(
+    "Everything that was done, as a scenario. Change it and run it again: the same text gives the same run everywhere."
+);
 pub(crate) const TEXT_WAIT: Text = text!("The text is being written …");
 pub(crate) const TEXT_RUN: Text = text!("a button" => "Run");
 pub(crate) const TEXT_TO_HERE: Text = text!("Run to here");
@@ -83,7 +85,15 @@ const NODES: Setting = Setting {
     key: "nodes",
     name: text!("Servers"),
     says: text!("A majority of them must be up and connected."),
-    options: &[(Text::of("3"), "3"), (Text::of("1"), "1"), (Text::of("2"), "2"), (Text::of("4"), "4"), (Text::of("5"), "5"), (Text::of("7"), "7"), (Text::of("9"), "9")],
+    options: &[
+        (Text::of("3"), "3"),
+        (Text::of("1"), "1"),
+        (Text::of("2"), "2"),
+        (Text::of("4"), "4"),
+        (Text::of("5"), "5"),
+        (Text::of("7"), "7"),
+        (Text::of("9"), "9"),
+    ],
 };
 const LATENCY: Setting = Setting {
     key: "latency",
@@ -118,7 +128,11 @@ pub(super) static RAFT_SETTINGS: [Setting; 8] = [
         key: "version",
         name: text!("Version"),
         says: text!("Releases differ in what they do after a fault."),
-        options: &[(Text::of("3.4.34"), "3.4.34"), (Text::of("3.4.23"), "3.4.23"), (Text::of("3.4.45"), "3.4.45")],
+        options: &[
+            (Text::of("3.4.34"), "3.4.34"),
+            (Text::of("3.4.23"), "3.4.23"),
+            (Text::of("3.4.45"), "3.4.45"),
+        ],
     },
     LATENCY,
     SYNC,
@@ -126,19 +140,32 @@ pub(super) static RAFT_SETTINGS: [Setting; 8] = [
         key: "tick",
         name: text!("Heartbeat interval"),
         says: text!("An election begins after ten of them without a leader."),
-        options: &[(Text::of("50 ms"), "50ms"), (Text::of("100 ms"), "100ms"), (Text::of("500 ms"), "500ms")],
+        options: &[
+            (Text::of("50 ms"), "50ms"),
+            (Text::of("100 ms"), "100ms"),
+            (Text::of("500 ms"), "500ms"),
+        ],
     },
     Setting {
         key: "snapshot-count",
         name: text!("Snapshot count"),
         says: text!("Entries between two snapshots. A small number shows them often."),
-        options: &[(Text::of("1,000"), "1000"), (Text::of("100"), "100"), (Text::of("10,000"), "10000"), (Text::of("100,000"), "100000")],
+        options: &[
+            (Text::of("1,000"), "1000"),
+            (Text::of("100"), "100"),
+            (Text::of("10,000"), "10000"),
+            (Text::of("100,000"), "100000"),
+        ],
     },
     Setting {
         key: "quota",
         name: text!("Quota"),
         says: text!("A larger database raises the NOSPACE alarm."),
-        options: &[(Text::of("2 GB"), "2000MB"), (Text::of("16 MB"), "16MB"), (Text::of("1 MB"), "1MB")],
+        options: &[
+            (Text::of("2 GB"), "2000MB"),
+            (Text::of("16 MB"), "16MB"),
+            (Text::of("1 MB"), "1MB"),
+        ],
     },
     SEED,
 ];
@@ -160,13 +187,21 @@ pub(super) static ENSEMBLE_SETTINGS: [Setting; 8] = [
         key: "tickTime",
         name: Text::of("tickTime"),
         says: text!("A leader is given up after five ticks of silence."),
-        options: &[(Text::of("500 ms"), "500ms"), (Text::of("200 ms"), "200ms"), (Text::of("2 s"), "2s")],
+        options: &[
+            (Text::of("500 ms"), "500ms"),
+            (Text::of("200 ms"), "200ms"),
+            (Text::of("2 s"), "2s"),
+        ],
     },
     Setting {
         key: "snapCount",
         name: Text::of("snapCount"),
         says: text!("Transactions between two snapshots, at most."),
-        options: &[(Text::of("1,000"), "1000"), (Text::of("100"), "100"), (Text::of("100,000"), "100000")],
+        options: &[
+            (Text::of("1,000"), "1000"),
+            (Text::of("100"), "100"),
+            (Text::of("100,000"), "100000"),
+        ],
     },
     Setting {
         key: "reconfigEnabled",
@@ -194,7 +229,11 @@ pub(crate) fn guessed(guess: &GuessView) -> String {
 
 /// Translates a sentence of the gallery; that of any other scenario stays as its author wrote it.
 pub(crate) fn story(sentence: &str) -> &str {
-    if sentence == FIXED_SAYS.english() { FIXED_SAYS.spoken() } else { looked_up("story", sentence) }
+    if sentence == FIXED_SAYS.english() {
+        FIXED_SAYS.spoken()
+    } else {
+        looked_up("story", sentence)
+    }
 }
 
 /// Translates the title of a scenario, which may be the one without its bug.

@@ -13,7 +13,9 @@ pub(crate) fn broken_first(times: u64) -> String {
 }
 
 pub(crate) const CAUSE: Text = text!("When did it become inevitable?");
-pub(crate) const CAUSE_TITLE: Text = text!("Play the run on from earlier moments with other chance, and see how many of these futures end the same way");
+pub(crate) const CAUSE_TITLE: Text = text!(
+    "Play the run on from earlier moments with other chance, and see how many of these futures end the same way"
+);
 pub(crate) const FEWEST: Text = text!("Find the fewest steps");
 pub(crate) const FEWEST_TITLE: Text =
     text!("Leave out steps, faults and servers for as long as the same promise breaks");
@@ -46,10 +48,14 @@ pub(crate) fn cause(name: &str, before: &Moment, after: &Moment) -> String {
 pub(crate) fn no_cause(name: &str, moments: &[Moment]) -> String {
     match moments.first() {
         None => {
-            said!("{name}: this run cannot be played again from its beginning, so there is nothing to compare with.")
+            said!(
+                "{name}: this run cannot be played again from its beginning, so there is nothing to compare with."
+            )
         }
         Some(first) if first.alike > FUTURES / 2 => {
-            said!("{name}: from the beginning on most futures end like this: what was done leads to it, not chance.")
+            said!(
+                "{name}: from the beginning on most futures end like this: what was done leads to it, not chance."
+            )
         }
         Some(_) => said!("{name}: it became likely little by little: no single moment decides it."),
     }

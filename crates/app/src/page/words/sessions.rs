@@ -11,7 +11,9 @@ use super::engine::TEXTS;
 use super::quantity::size;
 
 pub(crate) const SESSIONS: Text = text!("Sessions of this browser");
-pub(crate) const SESSIONS_TEXT: Text = text!("Each session is stored in this browser with the disks of its servers. Whatever you open or begin, the others stay as they are.");
+pub(crate) const SESSIONS_TEXT: Text = text!(
+    "Each session is stored in this browser with the disks of its servers. Whatever you open or begin, the others stay as they are."
+);
 pub(crate) const NOT_STORED: Text = text!("The run on the stage is in memory only.");
 pub(crate) const KEEP_IT: Text = text!("Keep it as a session");
 pub(crate) const SESSION_NAME: Text = text!("Name of the session");

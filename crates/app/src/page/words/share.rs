@@ -10,9 +10,13 @@ use super::quantity::time;
 use super::{EngineText, NAME, sentences};
 
 pub(crate) const SAVE: Text = text!("Save as a file");
-pub(crate) const SAVE_TEXT: Text = text!("A file holds the whole session with its disks, however long it is. Open brings it back, on any machine.");
+pub(crate) const SAVE_TEXT: Text = text!(
+    "A file holds the whole session with its disks, however long it is. Open brings it back, on any machine."
+);
 pub(crate) const SHARE_TITLE: Text = text!("This run, at this moment");
-pub(crate) const SHARE_TEXT: Text = text!("The link carries every action since the beginning. Whoever opens it sees the same run, paused here; nothing is uploaded anywhere.");
+pub(crate) const SHARE_TEXT: Text = text!(
+    "The link carries every action since the beginning. Whoever opens it sees the same run, paused here; nothing is uploaded anywhere."
+);
 pub(crate) const SHARE_WAIT: Text = text!("Making the link…");
 pub(crate) const SHARE_REFUSED: Text = text!("This session cannot be shared as a link:");
 pub(crate) const SHARE_BY_HAND: Text =

@@ -41,46 +41,54 @@ pub(crate) fn storage(status: &StorageStatus) -> (String, String, &'static str) 
         StorageStatus::Damaged { message } => {
             (said!("damaged"), said!("The stored session cannot be opened: {message}"), "trouble")
         }
-        StorageStatus::Newer { message } => (said!("newer session"), message.to_string(), "trouble"),
+        StorageStatus::Newer { message } => {
+            (said!("newer session"), message.to_string(), "trouble")
+        }
     }
 }
 
 fn memory(why: MemoryReason) -> Text {
     match why {
-        MemoryReason::Visiting => text!("This run is in memory only. Your own session is not changed."),
+        MemoryReason::Visiting => {
+            text!("This run is in memory only. Your own session is not changed.")
+        }
         MemoryReason::Chosen => text!("This session is in memory only and ends with this tab."),
-        MemoryReason::TakenOver => text!("Another tab took the session over. This one goes on in memory."),
-        MemoryReason::Deleted => text!("The stored session was deleted. This one goes on in memory."),
+        MemoryReason::TakenOver => {
+            text!("Another tab took the session over. This one goes on in memory.")
+        }
+        MemoryReason::Deleted => {
+            text!("The stored session was deleted. This one goes on in memory.")
+        }
     }
 }
 
 /// What a visitor must decide or know about storage, with the acts that are offered.
 pub(crate) fn storage_notice(status: &StorageStatus) -> Option<Text> {
     match status {
-        StorageStatus::HeldByOtherTab => {
-            Some(text!("This session is open in another tab. One tab at a time may write to its disks."))
-        }
-        StorageStatus::Full { .. } => Some(
-            text!("This browser's storage is full; time is paused. Free some space and press Play, or continue in memory."),
-        ),
-        StorageStatus::Missing { .. } => Some(
-            text!("This browser offers no storage here (a private window, perhaps). The cluster can run in memory; closing the tab ends it."),
-        ),
-        StorageStatus::Failing { .. } => Some(
-            text!("This browser does not save any more; time is paused. Press Play to try again, or continue in memory."),
-        ),
+        StorageStatus::HeldByOtherTab => Some(text!(
+            "This session is open in another tab. One tab at a time may write to its disks."
+        )),
+        StorageStatus::Full { .. } => Some(text!(
+            "This browser's storage is full; time is paused. Free some space and press Play, or continue in memory."
+        )),
+        StorageStatus::Missing { .. } => Some(text!(
+            "This browser offers no storage here (a private window, perhaps). The cluster can run in memory; closing the tab ends it."
+        )),
+        StorageStatus::Failing { .. } => Some(text!(
+            "This browser does not save any more; time is paused. Press Play to try again, or continue in memory."
+        )),
         StorageStatus::Damaged { .. } => {
             Some(text!("The stored session is damaged and cannot be opened. Nothing was changed."))
         }
-        StorageStatus::Newer { .. } => Some(
-            text!("A newer version of this page stored your session. This version cannot open it and leaves it as it is."),
-        ),
-        StorageStatus::InMemory { why: MemoryReason::TakenOver } => Some(
-            text!("Another tab took this session over. This copy is in memory only; taking the session back discards it."),
-        ),
-        StorageStatus::InMemory { why: MemoryReason::Deleted } => Some(
-            text!("The stored session was deleted, here or by the browser. This tab still has all of it, in memory."),
-        ),
+        StorageStatus::Newer { .. } => Some(text!(
+            "A newer version of this page stored your session. This version cannot open it and leaves it as it is."
+        )),
+        StorageStatus::InMemory { why: MemoryReason::TakenOver } => Some(text!(
+            "Another tab took this session over. This copy is in memory only; taking the session back discards it."
+        )),
+        StorageStatus::InMemory { why: MemoryReason::Deleted } => Some(text!(
+            "The stored session was deleted, here or by the browser. This tab still has all of it, in memory."
+        )),
         StorageStatus::Persistent { .. } | StorageStatus::InMemory { .. } => None,
     }
 }
@@ -103,17 +111,17 @@ pub(crate) fn opening(opening: &Opening) -> Option<String> {
         Opening::File(recovery) => {
             Some(sentences(&[recovered(recovery), said!("Your own session is not changed.")]))
         }
-        Opening::Directories(booted) => Some(sentences(&[booted.said.to_string(), said!("Press Play to boot.")])),
+        Opening::Directories(booted) => {
+            Some(sentences(&[booted.said.to_string(), said!("Press Play to boot.")]))
+        }
         Opening::Link { differs: false, .. } => {
             Some(said!("This is a shared run. Your own session is not changed."))
         }
-        Opening::Link { differs: true, .. } => Some(
-            said!("A shared run, but another version of the engine made it: this replay differs from what was shared."),
-        ),
+        Opening::Link { differs: true, .. } => Some(said!(
+            "A shared run, but another version of the engine made it: this replay differs from what was shared."
+        )),
         Opening::Live => Some(LIVE.to_string()),
-        Opening::Scenario => {
-            Some(said!("This is a scenario. Your own session is not changed."))
-        }
+        Opening::Scenario => Some(said!("This is a scenario. Your own session is not changed.")),
         Opening::LinkRefused { message } => Some(said!("The link cannot be opened: {message}")),
     }
 }

@@ -8,15 +8,30 @@ pub(crate) const NO_TURN: Text = text!("The loop has not turned yet.");
 pub(crate) const NEXT_TURN: Text = text!("Next turn");
 pub(crate) const NEXT_TURN_TITLE: Text =
     text!("Go on until this server takes a Ready, or is done with one");
-pub(crate) const MEMBER_COLUMNS: [Text; 5] = [text!("member"), text!("role"), Text::of("Match"), Text::of("Next"), Text::of("State")];
+pub(crate) const MEMBER_COLUMNS: [Text; 5] =
+    [text!("member"), text!("role"), Text::of("Match"), Text::of("Next"), Text::of("State")];
 pub(crate) const LOOP_EXPLAINED: [Text; 7] = [
-    text!("raft does no I/O. It hands out a `Ready` with all that is to be done, `raftNode.start` does it, and `Advance` asks for the next one. Shown are the newest turn and the last ones that saved or applied something."),
-    text!("Entries reach the apply queue in the first `Ready` after the commit index has passed them: `raftNode.start` sends its `CommittedEntries` to `applyc` before it saves anything."),
-    text!("A leader sends while it saves. Any other server saves first: its answer says that the entries, or its vote, are on its disk. A new commit index alone needs no fsync (`MustSync`)."),
-    text!("Only a leader has a `Progress` for each member. `Match` is the last entry known to be there, `Next` the next one to send. In `StateProbe` it sends one message at a time to find where the logs agree, in `StateReplicate` it sends ahead, in `StateSnapshot` it waits for the database to arrive."),
-    text!("Two servers have a stream for entries and one for all other messages, and a snapshot takes a connection of its own. So nothing large holds up a heartbeat or a vote."),
-    text!("A follower does not forward a linearizable read. It asks the leader for the commit index alone (`MsgReadIndex`), waits until it has applied that, and answers from its own keys: the leader neither searches nor sends the data."),
-    text!("The consistent index is saved with the keys. After a restart, entries up to it are not applied to them again. It has nothing to do with compaction, which drops entries up to the sentinel, or revisions of keys."),
+    text!(
+        "raft does no I/O. It hands out a `Ready` with all that is to be done, `raftNode.start` does it, and `Advance` asks for the next one. Shown are the newest turn and the last ones that saved or applied something."
+    ),
+    text!(
+        "Entries reach the apply queue in the first `Ready` after the commit index has passed them: `raftNode.start` sends its `CommittedEntries` to `applyc` before it saves anything."
+    ),
+    text!(
+        "A leader sends while it saves. Any other server saves first: its answer says that the entries, or its vote, are on its disk. A new commit index alone needs no fsync (`MustSync`)."
+    ),
+    text!(
+        "Only a leader has a `Progress` for each member. `Match` is the last entry known to be there, `Next` the next one to send. In `StateProbe` it sends one message at a time to find where the logs agree, in `StateReplicate` it sends ahead, in `StateSnapshot` it waits for the database to arrive."
+    ),
+    text!(
+        "Two servers have a stream for entries and one for all other messages, and a snapshot takes a connection of its own. So nothing large holds up a heartbeat or a vote."
+    ),
+    text!(
+        "A follower does not forward a linearizable read. It asks the leader for the commit index alone (`MsgReadIndex`), waits until it has applied that, and answers from its own keys: the leader neither searches nor sends the data."
+    ),
+    text!(
+        "The consistent index is saved with the keys. After a restart, entries up to it are not applied to them again. It has nothing to do with compaction, which drops entries up to the sentinel, or revisions of keys."
+    ),
 ];
 
 /// Names a turn.
@@ -52,12 +67,18 @@ pub(crate) fn turn_steps(turn: &TurnView) -> Vec<(&'static str, Option<String>)>
         ("HardState", state),
         ("Entries", snapshot.or(entries)),
         ("WAL.Save", saved.map(|saved| saved.to_string())),
-        ("Advance", Some(if turn.has_ended { said!("done") } else { said!("a step" => "not yet") })),
+        (
+            "Advance",
+            Some(if turn.has_ended { said!("done") } else { said!("a step" => "not yet") }),
+        ),
     ];
     let messages: Vec<String> = turn.messages.iter().map(|(kind, to)| sent(kind, to)).collect();
     steps.insert(
         if turn.is_leader { 1 } else { 4 },
-        ("Messages", (!messages.is_empty()).then(|| Phrase::join(&messages, text!("; ")).into_spoken())),
+        (
+            "Messages",
+            (!messages.is_empty()).then(|| Phrase::join(&messages, text!("; ")).into_spoken()),
+        ),
     );
     steps
 }
@@ -79,8 +100,11 @@ pub(crate) fn member(member: &MemberView, leader: Option<Node>) -> Vec<String> {
     };
     let mut cells = vec![name, role.to_string()];
     if let Some(progress) = &member.progress {
-        let state =
-            if progress.is_paused { said!("{}, paused", progress.state) } else { progress.state.to_string() };
+        let state = if progress.is_paused {
+            said!("{}, paused", progress.state)
+        } else {
+            progress.state.to_string()
+        };
         cells.extend([progress.matched.to_string(), progress.next.to_string(), state]);
     }
     cells

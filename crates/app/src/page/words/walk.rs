@@ -35,10 +35,18 @@ pub(crate) fn wrapped(bytes: u64, record: u64) -> String {
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other stages are the same everywhere")]
 pub(super) fn standalone(stage: Stage, server: &str) -> Option<String> {
     Some(match stage {
-        Stage::Entry => said!("{server} checks the request against the tree, and makes it a transaction with the next zxid."),
-        Stage::Record => said!("{server} appends the transaction to its log, with checksum and length. A power cut could still lose it."),
-        Stage::Synced => said!("The fsync of {server} is done: the transaction is on disk, with all others of its batch."),
-        Stage::Revision => said!("{server} applies the transaction to its tree, and fires the watches on what changed."),
+        Stage::Entry => said!(
+            "{server} checks the request against the tree, and makes it a transaction with the next zxid."
+        ),
+        Stage::Record => said!(
+            "{server} appends the transaction to its log, with checksum and length. A power cut could still lose it."
+        ),
+        Stage::Synced => said!(
+            "The fsync of {server} is done: the transaction is on disk, with all others of its batch."
+        ),
+        Stage::Revision => said!(
+            "{server} applies the transaction to its tree, and fires the watches on what changed."
+        ),
         _ => return None,
     })
 }
@@ -47,10 +55,18 @@ pub(super) fn standalone(stage: Stage, server: &str) -> Option<String> {
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other stages are the same everywhere")]
 pub(super) fn raft(stage: Stage, server: &str) -> Option<String> {
     Some(match stage {
-        Stage::Entry => said!("The leader {server} gives the request an index and its term, and sends this entry to the others."),
-        Stage::Record => said!("{server} appends the entry to its write-ahead log, with length and checksum. A power cut could still lose it."),
-        Stage::Synced => said!("The fsync of {server} is done, and so a majority has the entry on disk."),
-        Stage::Committed => said!("{server} counts a majority that has the entry, and commits it: every later leader has it too."),
+        Stage::Entry => said!(
+            "The leader {server} gives the request an index and its term, and sends this entry to the others."
+        ),
+        Stage::Record => said!(
+            "{server} appends the entry to its write-ahead log, with length and checksum. A power cut could still lose it."
+        ),
+        Stage::Synced => {
+            said!("The fsync of {server} is done, and so a majority has the entry on disk.")
+        }
+        Stage::Committed => said!(
+            "{server} counts a majority that has the entry, and commits it: every later leader has it too."
+        ),
         Stage::Revision => said!("{server} applies the entry to its key-value store."),
         Stage::Scheduled => said!("{server} notes in its database that a compaction has begun."),
         Stage::Walked => said!("{server} has removed the old revisions from its index in memory."),
@@ -64,12 +80,24 @@ pub(super) fn raft(stage: Stage, server: &str) -> Option<String> {
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other stages are the same everywhere")]
 pub(super) fn ensemble(stage: Stage, server: &str) -> Option<String> {
     Some(match stage {
-        Stage::Forwarded => said!("{server} does not lead, so it passes the write on to the leader in a REQUEST."),
-        Stage::Entry => said!("The leader {server} checks the request, makes it a transaction with the next zxid, and sends each follower a PROPOSAL."),
-        Stage::Record => said!("{server} appends the transaction to its log, as each follower does when the PROPOSAL arrives. A power cut could still lose it."),
-        Stage::Synced => said!("The fsync of {server} is done, and so a quorum has the transaction on disk. A follower answers with an ACK."),
-        Stage::Committed => said!("{server} has the ACKs of a quorum, and commits: followers get a COMMIT, observers an INFORM."),
-        Stage::Revision => said!("{server} applies the transaction to its tree, and fires the watches of its own clients."),
+        Stage::Forwarded => {
+            said!("{server} does not lead, so it passes the write on to the leader in a REQUEST.")
+        }
+        Stage::Entry => said!(
+            "The leader {server} checks the request, makes it a transaction with the next zxid, and sends each follower a PROPOSAL."
+        ),
+        Stage::Record => said!(
+            "{server} appends the transaction to its log, as each follower does when the PROPOSAL arrives. A power cut could still lose it."
+        ),
+        Stage::Synced => said!(
+            "The fsync of {server} is done, and so a quorum has the transaction on disk. A follower answers with an ACK."
+        ),
+        Stage::Committed => said!(
+            "{server} has the ACKs of a quorum, and commits: followers get a COMMIT, observers an INFORM."
+        ),
+        Stage::Revision => said!(
+            "{server} applies the transaction to its tree, and fires the watches of its own clients."
+        ),
         _ => return None,
     })
 }

@@ -6,7 +6,6 @@ use sim::hunt::Fate;
 use sim::view::{ExpectationView, PromiseView};
 use yew::prelude::*;
 
-use crate::page::panels::text::slotted;
 use crate::page::actions::Actions;
 use crate::page::model::card::Card;
 use crate::page::model::page::PageEvent;
@@ -14,6 +13,7 @@ use crate::page::model::promises::{Tally, firsts};
 use crate::page::model::scene::Scene;
 use crate::page::panels::place::place;
 use crate::page::panels::search;
+use crate::page::panels::text::slotted;
 use crate::page::words::quantity::{count, time};
 use crate::page::words::{self, EngineText};
 

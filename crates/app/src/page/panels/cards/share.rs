@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use phrase::Text;
 use phrase::Say as _;
+use phrase::Text;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;

@@ -1,7 +1,7 @@
 //! What a server would make of the directory, what is wrong with it and where.
 
-use phrase::Text;
 use files::report::{Advice, Field, Finding, Findings, Verdict};
+use phrase::Text;
 use yew::prelude::*;
 
 use crate::page::actions::Actions;
@@ -37,7 +37,7 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
             </ul>
             { left_out(found.damage.len(), found.damage_total) }
             { left_out(found.lost.len(), found.lost_total) }
-            { for found.not_checked.iter().map(|why| html! { <p class="tag">{ words::not_checked(&why.to_string()) }</p> }) }
+            { for found.not_checked.iter().map(|why| html! { <p class="tag">{ words::not_checked(why) }</p> }) }
         </div>
     }
 }

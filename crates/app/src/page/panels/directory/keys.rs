@@ -5,12 +5,12 @@ use std::rc::Rc;
 use sim::view::{HistoryView, KeyView, StoreView, Window};
 use yew::prelude::*;
 
-use crate::page::panels::text::counted;
 use crate::page::actions::Actions;
 use crate::page::model::directory::{Directory, ROWS, ReadingEvent};
 use crate::page::panels::scroll::Scroll;
 use crate::page::panels::server::explained;
 use crate::page::panels::server::keys::{Asks, Revisions, how_many, rows, steps};
+use crate::page::panels::text::counted;
 use crate::page::words;
 use crate::reader::protocol::{Keys, Past, Question};
 

@@ -10,7 +10,7 @@ mod rewrite;
 use std::rc::Rc;
 
 use ::files::report::{Overview, Topic};
-use phrase::Text;
+use phrase::{Phrase, Text};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
@@ -101,7 +101,7 @@ fn waiting(actions: &Actions, title: Text, inside: &Html) -> Html {
     }
 }
 
-fn refused(actions: &Actions, name: &str, why: &str) -> Html {
+fn refused(actions: &Actions, name: &str, why: &Phrase) -> Html {
     html! {
         <>
             <p class="fatal" role="alert"><b>{ format!("✖ {name}: ") }</b>{ why }</p>

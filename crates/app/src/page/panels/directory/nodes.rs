@@ -3,10 +3,10 @@
 use sim::view::Window;
 use yew::prelude::*;
 
-use crate::page::panels::text::{columns, counted};
 use crate::page::actions::Actions;
 use crate::page::model::directory::{Directory, ROWS, ReadingEvent};
 use crate::page::panels::scroll::Scroll;
+use crate::page::panels::text::{columns, counted};
 use crate::page::words;
 use crate::page::words::quantity::count;
 use crate::reader::protocol::{NodeRow, Nodes, Question};

@@ -9,7 +9,6 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use crate::page::panels::text::columns;
 use crate::page::actions::reader::window_of;
 use crate::page::actions::use_actions;
 use crate::page::model::directory::ROWS;
@@ -17,6 +16,7 @@ use crate::page::panels::scroll::Scroll;
 use crate::page::panels::server::hex::Record;
 use crate::page::panels::server::wal::database;
 use crate::page::panels::tabs::go_along;
+use crate::page::panels::text::columns;
 use crate::page::words;
 use crate::reader::protocol::{Pieces, Question, stop};
 

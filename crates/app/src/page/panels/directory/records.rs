@@ -2,15 +2,14 @@
 
 use std::rc::Rc;
 
-use phrase::Text;
 use files::report::Piece;
+use phrase::Text;
 use sim::view::{WalRow, Window};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use crate::page::actions::language::use_language;
-use crate::page::panels::text::columns;
 use crate::page::actions::reader::Reader;
 use crate::page::actions::use_actions;
 use crate::page::model::directory::ROWS;
@@ -21,6 +20,7 @@ use crate::page::panels::server::explained;
 use crate::page::panels::server::hex::Record;
 use crate::page::panels::server::wal::{crc, log};
 use crate::page::panels::tabs::go_along;
+use crate::page::panels::text::columns;
 use crate::page::words::quantity::size;
 use crate::page::words::{self, EngineText};
 use crate::reader::protocol::{Question, Records, Server, stop};
@@ -141,8 +141,10 @@ pub(super) struct RowProps {
 pub(super) fn Row(props: &RowProps) -> Html {
     use_language();
     let (piece, number) = (&props.piece, props.number);
-    let text =
-        piece.damage.as_ref().map_or_else(|| piece.summary.clone(), |damage| format!("✗ {damage}"));
+    let text = piece
+        .damage
+        .as_ref()
+        .map_or_else(|| piece.summary.to_string(), |damage| format!("✗ {damage}"));
     let pick = props.pick.reform(move |_: MouseEvent| number);
     html! {
         <tr aria-selected={props.picked.to_string()} title={text.clone()} onclick={pick}>
@@ -160,11 +162,7 @@ pub(super) fn Row(props: &RowProps) -> Html {
 }
 
 /// A field that takes a transaction with Enter, as zkCli writes it or as a decimal number.
-pub(super) fn transaction_field(
-    label: Text,
-    value: String,
-    take: impl Fn(u64) + 'static,
-) -> Html {
+pub(super) fn transaction_field(label: Text, value: String, take: impl Fn(u64) + 'static) -> Html {
     field(label, value, "text", move |text| transaction(text).map(&take).is_some())
 }
 

@@ -1,7 +1,7 @@
 //! Repair and export: new files to save, with the list of what is not in them.
 
-use phrase::Text;
 use files::report::{Note, NoteKind};
+use phrase::Text;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -168,11 +168,7 @@ const DECIMAL: &str = "[0-9]{1,18}";
 /// A transaction, in either notation.
 const TRANSACTION: &str = "0x[0-9a-fA-F]{1,16}|[0-9]{1,19}";
 
-fn number(
-    (name, text): (Text, Text),
-    pattern: &'static str,
-    field: NodeRef,
-) -> Html {
+fn number((name, text): (Text, Text), pattern: &'static str, field: NodeRef) -> Html {
     html! {
         <label class="number">
             <span><b>{ name }</b>{ " " }{ text }</span>

@@ -8,12 +8,7 @@ use crate::page::panels::text::with_code;
 use crate::page::words;
 
 /// Draws a button that runs a line in the console, where its answer is; without a line there is nothing to do.
-pub(super) fn doing(
-    actions: &Actions,
-    word: &str,
-    title: Text,
-    line: Option<String>,
-) -> Html {
+pub(super) fn doing(actions: &Actions, word: &str, title: Text, line: Option<String>) -> Html {
     let (actions, is_idle) = (actions.clone(), line.is_none());
     let click = Callback::from(move |_| line.iter().for_each(|line| actions.console(None, line)));
     html! { <button disabled={is_idle} {title} onclick={click}>{ word }</button> }

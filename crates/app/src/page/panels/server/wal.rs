@@ -2,17 +2,18 @@
 
 use std::rc::Rc;
 
+use phrase::Phrase;
 use sim::scenario::Node;
 use sim::view::{SegmentView, WalRow, WalView};
 use yew::prelude::*;
 
-use crate::page::panels::text::columns;
 use crate::page::actions::{use_actions, use_engine};
 use crate::page::model::inspected::RecordPick;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::place::place;
 use crate::page::panels::scroll::Scroll;
 use crate::page::panels::tabs::go_along;
+use crate::page::panels::text::columns;
 use crate::page::words::{self, EngineText};
 
 use super::directory::directory;
@@ -109,7 +110,7 @@ struct RowFacts {
     numbers: String,
     crc_ok: Option<bool>,
     synced: bool,
-    summary: AttrValue,
+    summary: Phrase,
 }
 
 impl RowFacts {
@@ -120,7 +121,7 @@ impl RowFacts {
             numbers: engine.record(row),
             crc_ok: (!row.is_header).then_some(row.crc_ok),
             synced: row.synced,
-            summary: row.piece.summary.clone().into(),
+            summary: row.piece.summary.clone(),
         }
     }
 }
@@ -140,7 +141,7 @@ fn Row(props: &RowProps) -> Html {
     let at = facts.place;
     let pick = actions.dispatching(move |_: MouseEvent| PageEvent::PickRecord(at));
     html! {
-        <tr aria-selected={props.picked.to_string()} data-synced={facts.synced.to_string()} title={facts.summary.clone()} onclick={pick}>
+        <tr aria-selected={props.picked.to_string()} data-synced={facts.synced.to_string()} title={&facts.summary} onclick={pick}>
             <td class="offset">{ at.offset }</td>
             <td><button class="pick" aria-pressed={props.picked.to_string()} tabindex={if props.is_stop { "0" } else { "-1" }}>{ &facts.kind }</button></td>
             <td class="number">{ &facts.numbers }</td>

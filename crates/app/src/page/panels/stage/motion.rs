@@ -338,7 +338,7 @@ mod tests {
         let looks = classes.map(|class| Look::of(&MessageView { class, ..message(1, 0, 1) }));
         for Look { letter, class, .. } in looks.into_iter().chain([Look::LOST]) {
             let is_it =
-                |(shape, _, sign, _): &(&str, bool, char, &str)| (*shape, *sign) == (class, letter);
+                |(shape, _, sign, _): &(&str, bool, char, _)| (*shape, *sign) == (class, letter);
             assert!(EngineText::of(&ENGINES[0]).messages.iter().any(is_it), "{letter}");
         }
     }

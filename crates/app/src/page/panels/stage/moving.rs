@@ -16,8 +16,8 @@ use web_sys::{
 };
 use yew::prelude::*;
 
-use crate::page::actions::language::use_language;
 use crate::page::actions::Actions;
+use crate::page::actions::language::use_language;
 use crate::page::model::page::PageEvent;
 use crate::page::model::scene::Part;
 use crate::page::panels::glyph::message_path;

@@ -93,7 +93,9 @@ fn range(raft: &RaftView) -> Html {
     if raft.last_index < raft.first_index {
         return html! { <h3>{ words::log_empty(raft.sentinel_index) }</h3> };
     }
-    let named = words::log_facts(raft).map(|(name, value)| format!("<span>{name} <b>{value}</b></span>")).concat();
+    let named = words::log_facts(raft)
+        .map(|(name, value)| format!("<span>{name} <b>{value}</b></span>"))
+        .concat();
     drawn(format!("<h3>{named}</h3>"))
 }
 

@@ -3,8 +3,8 @@
 use sim::view::{SnapshotView, SnapshotsView};
 use yew::prelude::*;
 
-use crate::page::words;
 use crate::page::panels::text::{around, within};
+use crate::page::words;
 use crate::page::words::quantity::size;
 
 /// Draws the snapshots, the newest one first.

@@ -5,11 +5,11 @@ use sim::view::{TreeView, ZnodeView};
 use yew::prelude::*;
 use zookeeper::Date;
 
-use crate::page::words;
-use crate::page::panels::text::{columns, counted};
 use crate::page::actions::Actions;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::scroll::Scroll;
+use crate::page::panels::text::{columns, counted};
+use crate::page::words;
 use crate::page::words::quantity::count;
 
 /// Deeper nodes stand below this one.
