@@ -21,19 +21,22 @@
 //! a plural, there are two patterns. Where one English text has two meanings, a context tells them apart:
 //! `text!("keyboard" => "Keys")`. `cargo xtask words` collects the patterns of all crates for the files of the languages.
 
+// The macros name this crate from outside.
+extern crate self as phrase;
+
 mod catalog;
 #[doc(hidden)]
 pub mod fact;
 mod form;
 #[cfg(feature = "yew")]
 mod html;
-mod phrase;
+mod sentence;
 mod text;
 
 pub use phrase_macros::{Say, say};
 
 pub use crate::catalog::{Catalog, looked_up, speak};
-pub use crate::phrase::Phrase;
+pub use crate::sentence::Phrase;
 pub use crate::text::Text;
 
 /// Something that can be said in any language. For errors and other plain types it is derived.

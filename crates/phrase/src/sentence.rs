@@ -11,7 +11,7 @@ use std::ops::Deref;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::fact::Fact;
-use crate::{Catalog, Say, Text, form, text};
+use crate::{Catalog, Say, Text, form, say, text};
 
 /// Begins a serialised form. It is no character of any text.
 const SERIALISED: char = '\u{fdd0}';
@@ -67,7 +67,11 @@ impl Phrase {
 
     /// Joins sentences that have their full stops.
     pub fn sentences<T: Say>(items: impl IntoIterator<Item = T>) -> Phrase {
-        Phrase::join(items, text!("between sentences" => " "))
+        let mut items = items.into_iter();
+        let mut all = items.next().map(|first| first.say()).unwrap_or_default();
+        // Not every language has a blank there, and no translation is empty.
+        items.for_each(|next| all.push(&say!("a sentence after another" => " {next}")));
+        all
     }
 
     /// Appends a whole sentence, clause or line.
