@@ -21,7 +21,9 @@ function english() {
     found.push(one.title, one.getAttribute("aria-label"), one.getAttribute("placeholder"));
   }
   const prose = /(^|\s)(the|is|are|of|has|have|and|its|with|from|at|to|for|not?|in|an?)\s+\w/i;
-  return [...new Set(found.filter((text) => text && prose.test(text)))];
+  // An event may end with the line that the real server logs.
+  const ours = (text) => text.replace(/：[A-Z][ -~]+$/, "");
+  return [...new Set(found.filter((text) => text && prose.test(ours(text))))];
 }
 
 /** What lacks room for square characters, or is set in a way that they do not have. Runs in the page. */
@@ -69,7 +71,7 @@ async function etcd(visitor, screen) {
   await visitor.node("n1", "to have started", (node) => node.applied > 8);
   await visitor.call("pause");
   await page.locator("#server-n1").click();
-  check((await visitor.type("crsh n1")).includes("`crash`".slice(1, -1)), "a refusal has its suggestion");
+  check((await visitor.type("crsh n1")).includes("crash"), "a refusal has its suggestion");
   await tabs(visitor, screen, { logs: "日志对比", raft: "Raft", loop: "Ready 循环", wal: "WAL", keys: "键值", recovery: "启动恢复", write: "写入", console: "控制台" });
   await accessible(visitor, "Chinese");
   await cards(visitor, screen, { promises: "button.promises", gallery: "button.scenarios", share: "[aria-label=分享]", sessions: ".storage", help: "[aria-label=帮助与快捷键]" });

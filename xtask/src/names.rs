@@ -14,9 +14,11 @@ use crate::{Failure, words};
 const DOCUMENT: &str = "index.html";
 /// All scenarios, one after the other, for the gallery.
 const SCENARIOS: &str = "scenarios.txt";
+/// All of www/css.
+const STYLES: &str = "styles.css";
 /// What Trunk leaves without a hash, and in which files each name is mentioned. Whoever is mentioned
 /// comes first: a name changes what mentions it.
-const FILES: [(&str, &[&str]); 15] = [
+const FILES: [(&str, &[&str]); 16] = [
     ("worker_bg.wasm", &["worker.js"]),
     ("worker.js", &["worker_loader.js"]),
     ("worker_loader.js", &[DOCUMENT]),
@@ -27,6 +29,7 @@ const FILES: [(&str, &[&str]); 15] = [
     ("reader.js", &["reader_loader.js"]),
     ("reader_loader.js", &[DOCUMENT]),
     (SCENARIOS, &[DOCUMENT]),
+    (STYLES, &[DOCUMENT]),
     ("sources.txt", &[DOCUMENT]),
     ("samples.tgz", &[DOCUMENT]),
     ("start.js", &[DOCUMENT]),
@@ -40,6 +43,7 @@ pub(crate) fn run() -> Result<ExitCode, Failure> {
     let folder =
         folder.ok_or("Trunk calls this, and says in TRUNK_STAGING_DIR where its site is")?;
     fs::write(Path::new(&folder).join(SCENARIOS), words::stories::gallery()?)?;
+    fs::write(Path::new(&folder).join(STYLES), styles()?)?;
     name_by_content(Path::new(&folder))?;
     if let Ok(address) = std::env::var("QUORARIUM_PROJECT") {
         let page = Path::new(&folder).join(DOCUMENT);
@@ -47,6 +51,21 @@ pub(crate) fn run() -> Result<ExitCode, Failure> {
     }
     words::site::add_languages(Path::new(&folder))?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Joins the style sheets in the order of their layers, without comments and indentation: compressed, that is half
+/// of what they weigh one by one.
+fn styles() -> Result<String, Failure> {
+    let tokens = fs::read_to_string("www/css/tokens.css")?;
+    let layers = tokens.split_once("@layer ").and_then(|(_, rest)| rest.split_once(';'));
+    let mut all = String::new();
+    for layer in layers.ok_or("tokens.css does not list the layers")?.0.split(", ") {
+        let file = format!("www/css/{layer}.css");
+        let sheet = fs::read_to_string(&file).map_err(|error| format!("{file}: {error}"))?;
+        let rules = sheet.split("*/").map(|part| part.split("/*").next().unwrap_or_default());
+        all.extend(rules.flat_map(str::split_whitespace).flat_map(|word| [word, " "]));
+    }
+    Ok(all)
 }
 
 fn name_by_content(folder: &Path) -> Result<(), Failure> {
@@ -117,7 +136,7 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("names-{}", std::process::id()));
         let (one, other) = (site(&folder, "one"), site(&folder, "other"));
         let changed: Vec<&String> = one.iter().filter(|name| !other.contains(name)).collect();
-        assert_eq!(one.len(), 9);
+        assert_eq!(one.len(), 10);
         assert!(matches!(changed[..], [name] if name.starts_with("worker_loader-")), "{changed:?}");
     }
 }

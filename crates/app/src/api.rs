@@ -221,7 +221,7 @@ fn plain_mark(mark: &Mark) -> Result<JsValue, JsValue> {
         ("event", mark.event.into()),
         ("virtual_ns", mark.at_ns.into()),
         ("kind", mark.kind.name().into()),
-        ("text", format!("{node}{}", mark.text).into()),
+        ("text", format!("{node}{}", mark.text.english()).into()),
     ])?;
     Ok(mark.into())
 }

@@ -24,5 +24,5 @@ macro_rules! drawn {
 drawn! {
     Text => Text::spoken;
     Phrase => Phrase::into_spoken;
-    &Phrase => Phrase::to_string;
+    &Phrase => Phrase::spoken;
 }

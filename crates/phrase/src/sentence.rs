@@ -18,34 +18,56 @@ const SERIALISED: char = '\u{fdd0}';
 
 /// See the module's head. One that is made `from` a string is the same in every language.
 #[derive(Clone, Default)]
-pub struct Phrase {
+pub struct Phrase(
+    /// Boxed, since errors and views have many: each move of one is code that a visitor downloads.
+    Option<Box<Parts>>,
+);
+
+#[derive(Clone, Default)]
+struct Parts {
     english: String,
     /// Empty where there is nothing to translate.
     form: String,
 }
 
+impl Parts {
+    fn append(&mut self, next: &Phrase) {
+        self.english.push_str(next);
+        match next.form() {
+            "" => form::push_text(&mut self.form, next),
+            form => self.form.push_str(form),
+        }
+    }
+}
+
+impl From<Parts> for Phrase {
+    fn from(parts: Parts) -> Phrase {
+        Phrase(Some(Box::new(parts)))
+    }
+}
+
 impl Phrase {
     /// Makes an empty one.
     pub const fn new() -> Phrase {
-        Phrase { english: String::new(), form: String::new() }
+        Phrase(None)
     }
 
     #[doc(hidden)]
     pub fn of(pattern: &str, facts: &[Fact<'_>]) -> Phrase {
-        let mut parts = form::english(pattern).split(form::HOLE);
-        let mut phrase = Phrase::from(parts.next().unwrap_or_default().to_owned());
-        phrase.form.push(form::OPEN);
-        phrase.form.push_str(pattern);
-        for (fact, part) in facts.iter().zip(parts) {
-            phrase.form.push(form::NEXT);
-            phrase.append(&match fact {
+        let mut texts = form::english(pattern).split(form::HOLE);
+        let mut parts =
+            Parts { english: texts.next().unwrap_or_default().to_owned(), form: form::OPEN.into() };
+        parts.form.push_str(pattern);
+        for (fact, text) in facts.iter().zip(texts) {
+            parts.form.push(form::NEXT);
+            parts.append(&match fact {
                 Fact::Said(said) => said.say(),
                 Fact::Shown(shown) => shown.to_string().into(),
             });
-            phrase.english.push_str(part);
+            parts.english.push_str(text);
         }
-        phrase.form.push(form::CLOSE);
-        phrase
+        parts.form.push(form::CLOSE);
+        parts.into()
     }
 
     /// Joins phrases with a separator that is itself a text, such as `text!("; ")`.
@@ -76,62 +98,65 @@ impl Phrase {
 
     /// Appends a whole sentence, clause or line.
     pub fn push(&mut self, next: &dyn Say) {
-        let next = next.say();
-        if self.form.is_empty() && next.form.is_empty() {
-            return self.english.push_str(&next.english);
+        let (parts, next) = (self.0.get_or_insert_default(), next.say());
+        if parts.form.is_empty() && next.form().is_empty() {
+            return parts.english.push_str(&next);
         }
-        if self.form.is_empty() {
-            form::push_text(&mut self.form, &self.english);
+        if parts.form.is_empty() {
+            form::push_text(&mut parts.form, &parts.english);
         }
-        self.append(&next);
-    }
-
-    fn append(&mut self, next: &Phrase) {
-        self.english.push_str(&next.english);
-        if next.form.is_empty() {
-            form::push_text(&mut self.form, &next.english);
-        } else {
-            self.form.push_str(&next.form);
-        }
+        parts.append(&next);
     }
 
     /// Counts what a binary format keeps of it: pattern and facts take more room than the English text.
     pub fn stored_bytes(&self) -> usize {
-        if self.form.is_empty() {
-            self.english.len()
-        } else {
-            SERIALISED.len_utf8() + self.form.len()
+        match self.form() {
+            "" => self.len(),
+            form => SERIALISED.len_utf8() + form.len(),
         }
     }
 
     /// Drops its end, so that at most so many bytes are [stored](Phrase::stored_bytes). A sentence stays whole or goes.
     pub fn truncate(&mut self, bytes_max: usize) {
-        if self.form.is_empty() {
-            return self.english.truncate(self.english.floor_char_boundary(bytes_max));
-        }
         let room = bytes_max.saturating_sub(SERIALISED.len_utf8());
-        self.form.truncate(form::whole_bytes(&self.form, room));
-        self.english = form::written(&self.form, Catalog::default());
+        *self = match self.form() {
+            "" => self[..self.floor_char_boundary(bytes_max)].into(),
+            form => Phrase::of_form(&form[..form::whole_bytes(form, room)]),
+        };
     }
 
     /// Returns it in English, whatever is spoken.
     pub fn english(&self) -> &str {
-        &self.english
-    }
-
-    /// Returns it in the language that is spoken.
-    pub fn into_spoken(self) -> String {
-        self.translated().unwrap_or(self.english)
-    }
-
-    fn translated(&self) -> Option<String> {
-        let catalog = Catalog::spoken();
-        (!self.form.is_empty() && !catalog.is_english()).then(|| form::written(&self.form, catalog))
+        self.0.as_ref().map_or("", |parts| &parts.english)
     }
 
     /// Returns it in English, and forgets its pattern.
     pub fn into_english(self) -> String {
-        self.english
+        self.0.map(|parts| parts.english).unwrap_or_default()
+    }
+
+    /// Returns it in the language that is spoken.
+    pub fn spoken(&self) -> String {
+        self.translated().unwrap_or_else(|| self.english().to_owned())
+    }
+
+    /// Does the same with one that is not needed any more.
+    pub fn into_spoken(self) -> String {
+        self.translated().unwrap_or_else(|| self.into_english())
+    }
+
+    fn translated(&self) -> Option<String> {
+        let catalog = Catalog::spoken();
+        (!self.form().is_empty() && !catalog.is_english())
+            .then(|| form::written(self.form(), catalog))
+    }
+
+    fn form(&self) -> &str {
+        self.0.as_ref().map_or("", |parts| &parts.form)
+    }
+
+    fn of_form(form: &str) -> Phrase {
+        Parts { english: form::written(form, Catalog::default()), form: form.to_owned() }.into()
     }
 }
 
@@ -143,17 +168,17 @@ impl Say for Phrase {
 
 impl fmt::Display for Phrase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.translated().as_deref().unwrap_or(&self.english))
+        f.pad(self.translated().as_deref().unwrap_or(self))
     }
 }
 
 impl Serialize for Phrase {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let is_plain = self.form.is_empty() && !self.english.starts_with(SERIALISED);
+        let is_plain = self.form().is_empty() && !self.starts_with(SERIALISED);
         if is_plain || serializer.is_human_readable() {
-            return serializer.serialize_str(&self.english);
+            return serializer.serialize_str(self);
         }
-        let mut marked = Phrase { english: String::new(), form: SERIALISED.into() };
+        let mut marked = Parts { english: String::new(), form: SERIALISED.into() };
         marked.append(self);
         serializer.serialize_str(&marked.form)
     }
@@ -164,9 +189,7 @@ impl<'de> Deserialize<'de> for Phrase {
         let is_english = deserializer.is_human_readable();
         let text = String::deserialize(deserializer)?;
         Ok(match text.strip_prefix(SERIALISED).filter(|_| !is_english) {
-            Some(form) => {
-                Phrase { english: form::written(form, Catalog::default()), form: form.to_owned() }
-            }
+            Some(form) => Phrase::of_form(form),
             None => text.into(),
         })
     }
@@ -174,7 +197,7 @@ impl<'de> Deserialize<'de> for Phrase {
 
 impl From<String> for Phrase {
     fn from(english: String) -> Phrase {
-        Phrase { english, form: String::new() }
+        Parts { english, form: String::new() }.into()
     }
 }
 
@@ -194,7 +217,7 @@ impl Deref for Phrase {
     type Target = str;
 
     fn deref(&self) -> &str {
-        &self.english
+        self.english()
     }
 }
 
@@ -212,13 +235,13 @@ impl std::borrow::Borrow<str> for Phrase {
 
 impl fmt::Debug for Phrase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Debug::fmt(&self.english, f)
+        fmt::Debug::fmt(self.english(), f)
     }
 }
 
 impl<T: AsRef<str> + ?Sized> PartialEq<T> for Phrase {
     fn eq(&self, other: &T) -> bool {
-        self.english == other.as_ref()
+        self.english() == other.as_ref()
     }
 }
 
@@ -232,12 +255,12 @@ impl PartialOrd for Phrase {
 
 impl Ord for Phrase {
     fn cmp(&self, other: &Phrase) -> Ordering {
-        self.english.cmp(&other.english)
+        self.english().cmp(other.english())
     }
 }
 
 impl Hash for Phrase {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.english.hash(state);
+        self.english().hash(state);
     }
 }

@@ -48,7 +48,9 @@ pub(crate) fn App(props: &Props) -> Html {
     let page = use_reducer(|| Page::remembered(browser::stored_theme(), browser::stored_draft()));
     let refused = page.dispatcher();
     use_effect_with(props.refusal.clone(), move |why| {
-        why.iter().for_each(|why| refused.dispatch(PageEvent::Refused(why.clone())))
+        if let Some(why) = why {
+            refused.dispatch(PageEvent::Refused(why.clone()));
+        }
     });
     let motion = (*use_state(SharedMotion::default)).clone();
     let actions = use_worker(&page, &motion);

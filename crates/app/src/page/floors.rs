@@ -47,6 +47,23 @@ fn every_component_follows_the_language() {
     }
 }
 
+/// Names of the source that stand in a panel as they are.
+const NAMES: [&str; 6] = ["key", "value", "create", "mod", "version", "crc "];
+
+#[test]
+fn no_panel_has_a_text_of_its_own() {
+    for (_, file, text) in sources().into_iter().filter(|(floor, ..)| floor == "panels") {
+        let code = text.split("#[cfg(test)]").next().unwrap_or_default();
+        for attribute in ["label=\"", "title=\"", "placeholder=\""] {
+            assert!(!code.contains(attribute), "{file}: {attribute}… belongs to `words`");
+        }
+        let children = code.split(">{ \"").skip(1).filter_map(|rest| rest.split('"').next());
+        for child in children.filter(|child| child.contains(|sign: char| sign.is_alphabetic())) {
+            assert!(NAMES.contains(&child), "{file}: {child:?} belongs to `words`");
+        }
+    }
+}
+
 /// Where an engine may be named. What wrote an opened directory is a matter of that directory.
 const OF_ENGINES: [&str; 9] = [
     "model/engine/",

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     fn overview() -> Overview {
-        let files = (0..4).map(|number| fact(&format!("{number}.wal"), &"64 bytes")).collect();
+        let files = (0..4).map(|number| fact(format!("{number}.wal"), "64 bytes")).collect();
         let keys = vec![fact("revision", "8"), fact("compacted", "never")];
         Overview::new(
             "etcd data directory".into(),

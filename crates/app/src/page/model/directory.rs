@@ -278,8 +278,7 @@ mod tests {
 
     #[test]
     fn several_directories_are_a_choice() {
-        let told =
-            Told::Several { why: Default::default(), folders: vec!["n1/".into(), "n2/".into()] };
+        let told = Told::Several { why: Phrase::new(), folders: vec!["n1/".into(), "n2/".into()] };
         let reading = Reading::Opening("x".into()).after(ReadingEvent::Told(None, told));
         assert_eq!(reading, Reading::Several("x".into(), vec!["n1/".into(), "n2/".into()]));
     }

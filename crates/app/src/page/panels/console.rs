@@ -133,7 +133,7 @@ fn reply(exchange: &Exchange, will_end: bool) -> Html {
     html! {
         <>
             if !answer.output.is_empty() { <pre class="said">{ said }</pre> }
-            if let Some(error) = &answer.error { <pre class="said error">{ with_code(&error.to_string()) }</pre> }
+            if let Some(error) = &answer.error { <pre class="said error">{ with_code(&error.spoken()) }</pre> }
         </>
     }
 }

@@ -91,8 +91,8 @@ pub(crate) fn verdict(found: &Findings) -> (String, String) {
         Verdict::Refuses => said!("{server} refuses to start"),
     };
     let sentence = match (&found.served, found.lost_total > 0) {
-        (Some(served), true) => said!("{SLOT} and serves {served}, but silently loses data"),
-        (Some(served), false) => said!("{SLOT} and serves {served}"),
+        (Some(state), true) => said!("{SLOT} and serves {state}, but silently loses data"),
+        (Some(state), false) => said!("{SLOT} and serves {state}"),
         (None, true) => said!("{SLOT}, but silently loses data"),
         (None, false) => SLOT.to_string(),
     };

@@ -82,92 +82,68 @@ pub(crate) fn remark(remark: Remark, values: &[Phrase]) -> String {
         [0, 1, 2, 3].map(|at| values.get(at).map(ToString::to_string).unwrap_or_default());
     match remark {
         Remark::Votes => said!(
-            "{} is in round {} and votes for {}. It has counted that vote from {}.",
-            first,
-            second,
-            third,
-            fourth
+            "{first} is in round {second} and votes for {third}. It has counted that vote from {fourth}."
         ),
-        Remark::Listens => said!("{} has no vote. It asks the voters who leads.", first),
+        Remark::Listens => said!("{first} has no vote. It asks the voters who leads."),
         Remark::Discovers => {
-            said!("{} has acceptedEpoch {} and currentEpoch {}.", first, second, third)
+            said!("{first} has acceptedEpoch {second} and currentEpoch {third}.")
         }
         Remark::Synchronizes => {
-            said!("{} serves clients once a quorum has acknowledged NEWLEADER.", first)
+            said!("{first} serves clients once a quorum has acknowledged NEWLEADER.")
         }
         Remark::DiffOfNothing => {
-            said!("{} came with {} and lacked nothing: an empty DIFF.", first, second)
+            said!("{first} came with {second} and lacked nothing: an empty DIFF.")
         }
         Remark::DiffFromMemory => {
             said!(
-                "{} came with {}. The leader had the rest in memory: a DIFF of {}.",
-                first,
-                second,
-                third
+                "{first} came with {second}. The leader had the rest in memory: a DIFF of {third}."
             )
         }
         Remark::DiffFromDisk => {
             said!(
-                "{} came with {}. The leader read the rest from its log: a DIFF of {}.",
-                first,
-                second,
-                third
+                "{first} came with {second}. The leader read the rest from its log: a DIFF of {third}."
             )
         }
         Remark::Trunc => {
-            said!("{} came with {}, which was never committed: TRUNC cuts it off.", first, second)
+            said!("{first} came with {second}, which was never committed: TRUNC cuts it off.")
         }
         Remark::SnapAcrossEpochs => {
             said!(
-                "{} came with {}, which was never committed. TRUNC does not cross epochs, so SNAP replaces its tree.",
-                first,
-                second
+                "{first} came with {second}, which was never committed. TRUNC does not cross epochs, so SNAP replaces its tree."
             )
         }
         Remark::SnapIsSmaller => {
             said!(
-                "{} came with {}. It lacked too much of the log, so SNAP replaces its tree.",
-                first,
-                second
+                "{first} came with {second}. It lacked too much of the log, so SNAP replaces its tree."
             )
         }
         Remark::SnapOfUnknown => {
             said!(
-                "{} came with {}. The leader's log does not lead on from there, so SNAP replaces its tree.",
-                first,
-                second
+                "{first} came with {second}. The leader's log does not lead on from there, so SNAP replaces its tree."
             )
         }
         Remark::LaterEpoch => {
             said!(
-                "{} has the best vote: its epoch is later than that of {}, whatever their zxids are.",
-                first,
-                second
+                "{first} has the best vote: its epoch is later than that of {second}, whatever their zxids are."
             )
         }
         Remark::LaterZxid => {
-            said!("{} has the best vote: {} has the same epoch, but an older zxid.", first, second)
+            said!("{first} has the best vote: {second} has the same epoch, but an older zxid.")
         }
         Remark::HigherId => said!(
-            "{} has the best vote: {} has the same epoch and zxid, but a lower id.",
-            first,
-            second
+            "{first} has the best vote: {second} has the same epoch and zxid, but a lower id."
         ),
         Remark::Successor => {
             said!(
-                "{} leads for as long as a quorum follows it. Of the others, {} would win.",
-                first,
-                second
+                "{first} leads for as long as a quorum follows it. Of the others, {second} would win."
             )
         }
         Remark::NoQuorum => {
             said!(
-                "Only {} of {} voters can reach each other. That is no quorum, so no server can win.",
-                first,
-                second
+                "Only {first} of {second} voters can reach each other. That is no quorum, so no server can win."
             )
         }
-        Remark::CutOff => said!("The network keeps {} out of this election.", first),
+        Remark::CutOff => said!("The network keeps {first} out of this election."),
         Remark::Logs => {
             said!(
                 "A cell has the counter of a zxid. Dashed ones are not committed, and crossed ones never will be. A dot is in the tree, but not in this log."
@@ -175,22 +151,17 @@ pub(crate) fn remark(remark: Remark, values: &[Phrase]) -> String {
         }
         Remark::NoTransaction => said!("No log has a transaction yet."),
         Remark::NoLeader => said!("No server leads."),
-        Remark::NoLearner => said!("No learner is connected to {}.", first),
-        Remark::NoProposal => said!("No proposal of {} waits for a quorum.", first),
+        Remark::NoLearner => said!("No learner is connected to {first}."),
+        Remark::NoProposal => said!("No proposal of {first} waits for a quorum."),
         Remark::Outstanding => {
-            said!("{} commits them in their order; it has {} in all.", first, second)
+            said!("{first} commits them in their order; it has {second} in all.")
         }
-        Remark::Quorum => said!(
-            "{} has version {}. A quorum is {} of its {} voters.",
-            first,
-            second,
-            third,
-            fourth
-        ),
+        Remark::Quorum => {
+            said!("{first} has version {second}. A quorum is {third} of its {fourth} voters.")
+        }
         Remark::Reconfigures => {
             said!(
-                "Version {} is proposed. Until it is committed, a write needs a quorum of both.",
-                first
+                "Version {first} is proposed. Until it is committed, a write needs a quorum of both."
             )
         }
     }

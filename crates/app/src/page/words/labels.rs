@@ -1,6 +1,6 @@
 //! Names of columns, facts and lists in the panels of a server and of a directory.
 
-use phrase::{Text, text};
+use phrase::{Phrase, Text, text};
 use sim::scenario::Node;
 use sim::view::{EntryState, EntryView, RaftView};
 
@@ -12,6 +12,7 @@ pub(crate) const KEYS: Text = text!("Keys");
 pub(crate) const NODES: Text = text!("znodes" => "Nodes");
 pub(crate) const PAGES: Text = text!("Pages");
 pub(crate) const RECORDS: Text = text!("Records");
+pub(crate) const BYTES: Text = text!("Bytes");
 pub(crate) const SUMMARY: Text = text!("a directory" => "Summary");
 pub(crate) const DAMAGE: Text = text!("Damage");
 pub(crate) const SNAPSHOT_FILES: Text = text!("Snapshots");
@@ -84,6 +85,16 @@ pub(crate) fn nodes_counted() -> String {
     said!("nodes {SLOT}")
 }
 
+/// Says how long a record is, and where it begins.
+pub(crate) fn extent(length: u64, offset: u64) -> String {
+    said!("the length of a record" => "{} at offset {}", size(length), offset)
+}
+
+/// Names a picture of bytes as it is heard.
+pub(crate) fn bytes(number: usize) -> String {
+    said!("{number} bytes")
+}
+
 /// Ends a list that leaves some out.
 pub(crate) fn more(hidden: u64) -> String {
     said!("and {} more", count(hidden))
@@ -132,13 +143,12 @@ pub(crate) fn in_term(index: u64, term: u64) -> String {
 
 /// Describes a cell of the raft log as it is heard.
 pub(crate) fn entry_label(entry: &EntryView, is_covered: bool) -> String {
-    let label =
-        cell_label(&in_term(entry.index, entry.term), &entry.summary.to_string(), entry.state);
+    let label = cell_label(&in_term(entry.index, entry.term), &entry.summary, entry.state);
     if is_covered { said!("{label}, covered by the snapshot") } else { label }
 }
 
 /// Describes a cell of any log as it is heard.
-pub(crate) fn cell_label(number: &str, summary: &str, state: EntryState) -> String {
+pub(crate) fn cell_label(number: &str, summary: &Phrase, state: EntryState) -> String {
     said!("{number}: {summary}, {state}", state = entry_word(state))
 }
 

@@ -394,9 +394,7 @@ pub(crate) fn stage_fact(engine: &EngineText, passed: &Passed) -> String {
         }),
         (Stage::Forwarded, _) => passed.forwarded_to.map(|leader| said!("REQUEST to {leader}")),
         (Stage::Entry, _) => passed.index.map(|index| engine.entry_at(index, passed.term)),
-        (Stage::Record, _) => passed.record.map(
-            |at| said!("the length of a record" => "{} at offset {}", size(at.length), at.offset),
-        ),
+        (Stage::Record, _) => passed.record.map(|at| extent(at.length, at.offset)),
         (Stage::Synced, _) => Some(said!("{} of {} disks", passed.synced, passed.servers)),
         (Stage::Committed, _) => passed.node.map(|node| said!("on {node}")),
         (Stage::Revision, _) if engine.applied_to.is_some() => {

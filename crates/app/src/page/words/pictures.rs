@@ -1,6 +1,8 @@
 //! What is said beside the pictures of storage: the numbers of the moment, and the names that etcd's own source has
 //! for what is seen. Names between backticks are set as code.
 
+use std::cmp::Ordering;
+
 use phrase::{Text, text};
 use sim::scenario::Node;
 use sim::view::{
@@ -65,18 +67,16 @@ pub(crate) fn explain_log(raft: &RaftView) -> Vec<String> {
             "`MemoryStorage` keeps the log in the array `ents`. `ents[0]` is the sentinel: no command, only index {sentinel} and term {term} of the entry before the first one, so that an append after it can be checked. Entry i is at `ents[i-{sentinel}]`."
         )
     };
-    let unstable = if raft.unstable_offset == last {
-        said!(
+    let unstable = match raft.unstable_offset.cmp(&last) {
+        Ordering::Equal => said!(
             "Entry {last} is in `unstable.entries`: in memory alone until the write-ahead log is synced."
-        )
-    } else if raft.unstable_offset < last {
-        said!(
+        ),
+        Ordering::Less => said!(
             "{} from {} on are in `unstable.entries`: in memory alone until the write-ahead log is synced.",
             entries(last + 1 - raft.unstable_offset),
             raft.unstable_offset
-        )
-    } else {
-        said!("`unstable.entries` is empty: all entries are on this disk.")
+        ),
+        Ordering::Greater => said!("`unstable.entries` is empty: all entries are on this disk."),
     };
     let covered = match (raft.being_saved, snapshot) {
         (Some(index), _) => said!("A snapshot at {index} is being saved."),

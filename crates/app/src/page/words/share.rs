@@ -81,7 +81,7 @@ impl RunReport {
             said!("{}: {said}", one.promise.id())
         });
         let missed = scene.expectations.iter().filter(|one| one.ok == Some(false));
-        let missed = missed.map(|one| unmet(&one.text, &one.detail.to_string()));
+        let missed = missed.map(|one| unmet(&one.text, &one.detail.spoken()));
         let exits = scene.nodes.iter().filter_map(|node| match &node.condition {
             Condition::Failed { reason } => Some(exited(&node.name, reason)),
             Condition::Up | Condition::Booting | Condition::Down => None,

@@ -103,7 +103,7 @@ pub(crate) fn member(member: &MemberView, leader: Option<Node>) -> Vec<String> {
         let state = if progress.is_paused {
             said!("{}, paused", progress.state)
         } else {
-            progress.state.to_string()
+            progress.state.clone()
         };
         cells.extend([progress.matched.to_string(), progress.next.to_string(), state]);
     }

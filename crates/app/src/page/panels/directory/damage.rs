@@ -69,7 +69,7 @@ fn verdict(found: &Findings) -> Html {
             if !found.reason.is_empty() { <pre>{ &found.reason }</pre> }
             if let Some(Advice { cause, cure }) = &found.advice {
                 <p><b>{ words::WHY }</b>{ " " }{ cause }</p>
-                <p><b>{ words::WHAT_NEXT }</b>{ " " }{ with_code(&cure.to_string()) }</p>
+                <p><b>{ words::WHAT_NEXT }</b>{ " " }{ with_code(&cure.spoken()) }</p>
             }
         </div>
     }

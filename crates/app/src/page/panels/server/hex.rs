@@ -6,7 +6,6 @@ use yew::prelude::*;
 
 use crate::page::actions::language::use_language;
 use crate::page::words;
-use crate::page::words::quantity::size;
 
 use super::wal::crc;
 
@@ -34,10 +33,10 @@ pub(crate) fn Record(props: &Props) -> Html {
         Callback::from(move |field: Option<usize>| lit.set(field))
     };
     html! {
-        <div class="record" tabindex="0" role="region" aria-label="Bytes">
+        <div class="record" tabindex="0" role="region" aria-label={words::BYTES}>
             <h3>
                 { &piece.kind }
-                <span class="quiet">{ format!("{} at offset {}", size(piece.length), piece.offset) }</span>
+                <span class="quiet">{ words::extent(piece.length, piece.offset) }</span>
                 if let Some((found, is_right)) = props.crc {
                     <span class="quiet">{ "crc " }<span class="mono">{ format!("{found:08x} ") }</span>{ crc(is_right) }</span>
                 }
@@ -76,7 +75,7 @@ pub(crate) fn Bytes(props: &BytesProps) -> Html {
     use_language();
     let cells: Vec<Cell> = cells(props);
     html! {
-        <div class="hex" role="img" aria-label={format!("{} bytes", props.bytes.len())}>
+        <div class="hex" role="img" aria-label={words::bytes(props.bytes.len())}>
             { for cells.chunks(LINE).enumerate().map(|(n, line)| html! {
                 <div class="hex-row">
                     <span class="at">{ props.from + (n * LINE) as u64 }</span>

@@ -35,7 +35,7 @@ fn parse(words: &mut Words) -> Result<Ask, Problem> {
     let read = if name.text == "connect" { Call::first } else { Call::request };
     let call = read(bytes.into());
     if call.name() != name.text {
-        return Err(name.problem(text!("the frame is not of type"), &format!("`{}`", call.name())));
+        return Err(name.problem(text!("the frame is not of type"), format!("`{}`", call.name())));
     }
     Ok(Ask::Call(Arc::new(call)))
 }

@@ -76,7 +76,7 @@ fn cell(transaction: &EntryView) -> Cell {
         // A whole zxid of a later epoch is wider than a cell.
         at: words::epoch(*term),
         below: words::transaction(kind).to_owned(),
-        label: words::cell_label(&zxid(*index), &summary.to_string(), *state),
+        label: words::cell_label(&zxid(*index), summary, *state),
         number: zxid(index & 0xffff_ffff),
     }
 }
