@@ -293,7 +293,7 @@ impl Inner {
                 *self.next.borrow_mut() = Some(next);
             }
             Err(error) => {
-                self.stop(Event::Panicked { message: format!("{error:?}").into(), link: None })
+                self.stop(Event::Panicked { message: format!("{error:?}").into(), link: None });
             }
         }
     }

@@ -83,7 +83,7 @@ fn passages_of(scenario: &str) -> Vec<Passage> {
     for (number, line) in (1..).zip(scenario.lines()) {
         match (translation(line), passages.last_mut()) {
             (Some((tag, text)), Some(last)) => {
-                last.translations.push((number, tag.to_owned(), text.to_owned()))
+                last.translations.push((number, tag.to_owned(), text.to_owned()));
             }
             _ => passages.extend(remark(line).map(|texts| Passage { texts, ..Passage::default() })),
         }

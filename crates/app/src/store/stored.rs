@@ -214,7 +214,7 @@ impl Stored {
                     head = Some(decode(
                         key,
                         intact(key, text!("checksum mismatch in the head"), &read)?,
-                    )?)
+                    )?);
                 }
                 Entry::Metadata(node) => {
                     let metadata =

@@ -191,7 +191,7 @@ impl ClusterSpec {
             }
             "election" => {
                 self.election_ticks =
-                    small(value.number_in(2, 1_000, text!("expected" => "ticks"))?)
+                    small(value.number_in(2, 1_000, text!("expected" => "ticks"))?);
             }
             "latency" => self.latency = span(value)?,
             "sync" => self.sync = span(value)?,

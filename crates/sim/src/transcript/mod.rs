@@ -171,7 +171,10 @@ impl Transcript {
         match self.entries.iter_mut().filter(is_same).nth(SHOWN - 1) {
             Some(last) => last.times += 1,
             None => {
-                self.push(record.at_ns, What::Happened { node, text: text.into_english(), counted })
+                self.push(
+                    record.at_ns,
+                    What::Happened { node, text: text.into_english(), counted },
+                );
             }
         }
     }

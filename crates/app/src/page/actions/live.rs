@@ -51,7 +51,7 @@ async fn follow(actions: &Actions) -> Result<(), Phrase> {
                 actions.send(Command::Forwarded(
                     id,
                     post("do", &line).await.map_err(Phrase::into_english),
-                ))
+                ));
             });
         }
         yew::platform::time::sleep(EVERY).await;

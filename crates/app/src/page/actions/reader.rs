@@ -253,7 +253,7 @@ impl Inner {
             }
             (Ok(_), None) => {}
             (Err(why), _) => {
-                self.page.dispatch(PageEvent::Refused(words::refused_file(name, &why)))
+                self.page.dispatch(PageEvent::Refused(words::refused_file(name, &why)));
             }
         }
     }

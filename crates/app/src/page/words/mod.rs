@@ -51,7 +51,7 @@ pub(crate) use labels::*;
 pub(crate) use logs::*;
 pub(crate) use message::*;
 pub(crate) use pictures::*;
-use quantity::{count, size, span, time};
+use quantity::{count, span, time};
 pub(crate) use sandbox::*;
 pub(crate) use scenarios::*;
 pub(crate) use search::*;

@@ -73,7 +73,7 @@ impl Workload for Sessions {
             match name.as_str() {
                 "clients" => {
                     load.clients =
-                        small(value.number_in(1, CLIENTS_MAX, text!("expected" => "clients"))?)
+                        small(value.number_in(1, CLIENTS_MAX, text!("expected" => "clients"))?);
                 }
                 "key" => {
                     load.key = KeyPattern::parse(&value)?;

@@ -182,11 +182,11 @@ impl Flags for Settings {
             }
             "initLimit" => {
                 self.init_limit =
-                    small(value.number_in(1, LIMIT_TICKS_MAX, text!("expected" => "ticks"))?)
+                    small(value.number_in(1, LIMIT_TICKS_MAX, text!("expected" => "ticks"))?);
             }
             "syncLimit" => {
                 self.sync_limit =
-                    small(value.number_in(1, LIMIT_TICKS_MAX, text!("expected" => "ticks"))?)
+                    small(value.number_in(1, LIMIT_TICKS_MAX, text!("expected" => "ticks"))?);
             }
             "cnxTimeout" => self.dial_timeout_ns = time_or_milliseconds(value)?,
             "commitLogCount" => {

@@ -232,14 +232,15 @@ impl Mix {
                 )?);
             }
             "watches" => {
-                self.watches = small(value.number_in(0, 64, text!("expected" => "watches"))?)
+                self.watches = small(value.number_in(0, 64, text!("expected" => "watches"))?);
             }
             "slow" => {
-                self.slow_watches = small(value.number_in(0, 64, text!("expected" => "watches"))?)
+                self.slow_watches =
+                    small(value.number_in(0, 64, text!("expected" => "watches"))?);
             }
             "future" => {
                 self.future_watches =
-                    small(value.number_in(0, 64, text!("expected" => "watches"))?)
+                    small(value.number_in(0, 64, text!("expected" => "watches"))?);
             }
             "silence" => {
                 self.silence_ns = value.time()?;
