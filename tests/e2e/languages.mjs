@@ -72,7 +72,7 @@ async function etcd(visitor, screen) {
   await visitor.call("pause");
   await page.locator("#server-n1").click();
   check((await visitor.type("crsh n1")).includes("crash"), "a refusal has its suggestion");
-  await tabs(visitor, screen, { logs: "日志对比", raft: "Raft", loop: "Ready 循环", wal: "WAL", keys: "键值", recovery: "启动恢复", write: "写入", console: "控制台" });
+  await tabs(visitor, screen, { logs: "日志对比", raft: "Raft", loop: "主循环", wal: "WAL", keys: "键值", recovery: "启动恢复", write: "写入", console: "控制台" });
   await accessible(visitor, "Chinese");
   await cards(visitor, screen, { promises: "button.promises", gallery: "button.scenarios", share: "[aria-label=分享]", sessions: ".storage", help: "[aria-label=帮助与快捷键]" });
   await button(page, "打开").click();
