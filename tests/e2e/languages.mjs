@@ -131,11 +131,12 @@ async function switching(context, address) {
   same([await lang(page), await loaded()], ["en", 0], "an English visit loads nothing of Chinese");
   const before = await page.locator("main").innerText();
   await page.locator("#prompt").fill("get half");
+  await page.locator("#prompt").dispatchEvent("keydown", { key: "Enter", isComposing: true });
   await button(page, "中文").click();
   await reads(page, ".log li", "当选");
   await reads(page, ".said", /\p{Script=Han}/u);
   await until("the title", async () => (await page.title()).includes("实验室"));
-  same([await lang(page), await page.locator("#prompt").inputValue()], ["zh-CN", "get half"], "what was typed stays");
+  same([await lang(page), await page.locator("#prompt").inputValue()], ["zh-CN", "get half"], "what was typed stays, also after the Enter of an input method");
   same(await page.evaluate(english), [], "English is left");
   await show(page, "键值");
   await reads(page, ".keys-table", /Play\s*Pause/);

@@ -103,7 +103,9 @@ fn sources() -> Vec<(String, String, String)> {
         let text = std::fs::read_to_string(&file).expect("it is text");
         (floor, place.display().to_string(), text)
     };
-    let files: Vec<_> = FLOORS.iter().flat_map(|floor| files_in(&page.join(floor))).collect();
+    let files = FLOORS.iter().flat_map(|floor| files_in(&page.join(floor)));
+    let files: Vec<_> =
+        files.filter(|file| file.extension().is_some_and(|kind| kind == "rs")).collect();
     assert!(files.len() > 70, "the sources are there");
     files.into_iter().map(source).collect()
 }

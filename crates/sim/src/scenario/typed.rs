@@ -63,7 +63,8 @@ pub(super) fn as_typed(line: &str) -> Option<String> {
 
 fn key(letter: char) -> Option<char> {
     Some(match letter {
-        '\u{a0}' | '\u{2007}' | '\u{202f}' => ' ',
+        '\u{a0}' | '\u{2007}' | '\u{202f}' | '\u{3000}' => ' ',
+        '\u{ff5c}' => '|',
         '\u{2018}' | '\u{2019}' => '\'',
         '\u{201c}' | '\u{201d}' | '\u{201e}' => '"',
         '\u{200b}' | MARK => return None,
@@ -125,6 +126,14 @@ mod tests {
         let context = Context { engine: ENGINES[0], nodes: 3 };
         let typed = read_command("put\u{a0}a \u{201c}b c\u{201d}", context).unwrap();
         assert_eq!(typed.to_string(), "put a 'b c'");
+    }
+
+    #[test]
+    fn blanks_and_bars_of_a_chinese_keyboard_are_read_as_those_of_the_language() {
+        let context = Context { engine: ENGINES[0], nodes: 3 };
+        let read = |line| read_command(line, context).unwrap().to_string();
+        assert_eq!(read("put\u{3000}名字\u{3000}张三"), read("put 名字 张三"));
+        assert_eq!(read("partition n1 \u{ff5c} n2 n3"), "partition n1 | n2 n3");
     }
 
     #[test]

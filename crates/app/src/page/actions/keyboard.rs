@@ -27,8 +27,22 @@ pub(crate) fn use_keyboard(actions: &Actions) {
                     action.run(&actions, &page, &key);
                 }
             });
-        move || drop(listener)
+        let composing = keep_composing_keys();
+        move || drop((listener, composing))
     });
+}
+
+/// Leaves Enter, Escape and the arrows to an input method while it composes a word: no part of the page hears them.
+fn keep_composing_keys() -> EventListener {
+    /// Safari ends the composition before the key that ends it, and marks that key by this code alone.
+    const COMPOSING: u32 = 229;
+    let first = EventListenerOptions::run_in_capture_phase();
+    EventListener::new_with_options(&document(), "keydown", first, |event| {
+        let key = event.dyn_ref::<KeyboardEvent>();
+        if key.is_some_and(|key| key.is_composing() || key.key_code() == COMPOSING) {
+            event.stop_propagation();
+        }
+    })
 }
 
 /// On the line of time, arrow keys go along it.

@@ -144,7 +144,7 @@ fn draw(actions: &Actions, mark: &Mark, first_ns: u64, newest_ns: u64) -> Html {
     let node = mark.node.map_or_else(String::new, |node| format!("{node} "));
     html! {
         <text key={mark.event} data-kind={mark.kind.name()} x={share(mark.at_ns, first_ns, newest_ns)} y="50%" onpointerdown={click}>
-            <title>{ format!("{}: {node}{}", quantity::time(mark.at_ns), mark.text) }</title>
+            <title>{ format!("{}{}{node}{}", quantity::time(mark.at_ns), words::COLON, mark.text) }</title>
             { words::mark(mark.kind) }
         </text>
     }

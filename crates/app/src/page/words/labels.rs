@@ -7,6 +7,8 @@ use sim::view::{EntryState, EntryView, RaftView};
 use super::quantity::{count, size};
 use super::{SLOT, entry_word};
 
+/// Between a name and what is said of it.
+pub(crate) const COLON: Text = text!("after a name" => ": ");
 pub(crate) const TIME: Text = text!("Time");
 pub(crate) const KEYS: Text = text!("Keys");
 pub(crate) const NODES: Text = text!("znodes" => "Nodes");

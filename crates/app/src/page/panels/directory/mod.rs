@@ -104,7 +104,7 @@ fn waiting(actions: &Actions, title: Text, inside: &Html) -> Html {
 fn refused(actions: &Actions, name: &str, why: &Phrase) -> Html {
     html! {
         <>
-            <p class="fatal" role="alert"><b>{ format!("✖ {name}: ") }</b>{ why }</p>
+            <p class="fatal" role="alert"><b>{ format!("✖ {name}{}", words::COLON) }</b>{ why }</p>
             { choice(actions) }
         </>
     }

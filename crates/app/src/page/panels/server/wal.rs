@@ -79,7 +79,7 @@ fn List(props: &ListProps) -> Html {
                     }) }
                 </tbody>
             </table>
-            if let Some(damage) = &wal.damage { <p class="fatal"><b>{ "✖ " }{ words::DAMAGE_AT }</b>{ " " }{ place(&actions, props.node, &damage.file, damage.offset) }{ format!(": {}", damage.why) }</p> }
+            if let Some(damage) = &wal.damage { <p class="fatal"><b>{ "✖ " }{ words::DAMAGE_AT }</b>{ " " }{ place(&actions, props.node, &damage.file, damage.offset) }{ words::COLON }{ &damage.why }</p> }
         </Scroll>
     }
 }

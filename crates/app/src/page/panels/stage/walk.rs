@@ -27,7 +27,7 @@ pub(super) fn caption(
     Some(html! {
         <div class="hint walked">
             <p aria-live="polite">
-                { within("b", "", engine.stage(passed.stage)) }{ ": " }{ words::stage_text(engine, passed) }{ " " }
+                { within("b", "", engine.stage(passed.stage)) }{ words::COLON }{ words::stage_text(engine, passed) }{ " " }
                 { source(key(kind, passed), Room::Line) }
             </p>
             { walk.record.as_ref().map(|record| bytes(engine, record, passed.stage)) }
