@@ -27,7 +27,7 @@ async function follow() {
   if (tag !== root.lang || other.documentElement.lang !== tag) return;
   written = tag;
   history.replaceState(null, "", address + location.search + location.hash);
-  for (const part of ["title", "[name=description]", "[property^=og]", "#shell"]) {
+  for (const part of ["head > title", "[name=description]", "[property^=og]", "#shell"]) {
     const theirs = other.querySelectorAll(part);
     document.querySelectorAll(part).forEach((ours, at) => ours.replaceWith(theirs[at]));
   }

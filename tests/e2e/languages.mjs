@@ -130,6 +130,8 @@ async function switching(context, address) {
   await visitor.call("pause");
   same([await lang(page), await loaded()], ["en", 0], "an English visit loads nothing of Chinese");
   const before = await page.locator("main").innerText();
+  const marks = () => page.locator(".timeline svg title").count();
+  const marked = await marks();
   await page.locator("#prompt").fill("get half");
   await page.locator("#prompt").dispatchEvent("keydown", { key: "Enter", isComposing: true });
   await button(page, "中文").click();
@@ -137,11 +139,11 @@ async function switching(context, address) {
   await reads(page, ".said", /\p{Script=Han}/u);
   await until("the title", async () => (await page.title()).includes("实验室"));
   same([await lang(page), await page.locator("#prompt").inputValue()], ["zh-CN", "get half"], "what was typed stays, also after the Enter of an input method");
-  same(await page.evaluate(english), [], "English is left");
+  same([await page.evaluate(english), await marks()], [[], marked], "English that is left, and the marks of the timeline");
   await show(page, "键值");
   await reads(page, ".keys-table", /Play\s*Pause/);
   check(/^crash/.test((await visitor.run("help crash")).output) && !/\p{Script=Han}/u.test((await visitor.run("crsh")).error), "the API stays English");
-  await page.getByRole("searchbox").fill("当选");
+  await page.getByRole("searchbox").fill("发起选举，任期2");
   await page.getByRole("searchbox").press("Enter");
   await button(page, "回到现在").click();
   await button(page, "分享").click();

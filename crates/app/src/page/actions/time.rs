@@ -44,15 +44,9 @@ pub(crate) fn find(actions: &Actions, text: &str) {
         (word.spoken() != word.english()).then(|| format!("{english} {number}"))
     });
     let by_words = || {
-        let now = page
-            .scene
-            .as_ref()
-            .filter(|_| {
-                !wanted.starts_with(|sign: char| sign.is_ascii_digit())
-                    && !super::language::is_english()
-            })?
-            .event;
-        Some(format!("event {}", page.timeline.mark_with(&wanted, now)?.event))
+        let is_time = wanted.starts_with(|sign: char| sign.is_ascii_digit());
+        let scene = page.scene.as_ref().filter(|_| !is_time && !super::language::is_english())?;
+        Some(format!("event {}", page.timeline.event_with(&wanted, &scene.log, scene.event)?))
     };
     let text = by_number.or_else(by_words).unwrap_or_else(|| text.to_owned());
     actions.try_to(|id| Command::Find { id, text });

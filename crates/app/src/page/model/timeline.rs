@@ -1,6 +1,7 @@
 //! The run as the timeline shows it: its branches and the marks for what happened.
 
 use sim::timeline::{Difference, Mark};
+use sim::view::LogLine;
 
 use crate::protocol::BranchView;
 
@@ -32,14 +33,24 @@ impl Timeline {
         self.marks.iter().rfind(|mark| mark.event < event)
     }
 
-    /// Finds the next mark after an event that has some words as it is shown, or else the first one.
-    pub(crate) fn mark_with(&self, words: &str, event: u64) -> Option<&Mark> {
-        let has_words = |mark: &&Mark| {
-            let node = mark.node.map(|node| node.to_string()).unwrap_or_default();
-            format!("{node} {}", mark.text).to_ascii_lowercase().contains(words)
-        };
-        let mut found = self.marks.iter().filter(has_words);
-        found.clone().find(|mark| mark.event > event).or_else(|| found.next())
+    /// Finds the next event after one that has some words as it is shown, or else the first: among the marks, and in the
+    /// list of events. Blanks do not count, since not every language is typed with them.
+    pub(crate) fn event_with(&self, words: &str, log: &[LogLine], after: u64) -> Option<u64> {
+        let bare = |text: &str| text.to_ascii_lowercase().split_whitespace().collect::<String>();
+        let marks = self.marks.iter().map(|mark| (mark.event, mark.node, &mark.text));
+        let mut found = None;
+        for (event, node, text) in
+            marks.chain(log.iter().map(|line| (line.event, line.node, &line.text)))
+        {
+            let node = node.map(|node| node.to_string()).unwrap_or_default();
+            let place = (event <= after, event);
+            if bare(&format!("{node}{text}")).contains(&bare(words))
+                && found.is_none_or(|best| place < best)
+            {
+                found = Some(place);
+            }
+        }
+        found.map(|(_, event)| event)
     }
 
     /// Finds the branch on the stage.

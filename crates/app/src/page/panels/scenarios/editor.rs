@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use phrase::{Phrase, Say as _};
 use sim::scenario::Node;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
@@ -29,7 +30,7 @@ pub(super) struct Props {
 #[component]
 pub(super) fn Editor(props: &Props) -> Html {
     let (actions, place) = (use_actions(), use_node_ref());
-    let (refusal, now) = (use_state(|| None::<String>), use_state(|| None::<Rc<str>>));
+    let (refusal, now) = (use_state(|| None::<Phrase>), use_state(|| None::<Rc<str>>));
     let typed = use_state(String::new);
     use_effect_with(props.draft.is_some(), {
         let (actions, now) = (actions.clone(), now.clone());
@@ -113,7 +114,7 @@ fn insert(
 fn run(
     actions: &Actions,
     place: &NodeRef,
-    refusal: &UseStateHandle<Option<String>>,
+    refusal: &UseStateHandle<Option<Phrase>>,
     to_here: bool,
 ) {
     let Some(area) = place.cast::<HtmlTextAreaElement>() else { return };
@@ -133,7 +134,7 @@ fn run(
                 if let Refusal::Syntax { line, column, .. } = &why {
                     caret::select(&area, caret::word_at(&text, *line, *column));
                 }
-                refusal.set(Some(why.to_string()));
+                refusal.set(Some(why.say()));
             }
         }
     });
