@@ -143,7 +143,7 @@ async fn a_session_that_cannot_be_opened_is_left_as_it_is() {
     let mut backlog = Backlog::fresh(writer.slice, 3);
     let slice = next(&mut backlog, 1, 0..9);
     written(&database, writer.epoch, &mut backlog, &slice).await;
-    let newer = || StoreError::Newer { message: "of tomorrow".to_string() };
+    let newer = || StoreError::Newer { message: "of tomorrow".into() };
     let refused = database.claim(|_| Err::<(), _>(newer())).await;
     assert_eq!(refused.err(), Some(newer()));
     let slice = next(&mut backlog, 2, 0..9);
@@ -287,7 +287,7 @@ async fn without_indexeddb_the_store_says_so() {
         .call0(&JsValue::UNDEFINED)
         .expect("back");
     let message = "this browser has no IndexedDB".to_string();
-    assert_eq!(opened, Err(StoreError::Missing { message }));
+    assert_eq!(opened, Err(StoreError::Missing { message: message.into() }));
 }
 
 #[wasm_bindgen_test]
