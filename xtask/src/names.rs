@@ -1,4 +1,4 @@
-//! `cargo xtask name-by-content`: file names of the built site that carry a hash of what is in them.
+//! `cargo xtask name-by-content`: completes the built site, and gives its files names that carry a hash of what is in them.
 //!
 //! A browser keeps what it has loaded. If a name stood for another content after a new release, an old
 //! worker would meet a new page. Trunk names most files so, but neither workers nor copied scripts; it
@@ -44,6 +44,7 @@ pub(crate) fn run() -> Result<ExitCode, Failure> {
         folder.ok_or("Trunk calls this, and says in TRUNK_STAGING_DIR where its site is")?;
     fs::write(Path::new(&folder).join(SCENARIOS), words::stories::gallery()?)?;
     fs::write(Path::new(&folder).join(STYLES), styles()?)?;
+    shorten_scripts(Path::new(&folder))?;
     name_by_content(Path::new(&folder))?;
     if let Ok(address) = std::env::var("QUORARIUM_PROJECT") {
         let page = Path::new(&folder).join(DOCUMENT);
@@ -66,6 +67,17 @@ fn styles() -> Result<String, Failure> {
         all.extend(rules.flat_map(str::split_whitespace).flat_map(|word| [word, " "]));
     }
     Ok(all)
+}
+
+/// Drops indentation and lines of comment from the scripts that Trunk does not guard by a digest.
+fn shorten_scripts(folder: &Path) -> Result<(), Failure> {
+    let scripts = FILES.iter().map(|(name, _)| folder.join(name));
+    for script in scripts.filter(|file| file.extension().is_some_and(|kind| kind == "js")) {
+        let text = fs::read_to_string(&script)?;
+        let lines = text.split_inclusive('\n').map(str::trim_start);
+        fs::write(&script, lines.filter(|line| !line.starts_with("//")).collect::<String>())?;
+    }
+    Ok(())
 }
 
 fn name_by_content(folder: &Path) -> Result<(), Failure> {

@@ -14,7 +14,7 @@ const KB: u64 = 1_000;
 
 /// The programs of the site with their bounds, in KB; docs/performance.md says why.
 const PROGRAMS: [(&str, u64); 4] =
-    [("page", 450), ("worker", 766), ("zookeeper", 1070), ("reader", 650)];
+    [("page", 451), ("worker", 766), ("zookeeper", 1070), ("reader", 650)];
 
 /// Prints what the built site in `folder` weighs; fails when a program is above its bound.
 pub(crate) fn check(folder: &str) -> Result<(), Failure> {

@@ -17,6 +17,7 @@ pub(crate) fn stage_text(engine: &EngineText, passed: &Passed) -> String {
         (_, Stage::Request, Some(leader)) => {
             said!("The client asks {server}, which passes the request on to the leader {leader}.")
         }
+        (_, Stage::Request, None) if passed.node.is_none() => said!("The client asks a server."),
         (_, Stage::Request, None) => said!("The client asks {server}."),
         _ => said!("The client waits no longer: {}.", stage_fact(engine, passed)),
     }
