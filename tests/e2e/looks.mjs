@@ -159,7 +159,7 @@ async function mainStates(visitor, screen, context, address) {
 }
 
 /** 1440×900 at 200 % is 720×450. */
-const SIZES = ["2560x1440", "1440x900", "1024x768", "768x1024", "720x450", "844x390", "390x844"];
+const SIZES = ["2560x1440", "1440x900", "1280x720", "1024x768", "768x1024", "720x450", "844x390", "390x844"];
 /** 1280 at 400 %: room for a few servers. */
 const SMALLEST = "320x568";
 /** Those whose panels stand as on none of the screens above. */
