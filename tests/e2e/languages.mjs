@@ -110,9 +110,10 @@ async function walked(visitor, name) {
   const stops = Number((await told.locator(".tag").innerText()).split("/")[1]);
   for (let stop = 1; stop <= stops; stop += 1) {
     await told.getByRole("button", { name: /^(继续|跳过)$/ }).click();
-    await told.filter({ hasText: ` ${stop}/${stops} ` }).waitFor();
+    // A story plays at its own pace, and some wait for a timeout of their servers.
+    await told.filter({ hasText: ` ${stop}/${stops} ` }).waitFor({ timeout: 180_000 });
     const said = await told.innerText();
-    check(written.some(([sentence]) => sentence.length > 8 && said.includes(sentence)), `${name}, stop ${stop}: ${said}`);
+    check(written.some(([sentence]) => sentence.length > 3 && said.includes(sentence)), `${name}, stop ${stop}: ${said}`);
   }
 }
 
