@@ -28,8 +28,6 @@ mod catalog;
 #[doc(hidden)]
 pub mod fact;
 mod form;
-#[cfg(feature = "yew")]
-mod html;
 mod sentence;
 mod text;
 

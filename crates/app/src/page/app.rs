@@ -143,7 +143,7 @@ fn panels(actions: &Actions, page: &Page, motion: &SharedMotion) -> Html {
     if browser::is_embedded() {
         return html! {
             <>
-                <header class="topbar"><a class="brand" href={browser::full_address()} target="_blank" title={words::FULL_PAGE}>
+                <header class="topbar"><a class="brand" href={browser::full_address()} target="_blank" title={words::FULL_PAGE.spoken()}>
                     { glyph::mark() }{ words::NAME }{ " ↗" }</a></header>
                 { transport(scene) }
                 { strip(actions, page) }
@@ -199,7 +199,7 @@ fn stage(page: &Page, motion: &SharedMotion, noticed: bool, way: &Rc<Way>) -> Ht
     let Some(scene) = &page.scene else {
         let waits = page.worker == Worker::Starting || !noticed;
         return html! {
-            <section class="stage"><div class="empty"><p>{ waits.then_some(words::STARTING) }</p></div></section>
+            <section class="stage"><div class="empty"><p>{ waits.then(|| words::STARTING.spoken()) }</p></div></section>
         };
     };
     html! {

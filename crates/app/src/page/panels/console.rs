@@ -52,13 +52,13 @@ pub(crate) fn Console(props: &Props) -> Html {
     let last = props.transcript.exchanges.back().map(|exchange| exchange.id);
     use_scroll_to_end(&list, (lines, waiting, last));
     html! {
-        <section class="console" aria-label={words::CONSOLE}>
+        <section class="console" aria-label={words::CONSOLE.spoken()}>
             <div class="panel-head">
-                <h2>{ words::CONSOLE }</h2>
+                <h2>{ words::CONSOLE.spoken() }</h2>
                 if let Some(clients) = &props.clients { { outcomes(clients) } }
                 { summary(&actions, props.promises) }
             </div>
-            <div class="transcript" ref={list} role="log" tabindex="0" aria-label={words::CONSOLE}>
+            <div class="transcript" ref={list} role="log" tabindex="0" aria-label={words::CONSOLE.spoken()}>
                 if lines == 0 { <p class="quiet">{ with_code(engine.console_hello.spoken()) }</p> }
                 { for props.transcript.exchanges.iter().map(|exchange| html! {
                     <Said key={exchange.id} exchange={exchange.clone()} will_end={props.playing || exchange.answer.is_some()} />
@@ -124,7 +124,7 @@ fn Said(props: &SaidProps) -> Html {
 fn reply(exchange: &Exchange, will_end: bool) -> Html {
     let Some(answer) = &exchange.answer else {
         let said = if will_end { words::WAITING } else { words::WAITING_PAUSED };
-        return html! { <div class="waiting">{ said }</div> };
+        return html! { <div class="waiting">{ said.spoken() }</div> };
     };
     // Some acts are answered by themselves.
     let output = answer.output.to_string();
@@ -163,7 +163,7 @@ fn Prompt(props: &PromptProps) -> Html {
     html! {
         <div class="ask">
             { spoken_to(&actions, *at, &props.servers) }
-            <input id={PROMPT} aria-label={words::PROMPT_INPUT} placeholder={engine.first_write}
+            <input id={PROMPT} aria-label={words::PROMPT_INPUT.spoken()} placeholder={engine.first_write}
                 value={draft.clone()} oninput={typed}
                 onkeydown={pressed(&actions, props)} onpaste={pasted(&actions, *at)}
                 autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" enterkeyhint="send" />
@@ -266,7 +266,7 @@ fn spoken_to(actions: &Actions, at: Option<Node>, servers: &Rc<Vec<Node>>) -> Ht
         actions.dispatch(PageEvent::Prompt(node.copied()));
     });
     html! {
-        <select class="at" aria-label={words::PROMPT_TITLE} title={words::PROMPT_TITLE} onchange={change}>
+        <select class="at" aria-label={words::PROMPT_TITLE.spoken()} title={words::PROMPT_TITLE.spoken()} onchange={change}>
             <option selected={at.is_none()}>{ words::prompt(None) }{ ">" }</option>
             { for servers.iter().map(|node| html! {
                 <option key={node.0} selected={at == Some(*node)}>{ words::prompt(Some(*node)) }{ ">" }</option>

@@ -43,12 +43,12 @@ pub(crate) fn EventLog(props: &Props) -> Html {
         })
     };
     html! {
-        <section class="log" aria-label={words::LOG}>
-            <div class="panel-head"><h2>{ words::LOG }</h2>
-                <input type="search" placeholder={words::FIND} aria-label={words::FIND_TITLE} title={words::FIND_TITLE} onkeydown={find} />
+        <section class="log" aria-label={words::LOG.spoken()}>
+            <div class="panel-head"><h2>{ words::LOG.spoken() }</h2>
+                <input type="search" placeholder={words::FIND.spoken()} aria-label={words::FIND_TITLE.spoken()} title={words::FIND_TITLE.spoken()} onkeydown={find} />
             </div>
-            if props.log.is_empty() { <p class="empty">{ words::LOG_EMPTY }</p> }
-            <ol tabindex="0" aria-label={words::LOG}>
+            if props.log.is_empty() { <p class="empty">{ words::LOG_EMPTY.spoken() }</p> }
+            <ol tabindex="0" aria-label={words::LOG.spoken()}>
                 { for props.log.iter().rev().map(|one| line(&actions, one)) }
                 { for earlier(&props.timeline.marks, &props.log).map(|one| line(&actions, &one)) }
             </ol>

@@ -180,10 +180,10 @@ fn force(actions: &Actions) {
 fn act(actions: &Actions, word: Text, strong: bool, act: impl Fn(&Actions) + 'static) -> Html {
     let actions = actions.clone();
     html! {
-        <button class={classes!(strong.then_some("strong"))} onclick={Callback::from(move |_| act(&actions))}>{ word }</button>
+        <button class={classes!(strong.then_some("strong"))} onclick={Callback::from(move |_| act(&actions))}>{ word.spoken() }</button>
     }
 }
 
 fn dismiss(actions: &Actions, word: Text, event: fn() -> PageEvent) -> Html {
-    html! { <button onclick={actions.dispatching(move |_| event())}>{ word }</button> }
+    html! { <button onclick={actions.dispatching(move |_| event())}>{ word.spoken() }</button> }
 }

@@ -1,5 +1,6 @@
 //! A search through other runs, from a broken promise or an unmet expectation: what it is at, what it found.
 
+use phrase::Text;
 use sim::hunt::{Fate, steepest};
 use yew::prelude::*;
 
@@ -15,10 +16,10 @@ use super::text::button;
 
 /// Buttons that begin a search.
 pub(crate) fn choices(actions: &Actions, fate: &Fate) -> Html {
-    let button = |question, word, title| {
+    let button = |question, word: Text, title: Text| {
         let (actions, fate) = (actions.clone(), fate.clone());
         let begin = Callback::from(move |_| searcher::begin(&actions, &fate, question));
-        html! { <button onclick={begin} {title}>{ word }</button> }
+        html! { <button onclick={begin} title={title.spoken()}>{ word.spoken() }</button> }
     };
     html! {
         <>
@@ -40,10 +41,10 @@ pub(crate) fn beside_fix(actions: &Actions, class: &'static str) -> Html {
 /// What is said of it over the stage.
 pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
     let RunSearch { name, question, found } = search;
-    let end = |word, left: Option<RunSearch>| {
+    let end = |word: Text, left: Option<RunSearch>| {
         let actions = actions.clone();
         let end = Callback::from(move |_| searcher::end(&actions, left.clone()));
-        html! { <button onclick={end}>{ word }</button> }
+        html! { <button onclick={end}>{ word.spoken() }</button> }
     };
     if !found.is_done {
         let lines = found.scenario.as_deref().map(steps);
@@ -57,7 +58,8 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
                 let actions = actions.clone();
                 Callback::from(move |_| actions.go_to(event))
             };
-            let way = html! { <button class="strong" onclick={go}>{ words::GO_THERE }</button> };
+            let way =
+                html! { <button class="strong" onclick={go}>{ words::GO_THERE.spoken() }</button> };
             (words::cause(name, &before, &after), way)
         }
         (Question::Cause, _, None) => (words::no_cause(name, &found.moments), html! {}),
@@ -80,5 +82,5 @@ fn opens(actions: &Actions, text: &str) -> Html {
         actions.dispatch(PageEvent::Search(None));
         scenarios::run(&actions, text.clone());
     });
-    html! { <button class="strong" onclick={open}>{ words::OPEN_FEWEST }</button> }
+    html! { <button class="strong" onclick={open}>{ words::OPEN_FEWEST.spoken() }</button> }
 }

@@ -36,7 +36,7 @@ pub(crate) fn Tabs(props: &Props) -> Html {
         }
     });
     html! {
-        <div class={props.class} role="tablist" aria-label={props.label} onkeydown={along}>
+        <div class={props.class} role="tablist" aria-label={props.label.spoken()} onkeydown={along}>
             { for panels.iter().map(|panel| html! { <Tab key={panel.id()} panel={*panel} shown={shown == *panel} /> }) }
         </div>
     }
@@ -102,7 +102,7 @@ fn Tab(props: &TabProps) -> Html {
     html! {
         <button ref={button} role="tab" aria-selected={props.shown.to_string()}
             tabindex={if props.shown { "0" } else { "-1" }}
-            onclick={actions.dispatching(move |_| PageEvent::Show(panel))}>{ engine.panel(panel) }</button>
+            onclick={actions.dispatching(move |_| PageEvent::Show(panel))}>{ engine.panel(panel).spoken() }</button>
     }
 }
 

@@ -35,7 +35,7 @@ pub(crate) fn around(tag: &'static str, class: &'static str, parts: Vec<Html>) -
 
 /// Draws a button with a word on it.
 pub(crate) fn button(class: &'static str, word: Text, onclick: Callback<MouseEvent>) -> Html {
-    html! { <button {class} {onclick}>{ word }</button> }
+    html! { <button {class} {onclick}>{ word.spoken() }</button> }
 }
 
 /// Draws a sentence with something at its [`SLOT`], wherever its language has that.

@@ -43,18 +43,18 @@ pub(crate) struct Shown<'a> {
 pub(crate) fn strip(actions: &Actions, props: &Shown) -> Html {
     let (span, newest) = (props.span, Action::Newest.row());
     html! {
-        <section class="timeline" aria-label={words::TIMELINE} data-earlier={span.is_earlier.to_string()}>
-            <div class="along" role="group" aria-label={words::STEPS}>
+        <section class="timeline" aria-label={words::TIMELINE.spoken()} data-earlier={span.is_earlier.to_string()}>
+            <div class="along" role="group" aria-label={words::STEPS.spoken()}>
                 { for ALONG.into_iter().map(|action| go(actions, props.possible, action)) }
             </div>
             { track(actions, props) }
             if span.is_earlier {
                 <button class="strong newest" onclick={actions.running(Action::Newest)} title={newest.title.map(Text::spoken)}
-                    aria-label={newest.word} aria-keyshortcuts={newest.shortcut()}><span class="word">{ newest.word }</span><span class="short">{ words::NOW }</span></button>
+                    aria-label={newest.word.spoken()} aria-keyshortcuts={newest.shortcut()}><span class="word">{ newest.word.spoken() }</span><span class="short">{ words::NOW.spoken() }</span></button>
             }
             if let Some(branch) = props.timeline.branch().filter(|_| props.timeline.branches.len() > 1) {
                 <button class="plain branch" onclick={actions.dispatching(|_| PageEvent::Open(Card::Branches(None)))}
-                    title={words::BRANCHES_TITLE}>{ words::branch_name(&branch.name) }</button>
+                    title={words::BRANCHES_TITLE.spoken()}>{ words::branch_name(&branch.name) }</button>
             }
         </section>
     }
@@ -63,7 +63,7 @@ pub(crate) fn strip(actions: &Actions, props: &Shown) -> Html {
 fn go(actions: &Actions, possible: Possible, action: Action) -> Html {
     let row = action.row();
     html! {
-        <button disabled={!possible.has(action)} onclick={actions.running(action)} aria-label={row.word} title={row.word}
+        <button disabled={!possible.has(action)} onclick={actions.running(action)} aria-label={row.word.spoken()} title={row.word.spoken()}
             aria-keyshortcuts={row.shortcut()}>{ row.icon.map(Icon::draw) }</button>
     }
 }
@@ -74,7 +74,7 @@ fn track(actions: &Actions, props: &Shown) -> Html {
     let now = share(props.now_ns, first_ns, newest_ns);
     let seconds = |ns: u64| (ns / 1_000_000_000).to_string();
     html! {
-        <div class="track" role="slider" tabindex="0" aria-label={words::MOMENT}
+        <div class="track" role="slider" tabindex="0" aria-label={words::MOMENT.spoken()}
             aria-valuemin={seconds(first_ns)} aria-valuemax={seconds(newest_ns)} aria-valuenow={seconds(props.now_ns)}
             aria-valuetext={format!("{}, {}", quantity::time(props.now_ns), words::event(props.event))}
             onpointerdown={pointed(actions, first_ns, newest_ns, true)} onpointermove={pointed(actions, first_ns, newest_ns, false)}>

@@ -52,7 +52,7 @@ pub(crate) fn TopBar(props: &Props) -> Html {
                 { button(&actions, Action::Open, None) }
                 { button(&actions, Action::Share, None) }
                 { next_language(&actions) }
-                <button class="plain" aria-label={words::theme(theme)} title={words::theme(theme)}
+                <button class="plain" aria-label={words::theme(theme).spoken()} title={words::theme(theme).spoken()}
                     onclick={actions.dispatching(move |_| PageEvent::Theme(theme.next()))}>
                     { theme_icon(theme).draw() }
                 </button>
@@ -66,10 +66,10 @@ pub(crate) fn TopBar(props: &Props) -> Html {
 fn button(actions: &Actions, action: Action, class: Option<&'static str>) -> Html {
     let row = action.row();
     html! {
-        <button class={classes!("plain", class)} onclick={actions.running(action)} title={row.title.map(Text::spoken)} aria-label={row.word}
+        <button class={classes!("plain", class)} onclick={actions.running(action)} title={row.title.map(Text::spoken)} aria-label={row.word.spoken()}
             aria-keyshortcuts={row.shortcut()}>
             { row.icon.map(Icon::draw) }
-            if action != Action::Help { <span class="word">{ row.word }</span> }
+            if action != Action::Help { <span class="word">{ row.word.spoken() }</span> }
         </button>
     }
 }
@@ -97,7 +97,7 @@ fn cluster(actions: &Actions, props: &Props, servers: usize) -> Html {
         html! { <option value={welcome.name} selected={welcome == own}>{ name }</option> }
     };
     html! {
-        <select class="cluster" aria-label={words::CLUSTER} title={words::CLUSTER} onchange={choose}>
+        <select class="cluster" aria-label={words::CLUSTER.spoken()} title={words::CLUSTER.spoken()} onchange={choose}>
             { for WELCOMES.iter().map(one) }
         </select>
     }

@@ -33,9 +33,9 @@ pub(crate) fn TrailStrip(props: &Props) -> Html {
     walk::use_pace(&actions, way.at.filter(|_| props.is_playing));
     let Some(trail) = &props.trail else {
         return html! {
-            <section class="trail" aria-label={words::trail(RequestKind::Write)}>
-                <div class="panel-head"><h2>{ words::trail(RequestKind::Write) }</h2></div>
-                <p class="empty">{ engine.trail_empty }</p>
+            <section class="trail" aria-label={words::trail(RequestKind::Write).spoken()}>
+                <div class="panel-head"><h2>{ words::trail(RequestKind::Write).spoken() }</h2></div>
+                <p class="empty">{ engine.trail_empty.spoken() }</p>
             </section>
         };
     };
@@ -43,9 +43,9 @@ pub(crate) fn TrailStrip(props: &Props) -> Html {
     let go = |place| actions.clicking(move |actions| walk::go(actions, place, false));
     let step = |(place, passed)| step(&actions, engine, passed, way.at == Some(place), go(place));
     html! {
-        <section class="trail" aria-label={name}>
+        <section class="trail" aria-label={name.spoken()}>
             <div class="panel-head">
-                <h2>{ name }</h2>
+                <h2>{ name.spoken() }</h2>
                 <span class="what" title={trail.command.clone()}>{ &trail.command }</span>
                 { controls(&actions, way, props.is_playing) }
             </div>
@@ -59,7 +59,7 @@ pub(crate) fn controls(actions: &Actions, way: &Way, is_playing: bool) -> Html {
     let to = |word: Text, label: Option<Text>, place: Option<usize>, plays: bool| {
         let go =
             place.map(|place| actions.clicking(move |actions| walk::go(actions, place, plays)));
-        html! { <button disabled={go.is_none()} aria-label={label.map(Text::spoken)} title={label.or(plays.then_some(words::WALK_TITLE)).map(Text::spoken)} onclick={go}>{ word }</button> }
+        html! { <button disabled={go.is_none()} aria-label={label.map(Text::spoken)} title={label.or(plays.then_some(words::WALK_TITLE)).map(Text::spoken)} onclick={go}>{ word.spoken() }</button> }
     };
     let from = way.at.filter(|_| is_playing || way.on.is_some()).unwrap_or(0);
     html! {
@@ -103,5 +103,5 @@ fn crash(actions: &Actions, passed: &Passed) -> Html {
         actions.dispatch(PageEvent::Select(node));
         actions.crash_at(event, node);
     });
-    html! { <button class="crash" title={after} aria-label={after} onclick={click}>{ Icon::Power.draw() }</button> }
+    html! { <button class="crash" title={after.spoken()} aria-label={after.spoken()} onclick={click}>{ Icon::Power.draw() }</button> }
 }

@@ -31,7 +31,7 @@ pub(crate) struct Props {
 pub(crate) fn Transport(props: &Props) -> Html {
     use_language();
     html! {
-        <div class="transport" role="group" aria-label={words::TIME}>
+        <div class="transport" role="group" aria-label={words::TIME.spoken()}>
             <Controls playback={props.playback} ready={props.ready} />
             <div class="clock">
                 <span class="time">{ props.ready.then(|| quantity::time(props.now_ns)) }</span>
@@ -82,7 +82,7 @@ fn speed_choice(actions: &Actions, shown: Speed, playing: bool) -> Html {
         }
     });
     html! {
-        <select class="speed" aria-label={words::SPEED} title={words::SPEED} onchange={change}>
+        <select class="speed" aria-label={words::SPEED.spoken()} title={words::SPEED.spoken()} onchange={change}>
             { for Speed::LADDER.iter().map(|speed| html! {
                 <option key={speed.to_string()} selected={*speed == shown}>{ speed.to_string() }</option>
             }) }

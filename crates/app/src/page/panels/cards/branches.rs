@@ -13,7 +13,7 @@ use crate::protocol::{BranchAct, BranchView, Command, Other};
 pub(super) fn branches(timeline: &Timeline, comparison: Option<&Comparison>) -> Html {
     html! {
         <>
-            <p>{ words::BRANCHES_TEXT }</p>
+            <p>{ words::BRANCHES_TEXT.spoken() }</p>
             <ul class="branches">
                 { for timeline.branches.iter().map(|one| html! { <Branch key={one.id} branch={one.clone()} is_on={one.id == timeline.on} /> }) }
             </ul>
@@ -25,14 +25,14 @@ pub(super) fn branches(timeline: &Timeline, comparison: Option<&Comparison>) -> 
 fn differences(comparison: &Comparison) -> Html {
     let Comparison { branch, event, differences } = comparison;
     html! {
-        <div class="differences" tabindex="0" role="region" aria-label={words::DIFFERENCES}>
+        <div class="differences" tabindex="0" role="region" aria-label={words::DIFFERENCES.spoken()}>
             <table>
-                <thead><tr><th>{ words::DIFFERENCES }</th><th>{ words::HERE }</th><th>{ words::there(branch, *event) }</th></tr></thead>
+                <thead><tr><th>{ words::DIFFERENCES.spoken() }</th><th>{ words::HERE.spoken() }</th><th>{ words::there(branch, *event) }</th></tr></thead>
                 <tbody>{ for differences.iter().map(|one| html! {
-                    <tr><th scope="row">{ &one.what }</th><td>{ &one.here }</td><td>{ &one.there }</td></tr>
+                    <tr><th scope="row">{ one.what.spoken() }</th><td>{ one.here.spoken() }</td><td>{ one.there.spoken() }</td></tr>
                 }) }</tbody>
             </table>
-            if differences.is_empty() { <p>{ words::NO_DIFFERENCE }</p> }
+            if differences.is_empty() { <p>{ words::NO_DIFFERENCE.spoken() }</p> }
         </div>
     }
 }
@@ -73,14 +73,14 @@ fn Branch(props: &BranchProps) -> Html {
             <span class="tag">{ words::branch(branch) }</span>
             <span class="choices">
                 if *is_asked {
-                    <b role="status">{ words::BRANCH_SURE }</b>
-                    <button onclick={act(BranchAct::Delete)}>{ words::BRANCH_DELETE }</button>
-                    <button onclick={ask(false)}>{ words::BRANCH_KEEP }</button>
+                    <b role="status">{ words::BRANCH_SURE.spoken() }</b>
+                    <button onclick={act(BranchAct::Delete)}>{ words::BRANCH_DELETE.spoken() }</button>
+                    <button onclick={ask(false)}>{ words::BRANCH_KEEP.spoken() }</button>
                 } else {
-                    <button disabled={*is_on} onclick={actions.clicking(move |actions| actions.show_beside(Some(Other::Branch(id))))}>{ words::BESIDE }</button>
-                    <button disabled={*is_on} onclick={compare}>{ words::COMPARE }</button>
-                    <button disabled={*is_on} onclick={act(BranchAct::Open)}>{ words::BRANCH_OPEN }</button>
-                    <button disabled={*is_on} onclick={ask(true)}>{ words::BRANCH_DELETE }</button>
+                    <button disabled={*is_on} onclick={actions.clicking(move |actions| actions.show_beside(Some(Other::Branch(id))))}>{ words::BESIDE.spoken() }</button>
+                    <button disabled={*is_on} onclick={compare}>{ words::COMPARE.spoken() }</button>
+                    <button disabled={*is_on} onclick={act(BranchAct::Open)}>{ words::BRANCH_OPEN.spoken() }</button>
+                    <button disabled={*is_on} onclick={ask(true)}>{ words::BRANCH_DELETE.spoken() }</button>
                 }
             </span>
         </li>
@@ -106,5 +106,5 @@ fn BranchName(props: &NameProps) -> Html {
         let act = BranchAct::Rename(input.value());
         actions.try_to(move |request| Command::Branch { id: request, branch: id, act });
     });
-    html! { <input value={props.name.clone()} onchange={rename} maxlength="60" aria-label={words::BRANCH_NAME} /> }
+    html! { <input value={props.name.clone()} onchange={rename} maxlength="60" aria-label={words::BRANCH_NAME.spoken()} /> }
 }

@@ -86,11 +86,11 @@ fn Frame(props: &FrameProps) -> Html {
     }
     html! {
         <div class="veil">
-            <div class={classes!("card", props.class)} ref={card} role="dialog" aria-modal="true" aria-label={props.title} tabindex="-1">
-                <h2>{ props.title }</h2>
+            <div class={classes!("card", props.class)} ref={card} role="dialog" aria-modal="true" aria-label={props.title.spoken()} tabindex="-1">
+                <h2>{ props.title.spoken() }</h2>
                 { props.children.clone() }
                 if props.can_close {
-                    <div class="foot"><button onclick={actions.dispatching(|_| PageEvent::Close)}>{ words::CLOSE }</button></div>
+                    <div class="foot"><button onclick={actions.dispatching(|_| PageEvent::Close)}>{ words::CLOSE.spoken() }</button></div>
                 }
             </div>
         </div>
@@ -109,13 +109,13 @@ fn take_focus(card: &HtmlElement) -> Option<HtmlElement> {
 fn stopped(message: &str, link: Option<&str>) -> Html {
     html! {
         <Frame title={words::STOPPED_TITLE}>
-            <p role="alert">{ words::STOPPED_TEXT }</p>
+            <p role="alert">{ words::STOPPED_TEXT.spoken() }</p>
             <pre>{ message }</pre>
             if let Some(link) = link {
-                <p>{ words::STOPPED_LINK }</p>
+                <p>{ words::STOPPED_LINK.spoken() }</p>
                 <a href={link.to_owned()}>{ browser::address_of(link) }</a>
             }
-            <div class="foot"><button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD }</button></div>
+            <div class="foot"><button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.spoken() }</button></div>
         </Frame>
     }
 }

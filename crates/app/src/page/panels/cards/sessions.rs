@@ -39,16 +39,16 @@ pub(crate) fn List(props: &Props) -> Html {
     let Sessions { list, doomed } = &*props.sessions;
     html! {
         <>
-            <p>{ words::SESSIONS_TEXT }</p>
+            <p>{ words::SESSIONS_TEXT.spoken() }</p>
             if props.in_memory {
-                <div class="unstored"><p>{ words::NOT_STORED }</p><button class="strong" onclick={keep}>{ words::KEEP_IT }</button></div>
+                <div class="unstored"><p>{ words::NOT_STORED.spoken() }</p><button class="strong" onclick={keep}>{ words::KEEP_IT.spoken() }</button></div>
             }
             <ul class="branches">
                 { for list.iter().map(|one| row(&actions, one, *doomed == Some(one.entry.number))) }
             </ul>
             <div class="choices">
                 { for WELCOMES.iter().map(|welcome| beginning(&actions, welcome)) }
-                <button onclick={other}>{ words::OTHER_CLUSTER }</button>
+                <button onclick={other}>{ words::OTHER_CLUSTER.spoken() }</button>
             </div>
         </>
     }
@@ -86,12 +86,12 @@ fn row(actions: &Actions, one: &StoredSession, is_doomed: bool) -> Html {
         if is_doomed { words::doomed(one) } else { words::session(one, js_sys::Date::now()) };
     html! {
         <li key={number} data-on={(one.place == Place::Here).to_string()} data-doomed={is_doomed.to_string()} aria-label={words::name(&one.entry)}>
-            <input value={one.entry.name.clone()} placeholder={words::unnamed(number)} onchange={rename} maxlength="60" aria-label={words::SESSION_NAME} />
+            <input value={one.entry.name.clone()} placeholder={words::unnamed(number)} onchange={rename} maxlength="60" aria-label={words::SESSION_NAME.spoken()} />
             <span class="tag" aria-live="assertive">{ said }</span>
             <span class="choices">
-                <button disabled={one.place == Place::Here && !is_doomed} onclick={act(first)}>{ word }</button>
-                <button onclick={act(SessionAct::Save)}>{ words::SESSION_SAVE }</button>
-                <button disabled={one.place == Place::OtherTab} onclick={actions.dispatching(move |_| PageEvent::Doom(doomed))}>{ last }</button>
+                <button disabled={one.place == Place::Here && !is_doomed} onclick={act(first)}>{ word.spoken() }</button>
+                <button onclick={act(SessionAct::Save)}>{ words::SESSION_SAVE.spoken() }</button>
+                <button disabled={one.place == Place::OtherTab} onclick={actions.dispatching(move |_| PageEvent::Doom(doomed))}>{ last.spoken() }</button>
             </span>
         </li>
     }

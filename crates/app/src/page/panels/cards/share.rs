@@ -19,10 +19,12 @@ use crate::protocol::{Answer, Caption, Command};
 /// Draws the link and what can be made of it, or why there is none.
 pub(super) fn share(actions: &Actions, share: &Share) -> Html {
     let inside = match share {
-        Share::Asked(_) => html! { <p role="status">{ words::SHARE_WAIT }</p> },
-        Share::Refused(why) => html! { <><p>{ words::SHARE_REFUSED }</p><pre>{ why }</pre></> },
+        Share::Asked(_) => html! { <p role="status">{ words::SHARE_WAIT.spoken() }</p> },
+        Share::Refused(why) => {
+            html! { <><p>{ words::SHARE_REFUSED.spoken() }</p><pre>{ why }</pre></> }
+        }
         Share::Made { hash, copied, run } => html! {
-            <><p>{ words::SHARE_TEXT }</p><Shared hash={hash.clone()} copied={*copied} report={RunReport::of(run)} /></>
+            <><p>{ words::SHARE_TEXT.spoken() }</p><Shared hash={hash.clone()} copied={*copied} report={RunReport::of(run)} /></>
         },
     };
     let save = {
@@ -32,8 +34,8 @@ pub(super) fn share(actions: &Actions, share: &Share) -> Html {
     html! {
         <>
             { inside }
-            <p>{ words::SAVE_TEXT }</p>
-            <div class="choices"><button onclick={save}>{ words::SAVE }</button></div>
+            <p>{ words::SAVE_TEXT.spoken() }</p>
+            <div class="choices"><button onclick={save}>{ words::SAVE.spoken() }</button></div>
         </>
     }
 }
@@ -111,17 +113,17 @@ fn Shared(props: &Props) -> Html {
     let choice = |(one, word): (Form, Text)| {
         let chosen = form.clone();
         let choose = Callback::from(move |_| chosen.set(one));
-        html! { <button class="plain" aria-pressed={(*form == one).to_string()} onclick={choose}>{ word }</button> }
+        html! { <button class="plain" aria-pressed={(*form == one).to_string()} onclick={choose}>{ word.spoken() }</button> }
     };
     html! {
         <>
-            <div class="sides" role="group" aria-label={words::SHARE_TITLE}>{ for Form::ALL.into_iter().map(choice) }</div>
+            <div class="sides" role="group" aria-label={words::SHARE_TITLE.spoken()}>{ for Form::ALL.into_iter().map(choice) }</div>
             <div class="link-box">
                 { shown(*form, text) }
-                <button class="strong" onclick={copy}>{ if is_copied { words::COPIED } else { words::COPY } }</button>
+                <button class="strong" onclick={copy}>{ if is_copied { words::COPIED.spoken() } else { words::COPY.spoken() } }</button>
             </div>
             { caption(&actions, &link) }
-            if props.copied == Some(false) { <p role="status">{ words::SHARE_BY_HAND }</p> }
+            if props.copied == Some(false) { <p role="status">{ words::SHARE_BY_HAND.spoken() }</p> }
         </>
     }
 }
@@ -165,8 +167,8 @@ fn typed(field: &Element) -> Option<Caption> {
 fn shown(form: Form, text: Option<String>) -> Html {
     let text = text.unwrap_or_default();
     if form == Form::Issue {
-        html! { <textarea class="mono" rows="12" readonly=true aria-label={words::ISSUE} value={text} /> }
+        html! { <textarea class="mono" rows="12" readonly=true aria-label={words::ISSUE.spoken()} value={text} /> }
     } else {
-        html! { <input readonly=true aria-label={words::LINK} value={text} /> }
+        html! { <input readonly=true aria-label={words::LINK.spoken()} value={text} /> }
     }
 }

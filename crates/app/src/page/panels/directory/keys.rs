@@ -25,7 +25,7 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
     html! {
         <>
             if let Some(why) = &directory.keys_refused {
-                <p class="fatal" role="alert">{ why }</p>
+                <p class="fatal" role="alert">{ why.spoken() }</p>
                 if keys.is_none() { { advice("") } }
             }
             if let Some(keys) = keys {
@@ -33,7 +33,7 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
                 { head(actions, directory, keys) }
                 { table(actions, directory, keys) }
             } else if directory.keys_refused.is_none() {
-                <div class="empty"><p role="status">{ words::READING_KEYS }</p></div>
+                <div class="empty"><p role="status">{ words::READING_KEYS.spoken() }</p></div>
             }
         </>
     }
@@ -78,7 +78,7 @@ fn choice(actions: &Actions, has_numbers: bool, history: &HistoryView, keys: &Ke
     html! {
         <span class="cutting">
             if !has_numbers { { steps(history, &asks(actions, keys)) } }
-            <button aria-pressed={has_numbers.to_string()} title={words::AS_NUMBERS_TITLE} onclick={choose}>{ words::AS_NUMBERS }</button>
+            <button aria-pressed={has_numbers.to_string()} title={words::AS_NUMBERS_TITLE.spoken()} onclick={choose}>{ words::AS_NUMBERS.spoken() }</button>
         </span>
     }
 }
@@ -102,7 +102,7 @@ fn asks(actions: &Actions, keys: &Keys) -> Asks {
 
 fn table(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Html {
     if keys.store.keys.is_empty() {
-        return html! { <div class="empty"><p>{ words::NO_KEYS_THERE }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_KEYS_THERE.spoken() }</p></div> };
     }
     let whole = |key: &KeyView| {
         let whole = directory.whole_keys.get(&key.key);

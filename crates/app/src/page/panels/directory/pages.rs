@@ -54,10 +54,10 @@ pub(super) fn PieceList(props: &Props) -> Html {
         });
     }
     if props.files.is_empty() {
-        return html! { <div class="empty"><p>{ words::NO_PAGES }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_PAGES.spoken() }</p></div> };
     }
     let Some(window) = &props.window else {
-        return html! { <div class="empty"><p role="status">{ words::READING_PAGES }</p></div> };
+        return html! { <div class="empty"><p role="status">{ words::READING_PAGES.spoken() }</p></div> };
     };
     let file = &window.file;
     let go = {
@@ -85,10 +85,10 @@ pub(super) fn PieceList(props: &Props) -> Html {
                 { choice(&props.files, file, &ask) }
             </div>
             if let Some(map) = &window.map {
-                <section class="directory" aria-label={words::DIRECTORY}>
+                <section class="directory" aria-label={words::DIRECTORY.spoken()}>
                     { database(&map.view, &map.damaged, &open) }
-                    if !map.damaged.is_empty() { <p>{ words::DAMAGED_PAGES }</p> }
-                    if map.is_part { <p>{ words::PART_OF_PAGES }</p> }
+                    if !map.damaged.is_empty() { <p>{ words::DAMAGED_PAGES.spoken() }</p> }
+                    if map.is_part { <p>{ words::PART_OF_PAGES.spoken() }</p> }
                 </section>
             }
             <div class="wal">
@@ -104,7 +104,7 @@ pub(super) fn PieceList(props: &Props) -> Html {
                 if let Some(piece) = &props.piece {
                     <Record piece={piece.1.clone()} />
                 } else {
-                    <div class="empty"><p>{ words::PICK_A_PAGE }</p></div>
+                    <div class="empty"><p>{ words::PICK_A_PAGE.spoken() }</p></div>
                 }
             </div>
         </>

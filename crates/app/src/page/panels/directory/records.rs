@@ -40,7 +40,7 @@ pub(super) struct Props {
 pub(super) fn RecordList(props: &Props) -> Html {
     let actions = use_actions();
     if props.total.is_none() {
-        return html! { <div class="empty"><p>{ words::NO_LOG }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_LOG.spoken() }</p></div> };
     }
     let window = &props.window;
     let reader = actions.reader().clone();
@@ -72,7 +72,7 @@ pub(super) fn RecordList(props: &Props) -> Html {
                 } }
             </div>
             if let Some(shown) = &window.directory {
-                <section class="directory" aria-label={words::DIRECTORY}>
+                <section class="directory" aria-label={words::DIRECTORY.spoken()}>
                     { log(&window.segments, shown, props.record.as_ref().map(|record| &record.1), &point) }
                     { explained(&words::explain_directory(window.total, None)) }
                 </section>
@@ -93,7 +93,7 @@ pub(super) fn RecordList(props: &Props) -> Html {
                 if let Some(record) = &props.record {
                     <Record piece={record.1.piece.clone()} crc={(record.1.crc, record.1.crc_ok)} />
                 } else {
-                    <div class="empty"><p>{ words::PICK_A_RECORD }</p></div>
+                    <div class="empty"><p>{ words::PICK_A_RECORD.spoken() }</p></div>
                 }
             </div>
         </>

@@ -41,7 +41,7 @@ pub(super) fn Editor(props: &Props) -> Html {
         }
     });
     let Some(draft) = props.draft.as_ref().or(now.as_ref()) else {
-        return html! { <p role="status">{ words::TEXT_WAIT }</p> };
+        return html! { <p role="status">{ words::TEXT_WAIT.spoken() }</p> };
     };
     let run = |to_here| {
         let (actions, place, refusal) = (actions.clone(), place.clone(), refusal.clone());
@@ -73,16 +73,16 @@ pub(super) fn Editor(props: &Props) -> Html {
     };
     html! {
         <>
-            <p>{ words::TEXT_SAYS }</p>
-            <textarea ref={place.clone()} class="mono" rows="18" spellcheck="false" aria-label={words::AS_TEXT}
+            <p>{ words::TEXT_SAYS.spoken() }</p>
+            <textarea ref={place.clone()} class="mono" rows="18" spellcheck="false" aria-label={words::AS_TEXT.spoken()}
                 aria-invalid={refusal.is_some().to_string()} oninput={write} value={draft.to_string()} />
             <div class="offers">{ for offers.iter().map(offered) }</div>
-            if let Some(refusal) = &*refusal { <p class="fatal" role="alert">{ refusal }</p> }
+            if let Some(refusal) = &*refusal { <p class="fatal" role="alert">{ refusal.spoken() }</p> }
             <div class="choices">
-                <button class="strong" onclick={run(false)}>{ words::TEXT_RUN }</button>
-                <button onclick={run(true)} title={words::TEXT_TO_HERE_TITLE}>{ words::TEXT_TO_HERE }</button>
-                <button onclick={save}>{ words::TEXT_SAVE }</button>
-                <button onclick={actions.dispatching(|_| PageEvent::Draft(None))}>{ words::TEXT_AGAIN }</button>
+                <button class="strong" onclick={run(false)}>{ words::TEXT_RUN.spoken() }</button>
+                <button onclick={run(true)} title={words::TEXT_TO_HERE_TITLE.spoken()}>{ words::TEXT_TO_HERE.spoken() }</button>
+                <button onclick={save}>{ words::TEXT_SAVE.spoken() }</button>
+                <button onclick={actions.dispatching(|_| PageEvent::Draft(None))}>{ words::TEXT_AGAIN.spoken() }</button>
             </div>
         </>
     }

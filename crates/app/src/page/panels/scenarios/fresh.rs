@@ -67,9 +67,9 @@ pub(super) fn Fresh() -> Html {
         <>
             <dl class="settings">{ for rows }</dl>
             <pre>{ &line }</pre>
-            <p>{ words::FRESH_COSTS }</p>
+            <p>{ words::FRESH_COSTS.spoken() }</p>
             <div class="choices">
-                <button class="strong" onclick={start}>{ words::START }</button>
+                <button class="strong" onclick={start}>{ words::START.spoken() }</button>
             </div>
         </>
     }
@@ -95,18 +95,18 @@ fn row(
     let key = if place == 0 { 0 } else { place * FORMS.len() + chosen.form };
     html! {
         <key={key}>
-            <dt><label for={id}>{ name }</label></dt>
+            <dt><label for={id}>{ name.spoken() }</label></dt>
             <dd>
                 if options.len() > 1 {
                     <select {id} onchange={change}>
                         { for options.iter().map(|(name, option)| html! {
-                            <option value={*option} selected={*option == value}>{ *name }</option>
+                            <option value={*option} selected={*option == value}>{ name.spoken() }</option>
                         }) }
                     </select>
                 } else {
                     <input {id} onchange={change} value={value.to_owned()} inputmode="numeric" />
                 }
-                <span class="tag">{ says }</span>
+                <span class="tag">{ says.spoken() }</span>
             </dd>
         </>
     }

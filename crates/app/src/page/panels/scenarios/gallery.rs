@@ -10,7 +10,7 @@ use crate::page::words;
 /// The cards.
 pub(super) fn gallery(actions: &Actions, scenarios: Option<&Vec<Scenario>>) -> Html {
     let Some(scenarios) = scenarios else {
-        return html! { <p role="status">{ words::SCENARIOS_WAIT }</p> };
+        return html! { <p role="status">{ words::SCENARIOS_WAIT.spoken() }</p> };
     };
     let groups = scenarios.chunk_by(|one, other| one.group == other.group);
     html! {
@@ -34,7 +34,7 @@ fn card(actions: &Actions, scenario: &Scenario) -> Html {
                 <span class="says">{ words::story(&scenario.says) }</span>
             </button>
             if scenario.has_bug {
-                <button class="plain mended" onclick={opening(actions, words::fixed(scenario))} title={words::MENDED_TITLE}>{ words::MENDED }</button>
+                <button class="plain mended" onclick={opening(actions, words::fixed(scenario))} title={words::MENDED_TITLE.spoken()}>{ words::MENDED.spoken() }</button>
             }
         </li>
     }
@@ -84,7 +84,7 @@ pub(crate) fn sequel(actions: &Actions, Sequel(ways): &Sequel) -> Html {
     html! {
         <span class="acts-inline">
             if ways.is_empty() {
-                <button class="strong" onclick={open}>{ words::SCENARIOS }</button>
+                <button class="strong" onclick={open}>{ words::SCENARIOS.spoken() }</button>
             }
             { for ways.iter().map(|(word, text)| html! {
                 <button class="strong" onclick={opening(actions, text.clone())}>{ word }</button>

@@ -18,7 +18,7 @@ pub(crate) use gallery::{Sequel, sequel};
 pub(crate) fn sides(actions: &Actions, menu: Menu, page: &Page) -> Html {
     html! {
         <>
-            <div class="sides" role="group" aria-label={words::MENU}>
+            <div class="sides" role="group" aria-label={words::MENU.spoken()}>
                 { for Menu::ALL.into_iter().map(|other| side(actions, other, other == menu)) }
             </div>
             {
@@ -40,6 +40,6 @@ fn side(actions: &Actions, menu: Menu, is_open: bool) -> Html {
     });
     html! {
         <button class="plain" aria-pressed={is_open.to_string()}
-            onclick={open}>{ words::side(menu) }</button>
+            onclick={open}>{ words::side(menu).spoken() }</button>
     }
 }

@@ -11,7 +11,7 @@ use crate::page::words;
 pub(super) fn doing(actions: &Actions, word: &str, title: Text, line: Option<String>) -> Html {
     let (actions, is_idle) = (actions.clone(), line.is_none());
     let click = Callback::from(move |_| line.iter().for_each(|line| actions.console(None, line)));
-    html! { <button disabled={is_idle} {title} onclick={click}>{ word }</button> }
+    html! { <button disabled={is_idle} title={title.spoken()} onclick={click}>{ word }</button> }
 }
 
 /// Draws sentences about a picture, for those who open them.
@@ -23,7 +23,7 @@ pub(crate) fn explained(sentences: &[impl ToString]) -> Html {
 pub(super) fn explained_with(sentences: &[String], after: Html) -> Html {
     html! {
         <details class="explain">
-            <summary>{ words::EXPLAIN }</summary>
+            <summary>{ words::EXPLAIN.spoken() }</summary>
             { for sentences.iter().map(|one| html! { <p>{ with_code(one) }</p> }) }
             { after }
         </details>

@@ -36,7 +36,7 @@ pub(super) fn directory(
         Callback::from(move |number| actions.open_disk(node, Some(number)))
     };
     html! {
-        <section class="directory" aria-label={words::DIRECTORY}>
+        <section class="directory" aria-label={words::DIRECTORY.spoken()}>
             { log(&wal.segments, shown, chosen, &actions.dispatching(PageEvent::PickRecord)) }
             if let Some(pages) = &shown.pages { { database(pages, &[], &open) } }
             <div class="picture-acts">
@@ -61,7 +61,7 @@ pub(crate) fn log(
             <div class="segments">
                 { for segments.iter().map(|one| segment(one, snapshots, chosen, pick)) }
                 if let Some(bytes) = shown.prepared_bytes {
-                    <div class="segment prepared" title={words::PREPARED}>
+                    <div class="segment prepared" title={words::PREPARED.spoken()}>
                         { drawn(format!("<svg height=\"24\" width=\"100%\"></svg><span>{}</span>", words::next_segment(bytes))) }
                     </div>
                 }
@@ -130,7 +130,7 @@ fn snapshot(mark: &SnapshotMark, pick: &Callback<RecordPick>) -> Html {
     let SnapshotMark { segment, offset, index, has_file } = *mark;
     let place = RecordPick { segment, offset };
     html! {
-        <button class={classes!("mono", (!has_file).then_some("purged"))} title={words::snapshot_title(has_file)}
+        <button class={classes!("mono", (!has_file).then_some("purged"))} title={words::snapshot_title(has_file).spoken()}
             onclick={pick.reform(move |_: MouseEvent| place)}>{ index }</button>
     }
 }
@@ -194,7 +194,7 @@ pub(super) fn acts(actions: &Actions, node: Node, wal: &WalView) -> Html {
     };
     html! {
         <>
-            <button title={words::OPEN_DISK_TITLE} onclick={open}>{ words::OPEN_DISK }</button>
+            <button title={words::OPEN_DISK_TITLE.spoken()} onclick={open}>{ words::OPEN_DISK.spoken() }</button>
             { doing(actions, words::FLIP_BIT.0.spoken(), words::FLIP_BIT.1, flip) }
             { doing(actions, words::LOSE_PAGE.0.spoken(), words::LOSE_PAGE.1, lose) }
             { doing(actions, words::FAIL_SYNC.0.spoken(), words::FAIL_SYNC.1, Some(format!("disk fail-sync {node}"))) }

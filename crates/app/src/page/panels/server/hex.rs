@@ -33,7 +33,7 @@ pub(crate) fn Record(props: &Props) -> Html {
         Callback::from(move |field: Option<usize>| lit.set(field))
     };
     html! {
-        <div class="record" tabindex="0" role="region" aria-label={words::BYTES}>
+        <div class="record" tabindex="0" role="region" aria-label={words::BYTES.spoken()}>
             <h3>
                 { &piece.kind }
                 <span class="quiet">{ words::extent(piece.length, piece.offset) }</span>
@@ -41,7 +41,7 @@ pub(crate) fn Record(props: &Props) -> Html {
                     <span class="quiet">{ "crc " }<span class="mono">{ format!("{found:08x} ") }</span>{ crc(is_right) }</span>
                 }
             </h3>
-            <p class="tag">{ piece.damage.as_ref().unwrap_or(&piece.summary) }</p>
+            <p class="tag">{ piece.damage.as_ref().unwrap_or(&piece.summary).spoken() }</p>
             <Bytes from={piece.offset} bytes={piece.bytes.clone()} fields={piece.fields.clone()} lit={*lit} light={light.clone()} />
             if (piece.bytes.len() as u64) < piece.length { <p class="tag">{ words::first_bytes(piece.bytes.len()) }</p> }
             <Fields fields={piece.fields.clone()} lit={*lit} {light} />

@@ -58,7 +58,7 @@ pub(crate) fn Server(props: &Props) -> Html {
                 { who(engine, node) }
                 <Tabs class="tabs" panels={engine.facts.inside} shown={props.inspected.tab} label={words::LOOK_INSIDE} />
             </div>
-            <div class="server-body" role="tabpanel" tabindex="0" aria-label={engine.panel(props.inspected.tab)}>
+            <div class="server-body" role="tabpanel" tabindex="0" aria-label={engine.panel(props.inspected.tab).spoken()}>
                 if let Condition::Failed { reason } = &node.condition {
                     <p class="fatal"><b>{ "✖ " }{ words::EXITED }</b>{ " " }{ linked(&actions, node.node, &reason.into()) }</p>
                 }
@@ -111,5 +111,5 @@ fn inside(
 }
 
 fn empty(why: &[Text]) -> Html {
-    html! { <div class="empty">{ for why.iter().map(|line| html! { <p>{ *line }</p> }) }</div> }
+    html! { <div class="empty">{ for why.iter().map(|line| html! { <p>{ line.spoken() }</p> }) }</div> }
 }

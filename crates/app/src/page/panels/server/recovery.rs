@@ -59,7 +59,7 @@ pub(super) fn Recovery(props: &Props) -> Html {
 
 /// Draws a button that leads to another step.
 fn walk(actions: &Actions, word: Text, to: Option<u64>) -> Html {
-    html! { <button disabled={to.is_none()} onclick={actions.dispatching(move |_| PageEvent::PickStep(to))}>{ word }</button> }
+    html! { <button disabled={to.is_none()} onclick={actions.dispatching(move |_| PageEvent::PickStep(to))}>{ word.spoken() }</button> }
 }
 
 #[derive(Properties, PartialEq)]

@@ -126,7 +126,7 @@ pub(super) fn legend(states: &[EntryState], with_covered: bool) -> Html {
 pub(super) fn facts(facts: &[(Text, String)]) -> Html {
     html! {
         <dl class="facts">
-            { for facts.iter().map(|(name, value)| html! { <div><dt>{ *name }</dt><dd>{ value }</dd></div> }) }
+            { for facts.iter().map(|(name, value)| html! { <div><dt>{ name.spoken() }</dt><dd>{ value }</dd></div> }) }
         </dl>
     }
 }
@@ -140,8 +140,8 @@ pub(super) fn detail(actions: &Actions, index: u64, rows: &[(Text, String)]) -> 
     });
     html! {
         <dl class="entry-detail">
-            { for rows.iter().map(|(name, value)| html! { <><dt>{ *name }</dt><dd>{ value }</dd></> }) }
-            <dt>{ words::WHEN }</dt><dd><button class="plain moment" onclick={go}>{ words::GO_TO_FIRST }</button></dd>
+            { for rows.iter().map(|(name, value)| html! { <><dt>{ name.spoken() }</dt><dd>{ value }</dd></> }) }
+            <dt>{ words::WHEN.spoken() }</dt><dd><button class="plain moment" onclick={go}>{ words::GO_TO_FIRST.spoken() }</button></dd>
         </dl>
     }
 }

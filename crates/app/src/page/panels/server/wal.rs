@@ -34,7 +34,7 @@ pub(super) struct Props {
 pub(super) fn Wal(props: &Props) -> Html {
     let (actions, wal) = (use_actions(), &props.wal);
     let Some((number, record)) = &wal.record else {
-        return html! { <div class="empty"><p>{ words::NO_RECORDS }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_RECORDS.spoken() }</p></div> };
     };
     html! {
         <>
@@ -141,7 +141,7 @@ fn Row(props: &RowProps) -> Html {
     let at = facts.place;
     let pick = actions.dispatching(move |_: MouseEvent| PageEvent::PickRecord(at));
     html! {
-        <tr aria-selected={props.picked.to_string()} data-synced={facts.synced.to_string()} title={&facts.summary} onclick={pick}>
+        <tr aria-selected={props.picked.to_string()} data-synced={facts.synced.to_string()} title={facts.summary.spoken()} onclick={pick}>
             <td class="offset">{ at.offset }</td>
             <td><button class="pick" aria-pressed={props.picked.to_string()} tabindex={if props.is_stop { "0" } else { "-1" }}>{ &facts.kind }</button></td>
             <td class="number">{ &facts.numbers }</td>
@@ -154,16 +154,16 @@ fn Row(props: &RowProps) -> Html {
 /// A checksum's mark.
 pub(crate) fn crc(ok: bool) -> Html {
     if ok {
-        html! { <span class="crc-ok" title={words::CRC_FITS}>{ "✓" }</span> }
+        html! { <span class="crc-ok" title={words::CRC_FITS.spoken()}>{ "✓" }</span> }
     } else {
-        html! { <span class="crc-bad" title={words::CRC_WRONG}>{ "✗" }</span> }
+        html! { <span class="crc-bad" title={words::CRC_WRONG.spoken()}>{ "✗" }</span> }
     }
 }
 
 fn synced(synced: bool) -> Html {
     if synced {
-        html! { <span class="quiet">{ words::IS_SYNCED }</span> }
+        html! { <span class="quiet">{ words::IS_SYNCED.spoken() }</span> }
     } else {
-        html! { <span class="undecided" title={words::NOT_SYNCED.1}>{ words::NOT_SYNCED.0 }</span> }
+        html! { <span class="undecided" title={words::NOT_SYNCED.1.spoken()}>{ words::NOT_SYNCED.0.spoken() }</span> }
     }
 }

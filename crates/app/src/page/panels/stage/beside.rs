@@ -23,7 +23,7 @@ pub(super) fn beside(
     let end =
         button("link", words::BESIDE_END, actions.clicking(|actions| actions.show_beside(None)));
     html! {
-        <div class="beside" role="region" tabindex="0" aria-label={words::BESIDE}>
+        <div class="beside" role="region" tabindex="0" aria-label={words::BESIDE.spoken()}>
             { side(engine, &columns, here, there) }
             { side(engine, &columns, there, here) }
             <p class="tag">{ if there.is_behind { words::BESIDE_BEHIND } else { words::BESIDE_TEXT } }{ " " }{ end }</p>

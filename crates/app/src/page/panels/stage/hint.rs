@@ -30,7 +30,7 @@ pub(crate) fn HintLine(props: &Props) -> Html {
             if let Some(line) = line { { doing(&actions, line) } }
             if *hint == Hint::Onward { { doors(&actions) } }
             if matches!(hint, Hint::Onward | Hint::Look(_)) {
-                <button class="plain" aria-label={words::NO_HINTS} title={words::NO_HINTS}
+                <button class="plain" aria-label={words::NO_HINTS.spoken()} title={words::NO_HINTS.spoken()}
                     onclick={actions.dispatching(|_| PageEvent::NoHints)}>{ Icon::Close.draw() }</button>
             }
         </p>
@@ -40,7 +40,7 @@ pub(crate) fn HintLine(props: &Props) -> Html {
 /// The ways on from the first tour.
 fn doors(actions: &Actions) -> Html {
     let door = |(name, behind): (Text, Text), open: fn(&Actions)| {
-        html! { <button class="door" onclick={actions.clicking(open)}><b>{ name }</b><span>{ behind }</span></button> }
+        html! { <button class="door" onclick={actions.clicking(open)}><b>{ name.spoken() }</b><span>{ behind.spoken() }</span></button> }
     };
     html! {
         <>

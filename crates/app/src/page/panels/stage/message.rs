@@ -17,7 +17,7 @@ pub(super) fn picked(actions: &Actions, engine: &EngineText, message: &MessageVi
     let is_ensemble = engine.facts.is_ensemble();
     let act = |word: Text, verb: &'static str| {
         let (actions, line) = (actions.clone(), format!("{verb} message={id}"));
-        html! { <button onclick={Callback::from(move |_| actions.perform(line.clone()))}>{ word }</button> }
+        html! { <button onclick={Callback::from(move |_| actions.perform(line.clone()))}>{ word.spoken() }</button> }
     };
     html! {
         <p class="hint told picked" aria-live="polite">
@@ -29,7 +29,7 @@ pub(super) fn picked(actions: &Actions, engine: &EngineText, message: &MessageVi
                 { act(if is_ensemble { words::BREAK } else { words::LOSE }, "lose") }
                 if !is_ensemble { { act(words::DOUBLE, "duplicate") } }
             }
-            <button class="plain" aria-label={words::PUT_DOWN} title={words::PUT_DOWN}
+            <button class="plain" aria-label={words::PUT_DOWN.spoken()} title={words::PUT_DOWN.spoken()}
                 onclick={actions.dispatching(|_| PageEvent::Pick(None))}>{ Icon::Close.draw() }</button>
         </p>
     }

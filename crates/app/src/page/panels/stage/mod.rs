@@ -91,7 +91,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let selected = props.selected.and_then(|node| props.scene.node(node)).cloned();
 
     html! {
-        <section class="stage" aria-label={words::STAGE}>
+        <section class="stage" aria-label={words::STAGE.spoken()}>
             { said(&actions, engine, props) }
             if let [here, there] = &props.scene.sides[..] { { beside::beside(&actions, engine, here, there) } }
             <svg ref={place} onclick={picking(&actions)} viewBox={format!("0 0 {} {}", extent.width, extent.height)} class={classes!((servers > MANY).then_some("many"))} aria-hidden={(servers == 0).then_some("true")}>
@@ -145,7 +145,7 @@ fn Servers(props: &ServersProps) -> Html {
     let choose = actions.dispatching(PageEvent::Select);
     let mark = actions.dispatching(PageEvent::Mark);
     html! {
-        <g role="listbox" aria-label={words::SERVERS}>
+        <g role="listbox" aria-label={words::SERVERS.spoken()}>
             { for props.nodes.iter().zip(&props.ring.places).map(|(view, place)| html! {
                 <ServerDisc key={view.node.0} place={*place} radius={props.ring.radius}
                     detail={props.ring.detail} standing={node::Standing::of(engine, view)}

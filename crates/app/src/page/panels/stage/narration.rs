@@ -49,9 +49,9 @@ fn question(actions: &Actions, answers: &[String]) -> Html {
     let skip = actions.clone();
     let skip = Callback::from(move |_| skip.send(Command::Predict { answer: None }));
     html! {
-        <span class="acts-inline" role="group" aria-label={words::PREDICT}>
+        <span class="acts-inline" role="group" aria-label={words::PREDICT.spoken()}>
             { for answers.iter().enumerate().map(answer) }
-            <button onclick={skip}>{ words::SKIP }</button>
+            <button onclick={skip}>{ words::SKIP.spoken() }</button>
         </span>
     }
 }

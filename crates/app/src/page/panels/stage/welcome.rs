@@ -21,7 +21,8 @@ pub(super) fn welcome(engine: &EngineText) -> Html {
 
 /// Draws the link to the project, if whoever built the site gave its address.
 pub(crate) fn project() -> Html {
-    let link = |href| html! { <a {href} target="_blank" rel="noreferrer">{ words::PROJECT }</a> };
+    let link =
+        |href| html! { <a {href} target="_blank" rel="noreferrer">{ words::PROJECT.spoken() }</a> };
     browser::meta("project").map(link).unwrap_or_default()
 }
 

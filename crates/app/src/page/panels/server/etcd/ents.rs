@@ -51,7 +51,7 @@ pub(super) fn array(raft: &RaftView, list: Html) -> Html {
 fn sentinel(raft: &RaftView) -> Html {
     html! {
         <div class="entry sentinel" role="img" aria-label={words::sentinel_label(raft)}
-            title={words::SENTINEL}>
+            title={words::SENTINEL.spoken()}>
             <span class="at">{ "◇[0]" }</span>
             <span class="index">{ raft.sentinel_index }</span>
             <span class="term">{ format!("t{}", raft.sentinel_term) }</span>
@@ -107,7 +107,7 @@ pub(super) fn acts(
             { doing(actions, words::SNAPSHOT_NOW.spoken(), words::SNAPSHOT_TITLE, take) }
             { doing(actions, &words::compact_to(to), words::COMPACT_TITLE, compact) }
             if !follows {
-                <button onclick={actions.dispatching(|_| PageEvent::Scroll(Window::newest(ROWS)))}>{ words::FOLLOW }</button>
+                <button onclick={actions.dispatching(|_| PageEvent::Scroll(Window::newest(ROWS)))}>{ words::FOLLOW.spoken() }</button>
             }
             { explained_with(&words::explain_log(raft), button("", words::TO_SANDBOX, actions.dispatching(|_| PageEvent::Open(Card::Sandbox)))) }
         </div>

@@ -34,7 +34,7 @@ pub(super) fn Keys(props: &Props) -> Html {
     let actions = use_actions();
     let store = &props.store;
     let Some(history) = &store.history else {
-        return html! { <div class="empty"><p>{ words::NO_KEYS }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_KEYS.spoken() }</p></div> };
     };
     let asks = Asks {
         rows: actions.dispatching(PageEvent::Scroll),
@@ -51,7 +51,7 @@ pub(super) fn Keys(props: &Props) -> Html {
                 <span class="cutting">{ steps(history, &asks) }{ compacting(&actions, store, history) }</span>
             </p>
             if store.keys.is_empty() {
-                <div class="empty"><p>{ words::NO_KEYS }</p></div>
+                <div class="empty"><p>{ words::NO_KEYS.spoken() }</p></div>
             } else {
                 <Revisions store={store.clone()} open={props.open.clone()} {asks} />
             }
@@ -79,9 +79,9 @@ pub(crate) fn steps(history: &HistoryView, asks: &Asks) -> Html {
     let earlier = history.columns.first().filter(|_| history.has_earlier).map(|first| first - 1);
     html! {
         <>
-            <button class="plain" disabled={earlier.is_none()} title={words::EARLIER} aria-label={words::EARLIER}
+            <button class="plain" disabled={earlier.is_none()} title={words::EARLIER.spoken()} aria-label={words::EARLIER.spoken()}
                 onclick={asks.until.reform(move |_: MouseEvent| earlier)}>{ "◂" }</button>
-            <button class="plain" title={words::LATEST} aria-label={words::LATEST}
+            <button class="plain" title={words::LATEST.spoken()} aria-label={words::LATEST.spoken()}
                 onclick={asks.cut.reform(|_: MouseEvent| None)}>{ "▸|" }</button>
         </>
     }
@@ -235,7 +235,7 @@ fn earlier(revision: &KeyRevision, props: &KeyProps) -> Html {
     let (is_whole, number) = (props.show_more, revision.revision);
     html! {
         <tr data-row={props.row.to_string()} class={classes!("past", revision.value.is_none().then_some("tombstone"), is_whole.then_some("whole"))}>
-            <td class="key">{ words::BEFORE }</td>
+            <td class="key">{ words::BEFORE.spoken() }</td>
             { value(revision.value.as_ref(), is_whole) }
             if props.strip.is_some() {
                 <td>{ words::revision(number) }</td>

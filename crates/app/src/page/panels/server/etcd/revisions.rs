@@ -101,7 +101,7 @@ pub(super) fn axis(cut: &Callback<Option<i64>>, history: &HistoryView) -> Html {
         <div><div class="axis">
             { drawn(format!("<svg width=\"{width}\" height=\"{HEAD}\" aria-hidden=\"true\">{numbers}</svg>")) }
             <input type="range" min="0" max={columns.len().saturating_sub(1).to_string()} value={chosen.to_string()}
-                aria-label={words::CUT} aria-valuetext={words::revision(history.at)} title={words::CUT} oninput={pull} />
+                aria-label={words::CUT.spoken()} aria-valuetext={words::revision(history.at)} title={words::CUT.spoken()} oninput={pull} />
         </div></div>
     }
 }

@@ -20,7 +20,7 @@ pub(super) fn draw(actions: &Actions, node: &NodeView, view: &LoopView, consiste
     html! {
         <div class="loop">
             <div class="picture-acts">
-                <button title={words::NEXT_TURN_TITLE} onclick={next}>{ words::NEXT_TURN }</button>
+                <button title={words::NEXT_TURN_TITLE.spoken()} onclick={next}>{ words::NEXT_TURN.spoken() }</button>
                 { within("span", "tag", words::indices(node.commit, node.applied, consistent)) }
                 { explained(&words::LOOP_EXPLAINED) }
             </div>

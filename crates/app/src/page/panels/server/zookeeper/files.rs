@@ -15,7 +15,7 @@ const DRAWN_MAX: usize = 12;
 
 pub(crate) fn files(actions: &Actions, node: Node, wal: &WalView, waiting: QueueView) -> Html {
     html! {
-        <section class="directory" aria-label={words::DIRECTORY}>
+        <section class="directory" aria-label={words::DIRECTORY.spoken()}>
             { queue(waiting) }
             if let Some(file) = wal.segments.last() {
                 <label class="log-file"><progress max={file.bytes.to_string()} value={file.used_bytes.to_string()} />{ words::log_file(file) }</label>

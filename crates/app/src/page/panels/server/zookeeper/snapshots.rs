@@ -13,7 +13,7 @@ pub(super) fn draw(snapshots: &SnapshotsView) -> Html {
     let due = words::snapshot_due(*since, *next);
     let head = around("h3", "", vec![words::SNAPSHOT_FILES.into(), within("span", "quiet", due)]);
     let list = within("ul", "", files.iter().rev().map(row).collect::<Html>());
-    html! { <section class="snapshots" aria-label={words::SNAPSHOT_FILES}>{ head }{ list }</section> }
+    html! { <section class="snapshots" aria-label={words::SNAPSHOT_FILES.spoken()}>{ head }{ list }</section> }
 }
 
 fn row(snapshot: &SnapshotView) -> Html {
