@@ -1,5 +1,5 @@
-//! The same scenarios give the same fingerprints everywhere: this one file runs natively and, by
-//! wasm-bindgen-test, in wasm, and both compare with `fingerprints.txt`. Natively it runs every file of
+//! The same scenarios give the same fingerprints everywhere: this one file runs natively and, as a module of
+//! `crates/wasm-tests`, in wasm, and both compare with `fingerprints.txt`. Natively it runs every file of
 //! `www/scenarios`; in wasm, where there are no files, a few of them.
 //!
 //! What each run is like stands in `runs/NAME.txt`, as `quorarium run` prints it: if a rule changes, the diff shows who
@@ -18,9 +18,6 @@ use sim::{Action, Scenario, World, hunt};
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test;
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 const FINGERPRINTS: &str = include_str!("fingerprints.txt");
 

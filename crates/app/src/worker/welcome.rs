@@ -5,7 +5,7 @@ pub const FIRST: &str = include_str!("../../../../www/scenarios/first-visit.scn"
 
 /// An ensemble that is slow enough at ×1/10 to see every packet travel, with the tick of the recorded ones. Two clients
 /// have a session each, at different servers: one owns a node, and the other watches it.
-#[cfg(any(feature = "zookeeper", not(target_arch = "wasm32")))]
+#[cfg(feature = "zookeeper")]
 macro_rules! ensemble {
     ($nodes:literal) => {
         concat!(
@@ -23,11 +23,11 @@ macro_rules! ensemble {
 pub fn welcome(name: &str) -> Option<&'static str> {
     match name {
         "etcd" => Some(FIRST),
-        #[cfg(any(feature = "zookeeper", not(target_arch = "wasm32")))]
+        #[cfg(feature = "zookeeper")]
         "zookeeper" => Some(include_str!("../../../../www/scenarios/zookeeper.scn")),
-        #[cfg(any(feature = "zookeeper", not(target_arch = "wasm32")))]
+        #[cfg(feature = "zookeeper")]
         "ensemble-3" => Some(ensemble!(3)),
-        #[cfg(any(feature = "zookeeper", not(target_arch = "wasm32")))]
+        #[cfg(feature = "zookeeper")]
         "ensemble-5" => Some(ensemble!(5)),
         _ => None,
     }

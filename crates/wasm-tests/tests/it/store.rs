@@ -1,5 +1,4 @@
 //! The redo log on a real IndexedDB, in a dedicated worker.
-#![cfg(target_arch = "wasm32")]
 #![allow(clippy::missing_assert_message, reason = "a test's name is its claim")]
 
 use std::cell::Cell;
@@ -12,9 +11,7 @@ use app::store::{
     Address, Backlog, Changes, Head, Key, Records, Slice, Source, StoreError, Stored, Write, Writer,
 };
 use wasm_bindgen::JsValue;
-use wasm_bindgen_test::{wasm_bindgen_test, wasm_bindgen_test_configure};
-
-wasm_bindgen_test_configure!(run_in_dedicated_worker);
+use wasm_bindgen_test::wasm_bindgen_test;
 
 /// A world whose pages all hold the same byte.
 struct Uniform(u8);
