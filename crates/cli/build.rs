@@ -1,5 +1,5 @@
 //! Puts the page into the command: `QUORARIUM_SITE` names the archive of the built site, which
-//! `cargo xtask dist` makes. Without it the command is the same but for `quorarium lab`.
+//! `cargo xtask dist` and `cargo xtask install` make. Without it the command is the same but for `quorarium lab`.
 
 use std::path::PathBuf;
 use std::{env, fs};

@@ -84,6 +84,7 @@ async function screens(visitor, screen) {
 export const ensemble = [
   {
     claim: "an ensemble forwards a write, elects the server that was foretold, and synchronises the old leader",
+    journey: true,
     test: (place) => visit(place, journey),
   },
   {

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import puppeteer from "puppeteer-core";
 import { SCREEN, Visitor, check, same, until } from "./harness.mjs";
+import { needs } from "./reference.mjs";
 
 const FIREFOX = process.env.FIREFOX ?? "/usr/bin/firefox-esr";
 const ARCHIVE = fileURLToPath(new URL("./fixtures/n1.tar.gz", import.meta.url));
@@ -54,7 +55,8 @@ let browser;
  * front. */
 export async function inFirefox(claims, work) {
   if (claims.length === 0) return;
-  if (!existsSync(FIREFOX)) return console.log(`SKIPPED: the page in Firefox, which is not at ${FIREFOX}`);
+  // Each case then reports that it is skipped.
+  if (!existsSync(FIREFOX)) return work(claims);
   // Root's Firefox wants a home that is root's, which that of a container need not be.
   const home = await mkdtemp(join(tmpdir(), "quorarium-firefox-"));
   const env = { ...process.env, HOME: home };
@@ -74,6 +76,7 @@ export async function inFirefox(claims, work) {
 
 /** Runs a test with a guest and a way to open more tabs, whose storage ends with it. */
 async function visit({ address }, test) {
+  needs(browser, "Firefox");
   const context = await (await browser).createBrowserContext();
   const guests = [];
   const arrive = async (address) => {

@@ -9,6 +9,8 @@ import { extname, join, normalize } from "node:path";
 import { chromium } from "playwright-core";
 
 export const CHROMIUM = process.env.CHROMIUM ?? "/usr/bin/chromium";
+/** The CLI that the web app is compared with. */
+export const CLI = process.env.QUORARIUM ?? "target/debug/quorarium";
 export const FLAGS = [
   "--no-sandbox",
   "--disable-gpu",

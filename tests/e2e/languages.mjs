@@ -100,25 +100,46 @@ async function zookeeper(visitor, screen) {
   await looked(visitor, screen, "torn");
 }
 
-/** Walks a story of the gallery to its end. Each stop must have the translation that stands in the story's file. */
+/** Reads the Chinese title and the text of each stop from a story's file. A translation follows the line that it translates. */
+async function written(name) {
+  const lines = (await readFile(`www/scenarios/${name}.scn`, "utf8")).split("\n");
+  const translated = lines.flatMap((line, at) =>
+    line.startsWith("# zh-CN: ") ? [{ english: lines[at - 1], parts: line.slice("# zh-CN: ".length).split(" | ") }] : [],
+  );
+  const [title, description] = translated.shift().parts;
+  // Neither the text on the way to a stop nor that of the run without the bug is a stop of this run.
+  const stops = translated.filter(({ english }) => !/^\S+\s+(if fixed|(if broken )?meanwhile) /.test(english));
+  return { title, sentences: [description, ...stops.map(({ parts }) => parts[0])] };
+}
+
+/** The text of the current stop, without title, counter, buttons and the verdict on a prediction. Runs in the page. */
+function sentence(told) {
+  const texts = [...told.firstElementChild.childNodes].filter(({ nodeType }) => nodeType === Node.TEXT_NODE);
+  return texts.map(({ data }) => data.trim()).find(Boolean);
+}
+
+/** Walks a story of the gallery to its end. Each stop must show its own sentence. */
 async function walked(visitor, name) {
   const { page } = visitor;
-  const written = (await readFile(`www/scenarios/${name}.scn`, "utf8")).match(/(?<=^# zh-CN: ).*/gm).map((line) => line.split(" | "));
+  const { title, sentences } = await written(name);
   const told = page.locator(".told");
   await visitor.call("load", name);
-  await told.filter({ hasText: written[0][0] }).filter({ hasText: written[0][1] }).waitFor();
-  const stops = Number((await told.locator(".tag").innerText()).split("/")[1]);
-  for (let stop = 1; stop <= stops; stop += 1) {
-    await told.getByRole("button", { name: /^(继续|跳过)$/ }).click();
-    // A story plays at its own pace, and some wait for a timeout of their servers.
-    await told.filter({ hasText: ` ${stop}/${stops} ` }).waitFor({ timeout: 180_000 });
-    const said = await told.innerText();
-    check(written.some(([sentence]) => sentence.length > 3 && said.includes(sentence)), `${name}, stop ${stop}: ${said}`);
+  await visitor.call("play", 10);
+  await visitor.call("pause");
+  await visitor.call("seek", 0);
+  const last = sentences.length - 1;
+  for (const [stop, expected] of sentences.entries()) {
+    if (stop > 0) await told.getByRole("button", { name: /^(继续|跳过)$/ }).click();
+    await told.filter({ hasText: title }).filter({ hasText: ` ${stop}/${last} ` }).waitFor();
+    same(await told.evaluate(sentence), expected, `${name}, stop ${stop}`);
   }
 }
 
 async function everyStory(visitor) {
-  for (const { name, minutes } of await visitor.call("scenarios")) if (minutes > 0) await walked(visitor, name);
+  const stories = (await visitor.call("scenarios")).filter(({ minutes }) => minutes > 0);
+  const listed = (await readFile("www/gallery.txt", "utf8")).match(/^\S+(?= \d+$)/gm);
+  same(stories.map(({ name }) => name), listed, "the stories of the gallery");
+  for (const { name } of stories) await walked(visitor, name);
 }
 
 async function switching(context, address) {
@@ -166,11 +187,13 @@ export const languages = [
   { claim: "in Chinese nothing is cut or covered on any size of screen", test: (place) => visit(place, (visitor) => everySize(visitor, [5]), CHINESE) },
   {
     claim: "in Chinese a story is told by the sentences of its file",
+    journey: true,
     test: (place) => visit(place, (visitor) => walked(visitor, "figure-7"), CHINESE),
   },
-  { claim: "in Chinese every story of the gallery is told to its end", onRequest: true, test: (place) => visit(place, everyStory, CHINESE) },
+  { claim: "in Chinese every story of the gallery is told to its end", test: (place) => visit(place, everyStory, CHINESE) },
   {
     claim: "the language changes at once and loses nothing; it is remembered, and a link has its card",
+    journey: true,
     test: ({ address }) => inWindow((context) => switching(context, address)),
   },
   {

@@ -27,6 +27,7 @@ function opened(address, link, test) {
 export const links = [
   {
     claim: "a link opens in a second browser at the same event with the same fingerprint",
+    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         const { link, event, fingerprint } = await shared(visitor);

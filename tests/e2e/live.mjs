@@ -5,17 +5,15 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { Visitor, check, inWindow, same, until } from "./harness.mjs";
+import { CLI, Visitor, check, inWindow, same, until } from "./harness.mjs";
 import { picture } from "./looks.mjs";
-
-const COMMAND = process.env.QUORARIUM ?? "target/debug/quorarium";
 
 /** Runs a test with the command, which serves the built site and a cluster on free ports. */
 async function withLab(directory, test) {
   const folder = await mkdtemp(join(tmpdir(), "quorarium-lab-"));
   const site = join(folder, "site.tar");
   execFileSync("tar", ["-cf", site, "-C", dirname(directory), basename(directory)]);
-  const lab = spawn(COMMAND, ["lab", "--clients", "--port", "0", "--site", site, "--", "--port", "0"], { stdio: ["pipe", "pipe", "inherit"] });
+  const lab = spawn(CLI, ["lab", "--clients", "--port", "0", "--site", site, "--", "--port", "0"], { stdio: ["pipe", "pipe", "inherit"] });
   let printed = "";
   lab.stdout.on("data", (text) => (printed += text));
   try {
@@ -61,6 +59,7 @@ async function followed(context, lab, printed) {
 export const live = [
   {
     claim: "live: the page shows a program's lease and watch, crashes its server, and has the same run",
+    journey: true,
     test: ({ directory }) => withLab(directory, followed),
   },
 ];

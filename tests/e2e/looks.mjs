@@ -11,19 +11,17 @@ const DIRECTORY = "screenshots";
 
 const DESKTOP = { viewport: { width: 1366, height: 860 } };
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true };
-/** Both sizes and both sets of colours are in the first two; the others add pictures for people. */
 const SCREENS = [
   { name: "desktop-light", options: { ...DESKTOP, colorScheme: "light" } },
   { name: "phone-dark", options: { ...PHONE, colorScheme: "dark" } },
-  { name: "desktop-dark", options: { ...DESKTOP, colorScheme: "dark" }, onRequest: true },
-  { name: "phone-light", options: { ...PHONE, colorScheme: "light" }, onRequest: true },
+  { name: "desktop-dark", options: { ...DESKTOP, colorScheme: "dark" } },
+  { name: "phone-light", options: { ...PHONE, colorScheme: "light" } },
 ];
 
 /** The same claim for every screen. `look(visitor, screen, context, address)` takes the pictures and judges them. */
 export function onEveryScreen(claim, look, browser = {}) {
-  return SCREENS.map(({ name, options, onRequest }) => ({
+  return SCREENS.map(({ name, options }) => ({
     claim: `${claim}: ${name}`,
-    onRequest,
     test: (place) => visit(place, (visitor, context) => look(visitor, name, context, place.address), { ...options, ...browser }),
   }));
 }
@@ -94,9 +92,11 @@ export async function picture(visitor, screen, state) {
   await fits(visitor.page, `${state} on ${screen}`);
 }
 
-/** Chooses a panel where the screen shows one at a time, or a tab inside the server. */
+/** Selects a tab. A wide screen shows some panels all the time and hides their tabs; a name without any tab fails. */
 export async function show(page, name) {
-  const tab = page.getByRole("tab", { name, exact: true }).locator("visible=true").first();
+  const tabs = page.getByRole("tab", { name, exact: true, includeHidden: true });
+  await tabs.first().waitFor({ state: "attached" });
+  const tab = tabs.locator("visible=true").first();
   if (await tab.count()) await tab.click();
 }
 
@@ -113,8 +113,10 @@ async function mainStates(visitor, screen, context, address) {
   await picture(visitor, screen, "1-first");
   const leader = await settled(visitor);
   for (const line of ["put greeting hello", "put colour green", "put greeting again", "get greeting"]) {
-    await visitor.type(line).catch(() => visitor.output(line));
+    await show(page, "Console");
+    await visitor.type(line);
   }
+  same(await page.locator(".exchange .said").allInnerTexts(), ["OK", "OK", "OK", "greeting\nagain"], "the console");
   await page.locator(`#server-${leader}`).click();
   await picture(visitor, screen, "2-written");
   await accessible(visitor, "written");

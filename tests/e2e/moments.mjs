@@ -58,6 +58,7 @@ async function looks(visitor, screen) {
 export const moments = [
   {
     claim: "a visitor goes back to before a crash, acts otherwise, and finds both runs after a reload",
+    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;

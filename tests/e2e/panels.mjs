@@ -104,6 +104,7 @@ export const panels = [
   },
   {
     claim: "panels: the first tour leads on to a story, a data directory and a broken promise",
+    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;

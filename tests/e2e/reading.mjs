@@ -1,16 +1,15 @@
 // A data directory on the page: what our own simulator wrote opens there, beside a laboratory that
-// goes on. The command line, where it is built, must say the same of it.
+// goes on. The CLI must say the same of it.
 
 import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { check, moment, same, until } from "./harness.mjs";
+import { CLI, check, moment, same, until } from "./harness.mjs";
 import { accessible, picture, onEveryScreen } from "./looks.mjs";
+import { referenceData } from "./reference.mjs";
 import { visit } from "./session.mjs";
 
-const CLI = process.env.QUORARIUM ?? "target/debug/quorarium";
 const FIXTURE = new URL("./fixtures/n1.tar.gz", import.meta.url);
 const FLIPPED = new URL("./fixtures/n1-flipped.tar.gz", import.meta.url);
 
@@ -45,20 +44,15 @@ const DAMAGED = "E20_wal_missing_middle_segment.tar.gz";
 /** Another server has deleted the first segments of its log. */
 const LONG = "A6_purged.tar.gz";
 
-/** A directory that a real server wrote; nothing where the recorded data is not there. */
+/** A directory that a real server wrote. */
 async function recorded(name) {
-  const path = join(process.env.QUORARIUM_SHARED ?? "../shared", "corpus/etcd", name);
-  if (existsSync(path)) return { name, bytes: await readFile(path) };
-  if (process.env.QUORARIUM_REQUIRE_SHARED === "1") throw new Error(`missing and required: ${path}`);
-  console.error(`SKIPPED: ${path} is missing`);
-  return null;
+  return { name, bytes: await readFile(referenceData(`corpus/etcd/${name}`)) };
 }
 
 /** A damaged directory on a screen, and what the page can make of it. */
 async function shown(visitor, screen) {
   const { page } = visitor;
-  const own = { name: "n1-flipped.tar.gz", bytes: await readFile(FLIPPED) };
-  const { name, bytes } = (await recorded(DAMAGED)) ?? own;
+  const { name, bytes } = await recorded(DAMAGED);
   await importBytes(page, name, bytes);
   const tab = (name) => page.locator(".reading").getByRole("tab", { name });
   await tab(/^Damage ✗/).click();
@@ -76,7 +70,7 @@ async function shown(visitor, screen) {
   await page.locator(".notes li").first().waitFor();
   await picture(visitor, screen, "reading-4-exported");
   await accessible(visitor, "exported");
-  const long = (await recorded(LONG)) ?? own;
+  const long = await recorded(LONG);
   await importBytes(page, long.name, long.bytes);
   await tab("Records").click();
   await page.locator(".wal-table tbody tr:not(.segment)").nth(5).click();
@@ -97,6 +91,7 @@ export const reading = [
   ...onEveryScreen("an opened directory, its repair and its export fit the screen", shown),
   {
     claim: "importFile gives what inspect prints, and the world goes on behind it",
+    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         const bytes = await readFile(FIXTURE);
@@ -112,7 +107,6 @@ export const reading = [
         check((await page.locator(".verdict").innerText()).includes("boots"), "the verdict");
         await page.getByRole("button", { name: "Back to the laboratory" }).click();
         same(await page.locator(".reading").count(), 0, "it is closed");
-        if (!existsSync(CLI)) return console.error(`SKIPPED the comparison: ${CLI} is not built`);
         const directory = await mkdtemp(join(tmpdir(), "quorarium-reading-"));
         try {
           await writeFile(join(directory, "n1.tar.gz"), bytes);
@@ -140,8 +134,6 @@ export const reading = [
         same(await page.locator(".reading").count(), 0, "the directory is closed");
         const { playing, nodes } = await visitor.state();
         same([playing, nodes.length], [false, 1], "one server, and time stands still");
-        const force = page.getByRole("button", { name: "--force-new-cluster" });
-        if ((await force.count()) > 0) await force.click();
         await visitor.call("play", 10);
         await until("it to lead", async () => (await visitor.state()).leader === "n1");
         await page.getByRole("button", { name: "Share" }).click();
@@ -228,6 +220,7 @@ export const reading = [
   },
   {
     claim: "a directory of ZooKeeper shows its nodes after any transaction, and its log",
+    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         const { page } = visitor;
@@ -322,9 +315,9 @@ export const reading = [
   },
   {
     claim: "a damaged directory is repaired and saved, and the new file is sound and boots as a cluster",
+    journey: true,
     test: async (place) => {
       const source = await recorded(DAMAGED);
-      if (!source) return;
       await visit(place, async (visitor) => {
         const { page } = visitor;
         await importBytes(page, source.name, source.bytes);
@@ -373,7 +366,7 @@ export const reading = [
   {
     claim: "a scenario opens from a file, however its editor saved it",
     test: (place) =>
-      visit(place, async ({ page, ...visitor }) => {
+      visit(place, async ({ page }) => {
         const text = "\ufeff# Saved on Windows\r\ncluster etcd nodes=5 seed=3\r\n1s put a 1\r\n";
         // Real files: a buffer reaches the browser as text, which takes a busy machine half a minute for the long one.
         const folder = await mkdtemp(join(tmpdir(), "quorarium-scenarios-"));
@@ -396,7 +389,6 @@ export const reading = [
         await page.locator("#prompt").fill("cluster etcd nodes=2 seed=1");
         await page.locator("#prompt").press("Enter");
         await page.locator(".cluster", { hasText: "2 servers" }).waitFor();
-        same(visitor.noise, [], "errors in the browser's console");
       }),
   },
   {

@@ -1,29 +1,50 @@
-// What the page of an earlier release left in a visitor's browser opens whole.
-//
-// The sessions are reference data that is not part of the project: QUORARIUM_SHARED names the folder,
-// by default `shared` beside the project. Without it there is nothing to try, which is said, and with
-// QUORARIUM_REQUIRE_SHARED=1 is a failure.
+// What an earlier release stored in a user's browser, or shared as a link, opens whole. The samples are reference data.
 
-import { existsSync, readFileSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { execFileSync } from "node:child_process";
+import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
-import { Visitor, bystander, check, inWindow, same } from "./harness.mjs";
+import { CLI, Visitor, bystander, check, inWindow, same } from "./harness.mjs";
+import { openSession } from "./keeping.mjs";
+import { referenceData } from "./reference.mjs";
 
-/** Releases that stored sessions in a form of their own, by the commit, and the format of the head. */
-const FORMATS = { "6452fc6": 8, "8f03427": 8 };
+const ETCD = { shows: (key, value) => `${key}\n${value}`, write: "put since then", since: "since" };
+const ZOOKEEPER = { shows: (_, value) => value, write: "create /since then", since: "/since" };
 
-const ETCD = { read: (key) => `get ${key}`, shows: (key, value) => `${key}\n${value}`, write: "put since then", since: "since" };
-const ZOOKEEPER = { read: (path) => `get ${path}`, shows: (_, value) => value, write: "create /since then", since: "/since" };
-
-/** What must still be there, by file. */
-const KEPT = {
-  "three-servers.json.gz": { greeting: "again", leased: "yes" },
-  "in-the-middle.json.gz": { before: "all-that" },
-  "8f03427/branches.json.gz": { greeting: "again", branch: "yes" },
-  "8f03427/zookeeper.json.gz": { "/app/config": "v2" },
-};
-
-const FOLDER = join(process.env.QUORARIUM_SHARED ?? "../shared", "sessions");
+/**
+ * The stored formats: the commit of the release, a browser's databases as that release left them, and the values that
+ * each session must still have. The last session is the one that was open. All have head format 8; 20486b24 added the
+ * list of sessions and the console journal, whose lines are in `console`.
+ */
+const SAMPLES = [
+  {
+    release: "6452fc6",
+    file: "sessions/three-servers.json.gz",
+    sessions: [{ engine: ETCD, kept: { greeting: "again", leased: "yes" } }],
+  },
+  {
+    release: "6452fc6",
+    file: "sessions/in-the-middle.json.gz",
+    sessions: [{ engine: ETCD, kept: { before: "all-that" } }],
+  },
+  {
+    release: "8f03427",
+    file: "sessions/8f03427/branches.json.gz",
+    sessions: [{ engine: ETCD, kept: { greeting: "again", branch: "yes" } }],
+  },
+  {
+    release: "8f03427",
+    file: "sessions/8f03427/zookeeper.json.gz",
+    sessions: [{ engine: ZOOKEEPER, kept: { "/app/config": "v2" } }],
+  },
+  {
+    release: "20486b24",
+    file: "releases/20486b24/etcd-and-ensemble.json.gz",
+    sessions: [
+      { engine: ETCD, kept: { greeting: "again", after: "crash" }, console: [] },
+      { engine: ZOOKEEPER, kept: { "/app": "v2", "/after": "crash" }, console: [] },
+    ],
+  },
+];
 
 /** Writes a session into the database that the page will open. */
 async function store(page, databases) {
@@ -50,43 +71,65 @@ async function store(page, databases) {
   }, databases);
 }
 
-async function opens(place, file) {
-  const engine = file.includes("zookeeper") ? ZOOKEEPER : ETCD;
-  const { made_by, databases, state } = JSON.parse(gunzipSync(readFileSync(join(FOLDER, file))));
-  check(made_by in FORMATS, `${file} is of ${made_by}, which the table of formats does not have`);
+/** Checks that the open session has its values, and that it takes a write that survives a reload. */
+async function isWhole(visitor, { engine, kept, console = [] }) {
+  const lines = await visitor.page.locator(".transcript .asked span:nth-child(2)").allInnerTexts();
+  same(lines, console, "the lines of the console");
+  await visitor.output("restart all");
+  await visitor.output("heal");
+  await visitor.hurry();
+  for (const { name } of (await visitor.state()).nodes) await visitor.node(name, "to run", ({ up }) => up);
+  for (const [key, value] of Object.entries(kept)) {
+    same(await visitor.output(`get ${key}`), engine.shows(key, value), key);
+  }
+  await visitor.output(engine.write);
+  await visitor.call("flushed");
+  await visitor.reload();
+  same(await visitor.output(`get ${engine.since}`), engine.shows(engine.since, "then"), "a write in today's format");
+}
+
+async function opens({ address }, { release, file, sessions }) {
+  const { made_by, databases, state } = JSON.parse(gunzipSync(await readFile(referenceData(file))));
+  same(made_by, release, `the release of ${file}`);
   await inWindow(async (context) => {
-    await store(await bystander(context, place.address), databases);
-    const visitor = await Visitor.arrive(context, place.address);
+    await store(await bystander(context, address), databases);
+    const visitor = await Visitor.arrive(context, address);
     await visitor.page.locator(".notice", { hasText: /from (its|their) own disks?/ }).waitFor();
-    check((await visitor.state()).event >= state.event, `${file} goes on where it was`);
-    await visitor.output("restart all");
-    await visitor.output("heal");
-    await visitor.hurry();
-    for (const { name } of state.nodes) await visitor.node(name, "to run", ({ up }) => up);
-    for (const [key, value] of Object.entries(KEPT[file] ?? {})) {
-      same(await visitor.output(engine.read(key)), engine.shows(key, value), `${key} of ${file}`);
+    const { event, nodes } = await visitor.state();
+    check(event >= state.event, `the run continues at event ${event}; it was stored at ${state.event}`);
+    same(nodes.map(({ name }) => name), state.nodes.map(({ name }) => name), "the servers");
+    await isWhole(visitor, sessions.at(-1));
+    for (const [at, session] of sessions.slice(0, -1).entries()) {
+      await openSession(visitor, `Session ${at + 1}`);
+      await isWhole(visitor, session);
     }
-    await visitor.output(engine.write);
-    await visitor.call("flushed");
-    await visitor.reload();
-    const since = await visitor.output(engine.read(engine.since));
-    same(since, engine.shows(engine.since, "then"), "it is stored in today's form");
     await visitor.page.getByRole("button", { name: "Sessions:" }).click();
     await visitor.page.getByRole("listitem", { name: "Session 1", exact: true }).waitFor();
-    same(await visitor.page.locator(".sessions-card li").count(), 1, "it is the only session of the list");
-    same(visitor.noise, [], "nothing went wrong on the page");
+    same(await visitor.page.locator(".sessions-card li").count(), sessions.length, "sessions in the list");
+    same(visitor.noise, [], "errors in the browser's console");
   });
 }
 
-function found() {
-  if (existsSync(FOLDER)) return readdirSync(FOLDER, { recursive: true }).filter((name) => name.endsWith(".json.gz"));
-  const missing = `skipped: sessions of earlier releases, since ${FOLDER} is not there`;
-  if (process.env.QUORARIUM_REQUIRE_SHARED === "1") throw new Error(missing);
-  console.log(missing);
-  return [];
+async function linksReplay({ address }) {
+  const { links, fingerprints } = JSON.parse(await readFile(referenceData("releases/20486b24/expected.json")));
+  for (const name of ["etcd-recording.scn", "zookeeper-recording.scn"]) {
+    await inWindow(async (context) => {
+      const visitor = await Visitor.arrive(context, address + links[name]);
+      await visitor.page.locator(".notice", { hasText: "shared run" }).waitFor();
+      // The link opens at the start of the run. The CLI knows how many events the run has.
+      const report = execFileSync(CLI, ["run", referenceData(`releases/20486b24/${name}`), "--json"]);
+      await visitor.call("seek", JSON.parse(report).events);
+      same(await visitor.call("fingerprint"), fingerprints[`link of ${name}`], `the fingerprint of ${name}`);
+      same(visitor.noise, [], "errors in the browser's console");
+    });
+  }
 }
 
-export const releases = found().map((file) => ({
-  claim: `the session of an earlier release opens whole: ${file}`,
-  test: (place) => opens(place, file),
-}));
+export const releases = [
+  ...SAMPLES.map((sample) => ({
+    claim: `what an earlier release stored opens whole: ${sample.file}`,
+    journey: sample.release === "20486b24" || sample === SAMPLES[0],
+    test: (place) => opens(place, sample),
+  })),
+  { claim: "the links of an earlier release replay to their fingerprints", journey: true, test: linksReplay },
+];

@@ -1,11 +1,12 @@
-// node tests/e2e/run.mjs DIST_DIR [WORD…]: the built page in a headless Chromium, end to end. With
-// words, only the claims that contain one of them, also those that otherwise wait for a request. The last line
-// is `N passed, N failed`.
+// node tests/e2e/run.mjs DIST_DIR [--long] [WORD…]: tests the built site end to end in a headless browser.
 //
-// Claims are tried side by side, each with storage of its own. JOBS says how many at a time.
+// By default it runs the short tier: the cases marked `journey`, one for each user journey. `--long` runs every case.
+// With words it runs the cases of either tier whose claim contains one of them. JOBS cases run at a time, each with its
+// own storage. The output has the form that `xtask/src/tally.rs` counts.
 
 import { resolve } from "node:path";
 import { closeBrowser, serve } from "./harness.mjs";
+import { Skipped } from "./reference.mjs";
 import { session } from "./session.mjs";
 import { survival } from "./survival.mjs";
 import { damage } from "./damage.mjs";
@@ -28,9 +29,20 @@ import { zookeeper } from "./zookeeper.mjs";
 import { firefox, inFirefox } from "./firefox.mjs";
 
 const JOBS = Number(process.env.JOBS ?? 3);
-const [directory, ...words] = process.argv.slice(2);
+const isLong = process.argv.includes("--long");
+const [directory, ...words] = process.argv.slice(2).filter((word) => word !== "--long");
 if (!directory) {
-  console.error("usage: node tests/e2e/run.mjs DIST_DIR [WORD…]");
+  console.error("usage: node tests/e2e/run.mjs DIST_DIR [--long] [WORD…]");
+  process.exit(2);
+}
+
+// The longest come first, so that no job is idle at the end.
+const all = [firefox, looks, languages, sources, live, moments, pictures, panels, sharing, messages, ensemble, zookeeper, survival, reading, damage, links, releases, keeping, tabs, session].flat();
+const isWanted = ({ claim, journey }) =>
+  words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
+const chosen = all.filter(isWanted);
+if (chosen.length === 0) {
+  console.error(`no claim contains ${words.map((word) => JSON.stringify(word)).join(" or ")}`);
   process.exit(2);
 }
 
@@ -38,36 +50,37 @@ const seed = Number(process.env.SEED ?? Date.now() % 1_000_000_007);
 console.log(`end to end, seed ${seed} (SEED=${seed} repeats it)`);
 
 const server = await serve(resolve(directory));
-let [passed, failed] = [0, 0];
+let [passed, failed, skipped] = [0, 0, 0];
 
 async function attempt({ claim, test }) {
   const began = Date.now();
   try {
-    await test({ address: server.address, seed, directory });
+    await test({ address: server.address, seed, directory, isLong });
     passed += 1;
     console.log(`ok      ${claim} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
   } catch (error) {
-    failed += 1;
-    console.log(`FAILED  ${claim}\n${String(error.stack ?? error).replaceAll(/^/gm, "        ")}`);
+    if (error instanceof Skipped) {
+      skipped += 1;
+      console.log(`SKIPPED: ${claim} needs ${error.message}`);
+    } else {
+      failed += 1;
+      console.log(`FAILED  ${claim}\n${String(error.stack ?? error).replaceAll(/^/gm, "        ")}`);
+    }
   }
 }
 
-/** Tries claims until none is left. */
-async function work(claims) {
-  for (let next = claims.shift(); next; next = claims.shift()) await attempt(next);
+/** Runs cases until none is left. */
+async function work(cases) {
+  for (let next = cases.shift(); next; next = cases.shift()) await attempt(next);
 }
 
-const isWanted = ({ claim, onRequest }) =>
-  words.length === 0 ? !onRequest : words.some((word) => claim.includes(word));
-
-// The longest first, so that none of them is left over at the end.
-const chosen = [looks, languages, sources, live, moments, pictures, panels, sharing, messages, ensemble, zookeeper, survival, reading, damage, links, releases, keeping, tabs, session].flat().filter(isWanted);
-const together = chosen.filter(({ alone }) => !alone);
+const together = chosen.filter((one) => !one.alone && !firefox.includes(one));
 const first = inFirefox(firefox.filter(isWanted), work).then(() => work(together));
 await Promise.all([first, ...Array.from({ length: JOBS - 1 }, () => work(together))]);
-// What measures time has the machine to itself.
+// Cases that depend on timing have the machine to themselves.
 await work(chosen.filter(({ alone }) => alone));
 await closeBrowser();
 server.close();
-console.log(`${passed} passed, ${failed} failed`);
+const ignored = words.length === 0 ? all.length - chosen.length : 0;
+console.log(`result: ${passed} passed; ${failed} failed; ${skipped} skipped; ${ignored} ignored`);
 process.exit(failed === 0 ? 0 : 1);

@@ -14,6 +14,7 @@ export function visit({ address }, test, options) {
 export const session = [
   {
     claim: "three servers elect a leader, and the console puts and gets",
+    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         await visitor.leader();
@@ -113,6 +114,7 @@ export const session = [
   },
   {
     claim: "a crashed leader is replaced, and comes back with what it knew",
+    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         await visitor.hurry();
@@ -134,6 +136,7 @@ export const session = [
   },
   {
     claim: "a server that is cut off is let in again",
+    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         await visitor.hurry();
@@ -175,7 +178,6 @@ export const session = [
         await page.locator("#prompt").fill("put greeting hello");
         await page.locator("#prompt").press("Enter");
         await page.locator(".exchange .waiting", { hasText: "time is paused" }).waitFor();
-        await page.locator(".stage").focus().catch(() => {});
         same((await visitor.state()).event, event + 1n, "it is sent, and nothing else happened");
         await until("the answer", async () => {
           await page.getByRole("button", { name: "Step" }).click();
@@ -217,6 +219,7 @@ export const session = [
   },
   {
     claim: "the API has the shapes that others script against",
+    journey: true,
     test: (place) =>
       visit(place, async (visitor) => {
         const version = await visitor.page.evaluate(() => window.quorarium.version);

@@ -3,8 +3,8 @@
 
 import { Dice, Profile, Visitor, bystander, check, inDatabase, moment, until } from "./harness.mjs";
 
-/** How often each is killed; a long run is a matter of this. */
-const LIVES = Number(process.env.LIVES ?? 3);
+/** How often the tab or the browser is killed. */
+const lives = ({ isLong }) => Number(process.env.LIVES ?? (isLong ? 3 : 1));
 
 /** Opens the page, puts without pause, and notes each put once the page said that it was done. */
 async function putUnderLoad(context, address, life, acknowledged) {
@@ -61,7 +61,7 @@ async function survive({ address, seed }, lives, end, before = async () => {}) {
     let context = await profile.open();
     for (let life = 0; life < lives; life += 1) {
       const page = await putUnderLoad(context, address, life, acknowledged);
-      const wanted = acknowledged.size + 1 + dice.roll(20);
+      const wanted = acknowledged.size + 2 + dice.roll(20);
       await until("acknowledged puts", async () => acknowledged.size >= wanted);
       await moment(dice.roll(400));
       context = await end(profile, page, context);
@@ -87,11 +87,12 @@ async function killBrowser(profile) {
 export const survival = [
   {
     claim: "every acknowledged put survives killed renderers",
-    test: (place) => survive(place, LIVES, killRenderer),
+    journey: true,
+    test: (place) => survive(place, lives(place), killRenderer),
   },
   {
     claim: "every acknowledged put survives killed browsers",
-    test: (place) => survive(place, LIVES, killBrowser),
+    test: (place) => survive(place, lives(place), killBrowser),
   },
   {
     claim: "every acknowledged put survives when the stored actions are deleted before the reload",

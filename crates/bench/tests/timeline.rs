@@ -44,6 +44,7 @@ fn history_bytes(scenario: &Scenario, play: impl FnOnce(Timeline)) -> u64 {
 
 /// Also says how long the farthest moments take, for whoever runs it with `--release --nocapture`.
 #[test]
+#[ignore = "long tier: slow"]
 fn a_busy_minute_keeps_at_most_50_mb_of_history_and_a_large_database_400() {
     let scenario = Scenario::parse(BUSY).expect("a scenario");
     let history = history_bytes(&scenario, |mut timeline| {

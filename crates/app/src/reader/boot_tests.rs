@@ -165,7 +165,7 @@ fn servers_on_the_stage_boot_what_real_ones_boot() {
     archives.sort();
     assert!(archives.len() > 40, "{archives:?}");
     let mut different = Vec::new();
-    for path in archives {
+    for path in archives.into_iter().step_by(reference::by_tier(5, 1)) {
         let name = path.file_name().unwrap().to_str().unwrap();
         let dropped = vec![Dropped::new(name, std::fs::read(&path).unwrap())];
         let files = dropped::files(name, dropped).unwrap();
@@ -197,10 +197,10 @@ fn real_directories_of_zookeeper_boot_take_a_write_and_break_no_promise() {
     };
     let mut booted = 0;
     for path in
-        inside(corpus).flat_map(inside).filter(|path| path.extension().is_some_and(|it| it == "gz"))
+        inside(corpus).flat_map(inside).filter(|path| path.to_str().unwrap().ends_with(".tar.gz"))
     {
         let dropped = vec![Dropped::new("archive", std::fs::read(&path).unwrap())];
-        let Ok(mut directory) = Directory::open("archive", dropped, "") else { continue };
+        let mut directory = Directory::open("archive", dropped, "").unwrap();
         let Told::Bootable(session) = directory.answer(&Question::Boot) else {
             panic!("{}", path.display())
         };
@@ -211,5 +211,5 @@ fn real_directories_of_zookeeper_boot_take_a_write_and_break_no_promise() {
         assert_eq!(world.operations().acknowledged, 1, "{}", path.display());
         booted += 1;
     }
-    assert!(booted > 5, "{booted}");
+    assert_eq!(booted, 24, "the undamaged directories of the corpus");
 }

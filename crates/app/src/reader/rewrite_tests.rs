@@ -60,6 +60,7 @@ pub(super) fn lines(notes: &[Note], kind: NoteKind) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn every_damaged_directory_of_a_real_server_boots_after_the_repair_and_loses_nothing_more() {
     let Some(folder) = reference::data("corpus") else { return };
     let mut cases: Vec<String> = fs::read_dir(folder.join("etcd"))

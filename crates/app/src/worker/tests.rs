@@ -202,7 +202,7 @@ fn survive(seed: u64, lose_actions: bool) {
     tab.play(60);
     tab.console("load put key=load/{0..9} value=64B rate=100/s");
     let mut acknowledged = Vec::new();
-    for life in 0..6 {
+    for life in 0..reference::by_tier(3, 6) {
         let mut asked = Vec::new();
         for put in 0..40 {
             let line = format!("put key/{life}/{put} value-{life}-{put}");
@@ -245,7 +245,7 @@ fn survive(seed: u64, lose_actions: bool) {
 
 #[test]
 fn every_acknowledged_put_survives_a_killed_tab() {
-    (1..=3).for_each(|seed| survive(seed, false));
+    (1..=reference::by_tier(1, 3)).for_each(|seed| survive(seed, false));
 }
 
 #[test]

@@ -32,7 +32,7 @@ impl Site {
         if BUILT_IN.is_empty() {
             return Err(Failure::Usage(
                 "this command was built without the page. Take a ready-made one from the project's \
-                 releases, build one with `cargo xtask dist` in a checkout, or serve the site's \
+                 releases, install one with `cargo xtask install` in a checkout, or serve the site's \
                  archive of either with --site ARCHIVE"
                     .to_owned(),
             ));

@@ -123,22 +123,26 @@ fn each(cases: &[&'static str], test: impl Fn(&Path, &str) + Sync) {
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn exported_directories_are_booted_and_what_is_written_then_is_read_back() {
     each(&CASES, directory_case);
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn exported_snapshots_are_restored_and_what_is_written_then_is_read_back() {
     each(&CASES, snapshot_case);
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn repaired_directories_are_booted() {
     each(&DAMAGED, repair_case);
 }
 
 /// 130 is in the backend; 50 was compacted, and is made again by the log.
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn a_revision_of_the_past_is_restored() {
     let Some(corpus) = corpus() else { return };
     let source = corpus.join("A1_single.tar.gz");
@@ -163,6 +167,7 @@ fn a_revision_of_the_past_is_restored() {
 /// A client that watched the old cluster is told that its revision is gone, instead of waiting for one that will mean
 /// something else.
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn a_bumped_revision_ends_the_watches_of_the_old_cluster() {
     let Some(corpus) = corpus() else { return };
     let source = corpus.join("A1_single.tar.gz");

@@ -70,22 +70,26 @@ fn boots(name: &str, node: &str, form: &str, flags: &[&str]) {
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn files_of_a_server_on_its_own_boot_as_they_are() {
     boots("single.scn", "n1", "raw", &[]);
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn files_of_a_member_boot_as_they_are_in_a_cluster_of_one() {
     boots("cluster.scn", "n1", "raw", &["--force-new-cluster"]);
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn files_of_a_member_that_joined_by_snapshot_boot_as_they_are_in_a_cluster_of_one() {
     boots("cluster.scn", "n4", "raw", &["--force-new-cluster"]);
 }
 
 /// A directory as it is before the first boot. Alone the server commits all that it was given.
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn a_directory_with_a_given_log_boots_and_has_its_entries() {
     if !real::has_programs() {
         return;
@@ -113,6 +117,7 @@ fn a_directory_with_a_given_log_boots_and_has_its_entries() {
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn a_directory_written_anew_boots() {
     boots("single.scn", "n1", "etcd", &[]);
     boots("cluster.scn", "n2", "etcd", &[]);
@@ -134,6 +139,7 @@ fn is_restored(file: &Path) {
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn snapshots_written_anew_are_restored() {
     if !real::has_programs() {
         return;
@@ -158,6 +164,7 @@ fn ask(world: &mut World, line: &str) -> (Answer, Reply) {
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn what_snapshot_save_reads_off_a_running_server_is_restored() {
     if !real::has_programs() {
         return;
@@ -188,6 +195,7 @@ fn as_user<'a>(server: &Server, user: &'a str, line: &'a str) -> bool {
 
 /// A server is killed whose backend has nothing of all this: the log alone tells who might do what.
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn users_and_roles_decide_what_a_log_does_as_in_the_server_that_wrote_it() {
     if !real::has_programs() {
         return;

@@ -13,6 +13,7 @@ mod lab;
 mod memory;
 mod real;
 mod real_ensemble;
+mod released;
 mod reports;
 mod scenarios;
 mod serve;

@@ -32,6 +32,7 @@ fn peak_kib(process: u32) -> Option<u64> {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn verify_and_export_take_less_memory_than_the_log_has_bytes() {
     let folder = scratch("long-log");
     let [scenario, data, out] =

@@ -158,10 +158,11 @@ fn an_exported_member_has_its_id_and_epochs_and_nothing_wrong() {
 }
 
 #[test]
+#[ignore = "long tier: needs a real ZooKeeper"]
 fn real_servers_boot_from_simulated_ones_elect_and_have_an_equal_tree() {
-    let is_there = reference::found(Path::new(PROGRAM).exists(), "ZooKeeper 3.8.0 of Debian");
+    let is_there = reference::found(Path::new(PROGRAM).exists(), "ZooKeeper 3.8");
     if !is_there
-        || !reference::program(Command::new("java").arg("-version"), "version")
+        || !reference::program("Java", Command::new("java").arg("-version"), "version")
         || !has_kazoo()
     {
         return;

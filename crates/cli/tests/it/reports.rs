@@ -101,6 +101,7 @@ fn keys_are_listed_and_counted_without_their_values() {
 
 /// Read from the directory that the server has left, so that its term is the same too.
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn get_prints_exactly_what_etcdctl_prints() {
     const CASES: [&[&str]; 13] = [
         &["--prefix"],
@@ -172,6 +173,7 @@ fn the_key_that_takes_the_space_is_named() {
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn a_lost_password_of_root_keeps_nobody_out_of_an_export_without_users() {
     let Some(snapshot) = report("forgotten-password.db").filter(|_| real::has_programs()) else {
         return;

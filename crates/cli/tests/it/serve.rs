@@ -14,7 +14,11 @@ pub(crate) fn python() -> Command {
 }
 
 pub(crate) fn has_kazoo() -> bool {
-    reference::program(python().args(["-c", "import kazoo; print(kazoo)"]), "module 'kazoo'")
+    reference::program(
+        "kazoo",
+        python().args(["-c", "import kazoo; print(kazoo)"]),
+        "module 'kazoo'",
+    )
 }
 
 /// A cluster that runs until the test ends it.
@@ -112,10 +116,11 @@ impl Drop for Serving {
 }
 
 #[test]
+#[ignore = "long tier: needs etcdctl"]
 fn a_program_s_run_with_a_crash_in_the_middle_replays_event_for_event() {
     let mut etcdctl = Command::new("etcdctl");
     etcdctl.env("ETCDCTL_API", "3").arg("version");
-    if !reference::program(&mut etcdctl, "etcdctl version: 3.4.") {
+    if !reference::program("etcdctl 3.4", &mut etcdctl, "etcdctl version: 3.4.") {
         return;
     }
     let recording = scratch("serve").join("out.scn");
@@ -139,6 +144,7 @@ fn a_program_s_run_with_a_crash_in_the_middle_replays_event_for_event() {
 }
 
 #[test]
+#[ignore = "long tier: needs kazoo"]
 fn kazoo_s_journeys_through_crashes_replay_event_for_event() {
     if !has_kazoo() {
         return;
@@ -151,6 +157,7 @@ fn kazoo_s_journeys_through_crashes_replay_event_for_event() {
 }
 
 #[test]
+#[ignore = "long tier: needs kazoo"]
 fn kazoo_s_session_outlives_the_leader_of_an_ensemble_and_the_run_replays() {
     if !has_kazoo() {
         return;

@@ -130,10 +130,14 @@ fn fields_of_one_directory_are_those_of_the_worked_example() {
 fn damaged_files_have_fields_within_their_bytes_and_wrong_checksums_are_told() {
     let Some(folder) = corpus::folder() else { return };
     let verdicts = corpus::verdicts(&folder);
+    let mut unreadable = Vec::new();
     for case in verdicts.as_object().unwrap().keys() {
         let directory = corpus::open(&folder, case);
         for path in files_with_fields(&directory) {
-            let Ok(pieces) = directory.pieces(&path) else { continue };
+            let Ok(pieces) = directory.pieces(&path) else {
+                unreadable.push(format!("{case} {path}"));
+                continue;
+            };
             for piece in pieces {
                 let end = piece.offset + piece.length;
                 let inside = |field: &Field| {
@@ -143,6 +147,7 @@ fn damaged_files_have_fields_within_their_bytes_and_wrong_checksums_are_told() {
             }
         }
     }
+    assert_eq!(unreadable, ["E13_db_both_meta member/snap/db"], "no meta page leads to a page");
     let wrong = |case: &str, path: &str| {
         let directory = corpus::open(&folder, case);
         let pieces: Vec<Piece> = directory.pieces(path).unwrap().collect();

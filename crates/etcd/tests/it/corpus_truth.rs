@@ -218,6 +218,7 @@ fn the_status_is_that_of_the_endpoint() {
 #[test]
 fn what_is_refused_is_refused_in_the_servers_words() {
     let Some(folder) = corpus::folder() else { return };
+    let mut compared = 0;
     for (case, name) in stopped() {
         let truth = corpus::truth(&folder, name);
         let Some(words) = truth["range_below_compact"]["error"].as_str() else { continue };
@@ -226,7 +227,9 @@ fn what_is_refused_is_refused_in_the_servers_words() {
         let below = Range { revision, ..Range::default() };
         let refused = state.range(&below).unwrap_err();
         assert_eq!(refused.to_string(), words, "{case}");
+        compared += 1;
     }
+    assert_eq!(compared, 11, "the recordings with a read below the compaction");
     // Puts into a database without room, in their order: the first refused one raised the alarm.
     let truth = corpus::truth(&folder, "A4_nospace");
     let results = strings(&truth["put_results"]);
@@ -444,7 +447,7 @@ fn every_bucket_is_that_of_the_dump() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in corpus::UNDAMAGED {
         let truth = corpus::truth(&folder, name);
-        let Some(dump) = truth["offline"].get(case) else { continue };
+        let dump = truth["offline"].get(case).unwrap();
         let directory = corpus::open(&folder, case);
         let backend = directory.backend().unwrap();
         let mut names = Vec::new();
@@ -525,7 +528,7 @@ fn users_and_roles_are_those_of_the_dump() {
     let Some(folder) = corpus::folder() else { return };
     for (case, name) in corpus::UNDAMAGED {
         let truth = corpus::truth(&folder, name);
-        let Some(dump) = truth["offline"].get(case) else { continue };
+        let dump = truth["offline"].get(case).unwrap();
         let ours = corpus::open(&folder, case).inspect().auth.unwrap();
         let users: Vec<String> = ours.users.iter().map(|user| user.name.clone()).collect();
         let named = |dumped: &str, before: &str| -> Vec<String> {
@@ -631,11 +634,8 @@ fn sizes_and_checks_of_snapshots_and_damaged_files_are_the_tools() {
         {
             continue;
         }
-        let state = corpus::open(&folder, case).state();
-        let Ok(state) = state else { continue };
-        if Some(state.store().revision()) != verdict["revision_after"].as_i64() {
-            continue;
-        }
+        let state = corpus::open(&folder, case).state().unwrap();
+        assert_eq!(Some(state.store().revision()), verdict["revision_after"].as_i64(), "{case}");
         let all = Range { range_end: Bytes::from_static(b"\0"), ..Range::default() };
         assert_eq!(state.range(&all).unwrap().count, number(&verdict["keys_after"]), "{case}");
     }

@@ -30,9 +30,7 @@ const STREAM: WatchStreamId = WatchStreamId(1);
 const MARKER: &[u8] = b"marker";
 
 fn sequences() -> Numbers<u64> {
-    let Ok(text) = std::env::var("SEQUENCES") else { return 1..301 };
-    let (from, to) = text.split_once("..").expect("SEQUENCES=FROM..TO");
-    from.parse().unwrap()..to.parse().unwrap()
+    reference::range("SEQUENCES", 1..301)
 }
 
 /// Our server alone on its disk, whose syncs take no time.
@@ -413,6 +411,7 @@ impl Pair {
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn every_answer_is_that_of_a_real_server() {
     if !real::is_there() {
         return;
@@ -442,6 +441,7 @@ fn every_answer_is_that_of_a_real_server() {
 
 /// Many keys that are equal by version, revision or value: Go's sort leaves those in an order of its own.
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn sorted_ranges_come_in_the_order_of_a_real_server() {
     if !real::is_there() {
         return;

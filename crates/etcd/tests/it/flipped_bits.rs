@@ -8,9 +8,6 @@ use etcd::mvcc::Bucket;
 use etcd::request::{Compact, DeleteRange, LeaseGrant, Operation, Put, Request, Txn};
 
 const DB: &str = "member/snap/db";
-/// Bits between two that are flipped, so that it ends in seconds without optimisation.
-/// `QUORARIUM_FLIP_STRIDE=1` flips every one.
-const STRIDE: usize = 101;
 
 /// A small directory with something of everything that a log makes.
 fn files() -> Vec<DataFile> {
@@ -70,8 +67,9 @@ fn flip(files: &[DataFile], bits: Range<usize>, stride: usize) {
 
 #[test]
 fn any_flipped_bit_of_a_database_is_put_right_by_a_log_that_tells_all() {
+    // Bits from one flipped bit to the next. Primes reach every position in a byte.
     let given = std::env::var("QUORARIUM_FLIP_STRIDE").ok();
-    let stride = given.map_or(STRIDE, |stride| stride.parse().unwrap());
+    let stride = given.map_or(reference::by_tier(1009, 101), |stride| stride.parse().unwrap());
     let files = files();
     let db = files.iter().find(|file| file.path == DB).unwrap();
     let bits = db.kept().unwrap().len() * 8;

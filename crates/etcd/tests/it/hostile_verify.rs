@@ -2,7 +2,7 @@
 //! that a checksum covers is seen.
 
 use crate::corpus;
-use etcd::datadir::{DataDir, DataFile, Release, Verification};
+use etcd::datadir::{DataDir, DataFile, Release, Verdict, Verification};
 
 /// A small directory with a log, a `.snap` file and a backend.
 const CASE: &str = "J_22442_resurrected";
@@ -41,7 +41,8 @@ fn data_end(file: &DataFile) -> usize {
 /// Repairing is an answer too: files from which a server boots, or a reason.
 fn repair(files: Vec<DataFile>) {
     if let Ok(repaired) = DataDir::from_files(files).unwrap().repair(None, 0, Vec::new()) {
-        assert!(repaired.served.is_some() || !repaired.files.is_empty(), "files");
+        let found = DataDir::from_files(repaired.files).unwrap().verify(None);
+        assert_eq!(found.verdict, Verdict::Boots, "{found:#?}");
     }
 }
 
@@ -105,8 +106,7 @@ fn every_missing_file_gives_a_verdict() {
         for which in 0..files.len() {
             let mut rest = files.clone();
             let gone = rest.remove(which);
-            let Ok(directory) = DataDir::from_files(rest) else { continue };
-            let found = directory.verify(None);
+            let found = DataDir::from_files(rest).unwrap().verify(None);
             let is_last = gone.path.contains("/wal/") && which + 1 == files.len();
             let is_newest = gone.path.ends_with("db") || gone.path.contains("/wal/");
             assert!(!is_newest || is_last || !found.is_clean(), "{case} without {}", gone.path);

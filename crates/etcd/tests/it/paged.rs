@@ -71,7 +71,8 @@ fn listed(directory: &DataDir, range: &Range, page: i64) -> Result<RangeReply, S
 fn cases(folder: &std::path::Path) -> Vec<String> {
     let damaged = corpus::verdicts(folder);
     let damaged = damaged.as_object().unwrap().keys().cloned();
-    corpus::UNDAMAGED.iter().map(|(case, _)| (*case).to_owned()).chain(damaged).collect()
+    let all = corpus::UNDAMAGED.iter().map(|(case, _)| (*case).to_owned()).chain(damaged);
+    all.step_by(reference::by_tier(5, 1)).collect()
 }
 
 #[test]
@@ -118,6 +119,7 @@ fn bytes(files: &[DataFile]) -> Vec<(String, Bytes)> {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn a_paged_database_is_exported_and_repaired_as_the_same_bytes_in_memory_are() {
     let Some(folder) = corpus::folder() else { return };
     // Damage of the log is met in the same way by both.
@@ -172,6 +174,7 @@ fn a_listing_says_what_the_whole_state_says_page_by_page_and_key_by_key() {
 fn a_disk_that_fails_on_the_way_is_an_error_that_names_file_and_reason() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "A1_single");
+    let healthy = paged(&files, NEVER, NEVER);
     for reads in 0..12 {
         let directory = paged(&files, reads, NEVER);
         let inspection = directory.inspect();
@@ -180,12 +183,13 @@ fn a_disk_that_fails_on_the_way_is_an_error_that_names_file_and_reason() {
         let told = inspection.damage.iter().any(|damage| is_told(&damage.detail));
         let directory = paged(&files, reads, NEVER);
         match listed(&directory, &all(), 10) {
-            Ok(_) => assert!(reads >= 1, "the pages fit a few reads"),
-            Err(error) => {
-                assert!(is_told(&error) && error.contains("member/snap/db"), "{error}");
-                assert!(told || reads > 0, "{inspection:?}");
+            Ok(reply) => {
+                assert!(reads >= 1, "the pages fit a few reads");
+                assert_eq!(Ok(reply), listed(&healthy, &all(), 10), "after {reads} reads");
             }
+            Err(error) => assert!(is_told(&error) && error.contains("member/snap/db"), "{error}"),
         }
+        assert!(told || json!(inspection) == json!(healthy.inspect()), "{reads}: {inspection:?}");
     }
 }
 
@@ -195,7 +199,7 @@ fn a_file_that_changes_while_it_is_read_ends_in_an_answer() {
     let Some(folder) = corpus::folder() else { return };
     for (case, _) in [("A1_single", ""), ("B1_lowsnap", ""), ("C_alpha", "")] {
         let files = corpus::files(&folder, case);
-        for reads in 0..24 {
+        for reads in (0..24).step_by(reference::by_tier(5, 1)) {
             let directory = paged(&files, NEVER, reads);
             let _ = directory.inspect();
             let directory = paged(&files, NEVER, reads);

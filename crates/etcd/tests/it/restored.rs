@@ -426,7 +426,8 @@ fn a_flipped_bit_of_a_records_checksum_is_turned_back() {
     let puts: Vec<u64> =
         whole.log().filter(|record| record.kind == "entry").map(|record| record.offset).collect();
     // Behind the header of eight bytes and the record's kind stands the checksum, seven bits a byte.
-    for (offset, bit) in puts.iter().flat_map(|at| [0, 6, 7, 20].map(|bit| (*at, bit))) {
+    let flips = puts.iter().flat_map(|at| [0, 6, 7, 20].map(|bit| (*at, bit)));
+    for (offset, bit) in flips.step_by(reference::by_tier(7, 1)) {
         let mut files = files.clone();
         let log = files.iter_mut().find(|file| file.path == WAL).unwrap();
         let at = usize::try_from(offset).unwrap() + 11 + bit / 7;
@@ -510,7 +511,8 @@ fn a_row_under_a_flipped_revision_hides_nothing_and_gets_its_own_back() {
     let files = machine.files();
     let before = listed(&directory(files.clone()), 0);
     // In all places of a page, the last one too.
-    let rows = (14..70).map(|revision| (revision, 21)).chain([(40, 3), (40, 60)]);
+    let revisions = (14..70).step_by(reference::by_tier(7, 1));
+    let rows = revisions.map(|revision| (revision, 21)).chain([(40, 3), (40, 60)]);
     for (revision, bit) in rows {
         let name = Revision::new(revision, 0).to_bytes();
         let damaged = struck(files.clone(), &name, |name| name[bit / 8] ^= 0x80 >> (bit % 8));
@@ -642,7 +644,8 @@ fn any_flipped_bit_of_a_records_header_is_turned_back() {
     let whole = listed(&directory(files.clone()), 0);
     files.retain(|file| file.path != DB);
     let headers: Vec<u64> = directory(files.clone()).log().map(|record| record.offset).collect();
-    for (at, bit) in headers.into_iter().flat_map(|at| (0..64).map(move |bit| (at, bit))) {
+    let flips = headers.into_iter().flat_map(|at| (0..64).map(move |bit| (at, bit)));
+    for (at, bit) in flips.step_by(reference::by_tier(7, 1)) {
         let mut files = files.clone();
         let log = files.iter_mut().find(|file| file.path == WAL).unwrap();
         let mut bytes = log.kept().unwrap().to_vec();

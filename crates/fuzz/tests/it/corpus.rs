@@ -4,10 +4,8 @@ use std::path::Path;
 
 use quorarium_fuzz::{TARGETS, run, seeds};
 
-/// Seeds up to this size are cut at every byte.
+/// Seeds up to this size are cut at every byte in the long tier.
 const CUT_BYTES_MAX: usize = 32 << 10;
-/// Bits that are turned over of each seed, spread evenly; all of them with `FUZZ_ALL_BITS=1`.
-const FLIPS: usize = 3_000;
 
 #[test]
 fn inputs_that_once_failed_are_read() {
@@ -21,7 +19,10 @@ fn inputs_that_once_failed_are_read() {
             read += 1;
         }
     }
-    println!("{read} kept inputs");
+    let folders = std::fs::read_dir(&kept).expect("the corpus is there");
+    let inputs = folders.flat_map(|folder| std::fs::read_dir(folder.expect("it lists").path()));
+    assert_eq!(read, inputs.flatten().count(), "every kept input belongs to a target");
+    assert!(read > 0, "the corpus is empty");
 }
 
 #[test]
@@ -39,7 +40,7 @@ fn seeds_are_read() {
 fn every_truncation_of_a_seed_is_read() {
     for (target, _) in TARGETS {
         for seed in seeds::of(target) {
-            let cuts = 0..seed.len().min(CUT_BYTES_MAX);
+            let cuts = (0..seed.len().min(CUT_BYTES_MAX)).step_by(reference::by_tier(13, 1));
             cuts.for_each(|len| run(target, &seed[..len]));
         }
     }
@@ -48,10 +49,12 @@ fn every_truncation_of_a_seed_is_read() {
 #[test]
 fn bit_flips_of_a_seed_are_read() {
     let all = std::env::var_os("FUZZ_ALL_BITS").is_some();
+    // Otherwise this many bits of each seed, spread evenly.
+    let flips = reference::by_tier(200, 3_000);
     for (target, _) in TARGETS {
         for seed in seeds::of(target) {
             let bits = seed.len() * 8;
-            let step = if all { 1 } else { bits.div_ceil(FLIPS) };
+            let step = if all { 1 } else { bits.div_ceil(flips) };
             let mut bytes = seed.clone();
             for bit in (0..bits).step_by(step) {
                 bytes[bit / 8] ^= 1 << (bit % 8);

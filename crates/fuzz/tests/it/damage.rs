@@ -170,6 +170,7 @@ fn every_truncation_of_ten_files_is_an_error_or_a_valid_state() {
 /// A segment, a `.snap` file and a snapshot of the database: its pages are read without their digest
 /// too, so that damage reaches them.
 #[test]
+#[ignore = "long tier: slow"]
 fn every_bit_flip_of_three_files_is_an_error_or_a_valid_state() {
     const TURNED: [&str; 3] =
         ["first segment", "snapshot of no members", "snapshot of the database"];

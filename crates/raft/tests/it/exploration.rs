@@ -89,6 +89,7 @@ fn broken_by(bug: Bug) -> BTreeSet<Promise> {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn every_bug_breaks_its_promises() {
     for bug in Bug::ALL {
         let broken = broken_by(bug);

@@ -76,6 +76,7 @@ fn call(server: SocketAddr, token: &mut String, line: &str) -> (String, Value) {
 }
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn users_are_let_in_and_refused_as_by_a_real_server() {
     let Some(etcd) = Etcd::start("serve-real-auth") else { return };
     let cluster = start("cluster etcd nodes=1", 1.0, &[]);

@@ -73,6 +73,7 @@ auth/user/get {"name":"ann"}
 kv/nothing {}"#;
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn calls_in_json_are_answered_as_by_a_real_server() {
     let Some(etcd) = Etcd::start("serve-real-gateway") else { return };
     let cluster = start("cluster etcd nodes=1", 1.0, &[]);

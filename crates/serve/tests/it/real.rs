@@ -18,7 +18,11 @@ pub(crate) struct Etcd {
 
 impl Etcd {
     pub(crate) fn start(folder: &str) -> Option<Etcd> {
-        if !reference::program(Command::new("etcd").arg("--version"), "etcd Version: 3.4.") {
+        if !reference::program(
+            "etcd 3.4",
+            Command::new("etcd").arg("--version"),
+            "etcd Version: 3.4.",
+        ) {
             return None;
         }
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(folder);
@@ -120,6 +124,7 @@ const CALLS: &[(&str, &[u8])] = &[
 ];
 
 #[test]
+#[ignore = "long tier: needs a real etcd"]
 fn odd_calls_are_answered_as_by_a_real_server() {
     let Some(etcd) = Etcd::start("serve-real-etcd") else { return };
     let cluster = cluster_at(1.0);

@@ -54,7 +54,7 @@ fn a_silent_load_begins_nothing() {
 #[test]
 fn a_run_replays_from_its_actions_without_the_plan() {
     let mut all = String::new();
-    for seed in 1..6 {
+    for seed in 1..reference::by_tier(3, 6) {
         let until_ns = 60_000_000_000;
         let (played, _) = run(&chaos(seed), until_ns);
         let text = played.recorded().to_string();
@@ -107,7 +107,7 @@ fn a_fault_that_is_left_out_moves_no_other_choice() {
 fn chaos_breaks_no_promise_while_clients_are_silent_now_and_then() {
     let text = include_str!("../../../../www/scenarios/chaos.scn");
     let silent = text.replace("load mix", "load mix silence=3s");
-    for seed in seeds(1..4) {
+    for seed in seeds(1..reference::by_tier(2, 4)) {
         let mut scenario = scenario(&silent);
         scenario.cluster.seed = seed;
         let (world, _) = run(&scenario, scenario.ends_ns());
@@ -117,7 +117,7 @@ fn chaos_breaks_no_promise_while_clients_are_silent_now_and_then() {
 
 #[test]
 fn chaos_breaks_no_promise_that_is_judged_with_a_short_memory() {
-    for seed in seeds(1..5) {
+    for seed in seeds(1..reference::by_tier(2, 5)) {
         let chaos = chaos(seed);
         let mut world = World::of_scenario(&chaos);
         world.remember_entries(30);
@@ -131,7 +131,7 @@ fn chaos_breaks_no_promise_and_the_cluster_serves_again() {
     let (mut drawn, mut fired) = (BTreeMap::new(), BTreeMap::new());
     let (mut acknowledged, mut unfired, mut count, mut repairs) = (0, 0_u64, 0_u64, 0);
     let mut alarms = Vec::new();
-    for seed in seeds(1..9) {
+    for seed in seeds(1..reference::by_tier(4, 9)) {
         let chaos = chaos(seed);
         let (world, repaired) = run(&chaos, chaos.ends_ns());
         for name in world.faults_drawn().iter() {

@@ -96,7 +96,7 @@ fn crash_and_recover(seed: u64) -> (Witness, World) {
 #[test]
 fn a_power_cut_at_any_disk_operation_loses_nothing_acknowledged() {
     let (mut acknowledged, mut losses, mut repairs) = (0, 0, 0);
-    let seeds = seeds(1..151);
+    let seeds = seeds(1..reference::by_tier(21, 151));
     let count = seeds.end - seeds.start;
     for seed in seeds {
         let (witness, world) = crash_and_recover(seed);
@@ -118,7 +118,7 @@ fn a_power_cut_at_any_disk_operation_loses_nothing_acknowledged() {
 
 #[test]
 fn a_power_cut_in_the_middle_of_recovery_loses_nothing_acknowledged() {
-    for seed in 1..=40_u64 {
+    for seed in 1..=reference::by_tier(10, 40_u64) {
         let mut world = world(&format!(
             "cluster etcd nodes=3 seed={seed} segment=16KB\n\
              0s load put key=k/{{0..9}} value=700B rate=100/s for=3s\n\
@@ -148,7 +148,7 @@ fn a_power_cut_in_the_middle_of_recovery_loses_nothing_acknowledged() {
 
 #[test]
 fn loss_and_partitions_lose_nothing_acknowledged() {
-    for seed in 1..=20 {
+    for seed in 1..=reference::by_tier(4, 20) {
         let mut world = world(&format!(
             "cluster etcd nodes=5 seed={seed}\n\
              0s load put key=k/{{0..9}} value=20B rate=50/s for=10s\n\

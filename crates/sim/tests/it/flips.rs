@@ -77,12 +77,14 @@ fn stops_ours_alone(flips: u32, release: &str) -> u32 {
 /// or etcd takes a key for a revision that no reader will find.
 #[test]
 fn a_bit_of_the_backend_stops_our_server_wherever_it_stops_a_real_one_and_hardly_elsewhere() {
-    let ours_alone = stops_ours_alone(400, "3.4.34");
-    assert!(ours_alone <= 10, "{ours_alone} of 400 stop ours alone");
+    let (flips, most) = reference::by_tier((80, 2), (400, 10));
+    let ours_alone = stops_ours_alone(flips, "3.4.34");
+    assert!(ours_alone <= most, "{ours_alone} of {flips} stop ours alone");
 }
 
 /// Until 3.4.25 bbolt also opened files whose keys are out of order.
 #[test]
+#[ignore = "long tier: slow"]
 fn the_same_holds_of_an_older_release_but_for_keys_out_of_order() {
     let ours_alone = stops_ours_alone(200, "3.4.23");
     assert!(ours_alone <= 10, "{ours_alone} of 200 stop ours alone");

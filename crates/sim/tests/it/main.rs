@@ -1,6 +1,5 @@
 //! All integration tests of the world in one program: it links once, however often it is built.
 //! In wasm runs `../determinism.rs`, alone.
-#![cfg(not(target_arch = "wasm32"))]
 #![allow(
     clippy::unwrap_used,
     reason = "a test stops where it cannot go on; the comparison is the claim"

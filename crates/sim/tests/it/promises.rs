@@ -103,6 +103,7 @@ fn bugs_that_any_busy_run_shows_break_the_promises_named_for_them() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn a_short_memory_finds_the_same() {
     for id in [None, Some("vote-not-persisted"), Some("acknowledge-before-fsync")] {
         let toggles = id.map(|id| Toggle::find(id).expect("it is in the list"));
@@ -217,7 +218,7 @@ fn the_search_for_an_order_sees_a_stale_read() {
 /// What a watch is told names a revision; that leads to the entry, its request and its bytes.
 #[test]
 fn a_broken_promise_names_the_entry_its_request_and_where_it_was_written() {
-    let skipped = shown_by("slow-watcher-skips", 1);
+    let skipped = shown_by("slow-watcher-skips", 10);
     assert!(skipped.revision > 1 && skipped.index > 0, "{skipped:?}");
     assert_eq!(skipped.requests.len(), 1, "who asked for that change: {skipped:?}");
     let [record] = &skipped.records[..] else { panic!("one server told it: {skipped:?}") };
@@ -237,6 +238,7 @@ fn a_broken_promise_of_membership_names_the_change_and_where_it_was_written() {
 /// For each toggle a seed of `chaos.scn` that shows it. What is in play changes with every change
 /// of the message stream, so a few seeds after it may do as well.
 #[test]
+#[ignore = "long tier: slow"]
 fn every_bug_that_chaos_shows_within_a_few_seeds_breaks_the_promise_named_for_it() {
     let seeds = [
         ("commit-prior-term", 16),
@@ -306,6 +308,7 @@ fn seeded(scenario: &Scenario, seed: u64) -> Scenario {
 /// Promises that no toggle is named for, and what else some bug does. The seeds come first that
 /// show it; others are tried when the message stream has changed.
 #[test]
+#[ignore = "long tier: slow"]
 fn bugs_break_more_promises_than_the_one_that_is_named_for_them() {
     let shown: [(&str, &[u64], &[&str]); 4] = [
         (

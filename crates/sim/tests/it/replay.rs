@@ -337,7 +337,7 @@ fn a_head_has_the_same_bytes_as_long_as_it_has_the_same_format() {
 }
 
 #[test]
-fn a_damaged_head_is_refused() {
+fn a_truncated_head_is_refused_and_a_changed_one_is_refused_or_resumes() {
     let mut lived = world(BUSY);
     lived.run_until(SECOND_NS);
     let bytes = lived.head().encode();

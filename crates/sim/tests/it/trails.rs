@@ -44,7 +44,8 @@ fn judge(world: &World, trail: &Trail) -> Result<Option<Ending>, String> {
 #[test]
 fn the_last_word_on_a_request_is_what_the_checks_know_of_it() {
     let mut endings = BTreeMap::new();
-    for seed in seeds(1..51) {
+    // The short range is one in which every ending occurs.
+    for seed in seeds(reference::by_tier(13..19, 1..51)) {
         let world = chaos(seed);
         for trail in world.trails().all() {
             let ending =

@@ -157,7 +157,7 @@ fn a_client_takes_its_session_along_when_the_page_is_closed() {
 #[test]
 fn a_power_cut_at_any_disk_operation_loses_nothing_answered() {
     let (mut cuts, mut replayed) = (0, 0);
-    for seed in seeds(1..41) {
+    for seed in seeds(1..reference::by_tier(11, 41)) {
         let operation = 1 + seed * 7 % 400;
         let survives = ["", " torn", " reordered", " flushed"][usize::try_from(seed % 4).unwrap()];
         let text = format!(
@@ -221,6 +221,7 @@ fn a_server_that_does_not_wait_for_its_disk_loses_what_it_answered() {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn a_replay_that_forgets_access_lists_is_found() {
     let text = include_str!("../../../../www/scenarios/zookeeper-fuzzy-snapshot.scn");
     assert_eq!(breaks(text, Some("fuzzy-snapshot-forgets-acls")), [Promise::Z1]);
@@ -246,7 +247,7 @@ fn a_snapshot_that_counts_as_one_with_a_whole_multi_is_found() {
 #[test]
 fn clients_are_served_in_order_whatever_breaks() {
     let (mut looked, mut checked) = ([0; 3], 0);
-    for seed in seeds(1..13) {
+    for seed in seeds(1..reference::by_tier(4, 13)) {
         let text = format!(
             "cluster zookeeper nodes=1 seed={seed} latency=5ms..90ms snapCount=40\n\
              0s load sessions clients=4 value=100B\n1s chaos for=9s\n12s end\n"

@@ -351,6 +351,7 @@ fn nodes(database: &Database, sessions: &[i64]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "long tier: needs a real ZooKeeper"]
 fn every_answer_and_event_is_that_of_a_real_server() {
     if !real::is_there() {
         return;
@@ -377,6 +378,7 @@ fn every_answer_and_event_is_that_of_a_real_server() {
 }
 
 #[test]
+#[ignore = "long tier: needs a real ZooKeeper"]
 fn a_request_that_is_too_long_ends_the_connection_as_at_a_real_server() {
     if !real::is_there() {
         return;

@@ -33,6 +33,7 @@ fn directories() -> Vec<(String, DataDir)> {
 }
 
 #[test]
+#[ignore = "long tier: slow"]
 fn repair_keeps_whatever_the_untouched_server_keeps_and_advice_to_repair_can_be_followed() {
     for (name, directory) in directories() {
         for release in RELEASES {

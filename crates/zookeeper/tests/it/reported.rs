@@ -403,6 +403,7 @@ fn a_snapshot_with_parts_of_lost_transactions_gives_way_to_an_older_one() {
 }
 
 #[test]
+#[ignore = "long tier: needs a real ZooKeeper"]
 fn a_real_server_starts_with_what_repair_writes() {
     if !real::is_there() {
         return;

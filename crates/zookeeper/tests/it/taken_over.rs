@@ -70,6 +70,7 @@ fn write(ours: &mut Ours, client: OurClient, write: Write) {
 }
 
 #[test]
+#[ignore = "long tier: needs a real ZooKeeper"]
 fn every_kind_of_transaction_is_replayed() {
     if !real::is_there() {
         return;
@@ -122,6 +123,7 @@ fn every_kind_of_transaction_is_replayed() {
 }
 
 #[test]
+#[ignore = "long tier: needs a real ZooKeeper"]
 fn a_fuzzy_snapshot_and_what_a_power_cut_leaves_are_restored_alike() {
     if !real::is_there() {
         return;

@@ -12,7 +12,9 @@ fn a_damaged_directory_gets_the_verdict_of_the_real_server_and_the_place() {
     let Some(folder) = corpus::folder() else { return };
     let report = std::fs::read(folder.join("d30-corrupt/report.json")).unwrap();
     let report: Vec<Value> = serde_json::from_slice(&report).unwrap();
-    for (case, theirs) in corpus::cases(&folder.join("d30-corrupt")).iter().zip(&report) {
+    let cases = corpus::cases(&folder.join("d30-corrupt"));
+    assert_eq!(cases.len(), report.len(), "each case has a report");
+    for (case, theirs) in cases.iter().zip(&report) {
         let name = &case.name;
         let found = DataDir::from_files(case.files.clone()).unwrap().verify(None);
         let (info, theirs) = (&theirs["info"], &theirs["zk"]);

@@ -13,8 +13,8 @@ use serde_json::Value;
 pub(crate) fn has_programs() -> bool {
     let mut client = Command::new("etcdctl");
     client.env("ETCDCTL_API", "3").arg("version");
-    reference::program(Command::new("etcd").arg("--version"), "etcd Version: 3.4.")
-        && reference::program(&mut client, "etcdctl version: 3.4.")
+    reference::program("etcd 3.4", Command::new("etcd").arg("--version"), "etcd Version: 3.4.")
+        && reference::program("etcdctl 3.4", &mut client, "etcdctl version: 3.4.")
 }
 
 pub(crate) fn scratch(name: &str) -> PathBuf {

@@ -261,8 +261,18 @@ fn nothing_is_applied_while_a_batch_is_being_closed() {
     lab.machines[0].is_slow = true;
     let first = lab.ask(0, Request::put("a", "1"));
     let second = lab.ask(0, Request::put("b", "2"));
-    lab.sync(0);
-    assert!(lab.answer(first).is_some() || lab.answer(second).is_none(), "in order");
+    let closing_at = |lab: &Lab| {
+        let store = lab.view(0).store().unwrap();
+        store.backend().busy().map(|_| store.revision())
+    };
+    let mut seen = Vec::new();
+    while let Some(ticket) = lab.machines[0].syncs.pop_front() {
+        lab.machines[0].disk.complete(ticket);
+        lab.input(0, Input::Synced(ticket));
+        seen.extend(closing_at(&lab).map(|revision| (revision, lab.answer(second).is_some())));
+    }
+    // A commit syncs its pages and then its meta page. The second put waits for both.
+    assert!(seen.starts_with(&[(2, false), (2, false)]), "{seen:?}");
     lab.machines[0].is_slow = false;
     lab.settle();
     assert!(lab.answer(first).is_some() && lab.answer(second).is_some(), "both in the end");

@@ -7,7 +7,6 @@
 //! `SEEDS=0..2500` runs others than the short portion; see docs/testing.md.
 
 use std::collections::BTreeMap;
-use std::ops::Range as Span;
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
@@ -246,18 +245,11 @@ impl Chaos {
     }
 }
 
-/// The seeds that the environment asks for, or a short portion.
-fn seeds() -> Span<u64> {
-    let Ok(text) = std::env::var("SEEDS") else { return 0..60 };
-    let (from, to) = text.split_once("..").expect("SEEDS=FROM..TO");
-    from.parse().expect("a number")..to.parse().expect("a number")
-}
-
 #[test]
 fn acknowledged_writes_are_there_after_any_schedule() {
     let (mut cuts, mut acknowledged) = (0, 0);
     let (mut taken, mut installed) = (0, 0);
-    let seeds = seeds();
+    let seeds = reference::range("SEEDS", 0..60);
     let count = usize::try_from(seeds.end - seeds.start).expect("a count");
     for seed in seeds {
         let mut chaos = Chaos::new(seed);

@@ -1,8 +1,10 @@
 //! Directories of real servers, with what those servers say about them.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
 use etcd::datadir::{DataDir, DataFile};
 use etcd::mvcc::{HashKv, MvccError};
@@ -38,8 +40,15 @@ pub(crate) fn folder() -> Option<PathBuf> {
 
 /// The files of one archive, zeros at their ends left out.
 pub(crate) fn files(folder: &Path, case: &str) -> Vec<DataFile> {
+    // Most tests read every archive, and inflating the preallocated segments takes longer than most tests.
+    static UNPACKED: Mutex<BTreeMap<PathBuf, Vec<DataFile>>> = Mutex::new(BTreeMap::new());
+    let mut unpacked = UNPACKED.lock().unwrap_or_else(PoisonError::into_inner);
     let path = folder.join(format!("{case}.tar.gz"));
-    let file = File::open(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    unpacked.entry(path).or_insert_with_key(|path| unpack(path)).clone()
+}
+
+fn unpack(path: &Path) -> Vec<DataFile> {
+    let file = File::open(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(file));
     let entries = archive.entries().unwrap().map(Result::unwrap);
     let files = entries.filter(|entry| entry.header().entry_type().is_file());

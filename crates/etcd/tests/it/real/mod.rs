@@ -22,7 +22,7 @@ pub(crate) struct RealEtcd {
 
 /// Whether Debian's etcd is there; says so when it is not.
 pub(crate) fn is_there() -> bool {
-    reference::program(Command::new("etcd").arg("--version"), "etcd Version: 3.4.")
+    reference::program("etcd 3.4", Command::new("etcd").arg("--version"), "etcd Version: 3.4.")
 }
 
 impl RealEtcd {

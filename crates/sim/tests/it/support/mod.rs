@@ -13,9 +13,7 @@ use sim::{Node, World};
 
 /// The seeds that the environment asks for, or a short portion.
 pub(crate) fn seeds(portion: Range<u64>) -> Range<u64> {
-    let Ok(text) = std::env::var("SEEDS") else { return portion };
-    let (from, to) = text.split_once("..").expect("SEEDS=FROM..TO");
-    from.parse().expect("a number")..to.parse().expect("a number")
+    reference::range("SEEDS", portion)
 }
 
 /// Reads a scenario.

@@ -16,6 +16,7 @@ fn big(path: String) -> Request {
 fn a_fuzzy_snapshot_and_the_log_restore_what_was_applied() {
     let mut lab = Lab::with(|config| config.snapshot_count = 40);
     let client = lab.connect();
+    let mut fuzzy = 0;
     for number in 0..200 {
         // The snapshot is written in the order of paths: some of these are behind it, some before it.
         let place = number * 37 % 100;
@@ -27,12 +28,13 @@ fn a_fuzzy_snapshot_and_the_log_restore_what_was_applied() {
                 Request::Write(Write::Delete { path, version: -1 })
             }
         };
-        let _ = lab.call(client, request);
+        let is_writing = lab.view().snapshot().is_some();
+        fuzzy += usize::from(lab.call(client, request).is_ok() && is_writing);
         lab.pass_ms(1);
     }
     let taken = |event: &&ServerEvent| matches!(event, ServerEvent::SnapshotTaken { .. });
     assert!(lab.events.iter().filter(taken).count() > 2, "snapshots are taken");
-    assert!(lab.view().snapshot().is_some() || lab.view().since_snapshot() > 0);
+    assert!(fuzzy > 0, "the tree changes while a snapshot is written");
     let before = lab.view().database().unwrap().clone();
     lab.kill();
     lab.events.clear();

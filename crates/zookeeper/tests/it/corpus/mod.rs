@@ -31,7 +31,9 @@ pub(crate) fn report(name: &str) -> Option<DataDir> {
 /// The directories in a folder of cases, in order.
 pub(crate) fn cases(folder: &Path) -> Vec<Case> {
     let folders = entries(folder).into_iter().filter(|path| path.is_dir());
-    folders.flat_map(|folder| members(&folder)).collect()
+    let cases: Vec<Case> = folders.flat_map(|folder| members(&folder)).collect();
+    assert!(!cases.is_empty(), "{} has no cases", folder.display());
+    cases
 }
 
 /// The members of one case: `truth.json`, or `truth-1.json` and so on.

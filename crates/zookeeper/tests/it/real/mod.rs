@@ -28,8 +28,8 @@ pub(crate) struct RealZooKeeper {
 
 /// Whether Debian's ZooKeeper is there; says so when it is not.
 pub(crate) fn is_there() -> bool {
-    let jar = reference::found(Path::new(PROGRAM).exists(), "ZooKeeper 3.8.0 of Debian");
-    jar && reference::program(Command::new("java").arg("-version"), "version")
+    let jar = reference::found(Path::new(PROGRAM).exists(), "ZooKeeper 3.8");
+    jar && reference::program("Java", Command::new("java").arg("-version"), "version")
 }
 
 /// A fresh folder for a test.
