@@ -1,16 +1,20 @@
-# Lints the repository and runs every test on Debian 12, for each push to main and each pull request.
+# Lints the repository and runs the tests on Debian 12: the short tier for each push to main and each pull request, and
+# the long tier every night or on request.
 name: Test
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: test-${{ github.ref }}
+  group: test-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 defaults:
@@ -21,6 +25,7 @@ env:
   CARGO_INCREMENTAL: 0
   CARGO_TERM_COLOR: always
   DEBIAN_FRONTEND: noninteractive
+  TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'long' || 'short' }}
 
 jobs:
   test:
@@ -45,8 +50,8 @@ jobs:
           path: |
             ~/.cargo
             target
-          key: test-${{ hashFiles('Cargo.lock', 'rust-toolchain.toml', 'xtask/src/tools/*.rs') }}
-          restore-keys: test-
+          key: test-${{ env.TIER }}-${{ hashFiles('Cargo.lock', 'rust-toolchain.toml', 'xtask/src/tools/*.rs') }}
+          restore-keys: test-${{ env.TIER }}-
       - name: Install Rust
         run: |
           curl --proto '=https' --tlsv1.2 -sSf https://sh.rustup.rs |
@@ -55,3 +60,9 @@ jobs:
           echo "$HOME/.cargo/bin" >> "$GITHUB_PATH"
       - run: cargo xtask lint
       - run: cargo xtask test
+        if: env.TIER == 'short'
+      - name: Run the long tier
+        if: env.TIER == 'long'
+        run: |
+          apt-get install --yes --no-install-recommends valgrind
+          cargo xtask test --long

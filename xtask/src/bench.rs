@@ -11,8 +11,10 @@
 
 use std::process::ExitCode;
 
+use crate::site::Build;
+use crate::test::SITE_UNDER_TEST;
 use crate::tools::Tool;
-use crate::{Failure, dist, instructions, peers, process, tools};
+use crate::{Failure, instructions, peers, process, tools};
 
 /// What can be measured: features of the measuring crate.
 const AREAS: &[&str] = &["raft", "etcd", "sim", "zookeeper"];
@@ -61,10 +63,10 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
 
 /// Measures the built site in a headless browser.
 fn page(options: &[String]) -> Result<ExitCode, Failure> {
-    const FOLDER: &str = "target/page-under-test";
-    tools::ensure(tools::EVERYTHING)?;
-    dist::build(FOLDER)?;
-    let words = ["tests/bench/page.mjs", FOLDER].into_iter();
+    let driver = [Tool::Node, Tool::NpmPackages, Tool::Chromium];
+    tools::ensure(&[&driver[..], Build::Release.tools()].concat())?;
+    Build::Release.site(SITE_UNDER_TEST)?;
+    let words = ["tests/bench/page.mjs", SITE_UNDER_TEST].into_iter();
     let words: Vec<&str> = words.chain(options.iter().map(String::as_str)).collect();
     process::exit_code_of("node", &words)
 }
@@ -79,7 +81,7 @@ pub(crate) struct WasmBuild {
 /// For comparisons.
 pub(crate) const FOR_SPEED: WasmBuild = WasmBuild { profile: "release", level: "-O3" };
 
-/// As `index.html` has the worker built.
+/// As `www/etcd-worker.html` has the worker built.
 const AS_THE_PAGE: WasmBuild = WasmBuild { profile: "page", level: "-O1" };
 
 /// Builds our cases for Node; gives the folder.

@@ -14,7 +14,8 @@ use std::process::{Command, ExitCode};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use crate::{Failure, process, tools, weight};
+use crate::site::Build;
+use crate::{Failure, tools};
 
 const SITE: &str = "dist";
 const FOLDER: &str = "target/dist";
@@ -35,8 +36,8 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
         }
     };
     let address = address.map(site_address).transpose()?;
-    tools::ensure(tools::FOR_THE_PAGE)?;
-    build(SITE)?;
+    tools::ensure(Build::Release.tools())?;
+    Build::Release.site(SITE)?;
     if let Some(address) = address {
         for entry in std::fs::read_dir(SITE)? {
             let name = entry?.file_name().to_string_lossy().into_owned();
@@ -51,8 +52,10 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
         }
     }
     println!("{SITE}/: the site, for any static web server");
-    let archive = pack(Path::new(SITE))?;
-    println!("{}: the same as an archive", archive.display());
+    std::fs::create_dir_all(FOLDER)?;
+    let name = format!("{FOLDER}/quorarium-{}-site.tar.gz", env!("CARGO_PKG_VERSION"));
+    let archive = pack(Path::new(SITE), Path::new(&name))?;
+    println!("{name}: the same as an archive");
     if with_command {
         let program = build_command(&archive)?;
         println!("{}: the command with the page in it (`quorarium lab`)", program.display());
@@ -86,40 +89,21 @@ pub(crate) fn with_project(page: &str, address: &str) -> Result<String, Failure>
     Ok(format!("{before}{PROJECT}{}{after}", site_address(address)?))
 }
 
-/// The profile and target of what runs in the browser.
-pub(crate) const IN_THE_BROWSER: [&str; 4] =
-    ["--profile", "page", "--target", "wasm32-unknown-unknown"];
-
-/// Builds the optimised site into `folder`; fails when a program of it weighs too much.
-pub(crate) fn build(folder: &str) -> Result<(), Failure> {
-    build_programs()?;
-    process::run("trunk", &["build", "--dist", folder])?;
-    weight::check(folder)
-}
-
-/// Builds the programs at once that Trunk would have built one after the other, which leaves cores idle.
-pub(crate) fn build_programs() -> Result<(), Failure> {
-    let programs = ["build", "--package", "quorarium-app", "--bins"];
-    process::run("cargo", &[&programs[..], &IN_THE_BROWSER].concat())
-}
-
-fn pack(site: &Path) -> Result<PathBuf, Failure> {
-    std::fs::create_dir_all(FOLDER)?;
-    let name = format!("quorarium-{}-site.tar.gz", env!("CARGO_PKG_VERSION"));
-    let path = Path::new(FOLDER).join(name);
-    let file = std::fs::File::create(&path)?;
+/// Writes the archive of a built site. Returns its absolute path, which crates/cli/build.rs needs.
+pub(crate) fn pack(site: &Path, path: &Path) -> Result<PathBuf, Failure> {
+    let file = std::fs::File::create(path)?;
     let mut archive = tar::Builder::new(GzEncoder::new(file, Compression::best()));
     archive.mode(tar::HeaderMode::Deterministic);
     archive.append_dir_all("quorarium", site)?;
     archive.into_inner()?.finish()?;
-    Ok(path)
+    Ok(path.canonicalize()?)
 }
 
 /// Builds the command with the site in it (crates/cli/build.rs).
 fn build_command(site: &Path) -> Result<PathBuf, Failure> {
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--release", "--package", "quorarium"]);
-    cargo.env("QUORARIUM_SITE", site.canonicalize()?);
+    cargo.env("QUORARIUM_SITE", site);
     if !cargo.status()?.success() {
         return Err("the command does not build".into());
     }

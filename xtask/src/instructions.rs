@@ -26,7 +26,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
         _ => return Err("it is --check-instructions or --record-instructions, and alone".into()),
     };
     if process::output_of("valgrind", &["--version"]).is_none() || !cfg!(target_arch = "x86_64") {
-        return skipped("valgrind on x86_64 is not here: no instructions were counted");
+        return skipped("valgrind on x86_64");
     }
     let counts = count()?;
     if record {
@@ -46,11 +46,11 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
 }
 
 /// Where data must not be missing, neither must this.
-fn skipped(why: &str) -> Result<ExitCode, Failure> {
+fn skipped(missing: &str) -> Result<ExitCode, Failure> {
     if std::env::var("QUORARIUM_REQUIRE_SHARED").is_ok_and(|value| value == "1") {
-        return Err(why.into());
+        return Err(format!("missing and required: {missing}").into());
     }
-    eprintln!("SKIPPED: {why}");
+    eprintln!("SKIPPED: counting instructions needs {missing}");
     Ok(ExitCode::SUCCESS)
 }
 
@@ -59,7 +59,7 @@ fn count() -> Result<BTreeMap<String, f64>, Failure> {
     tools::ensure(&[Tool::Gungraun])?;
     let output = Command::new("cargo")
         .args(["bench", "--quiet", "--bench", "instructions"])
-        .args(bench::only("raft"))
+        .args(bench::only("instructions"))
         .args(["--", "--output-format=json"])
         .stderr(Stdio::inherit())
         .output()?;

@@ -1,47 +1,42 @@
-//! `cargo xtask lint`: all that a machine can say of the sources without running them.
+//! `cargo xtask lint`: checks the formatting, the scripts and workflows, and runs clippy. rustdoc is part of the long
+//! tier of tests.
 
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 
 use crate::times::Times;
 use crate::tools::{self, Tool};
-use crate::{Failure, fmt, process};
+use crate::{Failure, fmt, process, site};
 
-const CLIPPY: &[&str] = &["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"];
-/// The rooms with code that only wasm has.
-const CLIPPY_IN_WASM: &[&str] = &[
-    "clippy",
-    "--package",
-    "quorarium-app",
-    "--package",
-    "quorarium-sim",
-    "--all-targets",
+/// The web app is checked only as WebAssembly, and everything else only natively: no crate is linted twice.
+const NATIVE: &[&str] = &["--workspace", "--exclude=quorarium-app"];
+const WASM: &[&str] = &[
+    "--package=quorarium-app",
+    "--package=quorarium-wasm-tests",
+    "--no-deps",
     "--target",
-    "wasm32-unknown-unknown",
-    "--",
-    "-D",
-    "warnings",
+    site::TARGET,
 ];
 
-/// Runs every check; stops at the first that finds something.
+/// Runs every check, and stops at the first that fails.
 pub(crate) fn run() -> Result<ExitCode, Failure> {
     tools::ensure(&[Tool::WasmTarget, Tool::Node, Tool::NpmPackages])?;
     let mut times = Times::default();
-    let is_formatted = times.part("format", |_| fmt::run(&["--check".to_owned()]))?;
+    let is_formatted = times.step("format", |_| fmt::run(&["--check".to_owned()]))?;
     if is_formatted != ExitCode::SUCCESS {
-        return Err("`cargo xtask fmt` formats them".into());
+        return Err("some files are not formatted: run `cargo xtask fmt`".into());
     }
-    times.part("scripts and workflows", |_| {
+    times.step("scripts and workflows", |_| {
         process::run(tools::NPM, &["run", "--silent", "lint"])
     })?;
-    times.part("clippy", |_| process::run("cargo", CLIPPY))?;
-    times.part("clippy, wasm", |_| process::run("cargo", CLIPPY_IN_WASM))?;
-    times.part("documentation", |_| documentation())?;
+    times.step("clippy", |_| clippy(NATIVE))?;
+    times.step("clippy, wasm", |_| clippy(WASM))?;
     println!("\n{times}");
     Ok(ExitCode::SUCCESS)
 }
 
-fn documentation() -> Result<(), Failure> {
-    let mut cargo = Command::new("cargo");
-    cargo.args(["doc", "--workspace", "--no-deps"]).env("RUSTDOCFLAGS", "-D warnings");
-    if cargo.status()?.success() { Ok(()) } else { Err("the documentation has warnings".into()) }
+fn clippy(selection: &[&str]) -> Result<(), Failure> {
+    process::run(
+        "cargo",
+        &[&["clippy"], selection, &["--all-targets", "--", "-Dwarnings"]].concat(),
+    )
 }

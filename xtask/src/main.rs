@@ -7,13 +7,17 @@
 mod bench;
 mod compare;
 mod dist;
+#[cfg(test)]
+mod features;
 mod fmt;
+mod install;
 mod instructions;
 mod lint;
 mod names;
 mod peers;
 mod process;
 mod serve;
+mod site;
 mod tally;
 mod test;
 mod times;
@@ -29,11 +33,12 @@ type Failure = Box<dyn std::error::Error>;
 const USAGE: &str = "\
 usage: cargo xtask COMMAND
 
-  setup                install what is missing for everything below, and stop
-  serve [TRUNK ARGS]   serve the page on http://127.0.0.1:8080
-  test [PART]          run every test, or only: native, wasm, page; `page 'the screen'` runs the
-                       claims with these words, and leaves pictures in screenshots/
-  lint                 check the format, clippy, the documentation, scripts and workflows
+  serve [TRUNK ARGS]   serve the web app on http://127.0.0.1:8080; --release serves the optimised build
+  test [--long] [PART] run the short tier of tests, or with --long every test. PART is native, wasm or
+                       page; `page WORD…` runs the browser cases whose claim contains a WORD
+  install [CARGO ARGS] install the CLI with the web app built in
+  setup [--long]       install the tools that `serve` and that tier of tests use
+  lint                 check the formatting, scripts and workflows, and run clippy
   fmt [--check]        format every Rust file, or say which are not
   dist [site]          build the static site into dist/ and as an archive, and the command with the
                        page in it
@@ -63,13 +68,14 @@ fn run() -> Result<ExitCode, Failure> {
     let rest: Vec<String> = arguments.collect();
     std::env::set_current_dir(tools::workspace_root())?;
     match command.as_str() {
-        "setup" => tools::ensure(tools::EVERYTHING).map(|()| ExitCode::SUCCESS),
+        "setup" => setup(&rest),
         "serve" => serve::run(&rest),
         "test" => test::run(&rest),
         "fmt" => fmt::run(&rest),
         "lint" => lint::run(),
         "dist" => dist::run(&rest),
-        "name-by-content" => names::run(),
+        "install" => install::run(&rest),
+        "finish-site" => site::finish(),
         "words" => words::run(&rest),
         "conformance" => conformance(&rest),
         "bench" => bench::run(&rest),
@@ -80,6 +86,17 @@ fn run() -> Result<ExitCode, Failure> {
         }
         unknown => Err(format!("there is no command `{unknown}`\n\n{USAGE}").into()),
     }
+}
+
+/// Installs the tools of a tier of tests, which include those of `serve`.
+fn setup(arguments: &[String]) -> Result<ExitCode, Failure> {
+    let is_long = match arguments {
+        [] => false,
+        [only] if only == "--long" => true,
+        _ => return Err("usage: cargo xtask setup [--long]".into()),
+    };
+    tools::ensure(&test::tools_of_tier(is_long))?;
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Hands the folder to the runner of `crates/conformance`, whose verdict is its exit code.

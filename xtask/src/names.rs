@@ -1,21 +1,19 @@
-//! `cargo xtask name-by-content`: completes the built site, and gives its files names that carry a hash of what is in them.
+//! Gives each file of the built site a name that contains a hash of its content.
 //!
-//! A browser keeps what it has loaded. If a name stood for another content after a new release, an old
-//! worker would meet a new page. Trunk names most files so, but neither workers nor copied scripts; it
-//! calls this after each build (`[[hooks]]` in Trunk.toml).
+//! Browsers cache files by name. If a name kept its content only until the next release, an old worker could be loaded
+//! by a new page. Trunk hashes most names, but not those of workers and copied files.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::Path;
-use std::process::ExitCode;
 
-use crate::{Failure, words};
+use crate::Failure;
 
-const DOCUMENT: &str = "index.html";
+pub(crate) const DOCUMENT: &str = "index.html";
 /// All scenarios, one after the other, for the gallery.
-const SCENARIOS: &str = "scenarios.txt";
+pub(crate) const SCENARIOS: &str = "scenarios.txt";
 /// All of www/css.
-const STYLES: &str = "styles.css";
+pub(crate) const STYLES: &str = "styles.css";
 /// What Trunk leaves without a hash, and in which files each name is mentioned. Whoever is mentioned
 /// comes first: a name changes what mentions it.
 const FILES: [(&str, &[&str]); 16] = [
@@ -37,40 +35,8 @@ const FILES: [(&str, &[&str]); 16] = [
     ("card.png", &[DOCUMENT]),
 ];
 
-/// Renames the files of the site that Trunk is about to publish.
-pub(crate) fn run() -> Result<ExitCode, Failure> {
-    let folder = std::env::var_os("TRUNK_STAGING_DIR");
-    let folder =
-        folder.ok_or("Trunk calls this, and says in TRUNK_STAGING_DIR where its site is")?;
-    fs::write(Path::new(&folder).join(SCENARIOS), words::stories::gallery()?)?;
-    fs::write(Path::new(&folder).join(STYLES), styles()?)?;
-    shorten_scripts(Path::new(&folder))?;
-    name_by_content(Path::new(&folder))?;
-    if let Ok(address) = std::env::var("QUORARIUM_PROJECT") {
-        let page = Path::new(&folder).join(DOCUMENT);
-        fs::write(&page, crate::dist::with_project(&fs::read_to_string(&page)?, &address)?)?;
-    }
-    words::site::add_languages(Path::new(&folder))?;
-    Ok(ExitCode::SUCCESS)
-}
-
-/// Joins the style sheets in the order of their layers, without comments and indentation: compressed, that is half
-/// of what they weigh one by one.
-fn styles() -> Result<String, Failure> {
-    let tokens = fs::read_to_string("www/css/tokens.css")?;
-    let layers = tokens.split_once("@layer ").and_then(|(_, rest)| rest.split_once(';'));
-    let mut all = String::new();
-    for layer in layers.ok_or("tokens.css does not list the layers")?.0.split(", ") {
-        let file = format!("www/css/{layer}.css");
-        let sheet = fs::read_to_string(&file).map_err(|error| format!("{file}: {error}"))?;
-        let rules = sheet.split("*/").map(|part| part.split("/*").next().unwrap_or_default());
-        all.extend(rules.flat_map(str::split_whitespace).flat_map(|word| [word, " "]));
-    }
-    Ok(all)
-}
-
 /// Drops indentation and lines of comment from the scripts that Trunk does not guard by a digest.
-fn shorten_scripts(folder: &Path) -> Result<(), Failure> {
+pub(crate) fn shorten_scripts(folder: &Path) -> Result<(), Failure> {
     let scripts = FILES.iter().map(|(name, _)| folder.join(name));
     for script in scripts.filter(|file| file.extension().is_some_and(|kind| kind == "js")) {
         let text = fs::read_to_string(&script)?;
@@ -80,7 +46,8 @@ fn shorten_scripts(folder: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-fn name_by_content(folder: &Path) -> Result<(), Failure> {
+/// Renames the files, and updates the files that mention them.
+pub(crate) fn name_by_content(folder: &Path) -> Result<(), Failure> {
     for (name, mentioned_in) in FILES {
         let renamed = hashed(name, &fs::read(folder.join(name))?);
         fs::rename(folder.join(name), folder.join(&renamed))?;

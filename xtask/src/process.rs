@@ -29,7 +29,7 @@ pub(crate) fn output_of(program: &str, arguments: &[&str]) -> Option<String> {
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-/// Runs a command, prints both of its streams as they come and shows every line to `see`.
+/// Runs a command, and passes each line of both of its streams to `see` as it comes.
 /// Returns whether it exited with 0.
 pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<bool, Failure> {
     let program = command.get_program().to_string_lossy().into_owned();
@@ -53,7 +53,6 @@ pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<
     }
     drop(sender);
     for line in lines {
-        println!("{line}");
         see(&line);
     }
     Ok(child.wait()?.success())

@@ -1,12 +1,14 @@
-//! `cargo xtask serve`: the page on a local address, rebuilt when a file changes.
+//! `cargo xtask serve`: installs missing tools, then runs `trunk serve`.
 
-use crate::{Failure, dist, process, tools};
 use std::process::ExitCode;
 
-/// Serves what Trunk.toml says; arguments go to `trunk serve`.
+use crate::site::Build;
+use crate::{Failure, process, tools};
+
+/// Passes the arguments on to `trunk serve`.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
-    tools::ensure(tools::FOR_THE_PAGE)?;
-    dist::build_programs()?;
+    let is_release = arguments.iter().any(|argument| argument == "--release");
+    tools::ensure(if is_release { Build::Release } else { Build::Quick }.tools())?;
     let mut trunk = vec!["serve"];
     trunk.extend(arguments.iter().map(String::as_str));
     process::exit_code_of("trunk", &trunk)

@@ -1,63 +1,93 @@
-//! Counting tests by what their runners print.
+//! Counting tests from the output of their runners.
 //!
-//! Two forms are understood: libtest's `test result: ok. 3 passed; 0 failed; …` (also printed by
-//! the runner of wasm-bindgen) and our own last line `3 passed, 0 failed`. A line that begins with
-//! `SKIPPED:` is repeated at the end, so that nobody takes a partial run for a whole one.
+//! ```text
+//! test result: ok. 3 passed; 0 failed; 1 ignored; …      libtest, and the runner of wasm-bindgen
+//! result: 3 passed; 0 failed; 1 skipped; 2 ignored       tests/e2e/run.mjs
+//! SKIPPED: TEST needs WHAT                               a test that lacks reference data or a real server
+//! ```
+//!
+//! libtest cannot skip a test that has started, and counts it as passed. So the tests that printed `SKIPPED:` are
+//! subtracted. An ignored test belongs to the long tier.
 
-/// What was counted so far.
+use std::collections::BTreeSet;
+use std::fmt;
+
+/// How many missing things the summary names.
+const NAMED_MAX: usize = 4;
+
+/// The counts so far.
 #[derive(Default, Debug, PartialEq, Eq)]
 pub(crate) struct Tally {
-    pub(crate) passed: u64,
-    pub(crate) failed: u64,
-    pub(crate) skipped: Vec<String>,
+    /// Tests that did not fail, including the skipped ones.
+    ended: usize,
+    pub(crate) failed: usize,
+    ignored: usize,
+    skipped: BTreeSet<String>,
+    missing: BTreeSet<String>,
 }
 
 impl Tally {
-    /// Takes one printed line into account.
-    pub(crate) fn see(&mut self, line: &str) {
+    /// Counts a line of output. Returns whether to print it: skips are summarised at the end instead.
+    pub(crate) fn see(&mut self, line: &str) -> bool {
         let line = line.trim();
-        if let Some(reason) = line.strip_prefix("SKIPPED:") {
-            let reason = reason.trim().to_owned();
-            if !self.skipped.contains(&reason) {
-                self.skipped.push(reason);
-            }
-        } else if let Some(result) = line.strip_prefix("test result:") {
-            let counts = result.split_once('.').map_or(result, |(_verdict, counts)| counts);
-            self.add(counts.split(';'));
-        } else if is_summary(line) {
-            self.add(line.split(','));
+        if let Some((test, what)) =
+            line.strip_prefix("SKIPPED: ").and_then(|skip| skip.rsplit_once(" needs "))
+        {
+            self.skipped.insert(test.to_owned());
+            self.missing.insert(what.to_owned());
+            return false;
         }
+        if let Some(result) = line.strip_prefix("test result:") {
+            self.add(result.split_once('.').map_or(result, |(_verdict, counts)| counts));
+        } else if let Some(counts) = line.strip_prefix("result:") {
+            self.add(counts);
+        }
+        true
     }
 
-    /// A part that could not report (it did not build, or died) counts as one failure.
-    pub(crate) fn part_died(&mut self) {
+    /// Counts a step that is one test as a whole.
+    pub(crate) fn step_passed(&mut self) {
+        self.ended += 1;
+    }
+
+    /// Counts a step that did not build or that died as one failure.
+    pub(crate) fn step_died(&mut self) {
         self.failed += 1;
     }
 
-    fn add<'a>(&mut self, counts: impl Iterator<Item = &'a str>) {
-        for count in counts {
-            match count.trim().split_once(' ') {
-                Some((number, "passed")) => self.passed += number.parse::<u64>().unwrap_or(0),
-                Some((number, "failed")) => self.failed += number.parse::<u64>().unwrap_or(0),
-                _ => {}
-            }
+    fn add(&mut self, counts: &str) {
+        for (number, word) in counts.split(';').filter_map(|count| count.trim().split_once(' ')) {
+            let counter = match word {
+                "passed" | "skipped" => &mut self.ended,
+                "failed" => &mut self.failed,
+                "ignored" => &mut self.ignored,
+                _ => continue,
+            };
+            *counter += number.parse::<usize>().unwrap_or(0);
+        }
+    }
+
+    fn missing(&self) -> String {
+        let named: Vec<&str> = self.missing.iter().take(NAMED_MAX).map(String::as_str).collect();
+        match self.missing.len() - named.len() {
+            0 => named.join(", "),
+            more => format!("{} and {more} more", named.join(", ")),
         }
     }
 }
 
-/// Whether the line is exactly `N passed, N failed`.
-fn is_summary(line: &str) -> bool {
-    let words: Vec<&str> = line.split_whitespace().collect();
-    matches!(words[..], [passed, "passed,", failed, "failed"]
-        if passed.parse::<u64>().is_ok() && failed.parse::<u64>().is_ok())
-}
-
-impl std::fmt::Display for Tally {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        for reason in &self.skipped {
-            writeln!(f, "SKIPPED: {reason}")?;
+impl fmt::Display for Tally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Tally { ended, failed, ignored, .. } = self;
+        if *ignored > 0 {
+            writeln!(f, "{ignored} more tests run only in `cargo xtask test --long`.")?;
         }
-        write!(f, "{} passed, {} failed", self.passed, self.failed)
+        let skipped = self.skipped.len();
+        if skipped == 0 {
+            return write!(f, "{ended} passed, {failed} failed");
+        }
+        writeln!(f, "Tests were skipped for lack of {}: see docs/testing.md.", self.missing())?;
+        write!(f, "{} passed, {failed} failed, {skipped} skipped", ended.saturating_sub(skipped))
     }
 }
 
@@ -65,31 +95,49 @@ impl std::fmt::Display for Tally {
 mod tests {
     use super::*;
 
-    fn tally(text: &str) -> Tally {
+    /// Returns the lines that are printed, followed by the summary.
+    fn printed(text: &str) -> Vec<String> {
         let mut tally = Tally::default();
-        text.lines().for_each(|line| tally.see(line));
-        tally
+        let kept: Vec<&str> = text.lines().filter(|line| tally.see(line)).collect();
+        let summary = tally.to_string();
+        kept.into_iter().chain(summary.lines()).map(str::to_owned).collect()
     }
 
     #[test]
-    fn libtest_and_our_own_summaries_are_added_up() {
-        let seen = tally(
+    fn the_results_of_all_runners_are_added_up() {
+        let lines = printed(
             "running 3 tests\n\
-             test result: ok. 3 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out\n\
+             test result: ok. 3 passed; 0 failed; 2 ignored; 0 measured; 7 filtered out\n\
              test result: FAILED. 1 passed; 2 failed; 0 ignored\n\
-             14 passed, 1 failed\n",
+             result: 14 passed; 1 failed; 0 skipped; 5 ignored\n",
         );
-        assert_eq!(seen, Tally { passed: 18, failed: 3, skipped: vec![] });
+        let long = "7 more tests run only in `cargo xtask test --long`.";
+        assert_eq!(lines[4..], [long, "18 passed, 3 failed"]);
     }
 
     #[test]
     fn prose_about_passing_is_not_counted() {
-        assert_eq!(tally("the 3 passed, all of them failed\n5 passed\n"), Tally::default());
+        assert_eq!(printed("the 3 passed; all failed\n5 passed\n")[2..], ["0 passed, 0 failed"]);
     }
 
     #[test]
-    fn a_skip_is_repeated_once_before_the_last_line() {
-        let seen = tally("SKIPPED: no corpus\nSKIPPED: no corpus\n2 passed, 0 failed");
-        assert_eq!(seen.to_string(), "SKIPPED: no corpus\n2 passed, 0 failed");
+    fn a_skipped_test_is_counted_once_and_not_as_passed() {
+        let lines = printed(
+            "SKIPPED: it-1 a needs reference data\n\
+             SKIPPED: it-1 a needs etcd\n\
+             SKIPPED: it-2 a needs reference data\n\
+             test result: ok. 5 passed; 0 failed\n\
+             SKIPPED: a page that needs nothing opens needs reference data\n\
+             result: 2 passed; 0 failed; 1 skipped; 0 ignored\n",
+        );
+        let why = "Tests were skipped for lack of etcd, reference data: see docs/testing.md.";
+        assert_eq!(lines[2..], [why, "5 passed, 0 failed, 3 skipped"]);
+    }
+
+    #[test]
+    fn many_missing_files_take_one_short_line() {
+        let skips = ["a", "b", "c", "d", "e", "f"].map(|file| format!("SKIPPED: t needs {file}\n"));
+        let why = "Tests were skipped for lack of a, b, c, d and 2 more: see docs/testing.md.";
+        assert_eq!(printed(&skips.concat())[0], why);
     }
 }

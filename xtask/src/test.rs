@@ -1,138 +1,236 @@
-//! `cargo xtask test`: every test there is, where its time went, and one last line
+//! `cargo xtask test [--long] [PART [WORD…]]`: runs a tier of tests, and ends with the time of each step and the line
 //! `N passed, N failed`.
 //!
-//! Three parts: `native` (libtest and documentation examples on this machine), `page` (the built site,
-//! end to end) and `wasm` (equal runs and the storage inside a headless browser's worker). A part that
-//! fails does not keep the next one from running.
+//! A tier has three parts: `native` (libtest and the examples in the documentation), `page` (the built site, end to end)
+//! and `wasm` (determinism and storage in a browser's worker). A part that fails does not stop the next part.
+//! The long tier also checks rustdoc and the instruction counts.
+//! docs/testing.md says what belongs to each tier.
 
 use std::process::{Command, ExitCode};
 
+use crate::site::{self, Build};
 use crate::tally::Tally;
 use crate::times::Times;
-use crate::{Failure, dist, process, tools};
+use crate::tools::{self, Browser, Tool};
+use crate::{Failure, bench, process};
 
-/// Tests that run in a browser's worker.
-const IN_A_WORKER: [&str; 8] = [
-    "--package",
-    "quorarium-sim",
-    "--package",
-    "quorarium-app",
-    "--test",
-    "determinism",
-    "--test",
-    "store",
-];
+/// Where the site under test is built. `dist/` belongs to the user.
+pub(crate) const SITE_UNDER_TEST: &str = "target/page-under-test";
 
-/// Where the page under test is built; apart from `dist/`, which belongs to the person.
-const PAGE_UNDER_TEST: &str = "target/page-under-test";
+/// Ignored tests that are not part of the long tier: they rewrite files of the repository.
+const GENERATORS: [&str; 4] =
+    ["--skip", "the_fixtures_of_the_page_are_written", "--skip", "the_samples_are_written"];
 
-type Part = fn(&mut Report) -> Result<(), Failure>;
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Part {
+    Native,
+    Page,
+    Wasm,
+    /// rustdoc and the instruction counts. Only the whole long tier has this part.
+    Checks,
+}
 
-/// What the run has shown so far.
+/// What the command line asks for.
+#[derive(Debug, PartialEq, Eq)]
+struct Plan {
+    is_long: bool,
+    parts: Vec<Part>,
+    /// If there are any, only the browser cases whose claim contains one of them run.
+    words: Vec<String>,
+}
+
+/// The results so far.
 #[derive(Default)]
 struct Report {
     tally: Tally,
     times: Times,
-    /// The native tests have built the command.
-    has_command: bool,
-    /// Of the page's claims, only those with one of these words.
-    words: Vec<String>,
 }
 
-/// Runs the named part, or all of them; of the page also the claims with some words alone.
+/// Runs what the arguments ask for.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
-    let parts: &[Part] = match arguments {
-        [] => &[native, page, wasm],
-        [part] if part == "native" => &[native],
-        [part] if part == "wasm" => &[wasm],
-        [part, ..] if part == "page" => &[page],
-        _ => {
-            return Err("test takes one of: native, wasm, page [WORDS]; or nothing for all".into());
+    let plan = Plan::parse(arguments)?;
+    let mut report = Report::default();
+    report.times.step("tools", |_| tools::ensure(&plan.tools()))?;
+    for part in &plan.parts {
+        match part {
+            Part::Native => native(&plan, &mut report)?,
+            Part::Page => page(&plan, &mut report)?,
+            Part::Wasm => wasm(&plan, &mut report)?,
+            Part::Checks => checks(&mut report)?,
         }
-    };
-    if arguments != ["native"] {
-        tools::ensure(tools::EVERYTHING)?;
     }
-    let words = arguments.iter().skip(1).cloned().collect();
-    let mut report = Report { words, ..Report::default() };
-    for part in parts {
-        part(&mut report)?;
-    }
-    let Report { tally, times, .. } = report;
+    let Report { tally, times } = report;
     println!("\n{times}\n{tally}");
     Ok(if tally.failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn native(report: &mut Report) -> Result<(), Failure> {
-    let programs = ["test", "--workspace", "--lib", "--bins", "--tests", "--examples"];
+/// Returns every tool that the tests of a tier use.
+pub(crate) fn tools_of_tier(is_long: bool) -> Vec<Tool> {
+    Plan::whole(is_long).tools()
+}
+
+impl Plan {
+    fn whole(is_long: bool) -> Plan {
+        let parts = [Part::Native, Part::Page, Part::Wasm].into_iter();
+        let parts = parts.chain(is_long.then_some(Part::Checks)).collect();
+        Plan { is_long, parts, words: Vec::new() }
+    }
+
+    fn parse(arguments: &[String]) -> Result<Plan, Failure> {
+        let (long, rest): (Vec<&str>, Vec<&str>) =
+            arguments.iter().map(String::as_str).partition(|argument| *argument == "--long");
+        let parts = match rest[..] {
+            [] => return Ok(Plan::whole(!long.is_empty())),
+            ["native"] => vec![Part::Native],
+            ["wasm"] => vec![Part::Wasm],
+            ["page", ..] => vec![Part::Page],
+            _ => return Err("usage: cargo xtask test [--long] [native|wasm|page [WORD…]]".into()),
+        };
+        let words = rest.iter().skip(1).map(|word| (*word).to_owned()).collect();
+        Ok(Plan { is_long: !long.is_empty(), parts, words })
+    }
+
+    fn build(&self) -> Build {
+        if self.is_long { Build::Release } else { Build::Quick }
+    }
+
+    fn tools(&self) -> Vec<Tool> {
+        let of_part = |part: &Part| match (part, self.is_long) {
+            // The instruction counts install their runner, but only where valgrind can use it.
+            (Part::Native, false) | (Part::Checks, _) => Vec::new(),
+            (Part::Native, true) => vec![Tool::Etcd, Tool::ZooKeeper, Tool::Kazoo],
+            (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmBindgen, Tool::Chromium],
+            (Part::Page, is_long) => {
+                let browsers: &[Tool] =
+                    if is_long { &[Tool::Firefox, Tool::ChineseFont] } else { &[] };
+                let driver = [Tool::Node, Tool::NpmPackages, Tool::Chromium];
+                [&driver[..], self.build().tools(), browsers].concat()
+            }
+        };
+        self.parts.iter().flat_map(of_part).collect()
+    }
+}
+
+fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
+    let test = ["test", "--workspace", "--no-fail-fast"];
     let mut build = Command::new("cargo");
-    if !report.part("native tests, built", build.args(programs).arg("--no-run"))? {
+    if !report.step("build native tests", build.args(test).args(["--tests", "--no-run"]))? {
         return Ok(());
     }
-    report.has_command = true;
     let mut cargo = Command::new("cargo");
+    cargo.env("QUORARIUM_TIER", if plan.is_long { "long" } else { "short" });
+    let mut options = Vec::new();
     if cfg!(unix) {
-        // The times are a feature of libtest that is not stable; only the run may use it.
+        // libtest's times are unstable. Only the tests may see the variable: it would make Cargo build again.
         cargo.args(["--config", "target.'cfg(unix)'.runner = ['env', 'RUSTC_BOOTSTRAP=1']"]);
+        options.extend(["-Z", "unstable-options", "--report-time"]);
     }
-    cargo.args(programs).args(["--no-fail-fast", "--"]);
-    if cfg!(unix) {
-        cargo.args(["-Z", "unstable-options", "--report-time"]);
+    if plan.is_long {
+        options.push("--include-ignored");
+        options.extend(GENERATORS);
     }
-    report.part("native tests", &mut cargo)?;
-    let examples = ["test", "--workspace", "--doc", "--no-fail-fast"];
-    report.part("examples in the documentation", Command::new("cargo").args(examples))?;
+    report.step("native tests", cargo.args(test).args(["--tests", "--"]).args(options))?;
+    report.step("documentation examples", Command::new("cargo").args(test).arg("--doc"))?;
     Ok(())
 }
 
-fn page(report: &mut Report) -> Result<(), Failure> {
-    let browser = tools::Browser::find().ok_or("no Chromium, although it was just installed")?;
-    report.times.part("page, built", |_| dist::build(PAGE_UNDER_TEST))?;
-    // The page's reading of a directory is compared with the command's.
-    if !report.has_command {
-        let command = ["build", "--package", "quorarium"];
-        report.times.part("command, built", |_| process::run("cargo", &command))?;
+fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
+    // Some cases compare the web app with the CLI. The native part has built it, if that part ran.
+    let mut cli = Command::new("cargo");
+    cli.args(["build", "--package", "quorarium"]);
+    if !plan.parts.contains(&Part::Native) && !report.step("build the CLI", &mut cli)? {
+        return Ok(());
+    }
+    if let Err(failure) =
+        report.times.step("build the site", |_| plan.build().site(SITE_UNDER_TEST))
+    {
+        println!("FAILED  {failure}");
+        report.tally.step_died();
+        return Ok(());
     }
     let mut node = Command::new("node");
-    node.args(["tests/e2e/run.mjs", PAGE_UNDER_TEST]).args(&report.words);
-    node.env("CHROMIUM", browser.program);
-    if let Some(firefox) = tools::firefox() {
-        node.env("FIREFOX", firefox);
-    }
-    report.part("page, end to end", &mut node)?;
+    node.args(["tests/e2e/run.mjs", SITE_UNDER_TEST]).args(plan.is_long.then_some("--long"));
+    node.args(&plan.words).env("CHROMIUM", Browser::installed()?.program);
+    node.envs(tools::firefox().map(|firefox| ("FIREFOX", firefox)));
+    report.step("browser tests", &mut node)?;
     Ok(())
 }
 
-fn wasm(report: &mut Report) -> Result<(), Failure> {
-    let browser = tools::Browser::find().ok_or("no Chromium, although it was just installed")?;
+fn wasm(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     let mut cargo = Command::new("cargo");
     cargo
-        .args(["test", "--no-fail-fast"])
-        // As the page is built, and from the same parts.
-        .args(dist::IN_THE_BROWSER)
-        .args(IN_A_WORKER)
+        .args(["test", "--package", "quorarium-wasm-tests", "--target", site::TARGET])
+        .args(["--profile", plan.build().profile()])
         .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner")
-        .env("CHROMEDRIVER", browser.driver)
+        .env("CHROMEDRIVER", Browser::installed()?.driver)
         .env("WASM_BINDGEN_TEST_TIMEOUT", "300");
-    report.part("tests in a browser's worker", &mut cargo)?;
+    report.step("wasm tests", &mut cargo)?;
+    Ok(())
+}
+
+fn checks(report: &mut Report) -> Result<(), Failure> {
+    let mut rustdoc = Command::new("cargo");
+    rustdoc.args(["doc", "--workspace", "--no-deps"]).env("RUSTDOCFLAGS", "-D warnings");
+    // `cargo xtask lint` leaves this benchmark out, because it needs dependencies of its own.
+    let mut clippy = Command::new("cargo");
+    clippy.args(["clippy", "--no-deps", "--bench=instructions"]).args(bench::only("instructions"));
+    clippy.args(["--", "-Dwarnings"]);
+    let mut instructions = Command::new(std::env::current_exe()?);
+    instructions.args(["bench", "--check-instructions"]);
+    for (name, mut command) in
+        [("rustdoc", rustdoc), ("clippy, benchmark", clippy), ("instruction counts", instructions)]
+    {
+        if report.step(name, &mut command)? {
+            report.tally.step_passed();
+        }
+    }
     Ok(())
 }
 
 impl Report {
-    /// Runs one part, and returns whether all was well. One that exits with an error but reported no
-    /// failure did not build or died: that is a failure of its own, never silence.
-    fn part(&mut self, name: &str, command: &mut Command) -> Result<bool, Failure> {
-        let Report { tally, times, .. } = self;
+    /// Runs one step, and returns whether it succeeded. A step that exits with an error without reporting a failed test
+    /// did not build or died: that counts as one failure.
+    fn step(&mut self, name: &str, command: &mut Command) -> Result<bool, Failure> {
+        let Report { tally, times } = self;
         let failed_before = tally.failed;
-        let well = times.part(name, |times| {
+        let succeeded = times.step(name, |times| {
             process::watch(command, |line| {
-                tally.see(line);
                 times.see(line);
+                if tally.see(line) {
+                    println!("{line}");
+                }
             })
         })?;
-        if !well && tally.failed == failed_before {
-            tally.part_died();
+        if !succeeded && tally.failed == failed_before {
+            tally.step_died();
         }
-        Ok(well)
+        Ok(succeeded)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plan(arguments: &[&str]) -> Result<Plan, Failure> {
+        Plan::parse(&arguments.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn the_tier_can_be_named_before_or_after_the_part() {
+        let expected = Plan { is_long: true, parts: vec![Part::Page], words: vec!["link".into()] };
+        assert_eq!(plan(&["--long", "page", "link"]).unwrap(), expected);
+        assert_eq!(plan(&["page", "link", "--long"]).unwrap(), expected);
+        assert!(plan(&["--lng"]).is_err() && plan(&["native", "word"]).is_err());
+    }
+
+    #[test]
+    fn the_short_tier_installs_no_tool_of_the_long_tier() {
+        use Tool::{ChineseFont, Etcd, Firefox, Kazoo, WasmOpt, ZooKeeper};
+        let [short, long] = [false, true].map(tools_of_tier);
+        for tool in [Etcd, ZooKeeper, Kazoo, Firefox, ChineseFont, WasmOpt] {
+            assert!(!short.contains(&tool) && long.contains(&tool), "{tool:?}");
+        }
+        assert_eq!(plan(&["native"]).unwrap().tools(), []);
     }
 }

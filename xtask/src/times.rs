@@ -1,4 +1,4 @@
-//! Where a run's time went: a table of its parts, and its slowest tests.
+//! Where a run's time went: a table of its steps, and its slowest tests.
 
 use std::fmt;
 use std::time::{Duration, Instant};
@@ -9,17 +9,17 @@ const SLOWEST: usize = 10;
 /// What was measured so far.
 #[derive(Default, Debug)]
 pub(crate) struct Times {
-    parts: Vec<(String, Duration)>,
+    steps: Vec<(String, Duration)>,
     tests: Vec<(f64, String)>,
 }
 
 impl Times {
-    /// Does a part of the run, and notes how long it took.
-    pub(crate) fn part<T>(&mut self, name: &str, work: impl FnOnce(&mut Times) -> T) -> T {
+    /// Does a step of the run, and notes how long it took.
+    pub(crate) fn step<T>(&mut self, name: &str, work: impl FnOnce(&mut Times) -> T) -> T {
         println!("\n== {name}");
         let began = Instant::now();
         let result = work(self);
-        self.parts.push((name.to_owned(), began.elapsed()));
+        self.steps.push((name.to_owned(), began.elapsed()));
         result
     }
 
@@ -44,12 +44,12 @@ impl Times {
 
 impl fmt::Display for Times {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "seconds  part")?;
-        for (name, time) in &self.parts {
+        writeln!(f, "seconds  step")?;
+        for (name, time) in &self.steps {
             writeln!(f, "{:7}  {name}", time.as_secs())?;
         }
-        let total: Duration = self.parts.iter().map(|(_, time)| time).sum();
-        writeln!(f, "{:7}  together", total.as_secs())?;
+        let total: Duration = self.steps.iter().map(|(_, time)| time).sum();
+        writeln!(f, "{:7}  total", total.as_secs())?;
         let mut tests: Vec<_> = self.tests.iter().collect();
         tests.sort_by(|one, other| other.0.total_cmp(&one.0));
         if !tests.is_empty() {

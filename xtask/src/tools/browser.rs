@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use super::{named_by, on_path};
+use crate::Failure;
 
 /// How a Chromium with its driver comes where no Debian package brings them.
 pub(super) const BY_HAND: &str = "\
@@ -18,12 +19,17 @@ pub(crate) struct Browser {
 
 impl Browser {
     /// The first pair on PATH; `CHROMIUM` and `CHROMEDRIVER` name others.
-    pub(crate) fn find() -> Option<Browser> {
+    pub(super) fn find() -> Option<Browser> {
         let program = named_by("CHROMIUM").or_else(|| {
             ["chromium", "chromium-browser", "google-chrome"].into_iter().find_map(on_path)
         })?;
         let driver = named_by("CHROMEDRIVER").or_else(|| on_path("chromedriver"))?;
         Some(Browser { program, driver })
+    }
+
+    /// Returns the pair that [`super::ensure`] has checked.
+    pub(crate) fn installed() -> Result<Browser, Failure> {
+        Ok(Browser::find().ok_or("Chromium or its driver is not on PATH")?)
     }
 }
 

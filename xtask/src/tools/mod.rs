@@ -4,7 +4,7 @@
 //! When nothing is missing, a check costs milliseconds: it looks at files and asks small programs
 //! for their version. What can be installed without asking (into cargo's own folder, into
 //! `node_modules`, or as root through the system's packages) is installed, after a list that says
-//! what it is and about how long it takes on two cores. Ready-made programs are preferred
+//! what it is and about how long it takes on two cores. Prebuilt programs are preferred
 //! ([`release`]): only what cannot be downloaded is compiled. Anything else stops with the exact
 //! command for the person to run.
 
@@ -40,26 +40,6 @@ const NODE_MAJOR_MIN: u32 = 18;
 /// npm is a script; on Windows its name must be said whole.
 pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 
-/// What serving or building the page needs.
-pub(crate) const FOR_THE_PAGE: &[Tool] =
-    &[Tool::WasmTarget, Tool::WasmBindgen, Tool::WasmOpt, Tool::Trunk];
-
-/// What all commands together need.
-pub(crate) const EVERYTHING: &[Tool] = &[
-    Tool::WasmTarget,
-    Tool::WasmBindgen,
-    Tool::Node,
-    Tool::WasmOpt,
-    Tool::Trunk,
-    Tool::NpmPackages,
-    Tool::Chromium,
-    Tool::Firefox,
-    Tool::ChineseFont,
-    Tool::Etcd,
-    Tool::ZooKeeper,
-    Tool::Kazoo,
-];
-
 /// One thing that a command needs on the machine.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Tool {
@@ -81,6 +61,9 @@ pub(crate) enum Tool {
 
 /// Installs what is missing of `tools`, in order, after saying what that will be.
 pub(crate) fn ensure(tools: &[Tool]) -> Result<(), Failure> {
+    let is_first = |(at, tool): &(usize, &Tool)| !tools[..*at].contains(tool);
+    let tools: Vec<Tool> =
+        tools.iter().enumerate().filter(is_first).map(|(_, tool)| *tool).collect();
     let missing: Vec<&Tool> = tools.iter().filter(|tool| !tool.is_there()).collect();
     if missing.is_empty() {
         return Ok(());
@@ -103,7 +86,7 @@ pub(crate) fn ensure(tools: &[Tool]) -> Result<(), Failure> {
             return Err(format!(
                 "{} was installed but is not found on PATH (what cargo and npm install goes to {})",
                 tool.name(),
-                cargo_home().join("bin").display()
+                cargo_bin().display()
             )
             .into());
         }
@@ -136,9 +119,7 @@ impl Tool {
         match self {
             Tool::WasmTarget | Tool::NpmPackages | Tool::WasmOpt | Tool::Kazoo => "seconds",
             Tool::Gungraun => "about 3 minutes, compiled",
-            Tool::WasmBindgen if release::are_unwanted() => "about 4 minutes, compiled",
-            Tool::WasmBindgen => "seconds; 4 minutes if it must be compiled",
-            Tool::Trunk if release::are_unwanted() => "about 3 minutes, compiled",
+            Tool::WasmBindgen => "seconds; 2 minutes if it must be compiled",
             Tool::Trunk => "seconds; 3 minutes if it must be compiled",
             Tool::Node
             | Tool::Chromium
@@ -211,22 +192,10 @@ impl Tool {
             Tool::WasmTarget => {
                 process::run("rustup", &["target", "add", "wasm32-unknown-unknown"])
             }
-            Tool::WasmBindgen => {
-                let programs = ["wasm-bindgen", "wasm-bindgen-test-runner"];
-                ready_made(self, release::wasm_bindgen(WASM_BINDGEN), &programs).or_else(|()| {
-                    // It works through tens of megabytes; the others hardly do anything themselves.
-                    // Without --locked: the lock file of this release names a crate version that was
-                    // withdrawn.
-                    cargo_install(1, &["wasm-bindgen-cli", "--version", WASM_BINDGEN])
-                })
-            }
-            Tool::Trunk => ready_made(self, release::trunk(TRUNK), &["trunk"]).or_else(|()| {
-                let smallest = ["--no-default-features", "--features", "rustls"];
-                let trunk = ["trunk", "--version", TRUNK, "--locked"];
-                cargo_install(0, &[&trunk[..], &smallest].concat())
-            }),
+            Tool::WasmBindgen => self.install_wasm_bindgen(),
+            Tool::Trunk => self.install_trunk(),
             Tool::Gungraun => {
-                cargo_install(0, &["gungraun-runner", "--version", GUNGRAUN, "--locked"])
+                cargo_install(&["gungraun-runner", "--version", GUNGRAUN, "--locked"], &[])
             }
             Tool::Node => install_packages(&["nodejs", "npm"]),
             Tool::WasmOpt => {
@@ -250,6 +219,50 @@ impl Tool {
             Tool::EtcdSource => install_packages(ETCD_SOURCE),
             Tool::ZooKeeper => install_packages(&["zookeeper", "default-jdk-headless"]),
         }
+    }
+
+    fn install_wasm_bindgen(self) -> Result<(), Failure> {
+        let programs = ["wasm-bindgen", "wasm-bindgen-test-runner"];
+        if self.is_downloaded(release::wasm_bindgen(WASM_BINDGEN), &programs) {
+            return Ok(());
+        }
+        // Not --locked: this release's lock file names a yanked version. The default feature is TLS, which the test
+        // runner needs only for a remote WebDriver.
+        let package = ["wasm-bindgen-cli", "--version", WASM_BINDGEN, "--no-default-features"];
+        let programs = programs.map(|program| ["--bin", program]);
+        // These crates process modules of tens of megabytes in every build.
+        let optimised = ["walrus", "wasmparser", "wasm-encoder", "wasm-bindgen-cli-support"];
+        cargo_install(&[&package[..], programs.as_flattened()].concat(), &optimised)
+    }
+
+    fn install_trunk(self) -> Result<(), Failure> {
+        let from_conda = |conda| release::from_conda(conda, "trunk", TRUNK, &cargo_bin());
+        if self.is_downloaded(release::trunk(TRUNK), &["trunk"])
+            || release::conda()
+                .is_some_and(|conda| self.works_from("conda-forge", from_conda(conda)))
+        {
+            return Ok(());
+        }
+        // Without TLS Trunk cannot download tools, but then neither could we.
+        cargo_install(&["trunk", "--version", TRUNK, "--locked", "--no-default-features"], &[])
+    }
+
+    /// Tries the release that the tool's project publishes.
+    fn is_downloaded(self, url: Option<String>, programs: &[&str]) -> bool {
+        url.filter(|_| release::may_download()).is_some_and(|url| {
+            self.works_from("its release", release::install(&url, programs, &cargo_bin()))
+        })
+    }
+
+    /// Returns whether a prebuilt program was installed and runs on this system. Otherwise prints why not.
+    fn works_from(self, source: &str, installed: Result<(), Failure>) -> bool {
+        let problem = match installed {
+            Ok(()) if self.is_there() => return true,
+            Ok(()) => "it does not run here".to_owned(),
+            Err(failure) => failure.to_string(),
+        };
+        println!("xtask: cannot take {} from {source}: {problem}", self.name());
+        false
     }
 
     /// What a person types when we cannot do it.
@@ -307,29 +320,16 @@ const LOCK_FILE: &str = "package-lock.json";
 /// A copy of the lock file that `node_modules` was made from.
 const INSTALLED_LOCK_FILE: &str = "node_modules/.installed-package-lock.json";
 
-/// Takes a program from its project's release. `Err` says that it must be compiled, and why was
-/// printed.
-fn ready_made(tool: Tool, url: Option<String>, programs: &[&str]) -> Result<(), ()> {
-    let url = url.filter(|_| !release::are_unwanted()).ok_or(())?;
-    let installed = release::install(&url, programs, &cargo_home().join("bin"));
-    // A release may be built for a newer system than this one.
-    let problem = match installed {
-        Ok(()) if tool.is_there() => return Ok(()),
-        Ok(()) => "it does not run here".to_owned(),
-        Err(failure) => failure.to_string(),
-    };
-    println!("xtask: no ready-made {} ({problem}); compiling it", tool.name());
-    Err(())
-}
-
-/// Installs a tool from its source. As its release asks to be built, that takes three times as long;
-/// `level` is how well the compiler is to do, up to 3.
-fn cargo_install(level: u8, arguments: &[&str]) -> Result<(), Failure> {
-    let level = format!("profile.release.opt-level={level}");
-    let lto = "profile.release.lto=\"off\"";
-    let units = "profile.release.codegen-units=16";
-    let settings = ["--config", &level, "--config", lto, "--config", units];
-    process::run("cargo", &[&settings, &["install"][..], arguments].concat())
+/// Compiles a tool with only the `optimised` crates optimised. That takes a fraction of the time of a release build.
+fn cargo_install(arguments: &[&str], optimised: &[&str]) -> Result<(), Failure> {
+    let all = ["opt-level=0", "lto=\"off\"", "codegen-units=16"].map(str::to_owned);
+    let some = optimised.iter().map(|package| format!("package.{package}.opt-level=1"));
+    let settings = all.into_iter().chain(some).map(|one| format!("--config=profile.release.{one}"));
+    let settings: Vec<String> = settings.collect();
+    let settings = settings.iter().map(String::as_str);
+    // --force replaces a prebuilt program that does not run here.
+    let words = settings.chain(["install", "--force"]).chain(arguments.iter().copied());
+    process::run("cargo", &words.collect::<Vec<_>>())
 }
 
 fn install_packages(packages: &[&str]) -> Result<(), Failure> {
@@ -352,6 +352,10 @@ fn cargo_home() -> PathBuf {
     named_by("CARGO_HOME").unwrap_or_else(|| {
         PathBuf::from(std::env::var_os("HOME").unwrap_or_default()).join(".cargo")
     })
+}
+
+fn cargo_bin() -> PathBuf {
+    cargo_home().join("bin")
 }
 
 fn named_by(variable: &str) -> Option<PathBuf> {
@@ -377,6 +381,6 @@ mod tests {
         assert!(trunk.contains(&format!("wasm_bindgen = \"{WASM_BINDGEN}\"")));
         assert!(trunk.contains(&format!("wasm_opt = \"version_{BINARYEN}\"")));
         let bench = read("crates/bench/Cargo.toml");
-        assert!(bench.contains(&format!("gungraun = \"={GUNGRAUN}\"")));
+        assert!(bench.contains(&format!("gungraun = {{ version = \"={GUNGRAUN}\"")));
     }
 }

@@ -1,12 +1,13 @@
-//! Ready-made programs, as their own projects publish them: seconds, where compiling takes minutes.
+//! Prebuilt programs, which install in seconds where compiling takes minutes: the release that a project publishes, or
+//! conda-forge's package if a conda client is on PATH.
 //!
-//! `curl` and `tar` do the work; every system that we support has them. Whatever goes wrong (no
-//! network, no release for this machine) is the caller's sign to compile instead. With
-//! `QUORARIUM_TOOLS=compile` nothing is downloaded but sources.
+//! After any failure (no network, no release for this machine) the caller tries its next source.
+//! `QUORARIUM_TOOLS=registries` leaves out the releases, and `QUORARIUM_TOOLS=compile` leaves out conda-forge too.
 
 use std::env::consts::{ARCH, EXE_SUFFIX, OS};
 use std::path::Path;
 
+use super::on_path;
 use crate::{Failure, process};
 
 /// Where Trunk's release for this machine is.
@@ -34,22 +35,59 @@ pub(super) fn wasm_bindgen(version: &str) -> Option<String> {
     Some(format!("{releases}/{version}/wasm-bindgen-{version}-{ARCH}-{target}.tar.gz"))
 }
 
-/// Whether the person wants everything compiled here.
-pub(super) fn are_unwanted() -> bool {
-    std::env::var("QUORARIUM_TOOLS").is_ok_and(|value| value == "compile")
+fn wanted() -> String {
+    std::env::var("QUORARIUM_TOOLS").unwrap_or_default()
+}
+
+/// Returns whether releases may be downloaded from their projects.
+pub(super) fn may_download() -> bool {
+    !["compile", "registries"].contains(&wanted().as_str())
+}
+
+/// Returns the conda client to use, if there is one.
+pub(super) fn conda() -> Option<&'static str> {
+    let clients = ["micromamba", "mamba", "conda"];
+    clients.into_iter().find(|client| on_path(client).is_some()).filter(|_| wanted() != "compile")
 }
 
 /// Downloads an archive and puts these programs of it into a folder.
 pub(super) fn install(url: &str, programs: &[&str], into: &Path) -> Result<(), Failure> {
+    fetch(programs, into, |folder| unpack(url, folder))
+}
+
+/// Puts the program of a conda-forge package into a folder. The package must have the program's name.
+pub(super) fn from_conda(
+    client: &str,
+    program: &str,
+    version: &str,
+    into: &Path,
+) -> Result<(), Failure> {
+    fetch(&[program], into, |folder| {
+        // The client wants to create the folder itself.
+        std::fs::remove_dir(folder)?;
+        let (prefix, package) = (folder.to_string_lossy(), format!("{program}={version}"));
+        let create = ["create", "--yes", "--quiet", "--override-channels", "--channel=conda-forge"];
+        process::run(client, &[&create[..], &["--prefix", &prefix, &package]].concat())
+    })
+}
+
+/// Lets `fill` fill a temporary folder, and copies programs out of it.
+fn fetch(
+    programs: &[&str],
+    into: &Path,
+    fill: impl FnOnce(&Path) -> Result<(), Failure>,
+) -> Result<(), Failure> {
     let folder = std::env::temp_dir().join(format!("quorarium-tools-{}", std::process::id()));
     std::fs::create_dir_all(&folder)?;
-    let installed = unpack(url, &folder).and_then(|()| {
+    let installed = fill(&folder).and_then(|()| {
         std::fs::create_dir_all(into)?;
         programs
             .iter()
             .try_for_each(|program| take(&folder, &format!("{program}{EXE_SUFFIX}"), into))
     });
-    std::fs::remove_dir_all(&folder)?;
+    if folder.exists() {
+        std::fs::remove_dir_all(&folder)?;
+    }
     installed
 }
 
@@ -61,7 +99,7 @@ fn unpack(url: &str, folder: &Path) -> Result<(), Failure> {
     process::run("tar", &["-xf", &archive, "-C", &folder])
 }
 
-/// Copies a program out of an unpacked archive, from its top or from the folder that is all of it.
+/// Copies a program from a folder or from a folder directly in it.
 fn take(folder: &Path, program: &str, into: &Path) -> Result<(), Failure> {
     let below = std::fs::read_dir(folder)?.filter_map(Result::ok).map(|entry| entry.path());
     let found = below.chain([folder.to_path_buf()]).map(|place| place.join(program));

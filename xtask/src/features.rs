@@ -1,0 +1,59 @@
+//! Tests that a build of one package reuses the build of the workspace: see `crates/workspace-hack`.
+
+use std::collections::BTreeSet;
+use std::process::Command;
+
+use crate::{site, tools};
+
+/// The published library is also tested without `bugs`, xtask is built before anything else, and the others have no
+/// tests.
+const BUILT_APART: [&str; 4] =
+    ["quorarium-raft", "xtask", "quorarium-phrase-macros", "quorarium-workspace-hack"];
+
+/// Returns each crate of a build with its features.
+fn crates(selection: &[&str]) -> BTreeSet<String> {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.current_dir(tools::workspace_root());
+    cargo.args(["tree", "--locked", "--prefix", "none", "--format", "{p} [{f}]"]);
+    let output = cargo.args(selection).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let lines = String::from_utf8(output.stdout).unwrap();
+    let crates = lines.lines().filter(|line| !line.is_empty());
+    crates.map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+fn assert_reused(part: &[&str], whole: &BTreeSet<String>) {
+    let part_crates = crates(part);
+    let rebuilt: Vec<&String> = part_crates.difference(whole).collect();
+    let name = |line: &str| line.split(' ').next().map(str::to_owned);
+    let is_rebuilt = |line: &&String| rebuilt.iter().any(|other| name(other) == name(line));
+    let wanted: Vec<&String> = whole.iter().filter(is_rebuilt).collect();
+    assert!(rebuilt.is_empty(), "{part:?} builds {rebuilt:#?} in place of {wanted:#?}");
+}
+
+#[test]
+fn each_native_build_has_the_features_of_the_workspace() {
+    let edges = "--edges=normal,build,dev";
+    let workspace = crates(&["--workspace", edges]);
+    let members = crates(&["--workspace", "--depth=0", "--edges=normal"]);
+    let members = members.iter().filter_map(|line| line.split(' ').next());
+    for package in members.filter(|name| !BUILT_APART.contains(name)) {
+        assert_reused(&["--package", package, edges], &workspace);
+    }
+    assert_reused(&["--package", "quorarium", "--edges=normal,build"], &workspace);
+}
+
+#[test]
+fn the_wasm_tests_have_the_features_of_the_web_app() {
+    let of = |package, edges| ["--target", site::TARGET, "--package", package, edges];
+    let tests = crates(&of("quorarium-wasm-tests", "--edges=normal,build,dev"));
+    assert_reused(&of("quorarium-app", "--edges=normal,build"), &tests);
+}
+
+#[test]
+fn the_cli_does_not_depend_on_the_web_framework() {
+    let cli = crates(&["--package", "quorarium", "--edges=normal,build"]);
+    let has = |name: &str| cli.iter().any(|line| line.starts_with(&format!("{name} ")));
+    assert!(has("quorarium-phrase"), "{cli:?}");
+    assert!(!has("yew") && !has("web-sys"), "{cli:?}");
+}
