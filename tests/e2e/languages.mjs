@@ -104,12 +104,14 @@ async function zookeeper(visitor, screen) {
 async function written(name) {
   const lines = (await readFile(`www/scenarios/${name}.scn`, "utf8")).split("\n");
   const translated = lines.flatMap((line, at) =>
-    line.startsWith("# zh-CN: ") ? [{ english: lines[at - 1], parts: line.slice("# zh-CN: ".length).split(" | ") }] : [],
+    line.startsWith("# zh-CN: ") ? [{ english: lines[at - 1], chinese: line.slice("# zh-CN: ".length) }] : [],
   );
-  const [title, description] = translated.shift().parts;
+  const [title, description] = translated.shift().chinese.split(" | ");
   // Neither the text on the way to a stop nor that of the run without the bug is a stop of this run.
   const stops = translated.filter(({ english }) => !/^\S+\s+(if fixed|(if broken )?meanwhile) /.test(english));
-  return { title, sentences: [description, ...stops.map(({ parts }) => parts[0])] };
+  // The answers follow a question.
+  const text = ({ english, chinese }) => (/^[^'"]* ask /.test(english) ? chinese.split(" | ")[0] : chinese);
+  return { title, sentences: [description, ...stops.map(text)] };
 }
 
 /** The text of the current stop, without title, counter, buttons and the verdict on a prediction. Runs in the page. */

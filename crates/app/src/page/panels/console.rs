@@ -22,7 +22,7 @@ use crate::page::words::quantity::count;
 use crate::protocol::{Command, Usage};
 
 use super::cards::promises::summary;
-use super::text::with_code;
+use super::text::{ToHtml as _, with_code};
 use super::watches::watches;
 
 /// What the console shows.
@@ -54,7 +54,7 @@ pub(crate) fn Console(props: &Props) -> Html {
     html! {
         <section class="console" aria-label={words::CONSOLE.spoken()}>
             <div class="panel-head">
-                <h2>{ words::CONSOLE.spoken() }</h2>
+                <h2>{ words::CONSOLE.html() }</h2>
                 if let Some(clients) = &props.clients { { outcomes(clients) } }
                 { summary(&actions, props.promises) }
             </div>
@@ -124,7 +124,7 @@ fn Said(props: &SaidProps) -> Html {
 fn reply(exchange: &Exchange, will_end: bool) -> Html {
     let Some(answer) = &exchange.answer else {
         let said = if will_end { words::WAITING } else { words::WAITING_PAUSED };
-        return html! { <div class="waiting">{ said.spoken() }</div> };
+        return html! { <div class="waiting">{ said.html() }</div> };
     };
     // Some acts are answered by themselves.
     let output = answer.output.to_string();

@@ -10,6 +10,7 @@ use yew::prelude::*;
 
 use crate::page::actions::{self, Actions, use_actions};
 use crate::page::model::timeline::Timeline;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 use crate::page::words::quantity::time;
 
@@ -44,10 +45,10 @@ pub(crate) fn EventLog(props: &Props) -> Html {
     };
     html! {
         <section class="log" aria-label={words::LOG.spoken()}>
-            <div class="panel-head"><h2>{ words::LOG.spoken() }</h2>
+            <div class="panel-head"><h2>{ words::LOG.html() }</h2>
                 <input type="search" placeholder={words::FIND.spoken()} aria-label={words::FIND_TITLE.spoken()} title={words::FIND_TITLE.spoken()} onkeydown={find} />
             </div>
-            if props.log.is_empty() { <p class="empty">{ words::LOG_EMPTY.spoken() }</p> }
+            if props.log.is_empty() { <p class="empty">{ words::LOG_EMPTY.html() }</p> }
             <ol tabindex="0" aria-label={words::LOG.spoken()}>
                 { for props.log.iter().rev().map(|one| line(&actions, one)) }
                 { for earlier(&props.timeline.marks, &props.log).map(|one| line(&actions, &one)) }

@@ -11,6 +11,7 @@ use crate::page::actions::{Actions, browser, sessions, use_actions};
 use crate::page::model::card::Card;
 use crate::page::model::page::PageEvent;
 use crate::page::model::search::RunSearch;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 use crate::protocol::{Caption, Command, MemoryReason, Opening, StorageStatus};
 
@@ -180,10 +181,10 @@ fn force(actions: &Actions) {
 fn act(actions: &Actions, word: Text, strong: bool, act: impl Fn(&Actions) + 'static) -> Html {
     let actions = actions.clone();
     html! {
-        <button class={classes!(strong.then_some("strong"))} onclick={Callback::from(move |_| act(&actions))}>{ word.spoken() }</button>
+        <button class={classes!(strong.then_some("strong"))} onclick={Callback::from(move |_| act(&actions))}>{ word.html() }</button>
     }
 }
 
 fn dismiss(actions: &Actions, word: Text, event: fn() -> PageEvent) -> Html {
-    html! { <button onclick={actions.dispatching(move |_| event())}>{ word.spoken() }</button> }
+    html! { <button onclick={actions.dispatching(move |_| event())}>{ word.html() }</button> }
 }

@@ -12,14 +12,14 @@ use crate::protocol::Other;
 use crate::search::Question;
 
 use super::notices::notice;
-use super::text::button;
+use super::text::{ToHtml as _, button};
 
 /// Buttons that begin a search.
 pub(crate) fn choices(actions: &Actions, fate: &Fate) -> Html {
     let button = |question, word: Text, title: Text| {
         let (actions, fate) = (actions.clone(), fate.clone());
         let begin = Callback::from(move |_| searcher::begin(&actions, &fate, question));
-        html! { <button onclick={begin} title={title.spoken()}>{ word.spoken() }</button> }
+        html! { <button onclick={begin} title={title.spoken()}>{ word.html() }</button> }
     };
     html! {
         <>
@@ -44,7 +44,7 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
     let end = |word: Text, left: Option<RunSearch>| {
         let actions = actions.clone();
         let end = Callback::from(move |_| searcher::end(&actions, left.clone()));
-        html! { <button onclick={end}>{ word.spoken() }</button> }
+        html! { <button onclick={end}>{ word.html() }</button> }
     };
     if !found.is_done {
         let lines = found.scenario.as_deref().map(steps);
@@ -59,7 +59,7 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
                 Callback::from(move |_| actions.go_to(event))
             };
             let way =
-                html! { <button class="strong" onclick={go}>{ words::GO_THERE.spoken() }</button> };
+                html! { <button class="strong" onclick={go}>{ words::GO_THERE.html() }</button> };
             (words::cause(name, &before, &after), way)
         }
         (Question::Cause, _, None) => (words::no_cause(name, &found.moments), html! {}),
@@ -82,5 +82,5 @@ fn opens(actions: &Actions, text: &str) -> Html {
         actions.dispatch(PageEvent::Search(None));
         scenarios::run(&actions, text.clone());
     });
-    html! { <button class="strong" onclick={open}>{ words::OPEN_FEWEST.spoken() }</button> }
+    html! { <button class="strong" onclick={open}>{ words::OPEN_FEWEST.html() }</button> }
 }

@@ -9,6 +9,7 @@ use yew::prelude::*;
 use crate::page::actions::{use_actions, use_engine};
 use crate::page::model::inspected::Panel;
 use crate::page::model::page::PageEvent;
+use crate::page::panels::text::ToHtml as _;
 
 /// What is offered.
 #[derive(Properties, PartialEq)]
@@ -102,7 +103,7 @@ fn Tab(props: &TabProps) -> Html {
     html! {
         <button ref={button} role="tab" aria-selected={props.shown.to_string()}
             tabindex={if props.shown { "0" } else { "-1" }}
-            onclick={actions.dispatching(move |_| PageEvent::Show(panel))}>{ engine.panel(panel).spoken() }</button>
+            onclick={actions.dispatching(move |_| PageEvent::Show(panel))}>{ engine.panel(panel).html() }</button>
     }
 }
 

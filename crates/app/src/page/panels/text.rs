@@ -1,10 +1,29 @@
 //! Small pieces that many panels draw.
 
-use phrase::Text;
+use phrase::{Phrase, Text};
 use yew::prelude::*;
-use yew::virtual_dom::VTag;
+use yew::virtual_dom::{VTag, VText};
 
 use crate::page::words::SLOT;
+
+/// Makes a text or a phrase a child in `html!`, in the user's language. Yew's own conversions cannot be implemented for
+/// them outside the `phrase` crate, which must not depend on Yew. An attribute takes `spoken()`.
+pub(crate) trait ToHtml {
+    /// Returns a text node.
+    fn html(&self) -> Html;
+}
+
+impl ToHtml for Text {
+    fn html(&self) -> Html {
+        VText::new(self.spoken()).into()
+    }
+}
+
+impl ToHtml for Phrase {
+    fn html(&self) -> Html {
+        VText::new(self.spoken()).into()
+    }
+}
 
 /// Sets what stands between backticks as code.
 pub(crate) fn with_code(text: &str) -> Html {
@@ -35,7 +54,7 @@ pub(crate) fn around(tag: &'static str, class: &'static str, parts: Vec<Html>) -
 
 /// Draws a button with a word on it.
 pub(crate) fn button(class: &'static str, word: Text, onclick: Callback<MouseEvent>) -> Html {
-    html! { <button {class} {onclick}>{ word.spoken() }</button> }
+    html! { <button {class} {onclick}>{ word.html() }</button> }
 }
 
 /// Draws a sentence with something at its [`SLOT`], wherever its language has that.

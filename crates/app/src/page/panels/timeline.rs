@@ -12,6 +12,7 @@ use crate::page::actions::table::{Action, Possible};
 use crate::page::model::card::Card;
 use crate::page::model::page::PageEvent;
 use crate::page::model::timeline::Timeline;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, quantity};
 use crate::protocol::{Command, Span};
 
@@ -50,7 +51,7 @@ pub(crate) fn strip(actions: &Actions, props: &Shown) -> Html {
             { track(actions, props) }
             if span.is_earlier {
                 <button class="strong newest" onclick={actions.running(Action::Newest)} title={newest.title.map(Text::spoken)}
-                    aria-label={newest.word.spoken()} aria-keyshortcuts={newest.shortcut()}><span class="word">{ newest.word.spoken() }</span><span class="short">{ words::NOW.spoken() }</span></button>
+                    aria-label={newest.word.spoken()} aria-keyshortcuts={newest.shortcut()}><span class="word">{ newest.word.html() }</span><span class="short">{ words::NOW.html() }</span></button>
             }
             if let Some(branch) = props.timeline.branch().filter(|_| props.timeline.branches.len() > 1) {
                 <button class="plain branch" onclick={actions.dispatching(|_| PageEvent::Open(Card::Branches(None)))}

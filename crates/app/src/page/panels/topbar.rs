@@ -11,6 +11,7 @@ use crate::page::actions::table::Action;
 use crate::page::actions::{Actions, language, sessions, use_actions};
 use crate::page::model::engine::{WELCOMES, Welcome};
 use crate::page::model::page::{PageEvent, Theme};
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, EngineText};
 use crate::protocol::StorageStatus;
 
@@ -69,7 +70,7 @@ fn button(actions: &Actions, action: Action, class: Option<&'static str>) -> Htm
         <button class={classes!("plain", class)} onclick={actions.running(action)} title={row.title.map(Text::spoken)} aria-label={row.word.spoken()}
             aria-keyshortcuts={row.shortcut()}>
             { row.icon.map(Icon::draw) }
-            if action != Action::Help { <span class="word">{ row.word.spoken() }</span> }
+            if action != Action::Help { <span class="word">{ row.word.html() }</span> }
         </button>
     }
 }

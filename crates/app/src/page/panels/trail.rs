@@ -11,6 +11,7 @@ use crate::page::actions::{Actions, use_actions, use_engine, walk};
 use crate::page::model::page::PageEvent;
 use crate::page::model::trail::{Passed, Standing};
 use crate::page::model::walk::Way;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, EngineText};
 
 use super::glyph::Icon;
@@ -34,8 +35,8 @@ pub(crate) fn TrailStrip(props: &Props) -> Html {
     let Some(trail) = &props.trail else {
         return html! {
             <section class="trail" aria-label={words::trail(RequestKind::Write).spoken()}>
-                <div class="panel-head"><h2>{ words::trail(RequestKind::Write).spoken() }</h2></div>
-                <p class="empty">{ engine.trail_empty.spoken() }</p>
+                <div class="panel-head"><h2>{ words::trail(RequestKind::Write).html() }</h2></div>
+                <p class="empty">{ engine.trail_empty.html() }</p>
             </section>
         };
     };
@@ -45,7 +46,7 @@ pub(crate) fn TrailStrip(props: &Props) -> Html {
     html! {
         <section class="trail" aria-label={name.spoken()}>
             <div class="panel-head">
-                <h2>{ name.spoken() }</h2>
+                <h2>{ name.html() }</h2>
                 <span class="what" title={trail.command.clone()}>{ &trail.command }</span>
                 { controls(&actions, way, props.is_playing) }
             </div>
@@ -59,7 +60,7 @@ pub(crate) fn controls(actions: &Actions, way: &Way, is_playing: bool) -> Html {
     let to = |word: Text, label: Option<Text>, place: Option<usize>, plays: bool| {
         let go =
             place.map(|place| actions.clicking(move |actions| walk::go(actions, place, plays)));
-        html! { <button disabled={go.is_none()} aria-label={label.map(Text::spoken)} title={label.or(plays.then_some(words::WALK_TITLE)).map(Text::spoken)} onclick={go}>{ word.spoken() }</button> }
+        html! { <button disabled={go.is_none()} aria-label={label.map(Text::spoken)} title={label.or(plays.then_some(words::WALK_TITLE)).map(Text::spoken)} onclick={go}>{ word.html() }</button> }
     };
     let from = way.at.filter(|_| is_playing || way.on.is_some()).unwrap_or(0);
     html! {

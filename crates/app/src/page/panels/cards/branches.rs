@@ -6,6 +6,7 @@ use yew::prelude::*;
 use crate::page::actions::use_actions;
 use crate::page::model::page::PageEvent;
 use crate::page::model::timeline::{Comparison, Timeline};
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 use crate::protocol::{BranchAct, BranchView, Command, Other};
 
@@ -13,7 +14,7 @@ use crate::protocol::{BranchAct, BranchView, Command, Other};
 pub(super) fn branches(timeline: &Timeline, comparison: Option<&Comparison>) -> Html {
     html! {
         <>
-            <p>{ words::BRANCHES_TEXT.spoken() }</p>
+            <p>{ words::BRANCHES_TEXT.html() }</p>
             <ul class="branches">
                 { for timeline.branches.iter().map(|one| html! { <Branch key={one.id} branch={one.clone()} is_on={one.id == timeline.on} /> }) }
             </ul>
@@ -27,12 +28,12 @@ fn differences(comparison: &Comparison) -> Html {
     html! {
         <div class="differences" tabindex="0" role="region" aria-label={words::DIFFERENCES.spoken()}>
             <table>
-                <thead><tr><th>{ words::DIFFERENCES.spoken() }</th><th>{ words::HERE.spoken() }</th><th>{ words::there(branch, *event) }</th></tr></thead>
+                <thead><tr><th>{ words::DIFFERENCES.html() }</th><th>{ words::HERE.html() }</th><th>{ words::there(branch, *event) }</th></tr></thead>
                 <tbody>{ for differences.iter().map(|one| html! {
-                    <tr><th scope="row">{ one.what.spoken() }</th><td>{ one.here.spoken() }</td><td>{ one.there.spoken() }</td></tr>
+                    <tr><th scope="row">{ one.what.html() }</th><td>{ one.here.html() }</td><td>{ one.there.html() }</td></tr>
                 }) }</tbody>
             </table>
-            if differences.is_empty() { <p>{ words::NO_DIFFERENCE.spoken() }</p> }
+            if differences.is_empty() { <p>{ words::NO_DIFFERENCE.html() }</p> }
         </div>
     }
 }
@@ -73,14 +74,14 @@ fn Branch(props: &BranchProps) -> Html {
             <span class="tag">{ words::branch(branch) }</span>
             <span class="choices">
                 if *is_asked {
-                    <b role="status">{ words::BRANCH_SURE.spoken() }</b>
-                    <button onclick={act(BranchAct::Delete)}>{ words::BRANCH_DELETE.spoken() }</button>
-                    <button onclick={ask(false)}>{ words::BRANCH_KEEP.spoken() }</button>
+                    <b role="status">{ words::BRANCH_SURE.html() }</b>
+                    <button onclick={act(BranchAct::Delete)}>{ words::BRANCH_DELETE.html() }</button>
+                    <button onclick={ask(false)}>{ words::BRANCH_KEEP.html() }</button>
                 } else {
-                    <button disabled={*is_on} onclick={actions.clicking(move |actions| actions.show_beside(Some(Other::Branch(id))))}>{ words::BESIDE.spoken() }</button>
-                    <button disabled={*is_on} onclick={compare}>{ words::COMPARE.spoken() }</button>
-                    <button disabled={*is_on} onclick={act(BranchAct::Open)}>{ words::BRANCH_OPEN.spoken() }</button>
-                    <button disabled={*is_on} onclick={ask(true)}>{ words::BRANCH_DELETE.spoken() }</button>
+                    <button disabled={*is_on} onclick={actions.clicking(move |actions| actions.show_beside(Some(Other::Branch(id))))}>{ words::BESIDE.html() }</button>
+                    <button disabled={*is_on} onclick={compare}>{ words::COMPARE.html() }</button>
+                    <button disabled={*is_on} onclick={act(BranchAct::Open)}>{ words::BRANCH_OPEN.html() }</button>
+                    <button disabled={*is_on} onclick={ask(true)}>{ words::BRANCH_DELETE.html() }</button>
                 }
             </span>
         </li>

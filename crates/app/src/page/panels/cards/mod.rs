@@ -15,6 +15,7 @@ use yew::prelude::*;
 use crate::page::actions::{Actions, browser, use_actions};
 use crate::page::model::card::Card;
 use crate::page::model::page::{Page, PageEvent, Worker};
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, EngineText};
 
 use super::scenarios;
@@ -87,10 +88,10 @@ fn Frame(props: &FrameProps) -> Html {
     html! {
         <div class="veil">
             <div class={classes!("card", props.class)} ref={card} role="dialog" aria-modal="true" aria-label={props.title.spoken()} tabindex="-1">
-                <h2>{ props.title.spoken() }</h2>
+                <h2>{ props.title.html() }</h2>
                 { props.children.clone() }
                 if props.can_close {
-                    <div class="foot"><button onclick={actions.dispatching(|_| PageEvent::Close)}>{ words::CLOSE.spoken() }</button></div>
+                    <div class="foot"><button onclick={actions.dispatching(|_| PageEvent::Close)}>{ words::CLOSE.html() }</button></div>
                 }
             </div>
         </div>
@@ -109,13 +110,13 @@ fn take_focus(card: &HtmlElement) -> Option<HtmlElement> {
 fn stopped(message: &str, link: Option<&str>) -> Html {
     html! {
         <Frame title={words::STOPPED_TITLE}>
-            <p role="alert">{ words::STOPPED_TEXT.spoken() }</p>
+            <p role="alert">{ words::STOPPED_TEXT.html() }</p>
             <pre>{ message }</pre>
             if let Some(link) = link {
-                <p>{ words::STOPPED_LINK.spoken() }</p>
+                <p>{ words::STOPPED_LINK.html() }</p>
                 <a href={link.to_owned()}>{ browser::address_of(link) }</a>
             }
-            <div class="foot"><button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.spoken() }</button></div>
+            <div class="foot"><button class="strong" onclick={|_| browser::reload()}>{ words::RELOAD.html() }</button></div>
         </Frame>
     }
 }

@@ -13,7 +13,7 @@ use crate::page::model::promises::{Tally, firsts};
 use crate::page::model::scene::Scene;
 use crate::page::panels::place::place;
 use crate::page::panels::search;
-use crate::page::panels::text::slotted;
+use crate::page::panels::text::{ToHtml as _, slotted};
 use crate::page::words::quantity::{count, time};
 use crate::page::words::{self, EngineText};
 
@@ -25,7 +25,7 @@ pub(crate) fn summary(actions: &Actions, tally: Tally) -> Html {
         <button class={classes!("promises", "end", (broken > 0).then_some("alarm"))} title={words::PROMISES_TITLE.spoken()}
             aria-label={words::promises(kept, broken, unknown)}
             onclick={actions.dispatching(|_| PageEvent::Open(Card::Promises))}>
-            <span class="title">{ words::PROMISES.spoken() }</span>
+            <span class="title">{ words::PROMISES.html() }</span>
             { for kinds.into_iter().map(|(kind, mark, number)| html! {
                 <span data-kind={kind} data-none={(number == 0).to_string()}><b>{ format!("{mark} {}", count(number)) }</b></span>
             }) }
@@ -43,11 +43,11 @@ pub(crate) fn list(actions: &Actions, engine: &EngineText, scene: &Scene) -> Htm
                 <ul class="violations">{ for firsts(violations).map(|(one, times)| violation(actions, engine, one, times)) }</ul>
             }
             if !expectations.is_empty() {
-                <section class="expectations"><h3>{ words::EXPECTATIONS.spoken() }</h3><ul>{ for expectations.iter().map(|one| expectation(actions, one)) }</ul></section>
+                <section class="expectations"><h3>{ words::EXPECTATIONS.html() }</h3><ul>{ for expectations.iter().map(|one| expectation(actions, one)) }</ul></section>
             }
             { for words::PROMISE_GROUPS.iter().filter_map(|(group, title)| {
                 let rows: Vec<Html> = promises.iter().filter_map(|one| row(*group, one)).collect();
-                (!rows.is_empty()).then(|| html! { <section><h3>{ title.spoken() }</h3><ul>{ for rows }</ul></section> })
+                (!rows.is_empty()).then(|| html! { <section><h3>{ title.html() }</h3><ul>{ for rows }</ul></section> })
             }) }
         </div>
     }
@@ -104,14 +104,14 @@ fn violation(actions: &Actions, engine: &EngineText, violation: &Violation, time
                 <b class="broken">{ format!("✗ {} ", info.id) }</b>{ info.says }{ " " }
                 if times > 1 { <span class="quiet">{ words::broken_first(times) }</span> }
             </p>
-            <p class="fatal">{ violation.detail.spoken() }</p>
+            <p class="fatal">{ violation.detail.html() }</p>
             <p class="tag">{ format!("{} · {} · {}", time(violation.virtual_ns), words::event(event), words::list(&violation.nodes)) }</p>
             if let Some(involved) = words::evidence(engine, violation) { <p class="tag">{ involved }</p> }
             { for violation.records.iter().map(|record| html! {
                 <p class="tag">{ slotted(&words::wrote(record.node, record.length), place(actions, record.node, &record.file, record.offset)) }</p>
             }) }
             <div class="choices">
-                <button onclick={look}>{ words::LOOK_BEFORE.spoken() }</button>
+                <button onclick={look}>{ words::LOOK_BEFORE.html() }</button>
                 { search::choices(actions, &Fate::Broken(violation.promise)) }
             </div>
         </li>

@@ -11,6 +11,7 @@ use crate::page::model::card::{Card, Menu};
 use crate::page::model::engine::{WELCOMES, Welcome};
 use crate::page::model::page::PageEvent;
 use crate::page::model::sessions::Sessions;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 use crate::protocol::{Place, SessionAct, StoredSession};
 
@@ -39,16 +40,16 @@ pub(crate) fn List(props: &Props) -> Html {
     let Sessions { list, doomed } = &*props.sessions;
     html! {
         <>
-            <p>{ words::SESSIONS_TEXT.spoken() }</p>
+            <p>{ words::SESSIONS_TEXT.html() }</p>
             if props.in_memory {
-                <div class="unstored"><p>{ words::NOT_STORED.spoken() }</p><button class="strong" onclick={keep}>{ words::KEEP_IT.spoken() }</button></div>
+                <div class="unstored"><p>{ words::NOT_STORED.html() }</p><button class="strong" onclick={keep}>{ words::KEEP_IT.html() }</button></div>
             }
             <ul class="branches">
                 { for list.iter().map(|one| row(&actions, one, *doomed == Some(one.entry.number))) }
             </ul>
             <div class="choices">
                 { for WELCOMES.iter().map(|welcome| beginning(&actions, welcome)) }
-                <button onclick={other}>{ words::OTHER_CLUSTER.spoken() }</button>
+                <button onclick={other}>{ words::OTHER_CLUSTER.html() }</button>
             </div>
         </>
     }
@@ -89,9 +90,9 @@ fn row(actions: &Actions, one: &StoredSession, is_doomed: bool) -> Html {
             <input value={one.entry.name.clone()} placeholder={words::unnamed(number)} onchange={rename} maxlength="60" aria-label={words::SESSION_NAME.spoken()} />
             <span class="tag" aria-live="assertive">{ said }</span>
             <span class="choices">
-                <button disabled={one.place == Place::Here && !is_doomed} onclick={act(first)}>{ word.spoken() }</button>
-                <button onclick={act(SessionAct::Save)}>{ words::SESSION_SAVE.spoken() }</button>
-                <button disabled={one.place == Place::OtherTab} onclick={actions.dispatching(move |_| PageEvent::Doom(doomed))}>{ last.spoken() }</button>
+                <button disabled={one.place == Place::Here && !is_doomed} onclick={act(first)}>{ word.html() }</button>
+                <button onclick={act(SessionAct::Save)}>{ words::SESSION_SAVE.html() }</button>
+                <button disabled={one.place == Place::OtherTab} onclick={actions.dispatching(move |_| PageEvent::Doom(doomed))}>{ last.html() }</button>
             </span>
         </li>
     }

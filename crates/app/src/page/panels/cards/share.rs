@@ -13,18 +13,19 @@ use crate::page::actions::{Actions, browser, use_actions};
 use crate::page::model::card::Share;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::drawn;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, RunReport};
 use crate::protocol::{Answer, Caption, Command};
 
 /// Draws the link and what can be made of it, or why there is none.
 pub(super) fn share(actions: &Actions, share: &Share) -> Html {
     let inside = match share {
-        Share::Asked(_) => html! { <p role="status">{ words::SHARE_WAIT.spoken() }</p> },
+        Share::Asked(_) => html! { <p role="status">{ words::SHARE_WAIT.html() }</p> },
         Share::Refused(why) => {
-            html! { <><p>{ words::SHARE_REFUSED.spoken() }</p><pre>{ why }</pre></> }
+            html! { <><p>{ words::SHARE_REFUSED.html() }</p><pre>{ why }</pre></> }
         }
         Share::Made { hash, copied, run } => html! {
-            <><p>{ words::SHARE_TEXT.spoken() }</p><Shared hash={hash.clone()} copied={*copied} report={RunReport::of(run)} /></>
+            <><p>{ words::SHARE_TEXT.html() }</p><Shared hash={hash.clone()} copied={*copied} report={RunReport::of(run)} /></>
         },
     };
     let save = {
@@ -34,8 +35,8 @@ pub(super) fn share(actions: &Actions, share: &Share) -> Html {
     html! {
         <>
             { inside }
-            <p>{ words::SAVE_TEXT.spoken() }</p>
-            <div class="choices"><button onclick={save}>{ words::SAVE.spoken() }</button></div>
+            <p>{ words::SAVE_TEXT.html() }</p>
+            <div class="choices"><button onclick={save}>{ words::SAVE.html() }</button></div>
         </>
     }
 }
@@ -113,17 +114,17 @@ fn Shared(props: &Props) -> Html {
     let choice = |(one, word): (Form, Text)| {
         let chosen = form.clone();
         let choose = Callback::from(move |_| chosen.set(one));
-        html! { <button class="plain" aria-pressed={(*form == one).to_string()} onclick={choose}>{ word.spoken() }</button> }
+        html! { <button class="plain" aria-pressed={(*form == one).to_string()} onclick={choose}>{ word.html() }</button> }
     };
     html! {
         <>
             <div class="sides" role="group" aria-label={words::SHARE_TITLE.spoken()}>{ for Form::ALL.into_iter().map(choice) }</div>
             <div class="link-box">
                 { shown(*form, text) }
-                <button class="strong" onclick={copy}>{ if is_copied { words::COPIED.spoken() } else { words::COPY.spoken() } }</button>
+                <button class="strong" onclick={copy}>{ if is_copied { words::COPIED.html() } else { words::COPY.html() } }</button>
             </div>
             { caption(&actions, &link) }
-            if props.copied == Some(false) { <p role="status">{ words::SHARE_BY_HAND.spoken() }</p> }
+            if props.copied == Some(false) { <p role="status">{ words::SHARE_BY_HAND.html() }</p> }
         </>
     }
 }

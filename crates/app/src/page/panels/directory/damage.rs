@@ -7,7 +7,7 @@ use yew::prelude::*;
 use crate::page::actions::Actions;
 use crate::page::model::directory::Directory;
 use crate::page::panels::server::hex::Bytes;
-use crate::page::panels::text::{slotted, with_code, within};
+use crate::page::panels::text::{ToHtml as _, slotted, with_code, within};
 use crate::page::words;
 use crate::reader::protocol::{FileBytes, Question};
 
@@ -16,7 +16,7 @@ use super::rewrite::repair;
 
 pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
     let Some(found) = &directory.verdict else {
-        return html! { <div class="empty"><p role="status">{ words::VERIFYING.spoken() }</p></div> };
+        return html! { <div class="empty"><p role="status">{ words::VERIFYING.html() }</p></div> };
     };
     let bytes = directory.bytes.as_deref();
     let reader = actions.reader().clone();
@@ -29,7 +29,7 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
             { field(words::AS_RELEASE, found.release.clone(), "text", as_release) }
             { verdict(found) }
             if is_repairable(found) { { repair(actions, directory, &found.release) } }
-            { for found.warnings.iter().map(|what| html! { <p><b class="undecided">{ words::WARNING.spoken() }</b>{ " " }{ what }</p> }) }
+            { for found.warnings.iter().map(|what| html! { <p><b class="undecided">{ words::WARNING.html() }</b>{ " " }{ what }</p> }) }
             if found.damage_total + found.lost_total == 0 { { clean(found) } }
             <ul>
                 { for found.damage.iter().map(|row| finding(actions, row, ("broken", Text::of("✗")), bytes)) }
@@ -52,7 +52,7 @@ fn clean(found: &Findings) -> Html {
     if found.verdict != Verdict::Refuses && found.not_checked.is_empty() {
         html! { <p class="clean agreed">{ "✓ " }{ words::NOTHING_WRONG }</p> }
     } else {
-        html! { <p>{ words::NOTHING_FOUND.spoken() }</p> }
+        html! { <p>{ words::NOTHING_FOUND.html() }</p> }
     }
 }
 
@@ -66,10 +66,10 @@ fn verdict(found: &Findings) -> Html {
     html! {
         <div class="verdict" data-kind={kind}>
             <p>{ slotted(&sentence, within("b", "", verdict)) }</p>
-            if !found.reason.is_empty() { <pre>{ found.reason.spoken() }</pre> }
+            if !found.reason.is_empty() { <pre>{ found.reason.html() }</pre> }
             if let Some(Advice { cause, cure }) = &found.advice {
-                <p><b>{ words::WHY.spoken() }</b>{ " " }{ cause }</p>
-                <p><b>{ words::WHAT_NEXT.spoken() }</b>{ " " }{ with_code(&cure.spoken()) }</p>
+                <p><b>{ words::WHY.html() }</b>{ " " }{ cause }</p>
+                <p><b>{ words::WHAT_NEXT.html() }</b>{ " " }{ with_code(&cure.spoken()) }</p>
             }
         </div>
     }
@@ -84,9 +84,9 @@ fn finding(
 ) -> Html {
     html! {
         <li data-kind={class}>
-            <p><b {class}>{ what.spoken() }</b>{ " " }{ &row.title }</p>
+            <p><b {class}>{ what.html() }</b>{ " " }{ &row.title }</p>
             { place(actions, row) }
-            <p>{ row.detail.spoken() }</p>
+            <p>{ row.detail.html() }</p>
             { show(actions, &row.file, row.byte, bytes) }
         </li>
     }
@@ -96,11 +96,11 @@ fn finding(
 fn place(actions: &Actions, row: &Finding) -> Html {
     let place = row.place.clone();
     let Some(number) = row.record else {
-        return html! { <p class="place mono">{ place.spoken() }</p> };
+        return html! { <p class="place mono">{ place.html() }</p> };
     };
     let reader = actions.reader().clone();
     let go = Callback::from(move |_| jump(&reader, number));
-    html! { <p class="place mono"><button class="link" title={words::SHOW_RECORD.spoken()} onclick={go}>{ place.spoken() }</button></p> }
+    html! { <p class="place mono"><button class="link" title={words::SHOW_RECORD.spoken()} onclick={go}>{ place.html() }</button></p> }
 }
 
 /// Bytes that are shown in front of the one that matters.
@@ -120,7 +120,7 @@ fn show(actions: &Actions, file: &str, byte: Option<u64>, bytes: Option<&FileByt
     html! {
         <>
             <p class="ways">
-                <button class="show" onclick={look}>{ words::SHOW_BYTES.spoken() }</button>
+                <button class="show" onclick={look}>{ words::SHOW_BYTES.html() }</button>
             </p>
             if let Some(bytes) = bytes { { around(bytes, byte) } }
         </>

@@ -10,7 +10,7 @@ use crate::page::model::directory::{Directory, ROWS, ReadingEvent};
 use crate::page::panels::scroll::Scroll;
 use crate::page::panels::server::explained;
 use crate::page::panels::server::keys::{Asks, Revisions, how_many, rows, steps};
-use crate::page::panels::text::counted;
+use crate::page::panels::text::{ToHtml as _, counted};
 use crate::page::words;
 use crate::reader::protocol::{Keys, Past, Question};
 
@@ -25,7 +25,7 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
     html! {
         <>
             if let Some(why) = &directory.keys_refused {
-                <p class="fatal" role="alert">{ why.spoken() }</p>
+                <p class="fatal" role="alert">{ why.html() }</p>
                 if keys.is_none() { { advice("") } }
             }
             if let Some(keys) = keys {
@@ -33,7 +33,7 @@ pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
                 { head(actions, directory, keys) }
                 { table(actions, directory, keys) }
             } else if directory.keys_refused.is_none() {
-                <div class="empty"><p role="status">{ words::READING_KEYS.spoken() }</p></div>
+                <div class="empty"><p role="status">{ words::READING_KEYS.html() }</p></div>
             }
         </>
     }
@@ -78,7 +78,7 @@ fn choice(actions: &Actions, has_numbers: bool, history: &HistoryView, keys: &Ke
     html! {
         <span class="cutting">
             if !has_numbers { { steps(history, &asks(actions, keys)) } }
-            <button aria-pressed={has_numbers.to_string()} title={words::AS_NUMBERS_TITLE.spoken()} onclick={choose}>{ words::AS_NUMBERS.spoken() }</button>
+            <button aria-pressed={has_numbers.to_string()} title={words::AS_NUMBERS_TITLE.spoken()} onclick={choose}>{ words::AS_NUMBERS.html() }</button>
         </span>
     }
 }
@@ -102,7 +102,7 @@ fn asks(actions: &Actions, keys: &Keys) -> Asks {
 
 fn table(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Html {
     if keys.store.keys.is_empty() {
-        return html! { <div class="empty"><p>{ words::NO_KEYS_THERE.spoken() }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_KEYS_THERE.html() }</p></div> };
     }
     let whole = |key: &KeyView| {
         let whole = directory.whole_keys.get(&key.key);

@@ -22,7 +22,7 @@ use crate::page::words::quantity::count;
 use crate::reader::protocol::Server;
 
 use super::glyph::Icon;
-use super::text::button;
+use super::text::{ToHtml as _, button};
 
 /// What is shown.
 #[derive(Properties, PartialEq)]
@@ -71,7 +71,7 @@ fn close(actions: &Actions) -> Html {
     let reader = actions.reader().clone();
     html! {
         <button aria-label={words::BACK_TO_LABORATORY.spoken()} onclick={Callback::from(move |_| reader.close())}>
-            { Icon::Close.draw() }<span class="word">{ words::BACK_TO_LABORATORY.spoken() }</span>
+            { Icon::Close.draw() }<span class="word">{ words::BACK_TO_LABORATORY.html() }</span>
         </button>
     }
 }
@@ -80,7 +80,7 @@ fn another(actions: &Actions) -> Html {
     let reader = actions.reader().clone();
     html! {
         <button aria-label={words::OPEN_ANOTHER.spoken()} onclick={Callback::from(move |_| reader.dispatch(ReadingEvent::Choose))}>
-            { Icon::Open.draw() }<span class="word">{ words::OPEN_ANOTHER.spoken() }</span>
+            { Icon::Open.draw() }<span class="word">{ words::OPEN_ANOTHER.html() }</span>
         </button>
     }
 }
@@ -88,13 +88,13 @@ fn another(actions: &Actions) -> Html {
 fn boot(actions: &Actions) -> Html {
     let reader = actions.reader().clone();
     let boot = Callback::from(move |_| reader.boot());
-    html! { <button class="choice" title={words::BOOT_TITLE.spoken()} onclick={boot}>{ words::BOOT.spoken() }</button> }
+    html! { <button class="choice" title={words::BOOT_TITLE.spoken()} onclick={boot}>{ words::BOOT.html() }</button> }
 }
 
 fn waiting(actions: &Actions, title: Text, inside: &Html) -> Html {
     html! {
         <div class="reading-card">
-            <h2>{ title.spoken() }</h2>
+            <h2>{ title.html() }</h2>
             { inside.clone() }
             <div class="foot">{ close(actions) }</div>
         </div>
@@ -139,7 +139,7 @@ fn choice(actions: &Actions) -> Html {
     };
     html! {
         <>
-            <p>{ words::OPEN_TEXT.spoken() }</p>
+            <p>{ words::OPEN_TEXT.html() }</p>
             <div class="choices">
                 <label class="choice strong">{ words::OPEN_FILE }
                     <input type="file" class="only-heard" onchange={chosen(actions)} />
@@ -148,7 +148,7 @@ fn choice(actions: &Actions) -> Html {
                     <input type="file" class="only-heard" webkitdirectory=true onchange={chosen(actions)} />
                 </label>
             </div>
-            <p>{ words::SAMPLES_TEXT.spoken() }</p>
+            <p>{ words::SAMPLES_TEXT.html() }</p>
             { for words::SAMPLE_ENGINES.into_iter().map(|engine| samples(actions, engine)) }
         </>
     }
@@ -173,14 +173,14 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
             <header class="reading-head">
                 <div class="who">
                     <h2>{ &directory.description.name }</h2>
-                    <span class="role">{ directory.description.overview.kind.spoken() }</span>
+                    <span class="role">{ directory.description.overview.kind.html() }</span>
                 </div>
                 { looks(actions, directory) }
                 { boot(actions) }
                 { another(actions) }
                 { close(actions) }
             </header>
-            if let Some(why) = &directory.refused { <p class="fatal" role="alert">{ why.spoken() }</p> }
+            if let Some(why) = &directory.refused { <p class="fatal" role="alert">{ why.html() }</p> }
             <div class="reading-body" data-look={look_id(directory.look)} role="tabpanel" tabindex="0" aria-label={look_word(directory.look, directory.description.server).spoken()}>
                 { match directory.look {
                     Look::Summary => summary(&directory.description.overview),
@@ -278,15 +278,15 @@ fn summary(overview: &Overview) -> Html {
     let topic = |topic: &Topic| {
         html! {
             <section class="topic" data-topic={topic.title.to_ascii_lowercase()}>
-                <h3>{ topic.title.spoken() }</h3>
-                <dl>{ for topic.facts.iter().map(|(name, value)| html! { <div><dt>{ name.spoken() }</dt><dd>{ value.spoken() }</dd></div> }) }</dl>
+                <h3>{ topic.title.html() }</h3>
+                <dl>{ for topic.facts.iter().map(|(name, value)| html! { <div><dt>{ name.html() }</dt><dd>{ value.html() }</dd></div> }) }</dl>
             </section>
         }
     };
     html! {
         <div class="topics">
             if !overview.summary.is_empty() {
-                <section class="topic">{ for overview.summary.iter().map(|text| html! { <p>{ text.spoken() }</p> }) }</section>
+                <section class="topic">{ for overview.summary.iter().map(|text| html! { <p>{ text.html() }</p> }) }</section>
             }
             { for overview.topics.iter().map(topic) }
         </div>

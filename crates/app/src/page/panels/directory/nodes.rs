@@ -6,7 +6,7 @@ use yew::prelude::*;
 use crate::page::actions::Actions;
 use crate::page::model::directory::{Directory, ROWS, ReadingEvent};
 use crate::page::panels::scroll::Scroll;
-use crate::page::panels::text::{columns, counted};
+use crate::page::panels::text::{ToHtml as _, columns, counted};
 use crate::page::words;
 use crate::page::words::quantity::count;
 use crate::reader::protocol::{NodeRow, Nodes, Question};
@@ -16,12 +16,12 @@ use super::records::{field, transaction_field};
 pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
     html! {
         <>
-            if let Some(why) = &directory.keys_refused { <p class="fatal" role="alert">{ why.spoken() }</p> }
+            if let Some(why) = &directory.keys_refused { <p class="fatal" role="alert">{ why.html() }</p> }
             if let Some(nodes) = &directory.nodes {
                 { head(actions, nodes) }
                 { table(actions, directory, nodes) }
             } else if directory.keys_refused.is_none() {
-                <div class="empty"><p role="status">{ words::READING_NODES.spoken() }</p></div>
+                <div class="empty"><p role="status">{ words::READING_NODES.html() }</p></div>
             }
         </>
     }
@@ -84,7 +84,7 @@ fn row(node: &NodeRow, is_open: bool, toggle: &Callback<String>) -> Html {
             <tr class={is_open.then_some("whole")}>
                 <td class="key">
                     <button class="pick" aria-expanded={is_open.to_string()} onclick={click}>{ &node.path }</button>
-                    if !node.note.is_empty() { <span class="lease">{ node.note.spoken() }</span> }
+                    if !node.note.is_empty() { <span class="lease">{ node.note.html() }</span> }
                 </td>
                 <td class="value"><div>{ &node.data }</div></td>
                 <td class="number">{ node.version }</td>
@@ -93,7 +93,7 @@ fn row(node: &NodeRow, is_open: bool, toggle: &Callback<String>) -> Html {
             </tr>
             if is_open {
                 <tr class="past"><td colspan="5"><dl class="stat">
-                    { for node.stat.iter().map(|(name, value)| html! { <div><dt>{ name.spoken() }</dt><dd>{ value.spoken() }</dd></div> }) }
+                    { for node.stat.iter().map(|(name, value)| html! { <div><dt>{ name.html() }</dt><dd>{ value.html() }</dd></div> }) }
                 </dl></td></tr>
             }
         </>

@@ -16,7 +16,7 @@ use crate::page::panels::scroll::Scroll;
 use crate::page::panels::server::hex::Record;
 use crate::page::panels::server::wal::database;
 use crate::page::panels::tabs::go_along;
-use crate::page::panels::text::columns;
+use crate::page::panels::text::{ToHtml as _, columns};
 use crate::page::words;
 use crate::reader::protocol::{Pieces, Question, stop};
 
@@ -54,10 +54,10 @@ pub(super) fn PieceList(props: &Props) -> Html {
         });
     }
     if props.files.is_empty() {
-        return html! { <div class="empty"><p>{ words::NO_PAGES.spoken() }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_PAGES.html() }</p></div> };
     }
     let Some(window) = &props.window else {
-        return html! { <div class="empty"><p role="status">{ words::READING_PAGES.spoken() }</p></div> };
+        return html! { <div class="empty"><p role="status">{ words::READING_PAGES.html() }</p></div> };
     };
     let file = &window.file;
     let go = {
@@ -87,8 +87,8 @@ pub(super) fn PieceList(props: &Props) -> Html {
             if let Some(map) = &window.map {
                 <section class="directory" aria-label={words::DIRECTORY.spoken()}>
                     { database(&map.view, &map.damaged, &open) }
-                    if !map.damaged.is_empty() { <p>{ words::DAMAGED_PAGES.spoken() }</p> }
-                    if map.is_part { <p>{ words::PART_OF_PAGES.spoken() }</p> }
+                    if !map.damaged.is_empty() { <p>{ words::DAMAGED_PAGES.html() }</p> }
+                    if map.is_part { <p>{ words::PART_OF_PAGES.html() }</p> }
                 </section>
             }
             <div class="wal">
@@ -104,7 +104,7 @@ pub(super) fn PieceList(props: &Props) -> Html {
                 if let Some(piece) = &props.piece {
                     <Record piece={piece.1.clone()} />
                 } else {
-                    <div class="empty"><p>{ words::PICK_A_PAGE.spoken() }</p></div>
+                    <div class="empty"><p>{ words::PICK_A_PAGE.html() }</p></div>
                 }
             </div>
         </>

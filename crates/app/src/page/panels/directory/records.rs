@@ -20,7 +20,7 @@ use crate::page::panels::server::explained;
 use crate::page::panels::server::hex::Record;
 use crate::page::panels::server::wal::{crc, log};
 use crate::page::panels::tabs::go_along;
-use crate::page::panels::text::columns;
+use crate::page::panels::text::{ToHtml as _, columns};
 use crate::page::words::quantity::size;
 use crate::page::words::{self, EngineText};
 use crate::reader::protocol::{Question, Records, Server, stop};
@@ -40,7 +40,7 @@ pub(super) struct Props {
 pub(super) fn RecordList(props: &Props) -> Html {
     let actions = use_actions();
     if props.total.is_none() {
-        return html! { <div class="empty"><p>{ words::NO_LOG.spoken() }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_LOG.html() }</p></div> };
     }
     let window = &props.window;
     let reader = actions.reader().clone();
@@ -93,7 +93,7 @@ pub(super) fn RecordList(props: &Props) -> Html {
                 if let Some(record) = &props.record {
                     <Record piece={record.1.piece.clone()} crc={(record.1.crc, record.1.crc_ok)} />
                 } else {
-                    <div class="empty"><p>{ words::PICK_A_RECORD.spoken() }</p></div>
+                    <div class="empty"><p>{ words::PICK_A_RECORD.html() }</p></div>
                 }
             </div>
         </>

@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::page::actions::reader::Reader;
 use crate::page::actions::{Actions, use_actions};
 use crate::page::model::directory::{Directory, Look, Making, ReadingEvent};
-use crate::page::panels::text::with_code;
+use crate::page::panels::text::{ToHtml as _, with_code};
 use crate::page::words;
 use crate::reader::protocol::{Rewrite, Server, Wanted, Written};
 
@@ -22,7 +22,7 @@ pub(super) fn repair(actions: &Actions, directory: &Directory, release: &str) ->
         <section class="making" aria-label={words::REPAIR.spoken()}>
             <p class="act">
                 { start(actions, &directory.repaired, rewrite) }
-                <span>{ words::REPAIR_TEXT.spoken() }</span>
+                <span>{ words::REPAIR_TEXT.html() }</span>
             </p>
             { made(actions, &directory.repaired, words::REPAIRING) }
         </section>
@@ -34,7 +34,7 @@ pub(super) fn to_repair(actions: &Actions) -> Html {
     let reader = actions.reader().clone();
     let go = Callback::from(move |_| reader.dispatch(ReadingEvent::Look(Look::Damage)));
     html! {
-        <>{ words::TO_REPAIR_TEXT }{ " " }<button class="link" onclick={go}>{ words::TO_REPAIR.spoken() }</button></>
+        <>{ words::TO_REPAIR_TEXT }{ " " }<button class="link" onclick={go}>{ words::TO_REPAIR.html() }</button></>
     }
 }
 
@@ -46,7 +46,7 @@ fn start(actions: &Actions, making: &Making, rewrite: Rewrite) -> Html {
             reader.make(rewrite.clone());
         }
     });
-    html! { <button class="choice" aria-disabled={is_busy.to_string()} onclick={start}>{ words::REPAIR.spoken() }</button> }
+    html! { <button class="choice" aria-disabled={is_busy.to_string()} onclick={start}>{ words::REPAIR.html() }</button> }
 }
 
 /// What came of it. The status is there from the beginning, so that screen readers say what changes in it.
@@ -58,8 +58,8 @@ fn made(actions: &Actions, making: &Making, working: Text) -> Html {
     };
     html! {
         <>
-            <p role="status">{ status.spoken() }</p>
-            if let Making::Refused(why) = making { <p class="fatal" role="alert">{ why.spoken() }</p> }
+            <p role="status">{ status.html() }</p>
+            if let Making::Refused(why) = making { <p class="fatal" role="alert">{ why.html() }</p> }
             if let Making::Made(written) = making { { file(actions, written) } }
         </>
     }
@@ -74,7 +74,7 @@ fn file(actions: &Actions, written: &Written) -> Html {
         <>
             <p class="act">
                 <button class="choice strong" onclick={act(Reader::save)}>{ words::save(written) }</button>
-                <button class="choice" title={words::OPEN_MADE_TITLE.spoken()} onclick={act(Reader::open_written)}>{ words::OPEN_MADE.spoken() }</button>
+                <button class="choice" title={words::OPEN_MADE_TITLE.spoken()} onclick={act(Reader::open_written)}>{ words::OPEN_MADE.html() }</button>
             </p>
             <ul class="notes">{ for written.notes.iter().map(line) }</ul>
         </>
@@ -88,7 +88,7 @@ fn line(said: &Note) -> Html {
         NoteKind::NotKept => "broken",
         NoteKind::Warning => "undecided",
     };
-    html! { <li><b {class}>{ said.kind.words().spoken() }</b>{ &said.text }</li> }
+    html! { <li><b {class}>{ said.kind.words().html() }</b>{ &said.text }</li> }
 }
 
 /// What is shown.
@@ -128,17 +128,17 @@ pub(super) fn Export(props: &Props) -> Html {
         html! {
             <label class="form">
                 <input type="radio" name="form" checked={*is_snapshot == snapshot} onchange={choose} />
-                <span><b>{ name.spoken() }</b>{ " " }{ with_code(text.spoken()) }</span>
+                <span><b>{ name.html() }</b>{ " " }{ with_code(text.spoken()) }</span>
             </label>
         }
     };
     html! {
         <section class="making export">
-            <p>{ words::EXPORT_TEXT.spoken() }</p>
+            <p>{ words::EXPORT_TEXT.html() }</p>
             <form onsubmit={export}>
                 if is_etcd {
                     <fieldset>
-                        <legend class="only-heard">{ words::FORM.spoken() }</legend>
+                        <legend class="only-heard">{ words::FORM.html() }</legend>
                         { form(words::AS_SNAPSHOT, true) }
                         { form(words::AS_DIRECTORY, false) }
                     </fieldset>
@@ -147,7 +147,7 @@ pub(super) fn Export(props: &Props) -> Html {
                 } else {
                     { number(words::UNTIL_TRANSACTION, TRANSACTION, until) }
                 }
-                <button class="choice" aria-disabled={is_busy.to_string()}>{ words::EXPORT.spoken() }</button>
+                <button class="choice" aria-disabled={is_busy.to_string()}>{ words::EXPORT.html() }</button>
             </form>
             { made(&actions, &props.exported, words::EXPORTING) }
             if props.is_damaged && matches!(props.exported, Making::Refused(_)) {
@@ -171,7 +171,7 @@ const TRANSACTION: &str = "0x[0-9a-fA-F]{1,16}|[0-9]{1,19}";
 fn number((name, text): (Text, Text), pattern: &'static str, field: NodeRef) -> Html {
     html! {
         <label class="number">
-            <span><b>{ name.spoken() }</b>{ " " }{ text }</span>
+            <span><b>{ name.html() }</b>{ " " }{ text }</span>
             <input ref={field} type="text" {pattern} title={words::WANTS_A_NUMBER.spoken()} autocomplete="off" />
         </label>
     }

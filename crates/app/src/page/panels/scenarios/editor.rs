@@ -13,6 +13,7 @@ use crate::page::actions::{Actions, use_actions};
 use crate::page::model::card::Card;
 use crate::page::model::completion;
 use crate::page::model::page::PageEvent;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 use crate::protocol::{Command, Refusal, Usage};
 
@@ -41,7 +42,7 @@ pub(super) fn Editor(props: &Props) -> Html {
         }
     });
     let Some(draft) = props.draft.as_ref().or(now.as_ref()) else {
-        return html! { <p role="status">{ words::TEXT_WAIT.spoken() }</p> };
+        return html! { <p role="status">{ words::TEXT_WAIT.html() }</p> };
     };
     let run = |to_here| {
         let (actions, place, refusal) = (actions.clone(), place.clone(), refusal.clone());
@@ -73,16 +74,16 @@ pub(super) fn Editor(props: &Props) -> Html {
     };
     html! {
         <>
-            <p>{ words::TEXT_SAYS.spoken() }</p>
+            <p>{ words::TEXT_SAYS.html() }</p>
             <textarea ref={place.clone()} class="mono" rows="18" spellcheck="false" aria-label={words::AS_TEXT.spoken()}
                 aria-invalid={refusal.is_some().to_string()} oninput={write} value={draft.to_string()} />
             <div class="offers">{ for offers.iter().map(offered) }</div>
-            if let Some(refusal) = &*refusal { <p class="fatal" role="alert">{ refusal.spoken() }</p> }
+            if let Some(refusal) = &*refusal { <p class="fatal" role="alert">{ refusal.html() }</p> }
             <div class="choices">
-                <button class="strong" onclick={run(false)}>{ words::TEXT_RUN.spoken() }</button>
-                <button onclick={run(true)} title={words::TEXT_TO_HERE_TITLE.spoken()}>{ words::TEXT_TO_HERE.spoken() }</button>
-                <button onclick={save}>{ words::TEXT_SAVE.spoken() }</button>
-                <button onclick={actions.dispatching(|_| PageEvent::Draft(None))}>{ words::TEXT_AGAIN.spoken() }</button>
+                <button class="strong" onclick={run(false)}>{ words::TEXT_RUN.html() }</button>
+                <button onclick={run(true)} title={words::TEXT_TO_HERE_TITLE.spoken()}>{ words::TEXT_TO_HERE.html() }</button>
+                <button onclick={save}>{ words::TEXT_SAVE.html() }</button>
+                <button onclick={actions.dispatching(|_| PageEvent::Draft(None))}>{ words::TEXT_AGAIN.html() }</button>
             </div>
         </>
     }

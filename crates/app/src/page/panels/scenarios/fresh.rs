@@ -7,6 +7,7 @@ use yew::prelude::*;
 
 use crate::page::actions::{sessions, use_actions};
 use crate::page::model::page::PageEvent;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, FORMS};
 
 /// What is chosen.
@@ -67,9 +68,9 @@ pub(super) fn Fresh() -> Html {
         <>
             <dl class="settings">{ for rows }</dl>
             <pre>{ &line }</pre>
-            <p>{ words::FRESH_COSTS.spoken() }</p>
+            <p>{ words::FRESH_COSTS.html() }</p>
             <div class="choices">
-                <button class="strong" onclick={start}>{ words::START.spoken() }</button>
+                <button class="strong" onclick={start}>{ words::START.html() }</button>
             </div>
         </>
     }
@@ -95,18 +96,18 @@ fn row(
     let key = if place == 0 { 0 } else { place * FORMS.len() + chosen.form };
     html! {
         <key={key}>
-            <dt><label for={id}>{ name.spoken() }</label></dt>
+            <dt><label for={id}>{ name.html() }</label></dt>
             <dd>
                 if options.len() > 1 {
                     <select {id} onchange={change}>
                         { for options.iter().map(|(name, option)| html! {
-                            <option value={*option} selected={*option == value}>{ name.spoken() }</option>
+                            <option value={*option} selected={*option == value}>{ name.html() }</option>
                         }) }
                     </select>
                 } else {
                     <input {id} onchange={change} value={value.to_owned()} inputmode="numeric" />
                 }
-                <span class="tag">{ says.spoken() }</span>
+                <span class="tag">{ says.html() }</span>
             </dd>
         </>
     }

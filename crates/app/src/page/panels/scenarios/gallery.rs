@@ -5,12 +5,13 @@ use yew::prelude::*;
 use crate::page::actions::{Actions, scenarios};
 use crate::page::model::page::{Page, PageEvent};
 use crate::page::model::scenarios::Scenario;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 
 /// The cards.
 pub(super) fn gallery(actions: &Actions, scenarios: Option<&Vec<Scenario>>) -> Html {
     let Some(scenarios) = scenarios else {
-        return html! { <p role="status">{ words::SCENARIOS_WAIT.spoken() }</p> };
+        return html! { <p role="status">{ words::SCENARIOS_WAIT.html() }</p> };
     };
     let groups = scenarios.chunk_by(|one, other| one.group == other.group);
     html! {
@@ -34,7 +35,7 @@ fn card(actions: &Actions, scenario: &Scenario) -> Html {
                 <span class="says">{ words::story(&scenario.says) }</span>
             </button>
             if scenario.has_bug {
-                <button class="plain mended" onclick={opening(actions, words::fixed(scenario))} title={words::MENDED_TITLE.spoken()}>{ words::MENDED.spoken() }</button>
+                <button class="plain mended" onclick={opening(actions, words::fixed(scenario))} title={words::MENDED_TITLE.spoken()}>{ words::MENDED.html() }</button>
             }
         </li>
     }
@@ -84,7 +85,7 @@ pub(crate) fn sequel(actions: &Actions, Sequel(ways): &Sequel) -> Html {
     html! {
         <span class="acts-inline">
             if ways.is_empty() {
-                <button class="strong" onclick={open}>{ words::SCENARIOS.spoken() }</button>
+                <button class="strong" onclick={open}>{ words::SCENARIOS.html() }</button>
             }
             { for ways.iter().map(|(word, text)| html! {
                 <button class="strong" onclick={opening(actions, text.clone())}>{ word }</button>

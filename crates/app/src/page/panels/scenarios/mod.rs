@@ -10,6 +10,7 @@ use yew::prelude::*;
 use crate::page::actions::{Actions, scenarios};
 use crate::page::model::card::{Card, Menu};
 use crate::page::model::page::{Page, PageEvent};
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 
 pub(crate) use gallery::{Sequel, sequel};
@@ -40,6 +41,6 @@ fn side(actions: &Actions, menu: Menu, is_open: bool) -> Html {
     });
     html! {
         <button class="plain" aria-pressed={is_open.to_string()}
-            onclick={open}>{ words::side(menu).spoken() }</button>
+            onclick={open}>{ words::side(menu).html() }</button>
     }
 }

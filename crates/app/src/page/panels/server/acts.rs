@@ -4,7 +4,7 @@ use phrase::Text;
 use yew::prelude::*;
 
 use crate::page::actions::Actions;
-use crate::page::panels::text::with_code;
+use crate::page::panels::text::{ToHtml as _, with_code};
 use crate::page::words;
 
 /// Draws a button that runs a line in the console, where its answer is; without a line there is nothing to do.
@@ -23,7 +23,7 @@ pub(crate) fn explained(sentences: &[impl ToString]) -> Html {
 pub(super) fn explained_with(sentences: &[String], after: Html) -> Html {
     html! {
         <details class="explain">
-            <summary>{ words::EXPLAIN.spoken() }</summary>
+            <summary>{ words::EXPLAIN.html() }</summary>
             { for sentences.iter().map(|one| html! { <p>{ with_code(one) }</p> }) }
             { after }
         </details>

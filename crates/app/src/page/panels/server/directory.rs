@@ -13,6 +13,7 @@ use crate::page::actions::Actions;
 use crate::page::model::inspected::RecordPick;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::{drawn, path};
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 
 use super::acts::{doing, explained};
@@ -194,7 +195,7 @@ pub(super) fn acts(actions: &Actions, node: Node, wal: &WalView) -> Html {
     };
     html! {
         <>
-            <button title={words::OPEN_DISK_TITLE.spoken()} onclick={open}>{ words::OPEN_DISK.spoken() }</button>
+            <button title={words::OPEN_DISK_TITLE.spoken()} onclick={open}>{ words::OPEN_DISK.html() }</button>
             { doing(actions, words::FLIP_BIT.0.spoken(), words::FLIP_BIT.1, flip) }
             { doing(actions, words::LOSE_PAGE.0.spoken(), words::LOSE_PAGE.1, lose) }
             { doing(actions, words::FAIL_SYNC.0.spoken(), words::FAIL_SYNC.1, Some(format!("disk fail-sync {node}"))) }

@@ -5,6 +5,7 @@ use files::report::{Field, Piece};
 use yew::prelude::*;
 
 use crate::page::actions::language::use_language;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 
 use super::wal::crc;
@@ -41,7 +42,7 @@ pub(crate) fn Record(props: &Props) -> Html {
                     <span class="quiet">{ "crc " }<span class="mono">{ format!("{found:08x} ") }</span>{ crc(is_right) }</span>
                 }
             </h3>
-            <p class="tag">{ piece.damage.as_ref().unwrap_or(&piece.summary).spoken() }</p>
+            <p class="tag">{ piece.damage.as_ref().unwrap_or(&piece.summary).html() }</p>
             <Bytes from={piece.offset} bytes={piece.bytes.clone()} fields={piece.fields.clone()} lit={*lit} light={light.clone()} />
             if (piece.bytes.len() as u64) < piece.length { <p class="tag">{ words::first_bytes(piece.bytes.len()) }</p> }
             <Fields fields={piece.fields.clone()} lit={*lit} {light} />

@@ -19,6 +19,7 @@ use crate::page::actions::{Actions, use_actions, use_engine};
 use crate::page::model::engine::inside::Inside;
 use crate::page::model::inspected::{Inspected, Panel};
 use crate::page::model::scene::{Depth, Part};
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, EngineText};
 
 use super::glyph::role_inline;
@@ -111,5 +112,5 @@ fn inside(
 }
 
 fn empty(why: &[Text]) -> Html {
-    html! { <div class="empty">{ for why.iter().map(|line| html! { <p>{ line.spoken() }</p> }) }</div> }
+    html! { <div class="empty">{ for why.iter().map(|line| html! { <p>{ line.html() }</p> }) }</div> }
 }

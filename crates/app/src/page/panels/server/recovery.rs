@@ -14,6 +14,7 @@ use crate::page::panels::server::hex::Record;
 use crate::page::panels::server::strip::facts;
 use crate::page::panels::source::{Room, source};
 use crate::page::panels::tabs::go_along;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 
 use super::rebuilt;
@@ -59,7 +60,7 @@ pub(super) fn Recovery(props: &Props) -> Html {
 
 /// Draws a button that leads to another step.
 fn walk(actions: &Actions, word: Text, to: Option<u64>) -> Html {
-    html! { <button disabled={to.is_none()} onclick={actions.dispatching(move |_| PageEvent::PickStep(to))}>{ word.spoken() }</button> }
+    html! { <button disabled={to.is_none()} onclick={actions.dispatching(move |_| PageEvent::PickStep(to))}>{ word.html() }</button> }
 }
 
 #[derive(Properties, PartialEq)]

@@ -10,6 +10,7 @@ use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::drawn;
 use crate::page::panels::scroll::Props;
 use crate::page::panels::tabs::go_along;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 use crate::protocol::Command;
 
@@ -126,7 +127,7 @@ pub(super) fn legend(states: &[EntryState], with_covered: bool) -> Html {
 pub(super) fn facts(facts: &[(Text, String)]) -> Html {
     html! {
         <dl class="facts">
-            { for facts.iter().map(|(name, value)| html! { <div><dt>{ name.spoken() }</dt><dd>{ value }</dd></div> }) }
+            { for facts.iter().map(|(name, value)| html! { <div><dt>{ name.html() }</dt><dd>{ value }</dd></div> }) }
         </dl>
     }
 }
@@ -140,8 +141,8 @@ pub(super) fn detail(actions: &Actions, index: u64, rows: &[(Text, String)]) -> 
     });
     html! {
         <dl class="entry-detail">
-            { for rows.iter().map(|(name, value)| html! { <><dt>{ name.spoken() }</dt><dd>{ value }</dd></> }) }
-            <dt>{ words::WHEN.spoken() }</dt><dd><button class="plain moment" onclick={go}>{ words::GO_TO_FIRST.spoken() }</button></dd>
+            { for rows.iter().map(|(name, value)| html! { <><dt>{ name.html() }</dt><dd>{ value }</dd></> }) }
+            <dt>{ words::WHEN.html() }</dt><dd><button class="plain moment" onclick={go}>{ words::GO_TO_FIRST.html() }</button></dd>
         </dl>
     }
 }

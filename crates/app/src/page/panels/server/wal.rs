@@ -13,7 +13,7 @@ use crate::page::model::page::PageEvent;
 use crate::page::panels::place::place;
 use crate::page::panels::scroll::Scroll;
 use crate::page::panels::tabs::go_along;
-use crate::page::panels::text::columns;
+use crate::page::panels::text::{ToHtml as _, columns};
 use crate::page::words::{self, EngineText};
 
 use super::directory::directory;
@@ -34,7 +34,7 @@ pub(super) struct Props {
 pub(super) fn Wal(props: &Props) -> Html {
     let (actions, wal) = (use_actions(), &props.wal);
     let Some((number, record)) = &wal.record else {
-        return html! { <div class="empty"><p>{ words::NO_RECORDS.spoken() }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_RECORDS.html() }</p></div> };
     };
     html! {
         <>
@@ -162,8 +162,8 @@ pub(crate) fn crc(ok: bool) -> Html {
 
 fn synced(synced: bool) -> Html {
     if synced {
-        html! { <span class="quiet">{ words::IS_SYNCED.spoken() }</span> }
+        html! { <span class="quiet">{ words::IS_SYNCED.html() }</span> }
     } else {
-        html! { <span class="undecided" title={words::NOT_SYNCED.1.spoken()}>{ words::NOT_SYNCED.0.spoken() }</span> }
+        html! { <span class="undecided" title={words::NOT_SYNCED.1.spoken()}>{ words::NOT_SYNCED.0.html() }</span> }
     }
 }

@@ -9,6 +9,7 @@ use crate::page::model::hint::Hint;
 use crate::page::model::inspected::Panel;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::Icon;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 
 /// What is said.
@@ -40,7 +41,7 @@ pub(crate) fn HintLine(props: &Props) -> Html {
 /// The ways on from the first tour.
 fn doors(actions: &Actions) -> Html {
     let door = |(name, behind): (Text, Text), open: fn(&Actions)| {
-        html! { <button class="door" onclick={actions.clicking(open)}><b>{ name.spoken() }</b><span>{ behind.spoken() }</span></button> }
+        html! { <button class="door" onclick={actions.clicking(open)}><b>{ name.html() }</b><span>{ behind.html() }</span></button> }
     };
     html! {
         <>

@@ -8,6 +8,7 @@ use crate::page::actions::Actions;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::Icon;
 use crate::page::panels::source::{Room, source};
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, EngineText};
 
 /// In the place of the hint.
@@ -17,7 +18,7 @@ pub(super) fn picked(actions: &Actions, engine: &EngineText, message: &MessageVi
     let is_ensemble = engine.facts.is_ensemble();
     let act = |word: Text, verb: &'static str| {
         let (actions, line) = (actions.clone(), format!("{verb} message={id}"));
-        html! { <button onclick={Callback::from(move |_| actions.perform(line.clone()))}>{ word.spoken() }</button> }
+        html! { <button onclick={Callback::from(move |_| actions.perform(line.clone()))}>{ word.html() }</button> }
     };
     html! {
         <p class="hint told picked" aria-live="polite">

@@ -8,6 +8,7 @@ use crate::page::actions::Actions;
 use crate::page::model::scene::Scene;
 use crate::page::panels::scenarios::{self, Sequel};
 use crate::page::panels::search;
+use crate::page::panels::text::ToHtml as _;
 use crate::page::words;
 use crate::protocol::Command;
 
@@ -51,7 +52,7 @@ fn question(actions: &Actions, answers: &[String]) -> Html {
     html! {
         <span class="acts-inline" role="group" aria-label={words::PREDICT.spoken()}>
             { for answers.iter().enumerate().map(answer) }
-            <button onclick={skip}>{ words::SKIP.spoken() }</button>
+            <button onclick={skip}>{ words::SKIP.html() }</button>
         </span>
     }
 }

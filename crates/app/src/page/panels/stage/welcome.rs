@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use crate::page::actions::browser;
 use crate::page::model::scene::Part;
-use crate::page::panels::text::within;
+use crate::page::panels::text::{ToHtml as _, within};
 use crate::page::words::{self, EngineText};
 
 use super::ring::{Point, Ring};
@@ -22,7 +22,7 @@ pub(super) fn welcome(engine: &EngineText) -> Html {
 /// Draws the link to the project, if whoever built the site gave its address.
 pub(crate) fn project() -> Html {
     let link =
-        |href| html! { <a {href} target="_blank" rel="noreferrer">{ words::PROJECT.spoken() }</a> };
+        |href| html! { <a {href} target="_blank" rel="noreferrer">{ words::PROJECT.html() }</a> };
     browser::meta("project").map(link).unwrap_or_default()
 }
 

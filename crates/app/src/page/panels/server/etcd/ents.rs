@@ -13,7 +13,7 @@ use crate::page::model::page::PageEvent;
 use crate::page::panels::glyph::drawn;
 use crate::page::panels::server::acts::{doing, explained_with};
 use crate::page::panels::server::strip::{Cell, Strip, legend, style};
-use crate::page::panels::text::{button, with_code};
+use crate::page::panels::text::{ToHtml as _, button, with_code};
 use crate::page::words;
 
 /// Returns the strip of the log's cells. `follows`: whether it stays at its end while entries come.
@@ -107,7 +107,7 @@ pub(super) fn acts(
             { doing(actions, words::SNAPSHOT_NOW.spoken(), words::SNAPSHOT_TITLE, take) }
             { doing(actions, &words::compact_to(to), words::COMPACT_TITLE, compact) }
             if !follows {
-                <button onclick={actions.dispatching(|_| PageEvent::Scroll(Window::newest(ROWS)))}>{ words::FOLLOW.spoken() }</button>
+                <button onclick={actions.dispatching(|_| PageEvent::Scroll(Window::newest(ROWS)))}>{ words::FOLLOW.html() }</button>
             }
             { explained_with(&words::explain_log(raft), button("", words::TO_SANDBOX, actions.dispatching(|_| PageEvent::Open(Card::Sandbox)))) }
         </div>

@@ -15,7 +15,7 @@ use crate::page::actions::{Actions, use_actions};
 use crate::page::model::page::PageEvent;
 use crate::page::panels::scroll::Scroll;
 use crate::page::panels::server::acts::{doing, explained};
-use crate::page::panels::text::{counted, slotted, within};
+use crate::page::panels::text::{ToHtml as _, counted, slotted, within};
 use crate::page::words;
 use crate::page::words::quantity::count;
 
@@ -34,7 +34,7 @@ pub(super) fn Keys(props: &Props) -> Html {
     let actions = use_actions();
     let store = &props.store;
     let Some(history) = &store.history else {
-        return html! { <div class="empty"><p>{ words::NO_KEYS.spoken() }</p></div> };
+        return html! { <div class="empty"><p>{ words::NO_KEYS.html() }</p></div> };
     };
     let asks = Asks {
         rows: actions.dispatching(PageEvent::Scroll),
@@ -51,7 +51,7 @@ pub(super) fn Keys(props: &Props) -> Html {
                 <span class="cutting">{ steps(history, &asks) }{ compacting(&actions, store, history) }</span>
             </p>
             if store.keys.is_empty() {
-                <div class="empty"><p>{ words::NO_KEYS.spoken() }</p></div>
+                <div class="empty"><p>{ words::NO_KEYS.html() }</p></div>
             } else {
                 <Revisions store={store.clone()} open={props.open.clone()} {asks} />
             }
@@ -235,7 +235,7 @@ fn earlier(revision: &KeyRevision, props: &KeyProps) -> Html {
     let (is_whole, number) = (props.show_more, revision.revision);
     html! {
         <tr data-row={props.row.to_string()} class={classes!("past", revision.value.is_none().then_some("tombstone"), is_whole.then_some("whole"))}>
-            <td class="key">{ words::BEFORE.spoken() }</td>
+            <td class="key">{ words::BEFORE.html() }</td>
             { value(revision.value.as_ref(), is_whole) }
             if props.strip.is_some() {
                 <td>{ words::revision(number) }</td>

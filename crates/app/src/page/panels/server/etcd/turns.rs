@@ -7,7 +7,7 @@ use yew::prelude::*;
 
 use crate::page::actions::Actions;
 use crate::page::panels::server::explained;
-use crate::page::panels::text::within;
+use crate::page::panels::text::{ToHtml as _, within};
 use crate::page::words;
 use crate::protocol::Command;
 
@@ -20,7 +20,7 @@ pub(super) fn draw(actions: &Actions, node: &NodeView, view: &LoopView, consiste
     html! {
         <div class="loop">
             <div class="picture-acts">
-                <button title={words::NEXT_TURN_TITLE.spoken()} onclick={next}>{ words::NEXT_TURN.spoken() }</button>
+                <button title={words::NEXT_TURN_TITLE.spoken()} onclick={next}>{ words::NEXT_TURN.html() }</button>
                 { within("span", "tag", words::indices(node.commit, node.applied, consistent)) }
                 { explained(&words::LOOP_EXPLAINED) }
             </div>
