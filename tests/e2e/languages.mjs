@@ -107,7 +107,7 @@ async function written(name) {
     line.startsWith("# zh-CN: ") ? [{ english: lines[at - 1], chinese: line.slice("# zh-CN: ".length) }] : [],
   );
   const [title, description] = translated.shift().chinese.split(" | ");
-  // Neither the text on the way to a stop nor that of the run without the bug is a stop of this run.
+  // `meanwhile` is shown between stops, and `if fixed` only in the run without the bug.
   const stops = translated.filter(({ english }) => !/^\S+\s+(if fixed|(if broken )?meanwhile) /.test(english));
   // The answers follow a question.
   const text = ({ english, chinese }) => (/^[^'"]* ask /.test(english) ? chinese.split(" | ")[0] : chinese);

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use crate::names::{self, DOCUMENT, SCENARIOS, STYLES};
 use crate::tools::Tool;
-use crate::{Failure, process, weight, words};
+use crate::{Failure, process, words};
 
 /// The target of everything that runs in a browser.
 pub(crate) const TARGET: &str = "wasm32-unknown-unknown";
@@ -43,7 +43,7 @@ impl Build {
         }
     }
 
-    /// Builds the site into `folder`. A release fails if a program exceeds its download limit.
+    /// Builds the site into `folder`.
     pub(crate) fn site(self, folder: &str) -> Result<(), Failure> {
         if self == Build::Quick {
             return process::run("trunk", &["build", "--dist", folder]);
@@ -60,8 +60,7 @@ impl Build {
             self.profile(),
         ];
         process::run("cargo", &[&build[..], &programs].concat())?;
-        process::run("trunk", &["build", "--release", "--dist", folder])?;
-        weight::check(folder)
+        process::run("trunk", &["build", "--release", "--dist", folder])
     }
 }
 
@@ -115,8 +114,8 @@ fn reuse_full_worker(folder: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Joins the style sheets in the order of their layers, without comments and indentation: compressed, that is half
-/// of what they weigh one by one.
+/// Joins the style sheets in the order of their layers, without comments and indentation: that halves
+/// their compressed size.
 fn styles() -> Result<String, Failure> {
     let tokens = fs::read_to_string("www/css/tokens.css")?;
     let layers = tokens.split_once("@layer ").and_then(|(_, rest)| rest.split_once(';'));

@@ -12,12 +12,12 @@ use crate::site::{self, Build};
 use crate::tally::Tally;
 use crate::times::Times;
 use crate::tools::{self, Browser, Tool};
-use crate::{Failure, bench, process};
+use crate::{Failure, bench, process, weight};
 
 /// Where the site under test is built. `dist/` belongs to the user.
 pub(crate) const SITE_UNDER_TEST: &str = "target/page-under-test";
 
-/// Ignored tests that are not part of the long tier: they rewrite files of the repository.
+/// Ignored tests that belong to neither tier: they rewrite files of the repository.
 const GENERATORS: [&str; 4] =
     ["--skip", "the_fixtures_of_the_page_are_written", "--skip", "the_samples_are_written"];
 
@@ -119,18 +119,17 @@ fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     }
     let mut cargo = Command::new("cargo");
     cargo.env("QUORARIUM_TIER", if plan.is_long { "long" } else { "short" });
-    let mut options = Vec::new();
+    let mut options = GENERATORS.to_vec();
     if cfg!(unix) {
         // libtest's times are unstable. Only the tests may see the variable: it would make Cargo build again.
         cargo.args(["--config", "target.'cfg(unix)'.runner = ['env', 'RUSTC_BOOTSTRAP=1']"]);
         options.extend(["-Z", "unstable-options", "--report-time"]);
     }
-    if plan.is_long {
-        options.push("--include-ignored");
-        options.extend(GENERATORS);
-    }
+    options.extend(plan.is_long.then_some("--include-ignored"));
     report.step("native tests", cargo.args(test).args(["--tests", "--"]).args(options))?;
-    report.step("documentation examples", Command::new("cargo").args(test).arg("--doc"))?;
+    // `--doc` ignores `doctest = false`, and would build the web app's library natively for no example.
+    let examples = ["--doc", "--exclude=quorarium-app"];
+    report.step("documentation examples", Command::new("cargo").args(test).args(examples))?;
     Ok(())
 }
 
@@ -141,12 +140,11 @@ fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     if !plan.parts.contains(&Part::Native) && !report.step("build the CLI", &mut cli)? {
         return Ok(());
     }
-    if let Err(failure) =
-        report.times.step("build the site", |_| plan.build().site(SITE_UNDER_TEST))
-    {
-        println!("FAILED  {failure}");
-        report.tally.step_died();
+    if !report.attempt("build the site", || plan.build().site(SITE_UNDER_TEST)) {
         return Ok(());
+    }
+    if plan.is_long && report.attempt("download limits", || weight::check(SITE_UNDER_TEST)) {
+        report.tally.step_passed();
     }
     let mut node = Command::new("node");
     node.args(["tests/e2e/run.mjs", SITE_UNDER_TEST]).args(plan.is_long.then_some("--long"));
@@ -175,8 +173,8 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
     let mut clippy = Command::new("cargo");
     clippy.args(["clippy", "--no-deps", "--bench=instructions"]).args(bench::only("instructions"));
     clippy.args(["--", "-Dwarnings"]);
-    let mut instructions = Command::new(std::env::current_exe()?);
-    instructions.args(["bench", "--check-instructions"]);
+    let mut instructions = Command::new("cargo");
+    instructions.args(["xtask", "bench", "--check-instructions"]);
     for (name, mut command) in
         [("rustdoc", rustdoc), ("clippy, benchmark", clippy), ("instruction counts", instructions)]
     {
@@ -188,6 +186,14 @@ fn checks(report: &mut Report) -> Result<(), Failure> {
 }
 
 impl Report {
+    /// Runs a step that has no tests to count, and returns whether it succeeded. An error counts as one failure.
+    fn attempt(&mut self, name: &str, work: impl FnOnce() -> Result<(), Failure>) -> bool {
+        let Err(failure) = self.times.step(name, |_| work()) else { return true };
+        println!("FAILED  {failure}");
+        self.tally.step_died();
+        false
+    }
+
     /// Runs one step, and returns whether it succeeded. A step that exits with an error without reporting a failed test
     /// did not build or died: that counts as one failure.
     fn step(&mut self, name: &str, command: &mut Command) -> Result<bool, Failure> {

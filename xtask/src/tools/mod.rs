@@ -269,7 +269,9 @@ impl Tool {
     fn by_hand(self) -> String {
         match self {
             Tool::WasmTarget => "rustup target add wasm32-unknown-unknown".to_owned(),
-            Tool::WasmBindgen => format!("cargo install wasm-bindgen-cli --version {WASM_BINDGEN}"),
+            Tool::WasmBindgen => format!(
+                "cargo install wasm-bindgen-cli --version {WASM_BINDGEN} --no-default-features"
+            ),
             Tool::Trunk => {
                 format!(
                     "cargo install trunk --version {TRUNK} --locked --no-default-features --features rustls"
