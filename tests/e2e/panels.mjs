@@ -192,6 +192,20 @@ export const panels = [
       }),
   },
   {
+    claim: "panels: the list of speeds shows the speed, also one that the user chose earlier",
+    test: (place) =>
+      visit(place, async (visitor) => {
+        await visitor.hurry();
+        const list = visitor.page.locator("select.speed");
+        for (const speed of ["×1/20", "×1/3"]) {
+          await list.selectOption(speed);
+          await list.locator("option[selected]", { hasText: speed }).waitFor({ state: "attached" });
+        }
+        await visitor.call("play", "1/20");
+        await until("the speed in the list", async () => (await list.inputValue()) === "×1/20");
+      }),
+  },
+  {
     claim: "panels: a line from a shell with etcdctl in it works",
     test: (place) =>
       visit(place, async (visitor) => {

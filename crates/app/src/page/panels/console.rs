@@ -22,7 +22,7 @@ use crate::page::words::quantity::count;
 use crate::protocol::{Command, Usage};
 
 use super::cards::promises::summary;
-use super::text::{ToHtml as _, with_code};
+use super::text::{ToHtml as _, option, with_code};
 use super::watches::watches;
 
 /// What the console shows.
@@ -265,12 +265,14 @@ fn spoken_to(actions: &Actions, at: Option<Node>, servers: &Rc<Vec<Node>>) -> Ht
         let node = chosen.and_then(|chosen| chosen.checked_sub(1)).and_then(|n| named.get(n));
         actions.dispatch(PageEvent::Prompt(node.copied()));
     });
+    let one = |node: Option<Node>| {
+        let label = format!("{}>", words::prompt(node));
+        option(&label, &label, node == at)
+    };
     html! {
         <select class="at" aria-label={words::PROMPT_TITLE.spoken()} title={words::PROMPT_TITLE.spoken()} onchange={change}>
-            <option selected={at.is_none()}>{ words::prompt(None) }{ ">" }</option>
-            { for servers.iter().map(|node| html! {
-                <option key={node.0} selected={at == Some(*node)}>{ words::prompt(Some(*node)) }{ ">" }</option>
-            }) }
+            { one(None) }
+            { for servers.iter().map(|node| one(Some(*node))) }
         </select>
     }
 }

@@ -57,6 +57,12 @@ pub(crate) fn button(class: &'static str, word: Text, onclick: Callback<MouseEve
     html! { <button {class} {onclick}>{ word.html() }</button> }
 }
 
+/// Draws an option of a `select`. A browser ignores the attribute `selected` of an option that was once chosen, so the key
+/// replaces the element whenever that attribute changes.
+pub(crate) fn option(value: &str, label: &str, selected: bool) -> Html {
+    html! { <option key={format!("{selected} {value}")} value={value.to_owned()} {selected}>{ label }</option> }
+}
+
 /// Draws a sentence with something at its [`SLOT`], wherever its language has that.
 pub(crate) fn slotted(sentence: &str, inside: Html) -> Html {
     let (before, after) = sentence.split_once(SLOT).unwrap_or((sentence, ""));

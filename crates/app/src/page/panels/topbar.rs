@@ -11,7 +11,7 @@ use crate::page::actions::table::Action;
 use crate::page::actions::{Actions, language, sessions, use_actions};
 use crate::page::model::engine::{WELCOMES, Welcome};
 use crate::page::model::page::{PageEvent, Theme};
-use crate::page::panels::text::ToHtml as _;
+use crate::page::panels::text::{ToHtml as _, option};
 use crate::page::words::{self, EngineText};
 use crate::protocol::StorageStatus;
 
@@ -95,7 +95,7 @@ fn cluster(actions: &Actions, props: &Props, servers: usize) -> Html {
         } else {
             EngineText::of(welcome.engine).cluster(None, welcome.servers)
         };
-        html! { <option value={welcome.name} selected={welcome == own}>{ name }</option> }
+        option(welcome.name, &name, welcome == own)
     };
     html! {
         <select class="cluster" aria-label={words::CLUSTER.spoken()} title={words::CLUSTER.spoken()} onchange={choose}>

@@ -8,6 +8,7 @@ use crate::page::actions::language::use_language;
 use crate::page::actions::table::Action;
 use crate::page::actions::time::set_speed;
 use crate::page::actions::{Actions, use_actions};
+use crate::page::panels::text::option;
 use crate::page::words::{self, quantity};
 use crate::protocol::{Playback, Speed};
 
@@ -81,14 +82,13 @@ fn speed_choice(actions: &Actions, shown: Speed, playing: bool) -> Html {
             set_speed(&actions, *speed, playing);
         }
     });
+    let one = |speed: Speed| option(&speed.to_string(), &speed.to_string(), speed == shown);
     html! {
         <select class="speed" aria-label={words::SPEED.spoken()} title={words::SPEED.spoken()} onchange={change}>
-            { for Speed::LADDER.iter().map(|speed| html! {
-                <option key={speed.to_string()} selected={*speed == shown}>{ speed.to_string() }</option>
-            }) }
+            { for Speed::LADDER.into_iter().map(one) }
             // A speed that came by `window.quorarium` is shown and offered as long as it lasts.
             if !Speed::LADDER.contains(&shown) {
-                <option selected=true>{ shown.to_string() }</option>
+                { one(shown) }
             }
         </select>
     }
