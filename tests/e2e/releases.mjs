@@ -1,7 +1,7 @@
 // What an earlier release stored in a user's browser, or shared as a link, opens whole. The samples are reference data.
 
 import { execFileSync } from "node:child_process";
-import { readFile } from "node:fs/promises";
+import { readFile, readdir } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { CLI, Visitor, bystander, check, inWindow, same } from "./harness.mjs";
 import { openSession } from "./keeping.mjs";
@@ -13,12 +13,13 @@ const ZOOKEEPER = { shows: (_, value) => value, write: "create /since then", sin
 /**
  * The stored formats: the commit of the release, a browser's databases as that release left them, and the values that
  * each session must still have. The last session is the one that was open. All have head format 8; 20486b24 added the
- * list of sessions and the console journal, whose lines are in `console`.
+ * list of sessions and the console journal. No sample has a line in its journal.
  */
 const SAMPLES = [
   {
     release: "6452fc6",
     file: "sessions/three-servers.json.gz",
+    journey: true,
     sessions: [{ engine: ETCD, kept: { greeting: "again", leased: "yes" } }],
   },
   {
@@ -39,9 +40,10 @@ const SAMPLES = [
   {
     release: "20486b24",
     file: "releases/20486b24/etcd-and-ensemble.json.gz",
+    journey: true,
     sessions: [
-      { engine: ETCD, kept: { greeting: "again", after: "crash" }, console: [] },
-      { engine: ZOOKEEPER, kept: { "/app": "v2", "/after": "crash" }, console: [] },
+      { engine: ETCD, kept: { greeting: "again", after: "crash" } },
+      { engine: ZOOKEEPER, kept: { "/app": "v2", "/after": "crash" } },
     ],
   },
 ];
@@ -72,9 +74,9 @@ async function store(page, databases) {
 }
 
 /** Checks that the open session has its values, and that it takes a write that survives a reload. */
-async function isWhole(visitor, { engine, kept, console = [] }) {
+async function isWhole(visitor, { engine, kept }) {
   const lines = await visitor.page.locator(".transcript .asked span:nth-child(2)").allInnerTexts();
-  same(lines, console, "the lines of the console");
+  same(lines, [], "the lines of the console");
   await visitor.output("restart all");
   await visitor.output("heal");
   await visitor.hurry();
@@ -125,10 +127,20 @@ async function linksReplay({ address }) {
   }
 }
 
+async function allListed() {
+  for (const folder of ["sessions", "releases"]) {
+    const names = await readdir(referenceData(folder), { recursive: true });
+    const found = names.filter((name) => name.endsWith(".json.gz")).map((name) => `${folder}/${name}`);
+    const listed = SAMPLES.map(({ file }) => file).filter((file) => file.startsWith(folder));
+    same(listed.sort(), found.sort(), `the samples of ${folder} in the table`);
+  }
+}
+
 export const releases = [
+  { claim: "every sample of an earlier release is in the table of stored formats", test: allListed },
   ...SAMPLES.map((sample) => ({
     claim: `what an earlier release stored opens whole: ${sample.file}`,
-    journey: sample.release === "20486b24" || sample === SAMPLES[0],
+    journey: sample.journey,
     test: (place) => opens(place, sample),
   })),
   { claim: "the links of an earlier release replay to their fingerprints", journey: true, test: linksReplay },

@@ -155,7 +155,7 @@ export const sharing = [
         await found.waitFor({ timeout: 60_000 });
         const open = found.getByRole("button", { name: "Open it" });
         await until("the end of the search", async () => {
-          // The search may end by itself, and the same button then dismisses the result: read and click it in one step.
+          // The search may finish first, and the same button then dismisses the result: read and click it in one step.
           await found.locator("button").evaluateAll((all) => all.find(({ textContent }) => textContent === "Stop")?.click());
           return open.count();
         });
