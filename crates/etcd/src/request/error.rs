@@ -125,6 +125,9 @@ pub enum RequestError {
     /// The Auth service refuses, in these words.
     #[error("{0}")]
     Auth(String),
+    /// A proposal waited for a leader until the server's time for it was over.
+    #[error("context deadline exceeded")]
+    DeadlineExceeded,
 }
 
 impl RequestError {
@@ -159,6 +162,7 @@ impl RequestError {
                 | Self::TimeoutConnectionLost
                 | Self::LeaderChanged
                 | Self::Stopped
+                | Self::DeadlineExceeded
         )
     }
 }

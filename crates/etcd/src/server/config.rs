@@ -67,6 +67,9 @@ pub struct ServerConfig {
     pub lease_checkpoint_ns: Option<u64>,
     /// `--experimental-enable-lease-checkpoint-persist`.
     pub persists_lease_checkpoints: bool,
+    /// Whether a leader from 3.4.31 on asks a quorum before every answer about a lease. Real servers
+    /// from 3.4.34 on do not.
+    pub always_confirms_leases: bool,
     /// `--experimental-initial-corrupt-check`: compare the history with the others' before serving.
     pub initial_corrupt_check: bool,
     /// `--experimental-corrupt-check-time`: how often a leader compares, `None` for never.
@@ -146,6 +149,7 @@ impl ServerConfig {
             watch_progress_ns: PROGRESS_NS,
             lease_checkpoint_ns: None,
             persists_lease_checkpoints: false,
+            always_confirms_leases: true,
             initial_corrupt_check: false,
             corrupt_check_ns: None,
             auto_compaction: None,
@@ -298,7 +302,7 @@ pub struct Version {
 
 impl Version {
     /// 3.4 with this patch.
-    const fn of_patch(patch: u16) -> Self {
+    pub const fn of_patch(patch: u16) -> Self {
         Self { major: 3, minor: 4, patch }
     }
 

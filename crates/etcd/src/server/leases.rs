@@ -2,7 +2,8 @@
 //!
 //! Keep-alives and questions about time wait until everything is applied that is committed: one that
 //! succeeded means that the lease is there. From 3.4.31 on that is a round of reads, so that a leader
-//! that was replaced and does not know it answers nothing.
+//! that was replaced and does not know it answers nothing. Real servers from 3.4.34 on do the round
+//! only for a keep-alive while raft's clock is stalled: see `ServerConfig::always_confirms_leases`.
 //! Source: etcd release-3.4, `etcdserver/{server,v3_server}.go`.
 
 use super::Effects;
@@ -23,6 +24,8 @@ const CHECK_NS: u64 = NANOS_PER_SECOND / 2;
 const PER_CHECK: usize = 500;
 /// Revocations that may be under way at a time.
 const PENDING_REVOKES_MAX: usize = 16;
+/// A leader whose raft clock has missed this many ticks may have been replaced.
+const STALLED_TICKS: u64 = 3;
 
 /// What the server itself knows of leases.
 #[derive(Debug, Clone, Default)]
@@ -55,8 +58,11 @@ impl Running {
             let has_leader = self.told.soft.lead != raft::NONE;
             return Err(if has_leader { RequestError::NotLeader } else { RequestError::NoLeader });
         }
+        let is_stalled = now_ns >= self.ticked_ns + STALLED_TICKS * self.config.tick_ns;
+        let must_confirm = self.config.always_confirms_leases
+            || is_stalled && matches!(ask, Ask::KeepAlive { .. });
         let read = Read { client: id, ask, since_ns: now_ns };
-        if self.config.confirms_lessor() {
+        if must_confirm && self.config.confirms_lessor() {
             self.reads.push(read);
         } else {
             self.reads.push_known(read, self.told.commit);

@@ -91,6 +91,8 @@ struct Waiting {
 pub(super) struct Expired {
     pub(super) proposer: Proposer,
     pub(super) since_ns: u64,
+    /// It never reached raft, because no leader was known.
+    pub(super) was_queued: bool,
 }
 
 /// All proposals of one server.
@@ -154,8 +156,10 @@ impl Proposals {
             }
             self.deadlines.pop_front();
             if let Some(Waiting { proposer, since_ns }) = self.waiting.remove(&id) {
+                let before = self.queued.len();
                 self.queued.retain(|(queued, _)| *queued != id);
-                return Some(Expired { proposer, since_ns });
+                let was_queued = self.queued.len() < before;
+                return Some(Expired { proposer, since_ns, was_queued });
             }
         }
         None

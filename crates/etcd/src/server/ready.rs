@@ -142,7 +142,7 @@ impl Running {
         }
         self.node.advance()?;
         if std::mem::take(&mut self.owes_tick) {
-            self.node.tick()?;
+            self.tick(now_ns)?;
         }
         self.trigger_snapshot(disk, effects)?;
         self.send_snapshot(now_ns, disk, effects)

@@ -58,6 +58,8 @@ pub(super) struct Running {
     pub(super) batches: Batches,
     pub(super) saving: Option<Saving>,
     pub(super) owes_tick: bool,
+    /// When raft's clock last ticked.
+    pub(super) ticked_ns: u64,
     /// What was last told of role, leader, term and commit index.
     pub(super) told: Told,
     pub(super) proposals: Proposals,
@@ -146,6 +148,7 @@ impl Running {
             batches: Batches::default(),
             saving: None,
             owes_tick: false,
+            ticked_ns: now_ns,
             told,
             proposals: Proposals::new(proposal_ids, config.request_timeout_ns()),
             reads: Reads::default(),
@@ -203,7 +206,7 @@ impl Running {
             Input::Boot => {}
             Input::Message(message) => self.receive(now_ns, *message, effects)?,
             Input::Tick => {
-                self.tick()?;
+                self.tick(now_ns)?;
                 self.start_ahead(now_ns)?;
                 self.redial(effects);
                 self.look_at_clock(now_ns, disk, effects)?;
@@ -274,10 +277,11 @@ impl Running {
     }
 
     /// Raft's clock moves on, after the `Ready` under way.
-    fn tick(&mut self) -> Result<(), Fatal> {
+    pub(super) fn tick(&mut self, now_ns: u64) -> Result<(), Fatal> {
         if self.saving.is_some() {
             self.owes_tick = true;
         } else {
+            self.ticked_ns = now_ns;
             self.node.tick()?;
         }
         Ok(())
@@ -346,6 +350,9 @@ impl Running {
     fn expire(&mut self, now_ns: u64, effects: &mut Effects) {
         while let Some(expired) = self.proposals.pop_expired(now_ns) {
             match expired.proposer {
+                Proposer::Client { request, .. } if expired.was_queued => {
+                    effects.replies.push((request, Err(RequestError::DeadlineExceeded)));
+                }
                 Proposer::Client { request, .. } => {
                     let error = self.timeout(expired.since_ns, now_ns);
                     effects.replies.push((request, Err(error)));

@@ -102,6 +102,8 @@ pub(crate) struct Site<'a> {
     pub(crate) has_log: bool,
     /// A server that runs already and answers questions about the cluster.
     pub(crate) other: Option<&'a Server>,
+    /// The member ids of the other machines.
+    pub(crate) taken: &'a [u64],
     /// With which flags.
     pub(crate) start: Start,
 }

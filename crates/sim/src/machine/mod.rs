@@ -340,47 +340,40 @@ impl Machine {
     }
 
     /// Where a process would start, beside another one that runs and answers.
-    fn site<'a>(&self, spec: &'a ClusterSpec, other: Option<&'a Server>, start: Start) -> Site<'a> {
-        Site { spec, node: self.node, has_log: self.has_log(), other, start }
+    pub(crate) fn site<'a>(
+        &self,
+        spec: &'a ClusterSpec,
+        other: Option<&'a Server>,
+        taken: &'a [u64],
+        start: Start,
+    ) -> Site<'a> {
+        Site { spec, node: self.node, has_log: self.has_log(), other, taken, start }
     }
 
-    /// Whether a process of this machine could start beside `other`, or with what words it would die.
-    pub(crate) fn may_start(
-        &self,
-        spec: &ClusterSpec,
-        other: Option<&Server>,
-        start: Start,
-    ) -> Result<(), String> {
-        (self.engine.may_start)(&self.site(spec, other, start), &self.memory)
+    /// Whether a process of this machine could start there, or with what words it would die.
+    pub(crate) fn may_start(&self, site: &Site<'_>) -> Result<(), String> {
+        (self.engine.may_start)(site, &self.memory)
     }
 
     /// Puts a fresh process on the machine, and gives when its clock ticks first.
-    pub(crate) fn start(
-        &mut self,
-        spec: &ClusterSpec,
-        now_ns: u64,
-        other: Option<&Server>,
-        start: Start,
-        bugs: &Set<Toggle>,
-    ) -> u64 {
+    pub(crate) fn start(&mut self, site: &Site<'_>, now_ns: u64, bugs: &Set<Toggle>) -> u64 {
         assert!(!self.is_up(), "{} is started once", self.node);
         self.boots += 1;
         self.shown_ns = 0;
         self.alarm = None;
         self.traps.set_on(self.engine, &mut self.disk);
-        let site = self.site(spec, other, start);
-        let server = (self.engine.start)(&site, &mut self.memory, bugs, &mut self.node_stream);
+        let server = (self.engine.start)(site, &mut self.memory, bugs, &mut self.node_stream);
         self.member_id = server.member_id();
         self.started = self
             .keeps_starts
             .then(|| Arc::new(Started { server: server.clone(), disk: self.disk.clone() }));
         self.power = Power::On(server);
-        self.next_tick_ns = now_ns + 1 + self.node_stream.below(spec.tick_ns);
+        self.next_tick_ns = now_ns + 1 + self.node_stream.below(site.spec.tick_ns);
         self.next_tick_ns
     }
 
     /// Whether it has a log: a server ran here.
-    pub(crate) fn has_log(&self) -> bool {
+    pub fn has_log(&self) -> bool {
         self.disk.exists(self.engine.layout.log_dir)
     }
 

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::error::Problem;
 use super::word::Word;
 
-/// Largest value that a load writes: etcd refuses requests above 1.5 MiB.
-pub const VALUE_BYTES_MAX: u64 = 1 << 20;
+/// Largest value that a load writes: more than etcd accepts (1.5 MiB), and less than gRPC carries (2 MiB).
+pub const VALUE_BYTES_MAX: u64 = 2_000_000;
 
 /// A key with at most one `{low..high}` that is filled with a number drawn from the range.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

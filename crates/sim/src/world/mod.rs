@@ -368,7 +368,10 @@ impl World {
             return;
         }
         let other = self.answering(node).cloned();
-        if let Err(reason) = self.machine(node).may_start(&spec, other.as_ref(), start) {
+        let mut taken: Vec<u64> = self.machines.iter().map(Machine::member_id).collect();
+        taken.remove(node.index());
+        let site = self.machine(node).site(&spec, other.as_ref(), &taken, start);
+        if let Err(reason) = self.machine(node).may_start(&site) {
             self.machine_mut(node).refuse(&reason);
             let is_known =
                 |other: &Server| other.members().iter().any(|(member, _)| *member == node);
@@ -380,7 +383,7 @@ impl World {
         }
         let bugs = self.bugs.clone();
         let machine = self.machine_mut(node);
-        let first_tick_ns = machine.start(&spec, now_ns, other.as_ref(), start, &bugs);
+        let first_tick_ns = machine.start(&site, now_ns, &bugs);
         let boots = machine.boots();
         self.checks.booted(&self.machines[node.index()]);
         if self.machine(node).disk.faults().is_full {

@@ -43,6 +43,7 @@ fn flags(spec: &ClusterSpec, config: ServerConfig) -> ServerConfig {
         watch_progress_ns: own.watch_progress_ns,
         lease_checkpoint_ns: own.lease_checkpoint_ns,
         persists_lease_checkpoints: own.lease_checkpoint_ns.is_some(),
+        always_confirms_leases: own.confirms_leases != Some(false),
         auto_compaction: own.auto_compaction,
         version: own.version,
         ..config

@@ -52,10 +52,11 @@ impl Memory {
     pub(super) fn join(&mut self, site: &Site<'_>) -> Option<Identity> {
         if self.identity.is_none() {
             self.identity = site.other.and_then(|other| {
-                if site.start == Start::Existing && !site.has_log {
-                    return Identity::of_member(site.node, other);
-                }
-                Identity::of_added(site.spec, site.node, other, &self.former)
+                let is_added = |one: &Identity| {
+                    one.id != founder(site.spec, site.node).id && !self.former.contains(&one.id)
+                };
+                let is_existing = site.start == Start::Existing && !site.has_log;
+                Identity::of_member(site, other).filter(|one| is_existing || is_added(one))
             });
         }
         self.identity.clone()
@@ -79,27 +80,15 @@ pub(super) struct Identity {
 }
 
 impl Identity {
-    /// Finds that of a member that was added, as another server knows the members. `None` for one that the cluster
-    /// began with, that is not known, or known only as what it was before its disk was replaced.
-    fn of_added(
-        spec: &ClusterSpec,
-        node: Node,
-        other: &Server,
-        former: &[u64],
-    ) -> Option<Identity> {
-        let is_added =
-            |one: &Identity| one.id != founder(spec, node).id && !former.contains(&one.id);
-        Identity::of_member(node, other).filter(is_added)
-    }
-
-    /// Finds that of the member with the machine's URL.
-    fn of_member(node: Node, other: &Server) -> Option<Identity> {
+    /// Finds that of the machine's member, as another server knows the members.
+    fn of_member(site: &Site<'_>, other: &Server) -> Option<Identity> {
         let view = other.etcd().server().view();
-        let id = member_at(view.cluster()?, node)?.id;
+        let id = member_at(view.cluster()?, site)?.id;
         let peers = view.cluster()?.members().map(|member| {
             let peer_url = member.peer_urls.first().cloned().unwrap_or_default();
-            let name = request::node_at(&peer_url).map(|node| node.to_string());
-            Peer { id: member.id, name: name.unwrap_or_default(), peer_url }
+            let node = if member.id == id { Some(site.node) } else { request::node_at(&peer_url) };
+            let name = node.map_or_else(|| member.name.clone(), |node| node.to_string());
+            Peer { id: member.id, name, peer_url }
         });
         Some(Identity { id, cluster_id: view.config().cluster_id, peers: peers.collect() })
     }
@@ -129,9 +118,16 @@ impl Identity {
     }
 }
 
-fn member_at(cluster: &Cluster, node: Node) -> Option<&Member> {
-    let url = request::peer_url(node);
-    cluster.members().find(|member| member.peer_urls.contains(&url))
+/// The member with the machine's peer URL. A client may add a member under any other URL: the next machine that starts
+/// with an empty disk becomes that member, as if its operator had given it that URL.
+fn member_at<'a>(cluster: &'a Cluster, site: &Site<'_>) -> Option<&'a Member> {
+    let url = request::peer_url(site.node);
+    let is_vacant = |member: &&Member| {
+        let names_machine = member.peer_urls.iter().any(|url| request::node_at(url).is_some());
+        member.name.is_empty() && !names_machine && !site.taken.contains(&member.id)
+    };
+    let own = cluster.members().find(|member| member.peer_urls.contains(&url));
+    own.or_else(|| cluster.members().find(is_vacant).filter(|_| !site.has_log))
 }
 
 /// What a server without a log checks with those that run, before it does anything. One that is
@@ -139,7 +135,7 @@ fn member_at(cluster: &Cluster, node: Node) -> Option<&Member> {
 /// `--initial-cluster-state=existing` as anybody.
 /// Source: etcd release-3.4, `etcdserver/server.go`, `NewServer`.
 pub(super) fn may_start(site: &Site<'_>, memory: &Memory) -> Result<(), String> {
-    let Site { spec, node, has_log, other, start } = *site;
+    let Site { spec, node, has_log, other, start, .. } = *site;
     let existing = start == Start::Existing;
     let former = &memory.former;
     if has_log {
@@ -156,7 +152,7 @@ pub(super) fn may_start(site: &Site<'_>, memory: &Memory) -> Result<(), String> 
     if let Some(own) = own.filter(|own| !existing && !own.client_urls.is_empty()) {
         return Err(format!("member {:x} has already been bootstrapped", own.id));
     }
-    let known = cluster.and_then(|cluster| member_at(cluster, node));
+    let known = cluster.and_then(|cluster| member_at(cluster, site));
     let is_welcome = |member: &Member| existing || !former.contains(&member.id);
     if !joins || known.is_some_and(is_welcome) {
         return Ok(());

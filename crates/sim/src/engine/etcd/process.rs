@@ -77,7 +77,7 @@ impl Server {
         let nodes = spec.nodes;
         let is_there = |node: &Node| (1..=nodes).contains(&node.0);
         let machine_of =
-            |peer: &Peer| Some((peer.id, request::node_at(&peer.peer_url).filter(is_there)?));
+            |peer: &Peer| Some((peer.id, request::node_named(&peer.name).filter(is_there)?));
         let machines = config.peers.iter().filter_map(machine_of).collect();
         Server { etcd: EtcdServer::new(config, seed), machines, nodes, disarms: Vec::new() }
     }

@@ -93,6 +93,8 @@ pub struct Settings {
     /// How often a leader logs the time that long leases have left, so that the next one does not
     /// begin anew (`--experimental-enable-lease-checkpoint`, and its interval).
     pub lease_checkpoint_ns: Option<u64>,
+    /// Whether a leader asks a quorum before every answer about a lease; it does unless this is false.
+    pub confirms_leases: Option<bool>,
     /// How much history a leader leaves when it compacts by itself (`--auto-compaction-mode` and
     /// `--auto-compaction-retention`); `None` if it does not.
     pub auto_compaction: Option<Retention>,
@@ -115,6 +117,7 @@ impl Default for Settings {
             corrupt_check_ns: None,
             watch_progress_ns: ::etcd::watch::PROGRESS_NS,
             lease_checkpoint_ns: None,
+            confirms_leases: None,
             auto_compaction: None,
             has_auth: false,
         }
@@ -144,6 +147,7 @@ pub(super) const KEYS: &[&str] = &[
     "lease-checkpoint",
     "auto-compaction",
     "auth-token",
+    "confirm-leases",
 ];
 
 pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [tick=T] \
@@ -151,7 +155,7 @@ pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [ti
                                 [version=3.4.N] [snapshot-count=N] [catch-up=N] \
                                 [batch-interval=T] [compaction-batch=N] [quota=SIZE] \
                                 [initial-corrupt-check=true|false] [corrupt-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS] \
-                                [auth-token=simple]";
+                                [auth-token=simple] [confirm-leases=true|false]";
 
 /// Like the second engine, the Auth service is no part of a page's first visit.
 pub(super) const AUTH: Option<Auth> =
@@ -194,6 +198,7 @@ impl Flags for Settings {
             }
             "quota" => self.quota_bytes = value.size_in(QUOTA_BYTES_MIN, QUOTA_BYTES_MAX)?,
             "initial-corrupt-check" => self.initial_corrupt_check = yes_or_no(value)?,
+            "confirm-leases" => self.confirms_leases = Some(yes_or_no(value)?),
             "corrupt-check-time" => {
                 self.corrupt_check_ns = Some(value.time_from(CORRUPT_CHECK_NS_MIN)?);
             }
@@ -230,6 +235,7 @@ impl Flags for Settings {
             ("lease-checkpoint", time(self.lease_checkpoint_ns)),
             ("auto-compaction", self.auto_compaction.map(print_retention).unwrap_or_default()),
             ("auth-token", if self.has_auth { "simple" } else { "" }.to_owned()),
+            ("confirm-leases", self.confirms_leases.map(|one| one.to_string()).unwrap_or_default()),
         ]
     }
 

@@ -183,9 +183,10 @@ impl Request for Command {
 
     fn is_left_to_leader(&self, answer: &AnswerBody) -> bool {
         let AnswerBody::Unavailable(words) = answer else { return false };
-        let is_no_leader = |error: &RequestError| *words == error.to_string();
+        let is = |error: RequestError| *words == error.to_string();
+        let waits_for_leader = !matches!(self, Command::Call(call) if call.requires_leader());
         self.is_passed_on()
-            && [RequestError::NotLeader, RequestError::NoLeader].iter().any(is_no_leader)
+            && (is(RequestError::NotLeader) || waits_for_leader && is(RequestError::NoLeader))
     }
 
     fn kind(&self) -> RequestKind {
