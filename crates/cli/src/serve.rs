@@ -43,6 +43,9 @@ pub(crate) struct Arguments {
     /// Listens on this address; whoever reaches it can use and break the cluster
     #[arg(long, value_name = "IP", default_value_t = IpAddr::V4(Ipv4Addr::LOCALHOST))]
     address: IpAddr,
+    /// Accepts HTTP requests for this host name too, as clients in containers send them; `*` accepts all; may be repeated
+    #[arg(long = "allow-host", value_name = "NAME")]
+    allowed_hosts: Vec<String>,
     /// Lets virtual time run so many times faster than the clock
     #[arg(long, value_name = "X", default_value_t = 1.0, value_parser = speed)]
     speed: f64,
@@ -79,7 +82,8 @@ pub(crate) fn run_with(
     }
     let Arguments { address, port, scene, speed, .. } = *arguments;
     let (clients, record) = (arguments.clients.clone(), arguments.record.clone());
-    let options = Options { scenario, address, port, clients, scene, speed, record };
+    let allowed_hosts = arguments.allowed_hosts.clone();
+    let options = Options { scenario, address, port, allowed_hosts, clients, scene, speed, record };
     let cluster = Cluster::start(&options).map_err(|error| Failure::Usage(error.to_string()))?;
     started(cluster.line())?;
     let mut output = Output::new();

@@ -25,18 +25,18 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::hpack::{put_text, without_huffman};
 
-const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
-const FRAME_HEAD_BYTES: usize = 9;
+pub(crate) const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+pub(crate) const FRAME_HEAD_BYTES: usize = 9;
 /// What the server allows, as by default.
 const FRAME_BYTES_MAX: usize = 16_384;
 const TABLE_BYTES_MAX: usize = 4096;
 /// Fields of one request, as they arrive and as they are written again.
-const FIELDS_BYTES_MAX: usize = 64 * 1024;
+pub(crate) const FIELDS_BYTES_MAX: usize = 64 * 1024;
 const READ_BYTES: usize = 16 * 1024;
 
-const HEADERS: u8 = 1;
+pub(crate) const HEADERS: u8 = 1;
 const CONTINUATION: u8 = 9;
-const END_STREAM: u8 = 0x1;
+pub(crate) const END_STREAM: u8 = 0x1;
 const END_HEADERS: u8 = 0x4;
 const PADDED: u8 = 0x8;
 const PRIORITY: u8 = 0x20;
@@ -106,10 +106,10 @@ enum Stage {
     Other,
 }
 
-struct Filter {
+pub(crate) struct Filter {
     stage: Stage,
     waiting: BytesMut,
-    passed: BytesMut,
+    pub(crate) passed: BytesMut,
     decoder: Decoder<'static>,
     /// Of a frame HEADERS whose fields are not complete: its flags and the fields so far.
     begun: Option<(u8, BytesMut)>,
@@ -125,7 +125,7 @@ impl Default for Filter {
 }
 
 impl Filter {
-    fn take(&mut self, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) fn take(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.waiting.extend_from_slice(bytes);
         while self.step()? {}
         Ok(())

@@ -4,8 +4,11 @@
 //! what either side has sent arrives afterwards, as TCP would deliver it.
 
 use std::io;
-use std::net::{SocketAddr, TcpStream as StdStream};
+use std::net::SocketAddr;
+use std::ops::{Deref, DerefMut};
+use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use sim::client::ClientCuts;
@@ -16,6 +19,7 @@ use tokio::net::TcpStream;
 use tokio::sync::watch;
 
 use crate::host::Host;
+use crate::notice::{self, Kind};
 use crate::peers::Peer;
 use crate::ports::{Common, Protocol};
 use crate::presence::{Door, Presence};
@@ -29,21 +33,41 @@ pub(crate) struct Client {
     pub(crate) number: u32,
     pub(crate) node: Node,
     pub(crate) common: Common,
+    pub(crate) server: watch::Receiver<Presence>,
+    pub(crate) address: SocketAddr,
     /// etcd's token for the call that is being served; empty without one.
     pub(crate) token: String,
     _open: Arc<Open>,
 }
 
 impl Client {
-    pub(crate) fn new(common: Common, node: Node, address: SocketAddr) -> Client {
+    pub(crate) fn new(
+        common: Common,
+        node: Node,
+        server: watch::Receiver<Presence>,
+        address: SocketAddr,
+    ) -> Client {
         let number = common.host.new_client();
         common.host.peers.lock().insert(number, Peer { name: common.name.clone(), node, address });
         let open = Arc::new(Open(common.host.clone(), number));
-        Client { number, node, common, token: String::new(), _open: open }
+        Client { number, node, common, server, address, token: String::new(), _open: open }
     }
 
     pub(crate) fn signed(&self, token: String) -> Client {
         Client { token, ..self.clone() }
+    }
+
+    /// Whether the first bytes of the connection begin a TLS handshake, which is reported.
+    pub(crate) fn attempts_tls(&self, first: &[u8]) -> bool {
+        let is_tls = first.starts_with(&[0x16, 0x03]);
+        if is_tls {
+            let Client { node, address, .. } = self;
+            let text = format!(
+                "the client at {address} attempted TLS with {node}; the servers do not support it, so connect without TLS"
+            );
+            notice::print_limited(Kind::Tls, &text);
+        }
+        is_tls
     }
 }
 
@@ -65,25 +89,53 @@ struct Route {
     cuts: watch::Receiver<ClientCuts>,
 }
 
-/// Serves a connection.
-pub(crate) async fn run(
-    client: Client,
-    server: watch::Receiver<Presence>,
+/// A connection that is reset instead of closed if the flag is set by then.
+struct Socket {
     stream: TcpStream,
-) -> io::Result<()> {
+    resets: Arc<AtomicBool>,
+}
+
+impl Drop for Socket {
+    fn drop(&mut self) {
+        if self.resets.load(Ordering::Relaxed) {
+            let _ = SockRef::from(&self.stream).set_linger(Some(Duration::ZERO));
+        }
+    }
+}
+
+impl Deref for Socket {
+    type Target = TcpStream;
+
+    fn deref(&self) -> &TcpStream {
+        &self.stream
+    }
+}
+
+impl DerefMut for Socket {
+    fn deref_mut(&mut self) -> &mut TcpStream {
+        &mut self.stream
+    }
+}
+
+/// Serves a connection.
+pub(crate) async fn run(client: Client, stream: TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let client = Arc::new(client);
-    let cuts = client.common.host.cuts.clone();
+    let (server, cuts) = (client.server.clone(), client.common.host.cuts.clone());
     let mut route = Route { client: Arc::clone(&client), server, cuts };
     let Some(boot) = route.opens(&stream).await else { return Ok(()) };
-    let handle = SockRef::from(&stream).try_clone()?.into();
-    let talk = async {
-        match &client.common.protocol {
-            Protocol::Etcd => crate::http::serve(&client, stream).await,
-            Protocol::Zookeeper(traffic) => crate::zookeeper::serve(&client, traffic, stream).await,
+    let resets = Arc::new(AtomicBool::new(false));
+    let mut socket = Socket { stream, resets: Arc::clone(&resets) };
+    let talk = async move {
+        if let Protocol::Zookeeper(traffic) = &client.common.protocol {
+            return crate::zookeeper::serve(&client, traffic, &mut socket).await;
+        }
+        let mut first = [0; 2];
+        if socket.peek(&mut first).await.is_ok() && !client.attempts_tls(&first) {
+            crate::http::serve(&client, Pin::new(socket)).await;
         }
     };
-    route.carry(boot, &handle, talk).await;
+    route.carry(boot, &resets, talk).await;
     Ok(())
 }
 
@@ -118,17 +170,14 @@ impl Route {
     }
 
     /// Lets the two talk whenever they can.
-    async fn carry(&mut self, boot: u32, handle: &StdStream, talk: impl Future<Output = ()>) {
+    async fn carry(&mut self, boot: u32, resets: &AtomicBool, talk: impl Future<Output = ()>) {
         let mut talk = std::pin::pin!(talk);
         let mut was_reachable = true;
         loop {
             let now = self.now();
             if now.is_some_and(|now| now.door == Door::Closed || now.boot != boot) {
-                if !was_reachable {
-                    // The machine knows nothing of this connection, and resets it.
-                    let _ = SockRef::from(handle).set_linger(Some(Duration::ZERO));
-                }
-                return;
+                // A machine that was away knows nothing of this connection, and resets it.
+                return resets.store(!was_reachable, Ordering::Relaxed);
             }
             was_reachable = now.is_some_and(|now| now.has_power);
             tokio::select! {

@@ -118,6 +118,11 @@ impl Messages {
         }
     }
 
+    /// The request of a call that takes one.
+    pub(crate) async fn first(&mut self) -> Result<Bytes, Status> {
+        self.next().await?.ok_or_else(|| Status::new(Code::Unknown, "EOF"))
+    }
+
     fn take_room(&mut self) -> Result<(), Status> {
         if let Some((_, bytes @ ..=MESSAGE_BYTES_MAX)) = announced(&self.read)
             && self.room.is_none()
@@ -131,7 +136,7 @@ impl Messages {
         if self.read.is_empty() {
             return Ok(None);
         }
-        Err(Status::new(Code::Internal, "unexpected EOF"))
+        Err(Status::new(Code::Unknown, "unexpected EOF"))
     }
 }
 
@@ -141,17 +146,20 @@ pub(crate) fn room_for(bytes: usize) -> Result<Room, Status> {
     room::take(bytes).ok_or_else(full)
 }
 
-/// Whether the first message is compressed, and its length.
-fn announced(read: &[u8]) -> Option<(bool, usize)> {
-    let (&[is_compressed, a, b, c, d], _) = read.split_first_chunk::<PREFIX_BYTES>()?;
-    Some((is_compressed != 0, u32::from_be_bytes([a, b, c, d]) as usize))
+/// The format of the first message, which is 1 if it is compressed, and its length.
+fn announced(read: &[u8]) -> Option<(u8, usize)> {
+    let (&[format, a, b, c, d], _) = read.split_first_chunk::<PREFIX_BYTES>()?;
+    Some((format, u32::from_be_bytes([a, b, c, d]) as usize))
 }
 
 /// Takes the first message, if all of it is there.
-fn take_message(read: &mut BytesMut) -> Result<Option<Bytes>, Status> {
-    let Some((is_compressed, bytes)) = announced(read) else { return Ok(None) };
-    if is_compressed {
-        let words = "grpc: compressed flag set with identity or empty encoding";
+pub(crate) fn take_message(read: &mut BytesMut) -> Result<Option<Bytes>, Status> {
+    let Some((format, bytes)) = announced(read) else { return Ok(None) };
+    if format != 0 {
+        let words = match format {
+            1 => "grpc: compressed flag set with identity or empty encoding".to_owned(),
+            _ => format!("grpc: received unexpected payload format {format}"),
+        };
         return Err(Status::new(Code::Internal, words));
     }
     if bytes > MESSAGE_BYTES_MAX {
@@ -187,10 +195,14 @@ pub(crate) struct Frames {
 impl Frames {
     /// A body with a frame for each part of an answer.
     pub(crate) fn coming(
+        first: Option<Part>,
         parts: mpsc::Receiver<Part>,
         write: impl Fn(Part) -> Frame<Bytes> + Send + Sync + 'static,
     ) -> Frames {
-        Frames { known: VecDeque::new(), coming: Some((parts, Box::new(write))) }
+        Frames {
+            known: first.map(&write).into_iter().collect(),
+            coming: Some((parts, Box::new(write))),
+        }
     }
 
     /// A body that is complete; an empty one ends with its headers.
@@ -230,16 +242,14 @@ impl Body for Frames {
 }
 
 /// The end of an answer at which messages are put in.
+#[derive(Clone)]
 pub(crate) struct Sender(mpsc::Sender<Part>);
-
-/// The client no longer listens.
-#[derive(Debug)]
-pub(crate) struct Gone;
 
 impl Sender {
     /// Sends a message, as soon as the client has read enough of what was sent before.
-    pub(crate) async fn send(&self, message: &Bytes) -> Result<(), Gone> {
-        self.0.send(Ok(message.clone())).await.map_err(|_| Gone)
+    pub(crate) async fn send(&self, message: &Bytes) -> Result<(), Status> {
+        let sent = self.0.send(Ok(message.clone())).await;
+        sent.map_err(|_| Status::new(Code::Cancelled, "context canceled"))
     }
 
     /// Ends the answer.
@@ -289,7 +299,7 @@ pub(crate) fn respond(answer: Answer) -> Response<Frames> {
             status.write(refusal.headers_mut());
             refusal
         }
-        Answer::Many(parts) => response(Frames::coming(parts, frame)),
+        Answer::Many(parts) => response(Frames::coming(None, parts, frame)),
     }
 }
 

@@ -1,27 +1,52 @@
 //! Keeps web pages away from the ports: a browser would carry their requests to this machine.
 //!
 //! A page elsewhere can make a browser send requests here, and with a name of its own that leads to 127.0.0.1 even read
-//! the answers. So a request is refused that names another host than this machine, or that a browser sends for a page
-//! (`Origin`, `Sec-Fetch-Site`). gRPC needs no guard: no browser opens HTTP/2 without TLS.
+//! the answers. So a request is refused that a browser sends for a page (`Origin`, `Sec-Fetch-Site`), or that names another
+//! host than this machine and those of `--allow-host`. gRPC needs no guard: no browser opens HTTP/2 without TLS.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use hyper::header::{HOST, HeaderMap, ORIGIN};
 use hyper::{Request, Response, StatusCode};
 
 use crate::grpc::Frames;
-use crate::http;
+use crate::notice::{self, Kind};
+use crate::{Options, http};
 
-/// Gives the refusal, if there is a reason.
-pub(crate) fn check<B>(request: &Request<B>) -> Result<(), Response<Frames>> {
-    if is_from_page(request.headers()) {
-        return Err(http::text(StatusCode::FORBIDDEN, "not for web pages\n"));
+/// The host names that are allowed besides this machine's.
+#[derive(Clone)]
+pub(crate) struct Guard(Arc<[String]>);
+
+impl Guard {
+    pub(crate) fn of(options: &Options) -> Guard {
+        Guard(options.allowed_hosts.iter().map(|host| name_of(host).to_owned()).collect())
     }
-    let host = request.headers().get(HOST).and_then(|host| host.to_str().ok());
-    if host.is_some_and(|host| !is_own(host)) {
-        return Err(http::text(StatusCode::FORBIDDEN, "use localhost or an address\n"));
+
+    /// Gives the refusal, if there is a reason.
+    pub(crate) fn check<B>(&self, request: &Request<B>) -> Result<(), Response<Frames>> {
+        if is_from_page(request.headers()) {
+            return Err(refuse(
+                Kind::WebPage,
+                "refused a request that a browser sent for a web page",
+            ));
+        }
+        let Some(host) = request.headers().get(HOST) else { return Ok(()) };
+        let host = String::from_utf8_lossy(host.as_bytes());
+        let name = name_of(&host);
+        let is_allowed = |allowed: &String| allowed == "*" || allowed.eq_ignore_ascii_case(name);
+        if is_own(name) || self.0.iter().any(is_allowed) {
+            return Ok(());
+        }
+        let why =
+            format!("refused a request for the host {name:.253}; `--allow-host NAME` allows it");
+        Err(refuse(Kind::Host, &why))
     }
-    Ok(())
+}
+
+fn refuse(kind: Kind, why: &str) -> Response<Frames> {
+    notice::print_limited(kind, why);
+    http::text(StatusCode::FORBIDDEN, format!("quorarium: {why}\n"))
 }
 
 /// A browser says so of what a page fetches, and `none` of an address that somebody typed.
@@ -30,11 +55,14 @@ fn is_from_page(headers: &HeaderMap) -> bool {
     headers.contains_key(ORIGIN) || site.is_some_and(|site| site != "none")
 }
 
+/// A host without its port.
+fn name_of(host: &str) -> &str {
+    let is_port = |port: &str| port.bytes().all(|one| one.is_ascii_digit());
+    host.rsplit_once(':').filter(|(_, port)| is_port(port)).map_or(host, |(name, _)| name)
+}
+
 /// An address cannot be made to lead elsewhere, and `localhost` leads nowhere else.
-fn is_own(host: &str) -> bool {
-    let name =
-        host.rsplit_once(':').filter(|(_, port)| port.bytes().all(|one| one.is_ascii_digit()));
-    let name = name.map_or(host, |(name, _)| name);
+fn is_own(name: &str) -> bool {
     let address = name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).unwrap_or(name);
     name.eq_ignore_ascii_case("localhost") || address.parse::<IpAddr>().is_ok()
 }
@@ -44,10 +72,15 @@ mod tests {
     use super::*;
 
     fn passes(headers: &[(&str, &str)]) -> bool {
+        passes_with(&[], headers)
+    }
+
+    fn passes_with(allowed: &[&str], headers: &[(&str, &str)]) -> bool {
+        let guard = Guard(allowed.iter().map(ToString::to_string).collect());
         let request = headers
             .iter()
             .fold(Request::builder(), |request, (name, value)| request.header(*name, *value));
-        check(&request.body(()).expect("a request")).is_ok()
+        guard.check(&request.body(()).expect("a request")).is_ok()
     }
 
     #[test]
@@ -60,5 +93,13 @@ mod tests {
         assert!(!passes(&[("host", "rebound.example:2379")]), "a name that leads here");
         assert!(!passes(&[("host", "localhost"), ("origin", "https://page.example")]), "a page");
         assert!(!passes(&[("host", "localhost"), ("sec-fetch-site", "cross-site")]), "an image");
+    }
+
+    #[test]
+    fn an_allowed_host_lets_programs_in_and_no_pages() {
+        assert!(passes_with(&["etcd"], &[("host", "ETCD:2379")]));
+        assert!(!passes_with(&["etcd"], &[("host", "etcd.example:2379")]));
+        assert!(passes_with(&["*"], &[("host", "etcd.example:2379")]));
+        assert!(!passes_with(&["*"], &[("host", "etcd"), ("origin", "http://etcd")]));
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! `POST /do` with the line as its body; the answer comes when it is done. 200: it was; 409: it was not, with the reason.
 //! The port is the one before that of the first server, on loopback alone, and takes nothing that a browser sends for a
-//! web page: see [`guard`].
+//! web page: see [`Guard`].
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
@@ -14,15 +14,17 @@ use sim::client::Who;
 use sim::console::{self, Answer, Entered};
 use sim::engine::Server;
 use sim::fault::Fault;
+use sim::machine::Machine;
 use sim::scenario::{Action, Node, SECOND_NS, Statement, TEXT_BYTES_MAX, read_command};
 use sim::{Performed, World};
 
 use crate::grpc::Frames;
+use crate::guard::Guard;
 use crate::host::Host;
 use crate::peers::Peers;
 use crate::ports::Doors;
 use crate::presence::is_serving;
-use crate::{guard, http};
+use crate::{exits, http};
 
 /// Servers that were started have so much virtual time until they serve; some need a majority that is not there.
 const START_NS: u64 = 10 * SECOND_NS;
@@ -38,12 +40,15 @@ pub(crate) enum Pending {
     Starts {
         said: Answer,
         until_ns: u64,
+        /// How often each machine had started before the line.
+        boots: Vec<u32>,
     },
 }
 
 impl Pending {
     /// Runs the action of a line at once.
     pub(crate) fn enter(line: &str, world: &mut World) -> Pending {
+        let boots = world.machines().iter().map(Machine::boots).collect();
         let entered = match console::enter(world, line) {
             Ok(entered) => entered,
             Err(error) => return Pending::Done(refused(&error.to_string())),
@@ -56,7 +61,7 @@ impl Pending {
             Entered::Asked(performed) => Pending::Asked(performed),
             Entered::Acted(performed, said) if starts_servers(world) => {
                 let start_ns = START_NS + START_TICKS * world.spec().tick_ns;
-                Pending::Starts { said, until_ns: performed.at_ns + start_ns }
+                Pending::Starts { said, until_ns: performed.at_ns + start_ns, boots }
             }
             Entered::Acted(_, said) => Pending::Done(said),
         }
@@ -66,16 +71,23 @@ impl Pending {
         match self {
             Pending::Done(answer) => Some(answer.clone()),
             Pending::Asked(performed) => console::answer(world, *performed),
-            Pending::Starts { said, until_ns } => {
+            Pending::Starts { said, until_ns, boots } => {
                 let is_over = world.now_ns() >= *until_ns;
                 // A start is an event of its own, right after the line.
                 let has_begun =
                     world.next_event_ns().is_some_and(|next_ns| next_ns > world.now_ns() + 1);
                 (is_over || has_begun && (all_serve(world) || lacks_majority(world)))
-                    .then(|| said.clone())
+                    .then(|| failed_start(world, boots).unwrap_or_else(|| said.clone()))
             }
         }
     }
+}
+
+/// The refusal of a line whose servers have all exited again. `restart all` succeeds although a removed member exits.
+fn failed_start(world: &World, boots: &[u32]) -> Option<Answer> {
+    let started = world.machines().iter().zip(boots).filter(|(one, boots)| one.boots() > **boots);
+    let exits: Vec<String> = started.map(|(one, _)| exits::message(one)).collect::<Option<_>>()?;
+    (!exits.is_empty()).then(|| refused(&exits.join("\n")))
 }
 
 /// Whether the last action makes servers serve that did not.
@@ -161,9 +173,10 @@ pub(crate) fn refused(error: &str) -> Answer {
 pub(crate) async fn serve(
     host: &Host,
     doors: &Doors,
+    guard: &Guard,
     request: Request<Incoming>,
 ) -> Response<Frames> {
-    if let Err(refusal) = guard::check(&request) {
+    if let Err(refusal) = guard.check(&request) {
         return refusal;
     }
     if request.uri().path() != "/do" {
@@ -180,10 +193,9 @@ pub(crate) async fn serve(
     let Some(line) = line else {
         return http::text(StatusCode::BAD_REQUEST, "the body is one line of UTF-8\n");
     };
-    let Ok(answer) = host.enter(line).await else {
+    let Ok(answer) = doors.enter(host, line).await else {
         return http::text(StatusCode::SERVICE_UNAVAILABLE, "the run is over\n");
     };
-    doors.settle().await;
     let text = answer.error.unwrap_or(answer.output);
     http::text(if answer.ok { StatusCode::OK } else { StatusCode::CONFLICT }, format!("{text}\n"))
 }

@@ -4,6 +4,7 @@
 
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, mpsc as orders};
+use std::time::Duration;
 
 use sim::client::{ClientCuts, Ended};
 use sim::console::Answer;
@@ -95,6 +96,11 @@ impl Host {
     /// A number for a connection or a watch stream.
     pub(crate) fn new_client(&self) -> u32 {
         self.clients.fetch_add(1, Ordering::Relaxed) % PROGRAMS_MAX
+    }
+
+    /// How long a span of virtual time takes.
+    pub(crate) fn real_time(&self, virtual_ns: u64) -> Duration {
+        Duration::from_nanos(virtual_ns).div_f64(self.speed)
     }
 
     /// Sends a request to a server and waits for its end. Dropping the future cancels the request.

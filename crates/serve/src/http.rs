@@ -1,37 +1,47 @@
-//! HTTP on the port of etcd's clients: gRPC, the JSON gateway, `/health`, `/version` and `/metrics`.
+//! HTTP on the port of etcd's clients: gRPC, the JSON gateway, health checks, `/version` and `/metrics`.
 
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use etcd::request::{Reply, StatusReply};
 use hyper::body::Incoming;
-use hyper::header::{CONTENT_TYPE, HeaderValue};
+use hyper::header::{ALLOW, CONTENT_TYPE, HeaderValue};
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode, Version};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
-use tokio::net::TcpStream;
+use tokio::io::{AsyncRead, AsyncWrite};
 
-use crate::authority::Lenient;
+use crate::authority::{FIELDS_BYTES_MAX, Lenient};
 use crate::connection::Client;
-use crate::etcd::{ask, asks};
-use crate::grpc::{self, Code, Frames};
-use crate::{gateway, guard};
+use crate::etcd::{health, metrics};
+use crate::gateway;
+use crate::grpc::{self, Frames};
+use crate::notice::{self, Kind};
+use crate::pings::Enforced;
 
-/// A health check waits so long for a majority.
-const HEALTH_NS: u64 = 1_000_000_000;
 /// Calls at a time on one connection. Real servers have no limit.
 const CALLS_MAX: u32 = 10_000;
 /// How long a client of HTTP/1 may take for its headers.
 const HEADERS: Duration = Duration::from_secs(30);
 
 /// Serves a connection until either side closes it.
-pub(crate) async fn serve(client: &Arc<Client>, stream: TcpStream) {
+pub(crate) async fn serve(
+    client: &Arc<Client>,
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+) {
     let mut builder = Builder::new(TokioExecutor::new());
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADERS);
-    builder.http2().max_concurrent_streams(CALLS_MAX);
+    let header_bytes = u32::try_from(FIELDS_BYTES_MAX).unwrap_or(u32::MAX);
+    builder.http2().max_concurrent_streams(CALLS_MAX).max_header_list_size(header_bytes);
+    let Client { node, address, .. } = **client;
+    let stream = Enforced::new(stream, move || {
+        let text = format!(
+            "{node} closed the connection from {address} with too_many_pings; etcd allows a keepalive ping every 5 s, and only during a call"
+        );
+        notice::print_limited(Kind::Pings, &text);
+    });
     let service = service_fn(|request| {
         let client = signed(client, &request);
         async move { Ok::<_, Infallible>(answer(&client, request).await) }
@@ -74,73 +84,23 @@ async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Fr
     if is_grpc && request.version() == Version::HTTP_2 {
         return grpc::respond(crate::etcd::call(client, request).await);
     }
-    if let Err(refusal) = guard::check(&request) {
+    if let Err(refusal) = client.common.guard.check(&request) {
         return refusal;
     }
-    let page = match request.uri().path() {
-        "/health" => health(client).await,
-        "/version" => version(client).await,
-        "/metrics" => metrics(client).await,
-        path if gateway::path_in(path).is_some() => return gateway::answer(client, request).await,
-        _ => return text(StatusCode::NOT_FOUND, "404 page not found\n"),
-    };
-    if request.method() == Method::GET || request.method() == Method::HEAD {
-        return page;
+    if gateway::path_in(request.uri().path()).is_some() {
+        return gateway::answer(client, request).await;
     }
-    text(StatusCode::METHOD_NOT_ALLOWED, "Method Not Allowed\n")
-}
-
-/// Healthy is a server without alarms that has a leader and hears from a majority.
-async fn health(client: &Client) -> Response<Frames> {
-    let is_well = match status(client).await {
-        Some(status) if status.errors.is_empty() => {
-            let read = asks("KV/Range", Bytes::from_static(b"\x0a\x06health"));
-            let refusal = ask(client, Some(HEALTH_NS), read).await.err();
-            // Permissions are checked after a majority has answered.
-            refusal.is_none_or(|status| {
-                matches!(
-                    status.code,
-                    Code::InvalidArgument | Code::PermissionDenied | Code::Unauthenticated
-                )
-            })
+    let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
+    match (path, health::checks_at(client, path)) {
+        ("/metrics", _) => metrics::metrics(client).await,
+        ("/health" | "/version", _) | (_, Some(_)) if request.method() != Method::GET => {
+            let mut refusal = text(StatusCode::METHOD_NOT_ALLOWED, "Method Not Allowed\n");
+            refusal.headers_mut().insert(ALLOW, HeaderValue::from_static("GET"));
+            refusal
         }
-        _ => false,
-    };
-    let code = if is_well { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    typed(code, "application/json", format!("{{\"health\":\"{is_well}\"}}"))
-}
-
-async fn version(client: &Client) -> Response<Frames> {
-    let Some(status) = status(client).await else { return unavailable() };
-    let server = status.version;
-    let minor = server.rsplit_once('.').map_or(server.as_str(), |(minor, _)| minor);
-    let versions = format!("{{\"etcdserver\":\"{server}\",\"etcdcluster\":\"{minor}.0\"}}");
-    typed(StatusCode::OK, "application/json", versions)
-}
-
-/// The few figures that scripts and dashboards ask for first.
-async fn metrics(client: &Client) -> Response<Frames> {
-    let Some(status) = status(client).await else { return unavailable() };
-    let leads = status.leader == status.header.member_id;
-    let figures = [
-        ("etcd_server_has_leader", u64::from(status.leader != 0)),
-        ("etcd_server_is_leader", u64::from(leads)),
-        ("etcd_server_is_learner", u64::from(status.is_learner)),
-        ("etcd_server_proposals_committed_total", status.raft_index),
-        ("etcd_server_proposals_applied_total", status.raft_applied_index),
-        ("etcd_mvcc_db_total_size_in_bytes", status.db_size_bytes),
-        ("etcd_mvcc_db_total_size_in_use_in_bytes", status.db_size_in_use_bytes),
-    ];
-    let line = |(name, value): &(&str, u64)| format!("# TYPE {name} gauge\n{name} {value}\n");
-    let lines: String = figures.iter().map(line).collect();
-    typed(StatusCode::OK, "text/plain; version=0.0.4; charset=utf-8", lines)
-}
-
-fn unavailable() -> Response<Frames> {
-    text(StatusCode::SERVICE_UNAVAILABLE, "the server does not answer\n")
-}
-
-async fn status(client: &Client) -> Option<StatusReply> {
-    let answer = ask(client, Some(HEALTH_NS), asks("Maintenance/Status", Bytes::new())).await;
-    if let Ok(Reply::Status(status)) = answer { Some(status) } else { None }
+        ("/health", _) => health::summary(client, query).await,
+        ("/version", _) => metrics::version(client).await,
+        (_, Some(checks)) => health::probe(client, checks, query).await,
+        (_, None) => text(StatusCode::NOT_FOUND, "404 page not found\n"),
+    }
 }

@@ -18,6 +18,7 @@ mod authority;
 mod clock;
 mod connection;
 mod etcd;
+mod exits;
 mod gateway;
 mod grpc;
 mod guard;
@@ -25,8 +26,12 @@ mod hand;
 mod host;
 mod hpack;
 mod http;
+mod limit;
 mod live;
+mod notice;
+pub mod parsers;
 mod peers;
+mod pings;
 mod ports;
 mod presence;
 mod record;
@@ -42,15 +47,16 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use ::etcd::server::Version;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use sim::World;
 use sim::console::Answer;
 use sim::engine::Settings;
 use sim::machine::Machine;
-use sim::scenario::{ClusterSpec, MILLISECOND_NS, SECOND_NS, Scenario};
+use sim::scenario::{MILLISECOND_NS, SECOND_NS, Scenario};
 use tokio::net::{TcpListener, TcpSocket};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 
 pub use addresses::{ETCD_PORT, Endpoint, ZOOKEEPER_PORT};
 pub use hand::{Done, tell};
@@ -58,9 +64,11 @@ pub use host::End;
 pub use scene::{SCENES, Scene};
 
 use addresses::Reserved;
+use guard::Guard;
 use host::Host;
+use limit::Limit;
 use peers::Shared;
-use ports::{Common, Doors, Port, Protocol};
+use ports::{Common, Doors, Port, Protocol, Shown};
 use presence::{Door, Presence};
 use record::Recorder;
 
@@ -77,6 +85,8 @@ pub struct Options {
     /// The port of the first server; the others have the next ones. 0 lets the system choose. `None` are the ports of
     /// etcd's own examples: 2379, 22379, 32379 …, or ZooKeeper's 2181.
     pub port: Option<u16>,
+    /// Host names that HTTP requests may use besides `localhost` and IP addresses; `*` allows all.
+    pub allowed_hosts: Vec<String>,
     /// Names of clients that get ports of their own, so that lines can name them.
     pub clients: Vec<String>,
     /// What is played against the programs. The scenario must have the cluster that the scene names.
@@ -138,11 +148,7 @@ pub struct Line {
 impl Line {
     /// Enters a line of the scenario language, and waits until it is done; `None` when the run is over.
     pub fn enter(&self, line: &str) -> Option<Answer> {
-        self.runtime.block_on(async {
-            let answer = self.host.enter(line.to_owned()).await.ok()?;
-            self.doors.settle().await;
-            Some(answer)
-        })
+        self.runtime.block_on(self.doors.enter(&self.host, line.to_owned())).ok()
     }
 }
 
@@ -150,7 +156,7 @@ impl Cluster {
     /// Lets the servers start, in no real time, and opens their ports.
     pub fn start(options: &Options) -> Result<Cluster, Error> {
         check_names(&options.clients)?;
-        let options = &with_auth(options.clone());
+        let options = &as_real(options.clone());
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(1).enable_io().enable_time().build()?;
         let guard = runtime.enter();
@@ -158,8 +164,8 @@ impl Cluster {
         let recorder = recorder(options)?;
         let (host, presences) = stage::start(begun(&options.scenario), options, recorder);
         let endpoints: Vec<Endpoint> = servers.iter().map(|(one, _)| one.reached()).collect();
-        let doors = open(servers, &endpoints, &presences, &host, &options.scenario.cluster);
-        tokio::spawn(take_lines(hand, host.clone(), doors.clone()));
+        let doors = open(servers, &endpoints, &presences, &host, options);
+        tokio::spawn(take_lines(hand, host.clone(), doors.clone(), Guard::of(options)));
         runtime.block_on(doors.settle());
         drop(guard);
         Ok(Cluster { runtime, host, doors, endpoints })
@@ -194,10 +200,13 @@ fn recorder(options: &Options) -> Result<Recorder, Error> {
         .map_err(|error| Error::Record { path: path.unwrap_or_default(), error })
 }
 
-/// Clients expect the Auth service of any etcd.
-fn with_auth(mut options: Options) -> Options {
+/// Sets what a scenario leaves out by default and a real etcd has. The recording names these settings.
+fn as_real(mut options: Options) -> Options {
     if let Settings::Etcd(settings) = &mut options.scenario.cluster.engine {
         settings.has_auth = true;
+        if settings.version >= Version::of_patch(34) {
+            settings.confirms_leases.get_or_insert(false);
+        }
     }
     options
 }
@@ -219,9 +228,10 @@ fn open(
     endpoints: &[Endpoint],
     presences: &[watch::Receiver<Presence>],
     host: &Host,
-    cluster: &ClusterSpec,
+    options: &Options,
 ) -> Doors {
-    let connections = Arc::new(Semaphore::new(ports::CONNECTIONS_MAX));
+    let cluster = Arc::new(options.scenario.cluster.clone());
+    let (limit, guard) = (Limit::new(endpoints.len()), Guard::of(options));
     let protocol = match cluster.engine {
         Settings::Etcd(_) => Protocol::Etcd,
         Settings::Zookeeper(_) => Protocol::Zookeeper(Shared::default()),
@@ -231,13 +241,15 @@ fn open(
         let common = Common {
             host: host.clone(),
             protocol: protocol.clone(),
-            connections: Arc::clone(&connections),
+            limit: limit.clone(),
+            guard: guard.clone(),
             addresses: own.map(|one| (one.node, one.address)).collect(),
             name: client,
             context: cluster.context(),
+            cluster: Arc::clone(&cluster),
         };
         let server = presences[node.index()].clone();
-        let (shown, is_shown) = watch::channel(Presence::UNSEEN);
+        let (shown, is_shown) = watch::channel(Shown { presence: Presence::UNSEEN, failure: None });
         tokio::spawn(Port { node, address, server: server.clone(), shown, common }.run(socket));
         (server, is_shown)
     };
@@ -280,17 +292,17 @@ fn begun(scenario: &Scenario) -> World {
 }
 
 /// Serves the hand, a connection after the other in tasks of their own.
-async fn take_lines(listener: TcpListener, host: Host, doors: Doors) {
+async fn take_lines(listener: TcpListener, host: Host, doors: Doors, guard: Guard) {
     loop {
         let Ok((stream, _)) = listener.accept().await else {
             // Clients may have taken all file descriptors for a while.
             tokio::time::sleep(ports::RETRY).await;
             continue;
         };
-        let (host, doors) = (host.clone(), doors.clone());
+        let shared = (host.clone(), doors.clone(), guard.clone());
         let service = service_fn(move |request| {
-            let (host, doors) = (host.clone(), doors.clone());
-            async move { Ok::<_, Infallible>(hand::serve(&host, &doors, request).await) }
+            let (host, doors, guard) = shared.clone();
+            async move { Ok::<_, Infallible>(hand::serve(&host, &doors, &guard, request).await) }
         });
         let connection = hyper::server::conn::http1::Builder::new()
             .serve_connection(TokioIo::new(stream), service);

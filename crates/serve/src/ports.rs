@@ -7,25 +7,34 @@
 //! | of ZooKeeper, has no leader | closes connections, and each new one after its first frame |
 //! | has no power | the same; when the machine is back, connections of before are reset |
 //! | was killed or has stopped | closes connections and refuses new ones |
+//!
+//! Another program may take the port of a server that is down. That is reported, and the port is tried until it is free.
 
+use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim::scenario::{Context, Node};
+use sim::console::Answer;
+use sim::scenario::{ClusterSpec, Context, Node};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 
 use crate::addresses::reserve;
 use crate::connection::{self, Client};
-use crate::host::Host;
+use crate::guard::Guard;
+use crate::hand;
+use crate::host::{Host, Over};
+use crate::limit::Limit;
+use crate::notice::{self, Kind};
 use crate::peers::Shared;
 use crate::presence::{Door, Presence};
 use crate::zookeeper::Traffic;
 
-/// Connections of all servers together; further ones are closed at once.
-pub(crate) const CONNECTIONS_MAX: usize = 1000;
-const BACKLOG: u32 = 1024;
+const BACKLOG: u32 = 4096;
+/// Linux refuses connections to a port that is bound and does not listen, so the port of a server that is down can stay
+/// reserved. macOS would leave them unanswered.
+const KEEPS_PORTS: bool = cfg!(target_os = "linux");
 /// A port that another program took while its server was down is tried again after so long.
 pub(crate) const RETRY: Duration = Duration::from_millis(200);
 
@@ -41,28 +50,50 @@ pub(crate) enum Protocol {
 pub(crate) struct Common {
     pub(crate) host: Host,
     pub(crate) protocol: Protocol,
-    pub(crate) connections: Arc<Semaphore>,
+    pub(crate) limit: Limit,
+    pub(crate) guard: Guard,
     /// The client that the port is for, if it has a name.
     pub(crate) name: Option<String>,
     /// Where that client reaches each server.
     pub(crate) addresses: Arc<[(Node, SocketAddr)]>,
     /// The cluster, as its lines are read.
     pub(crate) context: Context,
+    pub(crate) cluster: Arc<ClusterSpec>,
+}
+
+/// The state of a server that its port has last followed.
+pub(crate) struct Shown {
+    pub(crate) presence: Presence,
+    /// Why the port is closed although its server runs.
+    pub(crate) failure: Option<String>,
 }
 
 /// How far each port has followed its server.
 #[derive(Clone)]
-pub(crate) struct Doors(pub(crate) Vec<(watch::Receiver<Presence>, watch::Receiver<Presence>)>);
+pub(crate) struct Doors(pub(crate) Vec<(watch::Receiver<Presence>, watch::Receiver<Shown>)>);
 
 impl Doors {
     /// Waits until every port is as its server is now.
     pub(crate) async fn settle(&self) {
         for (server, port) in &self.0 {
             let wanted = *server.borrow();
-            let mut port = port.clone();
+            let is_settled = |shown: &Shown| [wanted, *server.borrow()].contains(&shown.presence);
             // A port that is gone follows nobody.
-            let _ = port.wait_for(|shown| *shown == wanted || *shown == *server.borrow()).await;
+            let _ = port.clone().wait_for(is_settled).await;
         }
+    }
+
+    /// Enters a line and waits for the ports. A line that starts a server whose port is taken is not done.
+    pub(crate) async fn enter(&self, host: &Host, line: String) -> Result<Answer, Over> {
+        let before = self.failures();
+        let answer = host.enter(line).await?;
+        self.settle().await;
+        let failure = self.failures().into_iter().find(|failure| !before.contains(failure));
+        Ok(failure.map_or(answer, |failure| hand::refused(&failure)))
+    }
+
+    fn failures(&self) -> Vec<String> {
+        self.0.iter().filter_map(|(_, port)| port.borrow().failure.clone()).collect()
     }
 }
 
@@ -71,66 +102,80 @@ pub(crate) struct Port {
     pub(crate) node: Node,
     pub(crate) address: SocketAddr,
     pub(crate) server: watch::Receiver<Presence>,
-    pub(crate) shown: watch::Sender<Presence>,
+    pub(crate) shown: watch::Sender<Shown>,
     pub(crate) common: Common,
 }
 
 impl Port {
     /// Follows the server until the run is over.
-    pub(crate) async fn run(mut self, mut reserved: TcpSocket) {
+    pub(crate) async fn run(mut self, reserved: TcpSocket) -> Result<(), watch::error::RecvError> {
+        let mut reserved = Some(reserved);
         loop {
-            let now = *self.server.borrow_and_update();
-            if now.door == Door::Closed {
-                self.shown.send_replace(now);
-                if self.server.changed().await.is_err() {
-                    return;
-                }
+            let presence = *self.server.borrow_and_update();
+            if presence.door == Door::Closed {
+                let kept = || reserved.take().or_else(|| reserve(self.address).ok());
+                reserved = KEEPS_PORTS.then(kept).flatten();
+                self.shown.send_replace(Shown { presence, failure: None });
+                self.server.changed().await?;
                 continue;
             }
-            let Ok(listener) = reserved.listen(BACKLOG) else { return };
-            if self.listen(&listener).await.is_err() {
-                return;
+            let socket = reserved.take().map_or_else(|| reserve(self.address), Ok);
+            match socket.and_then(|socket| socket.listen(BACKLOG)) {
+                Ok(listener) => self.listen(&listener).await?,
+                Err(error) => self.wait_for_port(presence, &error).await,
             }
-            drop(listener);
-            reserved = self.reserve_again().await;
         }
+    }
+
+    async fn wait_for_port(&self, presence: Presence, error: &io::Error) {
+        let Port { node, address, .. } = self;
+        let failure = format!(
+            "{node} runs but cannot listen on {address}: {error}; it will when the port is free"
+        );
+        if self.shown.borrow().failure.is_none() {
+            notice::print(&failure);
+        }
+        self.shown.send_replace(Shown { presence, failure: Some(failure) });
+        tokio::time::sleep(RETRY).await;
     }
 
     /// Takes connections for as long as the port is open.
     async fn listen(&mut self, listener: &TcpListener) -> Result<(), watch::error::RecvError> {
+        if self.shown.borrow().failure.is_some() {
+            notice::print(&format!("{} listens on {} again", self.node, self.address));
+        }
         loop {
-            let now = *self.server.borrow_and_update();
-            if now.door == Door::Closed {
+            let presence = *self.server.borrow_and_update();
+            if presence.door == Door::Closed {
                 return Ok(());
             }
-            self.shown.send_replace(now);
+            self.shown.send_replace(Shown { presence, failure: None });
             tokio::select! {
                 changed = self.server.changed() => changed?,
                 accepted = listener.accept() => match accepted {
                     Ok((stream, from)) => self.connect(stream, from),
-                    // There are no more file descriptors, for example.
-                    Err(_) => tokio::time::sleep(RETRY).await,
+                    Err(error) => {
+                        let text = format!("{} cannot accept a connection: {error}", self.node);
+                        notice::print_limited(Kind::NotAccepted, &text);
+                        tokio::time::sleep(RETRY).await;
+                    }
                 },
             }
         }
     }
 
-    async fn reserve_again(&self) -> TcpSocket {
-        loop {
-            match reserve(self.address) {
-                Ok(socket) => return socket,
-                Err(_) => tokio::time::sleep(RETRY).await,
-            }
-        }
-    }
-
     fn connect(&self, stream: TcpStream, from: SocketAddr) {
-        let Ok(permit) = Arc::clone(&self.common.connections).try_acquire_owned() else { return };
-        let (client, server) =
-            (Client::new(self.common.clone(), self.node, from), self.server.clone());
+        let permit = match self.common.limit.admit() {
+            Ok(permit) => permit,
+            Err(why) => {
+                let text = format!("{} refused a connection from {from}: {why}", self.node);
+                return notice::print_limited(Kind::TooManyConnections, &text);
+            }
+        };
+        let client = Client::new(self.common.clone(), self.node, self.server.clone(), from);
         tokio::spawn(async move {
             // A connection that breaks concerns its client alone.
-            let _ = connection::run(client, server, stream).await;
+            let _ = connection::run(client, stream).await;
             drop(permit);
         });
     }

@@ -22,12 +22,14 @@ pub(crate) struct Presence {
     /// Counts the starts of the server: a connection ends with the process that took it.
     pub(crate) boot: u32,
     pub(crate) has_power: bool,
+    /// Whether an etcd server knows a leader.
+    pub(crate) has_leader: bool,
 }
 
 impl Presence {
     /// Of a server that nobody has looked at.
     pub(crate) const UNSEEN: Presence =
-        Presence { door: Door::Closed, boot: u32::MAX, has_power: false };
+        Presence { door: Door::Closed, boot: u32::MAX, has_power: false, has_leader: false };
 
     pub(crate) fn of(machine: &Machine) -> Presence {
         let (boot, has_power) = (machine.boots(), machine.has_power());
@@ -37,7 +39,11 @@ impl Presence {
             Power::On(server) if !machine.is_paused() && is_listening(server) => Door::Open,
             Power::Off | Power::On(_) => Door::Silent,
         };
-        Presence { door, boot, has_power }
+        let has_leader = matches!(
+            machine.server(),
+            Some(Server::Etcd(own)) if own.server().view().leader() != 0
+        );
+        Presence { door, boot, has_power, has_leader }
     }
 }
 

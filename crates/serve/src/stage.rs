@@ -16,6 +16,7 @@ use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::Options;
 use crate::clock::Clock;
+use crate::exits::Exits;
 use crate::hand::{self, Pending};
 use crate::host::{End, Heard, Host, Order};
 use crate::peers::Peers;
@@ -40,6 +41,7 @@ struct Stage {
     clock: Clock,
     orders: orders::Receiver<Order>,
     doors: Vec<watch::Sender<Presence>>,
+    exits: Exits,
     cuts: watch::Sender<ClientCuts>,
     /// Of the clients that have ports of their own.
     names: Vec<String>,
@@ -70,6 +72,7 @@ pub(crate) fn start(
     let cuts = watch::Sender::new(world.clients().cuts().clone());
     let host = Host::new(sender, options.speed, cuts.subscribe());
     let stage = Stage {
+        exits: Exits::new(&world),
         world,
         clock,
         orders,
@@ -147,6 +150,7 @@ impl Stage {
             let now = Presence::of(machine);
             door.send_if_modified(|seen| std::mem::replace(seen, now) != now);
         }
+        self.exits.report(&self.world);
         let cuts = self.world.clients().cuts();
         if *self.cuts.borrow() != *cuts {
             self.cuts.send_replace(cuts.clone());

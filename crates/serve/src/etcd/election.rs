@@ -14,7 +14,7 @@ use etcd::request::{
 use super::messages::{HeaderResponse, ResponseHeader};
 use super::queue::{self, Watch, encoded, read};
 use crate::connection::Client;
-use crate::grpc::{self, Answer, Code, Messages, Sender, Status};
+use crate::grpc::{Code, Sender, Status};
 
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct NameRequest {
@@ -69,19 +69,38 @@ struct LeaderResponse {
     kv: Option<mvccpb::KeyValue>,
 }
 
-/// Answers a call; `None` if there is no such method.
-pub(super) async fn answer(
-    client: &Arc<Client>,
-    method: &str,
-    message: Bytes,
-) -> Option<Result<Bytes, Status>> {
-    Some(match method {
-        "Campaign" => campaign(client, message).await,
-        "Proclaim" => proclaim(client, message).await,
-        "Leader" => leader(client, message).await,
-        "Resign" => resign(client, message).await,
-        _ => return None,
-    })
+/// The methods of the service that have one answer.
+#[derive(Clone, Copy)]
+pub(super) enum Method {
+    Campaign,
+    Proclaim,
+    Leader,
+    Resign,
+}
+
+impl Method {
+    pub(super) fn named(name: &str) -> Option<Method> {
+        match name {
+            "Campaign" => Some(Method::Campaign),
+            "Proclaim" => Some(Method::Proclaim),
+            "Leader" => Some(Method::Leader),
+            "Resign" => Some(Method::Resign),
+            _ => None,
+        }
+    }
+
+    pub(super) async fn answer(
+        self,
+        client: &Arc<Client>,
+        message: Bytes,
+    ) -> Result<Bytes, Status> {
+        match self {
+            Method::Campaign => campaign(client, message).await,
+            Method::Proclaim => proclaim(client, message).await,
+            Method::Leader => leader(client, message).await,
+            Method::Resign => resign(client, message).await,
+        }
+    }
 }
 
 async fn campaign(client: &Arc<Client>, message: Bytes) -> Result<Bytes, Status> {
@@ -137,24 +156,15 @@ async fn leader(client: &Client, message: Bytes) -> Result<Bytes, Status> {
 }
 
 /// Streams the leader of an election, whenever there is another one or another value.
-pub(super) fn observe(client: &Arc<Client>, mut messages: Messages) -> Answer {
-    let (sender, response) = grpc::stream();
-    let client = Arc::clone(client);
-    tokio::spawn(async move {
-        let observed = async {
-            let message = messages.next().await?.unwrap_or_default();
-            let NameRequest { name } = read(message)?;
-            loop {
-                follow(&client, &name, &sender).await?;
-            }
-        };
-        let status: Result<(), Status> = tokio::select! {
-            status = observed => status,
-            () = sender.closed() => return,
-        };
-        sender.end(&status.err().unwrap_or_else(Status::ok)).await;
-    });
-    response
+pub(super) async fn observe(
+    client: &Client,
+    message: Bytes,
+    sender: &Sender,
+) -> Result<(), Status> {
+    let NameRequest { name } = read(message)?;
+    loop {
+        follow(client, &name, sender).await?;
+    }
 }
 
 /// Sends a leader, and what it proclaims until its key is gone.
@@ -202,6 +212,5 @@ async fn next_leader(
 
 async fn tell(sender: &Sender, header: Header, leader: KeyValue) -> Result<(), Status> {
     let message = LeaderResponse { header: Some(header.into()), kv: Some(leader.into()) };
-    let sent = sender.send(&encoded(&message)).await;
-    sent.map_err(|_| Status::new(Code::Cancelled, "context canceled"))
+    sender.send(&encoded(&message)).await
 }

@@ -31,17 +31,32 @@ struct UnlockRequest {
     key: Bytes,
 }
 
-/// Answers a call; `None` if there is no such method.
-pub(super) async fn answer(
-    client: &Arc<Client>,
-    method: &str,
-    message: Bytes,
-) -> Option<Result<Bytes, Status>> {
-    Some(match method {
-        "Lock" => lock(client, message).await,
-        "Unlock" => unlock(client, message).await,
-        _ => return None,
-    })
+/// The methods of the service.
+#[derive(Clone, Copy)]
+pub(super) enum Method {
+    Lock,
+    Unlock,
+}
+
+impl Method {
+    pub(super) fn named(name: &str) -> Option<Method> {
+        match name {
+            "Lock" => Some(Method::Lock),
+            "Unlock" => Some(Method::Unlock),
+            _ => None,
+        }
+    }
+
+    pub(super) async fn answer(
+        self,
+        client: &Arc<Client>,
+        message: Bytes,
+    ) -> Result<Bytes, Status> {
+        match self {
+            Method::Lock => lock(client, message).await,
+            Method::Unlock => unlock(client, message).await,
+        }
+    }
 }
 
 async fn lock(client: &Arc<Client>, message: Bytes) -> Result<Bytes, Status> {

@@ -5,32 +5,43 @@
 
 mod answer;
 mod election;
+pub(crate) mod health;
+mod joining;
 mod lock;
 mod messages;
+pub(crate) mod metrics;
 mod queue;
 pub(crate) mod readable;
 mod status;
+mod stream;
 mod watch;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use etcd::request::{Call, CallError, Reply};
+use etcd::request::{Call, CallError, Reply, RequestError, StatusReply};
+use etcd::server::Version;
 use hyper::body::Incoming;
 use hyper::{HeaderMap, Request};
-use prost::Message as _;
-use sim::engine::AnswerBody;
+use sim::engine::etcd::Settings;
+use sim::engine::{self, AnswerBody};
+use sim::scenario::SECOND_NS;
 
 use crate::connection::Client;
-use crate::grpc::{self, Answer, Code, Messages, Status};
-use messages::{HealthRequest, HealthResponse};
+use crate::grpc::{self, Answer, Code, Messages, Sender, Status};
 
 /// Answers a call.
 pub(crate) async fn call(client: &Arc<Client>, request: Request<Incoming>) -> Answer {
     let path = request.uri().path().trim_start_matches('/').to_owned();
     let headers = request.headers();
-    let context = Context::of(headers, "hasleader");
+    let context = Context::of(client, headers, "hasleader");
+    if let Some(timeout) = headers.get("grpc-timeout").filter(|_| context.timeout_ns.is_none()) {
+        return Answer::One(Err(Status::new(
+            Code::Internal,
+            format!("malformed grpc-timeout: {timeout:?}"),
+        )));
+    }
     if let Some(encoding) = headers.get("grpc-encoding").filter(|one| *one != "identity") {
         let encoding = String::from_utf8_lossy(encoding.as_bytes());
         let words = format!("grpc: Decompressor is not installed for grpc-encoding \"{encoding}\"");
@@ -43,19 +54,37 @@ pub(crate) async fn call(client: &Arc<Client>, request: Request<Incoming>) -> An
 pub(crate) async fn dispatch(
     client: &Arc<Client>,
     path: &str,
-    messages: Messages,
+    mut messages: Messages,
     context: Context,
 ) -> Answer {
-    let Some((service, method)) = path.split_once('/') else {
-        let words = format!("malformed method name: \"/{path}\"");
-        return Answer::One(Err(Status::new(Code::Unimplemented, words)));
-    };
-    match (service, method) {
-        ("etcdserverpb.Watch", "Watch") => watch::serve(client, messages, context),
-        ("etcdserverpb.Lease", "LeaseKeepAlive") => keep_alive(client, messages, context),
-        ("etcdserverpb.Maintenance", "Snapshot") => snapshot(client, messages, context).await,
-        ("v3electionpb.Election", "Observe") => election::observe(client, messages),
-        _ => Answer::One(unary(client, messages, context, (service, method)).await),
+    match path {
+        "etcdserverpb.Watch/Watch" => {
+            stream::spawn(client, context, async move |client, sender| {
+                watch::serve(&client, &mut messages, context, &sender).await
+            })
+        }
+        "etcdserverpb.Lease/LeaseKeepAlive" => {
+            stream::spawn(client, context, async move |client, sender| {
+                keep_alive(&client, &mut messages, context, &sender).await
+            })
+        }
+        "etcdserverpb.Maintenance/Snapshot" => {
+            stream::spawn(client, context, async move |client, sender| {
+                snapshot(&client, messages.first().await?, context, &sender).await
+            })
+        }
+        "v3electionpb.Election/Observe" => {
+            stream::spawn(client, context, async move |client, sender| {
+                election::observe(&client, messages.first().await?, &sender).await
+            })
+        }
+        "grpc.health.v1.Health/Watch" => stream::spawn(client, context, async move |_, sender| {
+            health::watch(&mut messages, &sender).await
+        }),
+        _ => {
+            let answer = unary(client, messages, context, path).await;
+            Answer::One(answer.map_err(|status| context.coded(status)))
+        }
     }
 }
 
@@ -64,15 +93,73 @@ pub(crate) async fn dispatch(
 pub(crate) struct Context {
     requires_leader: bool,
     timeout_ns: Option<u64>,
+    /// The code of a deadline that has passed. Before 3.4.28, etcd's gRPC library had none for it.
+    deadline: Code,
 }
 
 impl Context {
-    /// The gateway has another name than gRPC for the header that asks for a leader.
-    pub(crate) fn of(headers: &HeaderMap, leader_header: &str) -> Context {
+    /// The gateway is a gRPC client: it notices its own deadline, and has another header that asks for a leader.
+    pub(crate) fn of_gateway(client: &Client, headers: &HeaderMap) -> Context {
+        let context = Context::of(client, headers, "grpc-metadata-hasleader");
+        let deadline = context.timeout_ns.map_or(context.deadline, |_| Code::DeadlineExceeded);
+        Context { deadline, ..context }
+    }
+
+    fn of(client: &Client, headers: &HeaderMap, leader_header: &str) -> Context {
         Context {
             requires_leader: headers.get(leader_header).is_some_and(|value| value == "true"),
             timeout_ns: grpc::timeout_ns(headers),
+            deadline: if is_from(client, 28) { Code::DeadlineExceeded } else { Code::Unknown },
         }
+    }
+
+    /// The status as this client gets it.
+    fn coded(self, status: Status) -> Status {
+        let code = if status.code == Code::DeadlineExceeded { self.deadline } else { status.code };
+        Status { code, ..status }
+    }
+
+    /// Ends what consists of several requests when the client's time is over.
+    async fn in_time<T>(
+        self,
+        answer: impl Future<Output = Result<T, Status>>,
+    ) -> Result<T, Status> {
+        let Some(timeout_ns) = self.timeout_ns else { return answer.await };
+        let answer = tokio::time::timeout(Duration::from_nanos(timeout_ns), answer).await;
+        answer.map_err(|_| status::of(&RequestError::DeadlineExceeded.to_string()))?
+    }
+
+    /// Whether the call requires a leader that the client's server does not know.
+    fn lacks_leader(self, client: &Client) -> bool {
+        self.requires_leader && !client.server.borrow().has_leader
+    }
+}
+
+/// A method that takes one request and gives one answer.
+enum Unary<'a> {
+    /// Of the servers, without its package.
+    Own(&'a str),
+    Lock(lock::Method),
+    Election(election::Method),
+    Health,
+}
+
+impl Unary<'_> {
+    fn at(path: &str) -> Result<Unary<'_>, Status> {
+        let unimplemented = |words| Status::new(Code::Unimplemented, words);
+        let malformed = || unimplemented(format!("malformed method name: \"/{path}\""));
+        let (service, method) = path.rsplit_once('/').ok_or_else(malformed)?;
+        let found = match (service.strip_prefix("etcdserverpb."), service) {
+            (Some("KV" | "Watch" | "Lease" | "Cluster" | "Maintenance" | "Auth"), _) => {
+                let own = path.strip_prefix("etcdserverpb.");
+                own.filter(|own| Call::methods().any(|known| known == *own)).map(Unary::Own)
+            }
+            (_, "v3lockpb.Lock") => lock::Method::named(method).map(Unary::Lock),
+            (_, "v3electionpb.Election") => election::Method::named(method).map(Unary::Election),
+            (_, "grpc.health.v1.Health") => (method == "Check").then_some(Unary::Health),
+            _ => return Err(unimplemented(format!("unknown service {service}"))),
+        };
+        found.ok_or_else(|| unimplemented(format!("unknown method {method} for service {service}")))
     }
 }
 
@@ -80,56 +167,48 @@ async fn unary(
     client: &Arc<Client>,
     mut messages: Messages,
     context: Context,
-    (service, method): (&str, &str),
+    path: &str,
 ) -> Result<Bytes, Status> {
-    let message = messages.next().await?;
-    let message = message.ok_or_else(|| Status::new(Code::Internal, "EOF"))?;
-    let unknown = || {
-        let words = format!("unknown method {method} for service {service}");
-        Status::new(Code::Unimplemented, words)
-    };
-    match (service.strip_prefix("etcdserverpb."), service) {
-        (_, "v3lockpb.Lock") => {
-            in_time(context, lock::answer(client, method, message)).await?.ok_or_else(unknown)?
-        }
-        (_, "v3electionpb.Election") => in_time(context, election::answer(client, method, message))
-            .await?
-            .ok_or_else(unknown)?,
-        (Some(own @ ("KV" | "Lease" | "Cluster" | "Maintenance" | "Auth")), _) => {
-            let call = Call::new(&format!("{own}/{method}"), message, context.requires_leader);
-            let call = call.map_err(|error| refused(error, service, method));
-            let reply = ask(client, context.timeout_ns, call?).await?;
+    let method = Unary::at(path)?;
+    let message = context.in_time(messages.first()).await?;
+    match method {
+        Unary::Own(method) => {
+            // A call without arguments does not read its message.
+            queue::read::<()>(message.clone())?;
+            let call = Call::new(method, message, context.requires_leader).map_err(refused)?;
+            let reply = ask(client, context.timeout_ns, call).await?;
+            joining::announce(client, &reply).await;
             Ok(answer::message(reply, &client.common.addresses))
         }
-        (_, "grpc.health.v1.Health") if method == "Check" => health(message),
-        _ => Err(Status::new(Code::Unimplemented, format!("unknown service {service}"))),
+        _ if context.lacks_leader(client) => Err(status::of(&RequestError::NoLeader.to_string())),
+        Unary::Lock(method) => context.in_time(method.answer(client, message)).await,
+        Unary::Election(method) => context.in_time(method.answer(client, message)).await,
+        Unary::Health => health::check(message),
     }
 }
 
-/// Ends what consists of several requests when the client's time is over.
-async fn in_time<T>(context: Context, answer: impl Future<Output = T>) -> Result<T, Status> {
-    let Some(timeout_ns) = context.timeout_ns else { return Ok(answer.await) };
-    let answer = tokio::time::timeout(Duration::from_nanos(timeout_ns), answer).await;
-    answer.map_err(|_| status::of("context deadline exceeded"))
-}
-
 /// The status of a message that no server takes.
-fn refused(error: CallError, service: &str, method: &str) -> Status {
+fn refused(error: CallError) -> Status {
     match error {
-        CallError::UnknownMethod(_) => {
-            let words = format!("unknown method {method} for service {service}");
-            Status::new(Code::Unimplemented, words)
-        }
-        CallError::Malformed(error) => malformed(&error.to_string()),
+        CallError::UnknownMethod(_) => Status::new(Code::Unimplemented, error.to_string()),
+        CallError::Malformed(error) => malformed(&error),
         CallError::Refused(error) => status::of(&error.to_string()),
         CallError::Empty => Status::new(Code::Internal, "grpc: error unmarshalling request"),
     }
 }
 
-/// Of a message that ends too early, in the words of Go's decoder.
-fn malformed(error: &str) -> Status {
+/// The same for a message on a stream, where gRPC has other words.
+fn refused_on_stream(error: CallError) -> Status {
+    let Status { code, message } = refused(error);
+    let words = "failed to unmarshal the received message";
+    Status::new(code, message.replacen("error unmarshalling request:", words, 1))
+}
+
+/// Of a message that cannot be decoded; one that ends too early gets the words of Go's decoder.
+fn malformed(error: &prost::DecodeError) -> Status {
+    let error = error.to_string();
     let is_short = error.contains("buffer underflow") || error.contains("invalid varint");
-    let error = if is_short { "unexpected EOF" } else { error };
+    let error = if is_short { "unexpected EOF" } else { &error };
     Status::new(Code::Internal, format!("grpc: error unmarshalling request: {error}"))
 }
 
@@ -139,11 +218,7 @@ pub(crate) fn asks(method: &str, message: Bytes) -> Call {
 }
 
 /// Asks the server of a client.
-pub(crate) async fn ask(
-    client: &Client,
-    timeout_ns: Option<u64>,
-    call: Call,
-) -> Result<Reply, Status> {
+async fn ask(client: &Client, timeout_ns: Option<u64>, call: Call) -> Result<Reply, Status> {
     let command = readable::command(call.signed(&client.token), client.common.context).into();
     let asked = client.common.host.ask(client.number, client.node, timeout_ns, command);
     let ended = asked.await.map_err(|error| Status::new(Code::Unavailable, error.to_string()))?;
@@ -154,62 +229,53 @@ pub(crate) async fn ask(
     }
 }
 
-fn health(message: Bytes) -> Result<Bytes, Status> {
-    let request = HealthRequest::decode(message);
-    let request = request.map_err(|error| Status::new(Code::Internal, error.to_string()))?;
-    if !request.service.is_empty() {
-        return Err(Status::new(Code::NotFound, "unknown service"));
+async fn own_status(client: &Client) -> Result<StatusReply, Status> {
+    let reply = ask(client, Some(SECOND_NS), asks("Maintenance/Status", Bytes::new())).await?;
+    if let Reply::Status(status) = reply { Ok(status) } else { Err(queue::unexpected(&reply)) }
+}
+
+fn settings(client: &Client) -> &Settings {
+    match &client.common.cluster.engine {
+        engine::Settings::Etcd(settings) => settings,
+        engine::Settings::Zookeeper(_) => unreachable!("this port speaks etcd's protocol"),
     }
-    Ok(HealthResponse { status: 1 }.encode_to_vec().into())
+}
+
+/// Whether the servers are 3.4.`patch` or later.
+fn is_from(client: &Client, patch: u16) -> bool {
+    settings(client).version >= Version::of_patch(patch)
 }
 
 /// Each message renews a lease and has an answer, in order.
-fn keep_alive(client: &Arc<Client>, mut messages: Messages, context: Context) -> Answer {
-    let (sender, response) = grpc::stream();
-    let client = Arc::clone(client);
-    tokio::spawn(async move {
-        let renewed = async {
-            while let Some(message) = messages.next().await? {
-                let call = Call::new("Lease/LeaseKeepAlive", message, context.requires_leader);
-                let call = call.map_err(|error| refused(error, "Lease", "LeaseKeepAlive"))?;
-                let reply = ask(&client, None, call).await?;
-                let message = answer::message(reply, &client.common.addresses);
-                if sender.send(&message).await.is_err() {
-                    break;
-                }
-            }
-            Ok(Status::ok())
-        };
-        let status = tokio::select! {
-            status = renewed => status.unwrap_or_else(|status| status),
-            () = sender.closed() => return,
-        };
-        sender.end(&status).await;
-    });
-    response
+async fn keep_alive(
+    client: &Client,
+    messages: &mut Messages,
+    context: Context,
+    sender: &Sender,
+) -> Result<(), Status> {
+    // Only the beginning of a stream is refused at once; later renewals wait for a leader.
+    let is_refused = context.lacks_leader(client);
+    while let Some(message) = messages.next().await? {
+        let call =
+            Call::new("Lease/LeaseKeepAlive", message, is_refused).map_err(refused_on_stream)?;
+        let reply = ask(client, None, call).await?;
+        sender.send(&answer::message(reply, &client.common.addresses)).await?;
+    }
+    Ok(())
 }
 
-async fn snapshot(client: &Arc<Client>, messages: Messages, context: Context) -> Answer {
-    let asked = async {
-        let mut messages = messages;
-        let message = messages.next().await?.unwrap_or_default();
-        let call = Call::new("Maintenance/Snapshot", message, context.requires_leader);
-        let call = call.map_err(|error| refused(error, "Maintenance", "Snapshot"))?;
-        ask(client, context.timeout_ns, call).await
-    };
-    let blob = match asked.await {
-        Ok(Reply::Snapshot(reply)) => reply.blob,
-        Ok(_) => return Answer::One(Err(Status::new(Code::Unknown, "no snapshot"))),
-        Err(status) => return Answer::One(Err(status)),
-    };
-    let (sender, response) = grpc::stream();
-    tokio::spawn(async move {
-        for message in answer::snapshot(&blob) {
-            if sender.send(&message).await.is_err() {
-                return;
-            }
-        }
-        sender.end(&Status::ok()).await;
-    });
-    response
+async fn snapshot(
+    client: &Client,
+    message: Bytes,
+    context: Context,
+    sender: &Sender,
+) -> Result<(), Status> {
+    let call =
+        Call::new("Maintenance/Snapshot", message, context.requires_leader).map_err(refused)?;
+    let reply = ask(client, None, call).await?;
+    let Reply::Snapshot(snapshot) = &reply else { return Err(queue::unexpected(&reply)) };
+    for message in answer::snapshot(&snapshot.blob) {
+        sender.send(&message).await?;
+    }
+    Ok(())
 }

@@ -1,7 +1,8 @@
 //! Locks and elections: keys below a name, and whoever has the oldest of them has its turn.
 //!
 //! Real servers make them of requests to themselves, and so does this: each is a request of the client's. Nobody asks
-//! on while a key waits behind others; it watches the one before its own.
+//! on while a key waits behind others; it watches the one before its own. The server's internal client drops the codes of
+//! errors, so a caller gets UNKNOWN with etcd's message.
 //! Source: etcd release-3.4, `clientv3/concurrency/{key,mutex,election}.go`, `etcdserver/api/{v3lock,v3election}`.
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "each request has one kind of reply")]
@@ -18,10 +19,9 @@ use etcd::request::{
     TxnReply,
 };
 use prost::Message;
-use sim::engine::etcd::Command;
-use tokio::sync::mpsc::Receiver;
 
-use super::{ask, asks};
+use super::watch::Stream;
+use super::{asks, malformed};
 use crate::connection::Client;
 use crate::grpc::{Code, Status};
 use crate::host::Heard;
@@ -115,12 +115,20 @@ pub(super) fn edge(name: &Bytes, sort_order: SortOrder) -> Range {
     Range { key, range_end, limit: 1, sort_order, sort_target, ..Range::default() }
 }
 
+async fn ask(client: &Client, call: Call) -> Result<Reply, Status> {
+    let reply = super::ask(client, None, call).await;
+    reply.map_err(|status| match status.code {
+        Code::DeadlineExceeded => status,
+        _ => Status { code: Code::Unknown, ..status },
+    })
+}
+
 /// The first key of a range.
 pub(super) async fn first(
     client: &Client,
     range: Range,
 ) -> Result<(ResponseHeader, Option<KeyValue>), Status> {
-    match ask(client, None, asks("KV/Range", encoded(&rpc::RangeRequest::from(range)))).await? {
+    match ask(client, asks("KV/Range", encoded(&rpc::RangeRequest::from(range)))).await? {
         Reply::Range(reply) => Ok((reply.header, reply.kvs.into_iter().next())),
         other => Err(unexpected(&other)),
     }
@@ -129,7 +137,7 @@ pub(super) async fn first(
 /// Deletes a key, whether it is there or not.
 pub(super) async fn delete(client: &Client, key: Bytes) -> Result<ResponseHeader, Status> {
     let delete = rpc::DeleteRangeRequest::from(DeleteRange { key, ..DeleteRange::default() });
-    match ask(client, None, asks("KV/DeleteRange", encoded(&delete))).await? {
+    match ask(client, asks("KV/DeleteRange", encoded(&delete))).await? {
         Reply::DeleteRange(reply) => Ok(reply.header),
         other => Err(unexpected(&other)),
     }
@@ -143,7 +151,7 @@ pub(super) async fn txn(
     failure: Vec<Operation>,
 ) -> Result<TxnReply, Status> {
     let txn = Txn { compares: vec![compare], success: vec![success], failure };
-    match ask(client, None, asks("KV/Txn", encoded(&rpc::TxnRequest::from(txn)))).await? {
+    match ask(client, asks("KV/Txn", encoded(&rpc::TxnRequest::from(txn)))).await? {
         Reply::Txn(reply) => Ok(reply),
         other => Err(unexpected(&other)),
     }
@@ -151,7 +159,7 @@ pub(super) async fn txn(
 
 async fn grant(client: &Client) -> Result<i64, Status> {
     let grant = rpc::LeaseGrantRequest::from(LeaseGrant { ttl: TTL_S, id: 0 });
-    match ask(client, None, asks("Lease/LeaseGrant", encoded(&grant))).await? {
+    match ask(client, asks("Lease/LeaseGrant", encoded(&grant))).await? {
         Reply::LeaseGrant(reply) => Ok(reply.id),
         other => Err(unexpected(&other)),
     }
@@ -166,27 +174,19 @@ async fn gone(client: &Client, key: Bytes, revision: i64) -> Result<(), Status> 
 }
 
 /// A watch stream of the server's own, for as long as it lives.
-pub(super) struct Watch<'a> {
-    client: &'a Client,
-    number: u32,
-    heard: Receiver<Heard>,
-}
+pub(super) struct Watch<'a>(Stream<'a>);
 
 impl<'a> Watch<'a> {
     pub(super) fn begin(client: &'a Client, create: WatchCreateRequest) -> Watch<'a> {
         let request = Some(watch_request::Request::Create(create));
-        let call = Call::new("Watch/Watch", encoded(&WatchRequest { request }), false);
-        let call = call.expect("the server knows its own messages");
-        let host = &client.common.host;
-        let number = host.new_client();
-        let heard = host.listen(number, super::watch::UNREAD_MAX);
-        host.say(number, client.node, Command::Call(call.signed(&client.token)).into());
-        Watch { client, number, heard }
+        let stream = Stream::open(client);
+        stream.say(asks("Watch/Watch", encoded(&WatchRequest { request })));
+        Watch(stream)
     }
 
     /// The next events; never none.
     pub(super) async fn events(&mut self) -> Result<(ResponseHeader, Vec<Event>), Status> {
-        while let Some(Heard::Answer(answer)) = self.heard.recv().await {
+        while let Some(Heard::Answer(answer)) = self.0.heard.recv().await {
             let response = answer.etcd();
             if response.canceled {
                 return Err(Status::new(Code::Unknown, "lost watcher waiting for delete"));
@@ -199,22 +199,14 @@ impl<'a> Watch<'a> {
     }
 }
 
-impl Drop for Watch<'_> {
-    fn drop(&mut self) {
-        self.client.common.host.close(self.number);
-    }
-}
-
 pub(super) fn read<M: Message + Default>(message: Bytes) -> Result<M, Status> {
-    M::decode(message).map_err(|error| {
-        Status::new(Code::Internal, format!("grpc: error unmarshalling request: {error}"))
-    })
+    M::decode(message).map_err(|error| malformed(&error))
 }
 
 pub(super) fn encoded(message: &impl Message) -> Bytes {
     message.encode_to_vec().into()
 }
 
-fn unexpected(reply: &Reply) -> Status {
+pub(super) fn unexpected(reply: &Reply) -> Status {
     Status::new(Code::Internal, format!("another answer was expected: {reply:?}"))
 }

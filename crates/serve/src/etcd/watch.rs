@@ -1,86 +1,68 @@
 //! Watch streams: each is a client of the world with a number of its own.
 
-use std::sync::Arc;
-
 use etcd::request::{Call, CallError};
 use sim::engine::etcd::Command;
 use tokio::sync::mpsc;
 
-use super::{Context, answer, refused, status};
+use super::{Context, answer, refused_on_stream, status};
 use crate::connection::Client;
-use crate::grpc::{self, Answer, Code, Messages, Sender, Status};
+use crate::grpc::{Code, Messages, Sender, Status};
 use crate::host::Heard;
 
 /// Messages that a client has not read. One that is further behind loses the stream.
-pub(super) const UNREAD_MAX: usize = 4096;
+const UNREAD_MAX: usize = 4096;
 
-pub(super) fn serve(client: &Arc<Client>, messages: Messages, context: Context) -> Answer {
-    let (sender, response) = grpc::stream();
-    let number = client.common.host.new_client();
-    let heard = client.common.host.listen(number, UNREAD_MAX);
-    let client = Arc::clone(client);
-    tokio::spawn(async move {
-        let mut stream = Stream { client: &client, number, context, messages, heard };
-        let status = tokio::select! {
-            status = stream.run(&sender) => status,
-            () = sender.closed() => None,
-        };
-        client.common.host.close(number);
-        if let Some(status) = status {
-            sender.end(&status).await;
-        }
-    });
-    response
-}
-
-struct Stream<'a> {
+/// A watch stream at the client's server, which is closed when this is dropped.
+pub(super) struct Stream<'a> {
     client: &'a Client,
     number: u32,
-    context: Context,
-    messages: Messages,
-    heard: mpsc::Receiver<Heard>,
+    pub(super) heard: mpsc::Receiver<Heard>,
 }
 
-impl Stream<'_> {
-    /// Carries messages both ways; gives how the stream ends, if anybody is left to be told.
-    async fn run(&mut self, sender: &Sender) -> Option<Status> {
-        let mut speaks = true;
-        loop {
-            tokio::select! {
-                message = self.messages.next(), if speaks => match message {
-                    Ok(Some(message)) => {
-                        if let Err(status) = self.say(message) {
-                            return Some(status);
-                        }
-                    }
-                    // A client that has said all still listens.
-                    Ok(None) => speaks = false,
-                    Err(status) => return Some(status),
-                },
-                heard = self.heard.recv() => match heard {
-                    Some(Heard::Answer(heard)) => {
-                        sender.send(&answer::watch(heard.etcd())).await.ok()?;
-                    }
-                    Some(Heard::End(why)) => return Some(end(why).await),
-                    None => {
-                        // A client that can go on does so at this code.
-                        let words = "the client does not read its events";
-                        return Some(Status::new(Code::Unavailable, words));
-                    }
-                },
-            }
-        }
+impl<'a> Stream<'a> {
+    pub(super) fn open(client: &'a Client) -> Stream<'a> {
+        let number = client.common.host.new_client();
+        Stream { client, number, heard: client.common.host.listen(number, UNREAD_MAX) }
     }
 
-    fn say(&self, message: bytes::Bytes) -> Result<(), Status> {
-        match Call::new("Watch/Watch", message, self.context.requires_leader) {
-            Ok(call) => {
-                let command = Command::Call(call.signed(&self.client.token)).into();
-                self.client.common.host.say(self.number, self.client.node, command);
-                Ok(())
-            }
-            Err(CallError::Empty) => Ok(()),
-            Err(error) => Err(refused(error, "etcdserverpb.Watch", "Watch")),
+    pub(super) fn say(&self, call: Call) {
+        let Client { common, node, token, .. } = self.client;
+        common.host.say(self.number, *node, Command::Call(call.signed(token)).into());
+    }
+}
+
+impl Drop for Stream<'_> {
+    fn drop(&mut self) {
+        self.client.common.host.close(self.number);
+    }
+}
+
+/// Carries messages both ways until the stream fails.
+pub(super) async fn serve(
+    client: &Client,
+    messages: &mut Messages,
+    context: Context,
+    sender: &Sender,
+) -> Result<(), Status> {
+    let mut stream = Stream::open(client);
+    let mut speaks = true;
+    loop {
+        tokio::select! {
+            message = messages.next(), if speaks => match message? {
+                Some(message) => match Call::new("Watch/Watch", message, context.requires_leader) {
+                    Ok(call) => stream.say(call),
+                    Err(CallError::Empty) => {}
+                    Err(error) => return Err(refused_on_stream(error)),
+                },
+                // A client that has said all still listens.
+                None => speaks = false,
+            },
+            heard = stream.heard.recv() => match heard {
+                Some(Heard::Answer(heard)) => sender.send(&answer::watch(heard.etcd())).await?,
+                Some(Heard::End(why)) => return Err(end(why).await),
+                // A client that can go on does so at this code.
+                None => return Err(Status::new(Code::Unavailable, "the client does not read its events")),
+            },
         }
     }
 }

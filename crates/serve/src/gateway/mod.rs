@@ -2,8 +2,10 @@
 //!
 //! A body becomes the messages of a gRPC call, which is served and recorded as any other. Bytes are base64, integers of
 //! 64 bits are text, zeros are left out and unknown fields ignored. A stream is a line `{"result":…}` for each message.
-//! The whole body is read before the call begins, and no connection is upgraded to a web socket.
+//! A stream that fails before its first message has the HTTP status of that error. The whole body is read before the call
+//! begins, and no connection is upgraded to a web socket.
 
+mod json;
 mod routes;
 mod schema;
 
@@ -12,16 +14,17 @@ use std::sync::Arc;
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::{Body as _, Frame, Incoming};
+use hyper::header::UPGRADE;
 use hyper::{Method, Request, Response, StatusCode};
 use prost::Message as _;
-use prost_reflect::{DeserializeOptions, DynamicMessage, MessageDescriptor, SerializeOptions};
+use prost_reflect::{DynamicMessage, MessageDescriptor, SerializeOptions};
 use serde_json::{Deserializer, Serializer, Value, json};
 
 use crate::connection::Client;
 use crate::etcd::Context;
 use crate::grpc::{self, Answer, Code, Frames, Messages, Part, Status};
 use crate::http;
-use routes::Route;
+pub(crate) use routes::Route;
 
 /// Room for the largest message of gRPC in base64.
 const BODY_BYTES_MAX: usize = 3 << 20;
@@ -37,10 +40,18 @@ pub(crate) async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> 
     let Some(route) = path_in(request.uri().path()).and_then(Route::find) else {
         return http::text(StatusCode::NOT_FOUND, "Not Found\n");
     };
+    if request
+        .headers()
+        .get(UPGRADE)
+        .is_some_and(|to| to.as_bytes().eq_ignore_ascii_case(b"websocket"))
+    {
+        let why = "quorarium: the gateway has no WebSocket support; POST the request instead\n";
+        return http::text(StatusCode::NOT_IMPLEMENTED, why);
+    }
     if request.method() != Method::POST {
         return http::text(StatusCode::METHOD_NOT_ALLOWED, "Method Not Allowed\n");
     }
-    let context = Context::of(request.headers(), "grpc-metadata-hasleader");
+    let context = Context::of_gateway(client, request.headers());
     let answer = match read(request.into_body(), &route).await {
         Ok(messages) => crate::etcd::dispatch(client, route.method, messages, context).await,
         Err(status) => Answer::One(Err(status)),
@@ -54,9 +65,12 @@ pub(crate) async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> 
             let error = format!(r#"{{"error":{words},"message":{words},"code":{number}}}"#);
             http::typed(http_status(code), JSON, error)
         }
-        Answer::Many(parts) => {
-            let lines = Frames::coming(parts, move |part| Frame::data(line(&route.reply, part)));
-            http::typed(StatusCode::OK, JSON, "").map(|_| lines)
+        Answer::Many(mut parts) => {
+            let first = parts.recv().await;
+            let code = if let Some(Err(status)) = &first { status.code } else { Code::Ok };
+            let lines =
+                Frames::coming(first, parts, move |part| Frame::data(line(&route.reply, part)));
+            http::typed(http_status(code), JSON, "").map(|_| lines)
         }
     }
 }
@@ -70,23 +84,18 @@ async fn read(body: Incoming, route: &Route) -> Result<Messages, Status> {
             format!("{error}: a body may have {BODY_BYTES_MAX} bytes"),
         )
     })?;
-    from_json(&body.to_bytes(), route).map(|messages| Messages::of(&messages)).map_err(|error| {
-        let code = if route.takes_many() { Code::Unknown } else { Code::InvalidArgument };
-        Status::new(
-            code,
-            if error.is_eof() { "unexpected EOF".to_owned() } else { error.to_string() },
-        )
-    })
+    let code = if route.takes_many() { Code::Unknown } else { Code::InvalidArgument };
+    let messages = from_json(&body.to_bytes(), route).map_err(|error| Status::new(code, error))?;
+    Ok(Messages::of(&messages))
 }
 
 /// A call with one request takes the first value of the body, or an empty message if there is none.
-fn from_json(body: &[u8], route: &Route) -> serde_json::Result<Vec<Bytes>> {
-    let options = DeserializeOptions::new().deny_unknown_fields(false);
-    let encode = |value: serde_json::Result<Option<Value>>| {
-        let Some(value) = value? else { return Ok(Bytes::new()) };
-        let message =
-            DynamicMessage::deserialize_with_options(route.request.clone(), value, &options)?;
-        Ok(message.encode_to_vec().into())
+pub(crate) fn from_json(body: &[u8], route: &Route) -> Result<Vec<Bytes>, String> {
+    let encode = |value: serde_json::Result<Value>| {
+        let value = value.map_err(|error| {
+            if error.is_eof() { "unexpected EOF".to_owned() } else { error.to_string() }
+        })?;
+        Ok(json::message(&route.request, &value)?.encode_to_vec().into())
     };
     let mut messages = Deserializer::from_slice(body).into_iter().map(encode);
     if route.takes_many() {

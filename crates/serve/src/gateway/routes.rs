@@ -62,14 +62,14 @@ const ROUTES: &[[&str; 4]] = &[
 ];
 
 /// A call.
-pub(super) struct Route {
-    pub(super) method: &'static str,
+pub(crate) struct Route {
+    pub(crate) method: &'static str,
     pub(super) request: MessageDescriptor,
     pub(super) reply: MessageDescriptor,
 }
 
 impl Route {
-    pub(super) fn find(path: &str) -> Option<Route> {
+    pub(crate) fn find(path: &str) -> Option<Route> {
         let [_, method, request, reply] = ROUTES.iter().find(|[known, ..]| *known == path)?;
         Some(Route { method, request: schema::message(request), reply: schema::message(reply) })
     }

@@ -49,17 +49,20 @@ struct Connection<'a> {
 }
 
 /// Serves a connection until either side closes it.
-pub(crate) async fn serve(client: &Client, traffic: &Shared<Traffic>, mut stream: TcpStream) {
+pub(crate) async fn serve(client: &Client, traffic: &Shared<Traffic>, stream: &mut TcpStream) {
     // As a real server, it closes without a word whatever went wrong.
-    let _ = Connection { client, traffic }.run(&mut stream).await;
+    let _ = Connection { client, traffic }.run(stream).await;
     // Closing with unread bytes would reset the connection, and with it the last answer.
     let _ = stream.shutdown().await;
-    let _ = timeout(LINGER, tokio::io::copy(&mut stream, &mut tokio::io::sink())).await;
+    let _ = timeout(LINGER, tokio::io::copy(stream, &mut tokio::io::sink())).await;
 }
 
 impl Connection<'_> {
     async fn run(&self, stream: &mut TcpStream) -> io::Result<()> {
         let length = timeout(FIRST_FRAME, stream.read_u32()).await??;
+        if self.client.attempts_tls(&length.to_be_bytes()) {
+            return Ok(());
+        }
         if let Some(text) = words::answer(length.to_be_bytes(), self.client, self.traffic).await {
             return timeout(WRITE, stream.write_all(text.as_bytes())).await?;
         }

@@ -12,8 +12,8 @@ use zookeeper::server::{Phase, View};
 
 use super::traffic::{Counted, Counts, Traffic};
 use crate::connection::Client;
+use crate::limit::CONNECTIONS_MAX;
 use crate::peers::{Peer, Shared};
-use crate::ports::CONNECTIONS_MAX;
 
 /// Clients take the release from the front, and some insist on the rest.
 const VERSION: &str = "3.8.0-quorarium, built on 2024-01-01 00:00 UTC";

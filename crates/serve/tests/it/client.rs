@@ -51,7 +51,17 @@ impl Client {
         message: &[u8],
         metadata: &[(&str, &str)],
     ) -> Option<(Vec<Bytes>, Status)> {
-        let body = Full::new(framed(message)).boxed();
+        self.call_unframed(path, framed(message), metadata)
+    }
+
+    /// The same with any bytes as the body.
+    pub(crate) fn call_unframed(
+        &mut self,
+        path: &str,
+        body: Bytes,
+        metadata: &[(&str, &str)],
+    ) -> Option<(Vec<Bytes>, Status)> {
+        let body = Full::new(body).boxed();
         let response = self.sender.send_request(request(path, body, metadata));
         self.in_time(async {
             let mut answer = Answer::of(response.await.ok()?);
@@ -70,20 +80,36 @@ impl Client {
 
     /// A call that stays open, with a first message.
     pub(crate) fn open(&mut self, path: &str, message: &[u8]) -> Stream {
+        self.open_with(path, Some(message), &[])
+    }
+
+    /// The same with metadata. Without a message the server must answer unasked.
+    pub(crate) fn open_with(
+        &mut self,
+        path: &str,
+        message: Option<&[u8]>,
+        metadata: &[(&str, &str)],
+    ) -> Stream {
         let (say, said) = tokio::sync::mpsc::unbounded_channel();
-        say.send(framed(message)).unwrap();
+        message.into_iter().for_each(|message| say.send(framed(message)).unwrap());
         let frames = futures_util::stream::unfold(said, async |mut said| {
             let message = said.recv().await?;
             Some((Ok(Frame::data(message)), said))
         });
         let body = StreamBody::new(frames).boxed();
-        let response = self.sender.send_request(request(path, body, &[]));
+        let response = self.sender.send_request(request(path, body, metadata));
         Stream { say, answer: Answer::of(self.in_time(response).unwrap()) }
     }
 
     /// The next message on a stream; `None` at its end.
     pub(crate) fn next(&mut self, stream: &mut Stream) -> Option<Bytes> {
         self.in_time(stream.answer.next())
+    }
+
+    /// Reads a stream to its end: the number of messages, and the status.
+    pub(crate) fn rest(&mut self, mut stream: Stream) -> (usize, Option<Status>) {
+        let messages = std::iter::from_fn(|| self.next(&mut stream)).count();
+        (messages, stream.answer.status)
     }
 }
 
@@ -147,7 +173,7 @@ fn request(path: &str, body: Body, metadata: &[(&str, &str)]) -> Request<Body> {
     request.body(body).unwrap()
 }
 
-fn framed(message: &[u8]) -> Bytes {
+pub(crate) fn framed(message: &[u8]) -> Bytes {
     let mut bytes = BytesMut::new();
     bytes.put_u8(0);
     bytes.put_u32(u32::try_from(message.len()).unwrap());

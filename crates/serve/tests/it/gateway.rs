@@ -1,6 +1,6 @@
 //! The JSON gateway, beside that of the real etcd 3.4.
 
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::real::Etcd;
 use crate::{enter, server, start};
 
 /// The status, and the lines of the body as they come. HTTP/1.0 has no chunks.
-fn post(
+pub(crate) fn post(
     server: SocketAddr,
     path: &str,
     body: &str,
@@ -34,6 +34,22 @@ pub(crate) fn post_with(
     let mut lines = BufReader::new(stream).lines().map(Result::unwrap);
     let status = lines.next().unwrap().split(' ').nth(1).unwrap().to_owned();
     (status, lines.skip_while(|line| !line.is_empty()).skip(1).map(comparable))
+}
+
+/// The status and the body of a page.
+pub(crate) fn get(server: SocketAddr, path: &str) -> (u16, String) {
+    send(server, &format!("GET {path} HTTP/1.0\r\n\r\n"))
+}
+
+/// The same for any request that ends its connection.
+pub(crate) fn send(server: SocketAddr, request: &str) -> (u16, String) {
+    let mut stream = TcpStream::connect(server).unwrap();
+    stream.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
+    stream.write_all(request.as_bytes()).unwrap();
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).unwrap();
+    let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+    (head.split(' ').nth(1).unwrap().parse().unwrap(), body.to_owned())
 }
 
 /// Without what names the server.
@@ -70,20 +86,87 @@ election/leader {"name":"ZQ=="}
 kv/compaction {"revision":3}
 maintenance/alarm {}
 auth/user/get {"name":"ann"}
-kv/nothing {}"#;
+kv/nothing {}
+kv/range {"key":"YQ==\n"}
+kv/range {"key":"Y\r\nQ=="}
+kv/range {"key":"YR=="}
+kv/range {"key":[97]}
+kv/range {"key":[256]}
+kv/range {"key":"YQ"}
+kv/range {"key":"YQ="}
+kv/range {"key":"YWJjZ"}
+kv/range {"key":"-_-_"}
+kv/range {"key":"YQ== "}
+kv/range {"key":7}
+kv/range {"Key":"YQ=="}
+kv/range {"key":"YQ==","range_end":"YQ==","rangeEnd":"Yg=="}
+kv/range {"key":"YQ==","sort_order":"DESC"}
+kv/range {"key":"YQ==","sort_order":"descend"}
+kv/range {"key":"YQ==","sort_order":"2"}
+kv/range {"key":"YQ==","sort_order":9}
+kv/range {"key":"YQ==","limit":1.0}
+kv/range {"key":"YQ==","limit":"1.5"}
+kv/range {"key":"YQ==","limit":-1}
+kv/range {"key":"YQ==","limit":true}
+kv/range {"key":"YQ==","limit":9223372036854775808}
+kv/range {"key":"YQ==","count_only":1}
+kv/range []
+kv/range {"key":"YQ=="} and more
+kv/txn {"compare":[{"key":"YQ==","result":"NOTEQUAL"}]}
+kv/txn {"compare":[{"key":"YQ==","target":"value"}]}
+kv/txn {"compare":{}}
+kv/txn {"success":[{"request_range":{"key":"YQ==","sort_target":"mod"}}]}
+watch {"create_request":{"key":"Yg==","filters":["noput"]}}
+lease/keepalive {"ID":"7.0"}
+lease/keepalive {
+maintenance/alarm {"action":"get"}
+cluster/member/remove {"ID":-1}
+auth/role/grant {"name":"r","perm":{"permType":"write","key":"YQ=="}}
+auth/user/get {"name":7}
+lock/lock {"name":"bA==","lease":8}
+lock/unlock {}
+election/campaign {"name":"ZQ==","lease":8}"#;
 
 #[test]
 #[ignore = "long tier: needs a real etcd"]
 fn calls_in_json_are_answered_as_by_a_real_server() {
     let Some(etcd) = Etcd::start("serve-real-gateway") else { return };
     let cluster = start("cluster etcd nodes=1", 1.0, &[]);
+    let mut differences = Vec::new();
     for (path, body) in CALLS.lines().filter_map(|call| call.split_once(' ')) {
         let [ours, real] = [server(&cluster, 1), etcd.address].map(|server| {
             let (status, lines) = post(server, path, body);
             (status, lines.take(2).collect::<Vec<_>>())
         });
-        assert_eq!(ours, real, "{path} {body}");
+        if ours != real {
+            differences.push(format!("{path} {body}: {ours:?}, and real {real:?}"));
+        }
     }
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
+
+#[test]
+fn json_that_etcd_refuses_is_refused_and_changes_nothing() {
+    let cluster = start("cluster etcd nodes=1", 10.0, &[]);
+    let server = server(&cluster, 1);
+    let put = |rest: &str| {
+        let body = format!(r#"{{"success":[{{"request_put":{{"key":"YQ=="}}}}],{rest}}}"#);
+        let (status, mut lines) = post(server, "kv/txn", &body);
+        (status, lines.next().unwrap()["message"].as_str().unwrap_or_default().to_owned())
+    };
+    let refused = |message: &str| ("400".to_owned(), message.to_owned());
+    assert_eq!(
+        put(r#""compare":[{"key":"YQ==","result":"NOTEQUAL"}]"#),
+        refused(r#"unknown value "NOTEQUAL" for enum etcdserverpb.Compare_CompareResult"#)
+    );
+    assert_eq!(put(r#""compare":[{"key":"YQ"}]"#), refused("illegal base64 data at input byte 0"));
+    assert_eq!(
+        put(r#""compare":[{"key":"YQ==","version":0.0}]"#),
+        refused("json: cannot unmarshal number 0.0 into Go value of type int64")
+    );
+    assert_eq!(enter(&cluster, "get a"), "");
+    assert_eq!(put(r#""compare":[{"key":"YQ==\n","unknown":1}]"#).0, "200");
+    assert_eq!(enter(&cluster, "get a --keys-only").trim(), "a");
 }
 
 #[test]

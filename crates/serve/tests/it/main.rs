@@ -7,7 +7,11 @@
 mod auth;
 mod client;
 mod doors;
+mod edges;
 mod gateway;
+mod health;
+mod leaderless;
+mod members;
 mod real;
 mod streams;
 mod zookeeper;
@@ -30,8 +34,17 @@ fn start(cluster: &str, speed: f64, clients: &[&str]) -> Cluster {
     let scenario = Scenario::parse(cluster).unwrap();
     let clients = clients.iter().map(ToString::to_string).collect();
     let address = IpAddr::V4(Ipv4Addr::LOCALHOST);
-    let options =
-        Options { scenario, address, port: Some(0), clients, scene: None, speed, record: None };
+    let allowed_hosts = Vec::new();
+    let options = Options {
+        scenario,
+        address,
+        port: Some(0),
+        allowed_hosts,
+        clients,
+        scene: None,
+        speed,
+        record: None,
+    };
     Cluster::start(&options).unwrap()
 }
 

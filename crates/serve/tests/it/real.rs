@@ -1,6 +1,6 @@
 //! The same calls to the real etcd 3.4 of Debian, answered byte for byte alike but for who answers.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::{Buf as _, Bytes};
 
 use crate::client::{Client, Status};
+use crate::gateway::get;
 use crate::{cluster_at, server};
 
 /// A real server; it ends with the test.
@@ -18,36 +19,46 @@ pub(crate) struct Etcd {
 
 impl Etcd {
     pub(crate) fn start(folder: &str) -> Option<Etcd> {
-        if !reference::program(
-            "etcd 3.4",
-            Command::new("etcd").arg("--version"),
-            "etcd Version: 3.4.",
-        ) {
+        Etcd::cluster(folder, 1)?.pop()
+    }
+
+    /// The members of a new cluster, once all of them serve.
+    pub(crate) fn cluster(folder: &str, members: usize) -> Option<Vec<Etcd>> {
+        let mut version = Command::new("etcd");
+        if !reference::program("etcd 3.4", version.arg("--version"), "etcd Version: 3.4.") {
             return None;
         }
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(folder);
         let _ = std::fs::remove_dir_all(&folder);
-        let ip = reference::own_address();
+        let ips: Vec<Ipv4Addr> = (0..members).map(|_| reference::own_address()).collect();
+        let peers: Vec<String> = ips.iter().map(|ip| format!("{ip}=http://{ip}:2380")).collect();
+        let all: Vec<Etcd> = ips.iter().map(|ip| Etcd::member(&folder, *ip, &peers)).collect();
+        let is_ready = |etcd: &Etcd| {
+            std::net::TcpStream::connect(etcd.address).is_ok()
+                && get(etcd.address, "/health").0 == 200
+        };
+        for _ in 0..600 {
+            if all.iter().all(is_ready) {
+                return Some(all);
+            }
+            std::thread::sleep(Duration::from_millis(100));
+        }
+        panic!("the servers at {ips:?} are not ready after a minute")
+    }
+
+    fn member(folder: &Path, ip: Ipv4Addr, peers: &[String]) -> Etcd {
         let (client, peer) = (format!("http://{ip}:2379"), format!("http://{ip}:2380"));
         let process = Command::new("etcd")
-            .args(["--name=n1", "--bcrypt-cost=4", "--data-dir"])
-            .arg(&folder)
+            .args(["--name", &ip.to_string(), "--bcrypt-cost=4", "--data-dir"])
+            .arg(folder.join(ip.to_string()))
             .args(["--listen-client-urls", &client, "--advertise-client-urls", &client])
             .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
-            .args(["--initial-cluster", &format!("n1={peer}")])
+            .args(["--initial-cluster", &peers.join(",")])
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
-        let address = SocketAddr::from((ip, 2379));
-        let etcd = Etcd { process, address };
-        for _ in 0..600 {
-            if std::net::TcpStream::connect(address).is_ok() {
-                return Some(etcd);
-            }
-            std::thread::sleep(Duration::from_millis(100));
-        }
-        panic!("no server at {address} after a minute")
+        Etcd { process, address: SocketAddr::from((ip, 2379)) }
     }
 }
 
@@ -60,7 +71,7 @@ impl Drop for Etcd {
 
 /// A message without the headers of its answer, which name server and term; of those inside a transaction only the
 /// first.
-fn body(message: &Bytes) -> Bytes {
+pub(crate) fn body(message: &Bytes) -> Bytes {
     let mut rest = message.clone();
     if rest.first() == Some(&0x0a) {
         rest.advance(2 + usize::from(rest[1]));
@@ -68,7 +79,7 @@ fn body(message: &Bytes) -> Bytes {
     rest
 }
 
-fn answered(client: &mut Client, path: &str, message: &[u8]) -> (Vec<Bytes>, Status) {
+pub(crate) fn answered(client: &mut Client, path: &str, message: &[u8]) -> (Vec<Bytes>, Status) {
     let (messages, status) = client.call(path, message).unwrap();
     (messages.iter().map(body).collect(), status)
 }

@@ -1,0 +1,145 @@
+//! Health checks: `/health`, `/livez` and `/readyz` over HTTP, and the gRPC service `grpc.health.v1.Health`.
+//!
+//! `/livez`, `/readyz` and `/health?serializable=true` exist from 3.4.29 on, and `/health?exclude=ALARM` from 3.4.16 on.
+//! Source: etcd release-3.4, `etcdserver/api/etcdhttp/health.go`.
+
+use std::fmt::Write as _;
+
+use bytes::Bytes;
+use etcd::proto::rpc::RangeRequest;
+use etcd::request::{RequestError, StatusReply};
+use hyper::{Response, StatusCode};
+use sim::scenario::SECOND_NS;
+
+use super::messages::{HealthRequest, HealthResponse};
+use super::queue::{encoded, read};
+use super::{ask, asks, is_from, own_status, status};
+use crate::connection::Client;
+use crate::grpc::{self, Code, Frames, Messages, Status};
+use crate::http;
+
+const SERVING: i32 = 1;
+const SERVICE_UNKNOWN: i32 = 3;
+
+/// One check of `/livez` or `/readyz`.
+#[derive(Clone, Copy)]
+pub(crate) enum Check {
+    DataCorruption,
+    SerializableRead,
+    LinearizableRead,
+}
+
+/// The checks behind a path: all of a probe, or the one named after it. `None` if the server has no such path.
+pub(crate) fn checks_at(client: &Client, path: &str) -> Option<Vec<Check>> {
+    let parts: Vec<&str> = path.split('/').collect();
+    let mut checks = match parts[..] {
+        ["", "livez"] | ["", "livez", _] => vec![Check::SerializableRead],
+        ["", "readyz"] | ["", "readyz", _] => {
+            vec![Check::DataCorruption, Check::SerializableRead, Check::LinearizableRead]
+        }
+        _ => return None,
+    };
+    checks.retain(|check| parts.get(2).is_none_or(|name| *name == check.name()));
+    (!checks.is_empty() && is_from(client, 29)).then_some(checks)
+}
+
+impl Check {
+    fn name(self) -> &'static str {
+        match self {
+            Check::DataCorruption => "data_corruption",
+            Check::SerializableRead => "serializable_read",
+            Check::LinearizableRead => "linearizable_read",
+        }
+    }
+
+    async fn run(self, client: &Client) -> Result<(), String> {
+        match self {
+            Check::DataCorruption => {
+                let status = own_status(client).await.map_err(|status| status.message)?;
+                let is_corrupt = alarms(&status).any(|alarm| alarm == "CORRUPT");
+                if is_corrupt { Err("alarm activated: CORRUPT".to_owned()) } else { Ok(()) }
+            }
+            Check::SerializableRead => can_read(client, true, None).await,
+            Check::LinearizableRead => can_read(client, false, None).await,
+        }
+    }
+}
+
+/// Answers `/livez` or `/readyz`.
+pub(crate) async fn probe(client: &Client, checks: Vec<Check>, query: &str) -> Response<Frames> {
+    let (mut report, mut is_well) = (String::new(), true);
+    for check in checks.into_iter().filter(|check| !has(query, "exclude", check.name())) {
+        let (name, result) = (check.name(), check.run(client).await);
+        is_well &= result.is_ok();
+        let _ = match result {
+            Ok(()) => writeln!(report, "[+]{name} ok"),
+            Err(why) => writeln!(report, "[-]{name} failed: {why}"),
+        };
+    }
+    if !is_well {
+        return http::text(StatusCode::SERVICE_UNAVAILABLE, report + "\n");
+    }
+    let is_verbose = form_urlencoded::parse(query.as_bytes()).any(|(name, _)| name == "verbose");
+    http::text(StatusCode::OK, if is_verbose { report + "ok\n" } else { "ok\n".to_owned() })
+}
+
+/// Answers `/health`: the server has no alarm, knows a leader, and can read.
+pub(crate) async fn summary(client: &Client, query: &str) -> Response<Frames> {
+    let is_local = is_from(client, 29) && has(query, "serializable", "true");
+    let is_excluded = |alarm: &str| is_from(client, 16) && has(query, "exclude", alarm);
+    let timeout_ns = (!is_from(client, 29)).then_some(SECOND_NS);
+    let is_up = own_status(client)
+        .await
+        .is_ok_and(|status| alarms(&status).all(is_excluded) && (is_local || status.leader != 0));
+    if is_up && can_read(client, is_local, timeout_ns).await.is_ok() {
+        http::text(StatusCode::OK, r#"{"health":"true"}"#)
+    } else {
+        http::text(StatusCode::SERVICE_UNAVAILABLE, "{\"health\":\"false\"}\n")
+    }
+}
+
+fn has(query: &str, name: &str, value: &str) -> bool {
+    form_urlencoded::parse(query.as_bytes()).any(|pair| pair.0 == name && pair.1 == value)
+}
+
+/// The names of the raised alarms, from lines such as `memberID:7 alarm:NOSPACE `.
+fn alarms(status: &StatusReply) -> impl Iterator<Item = &str> {
+    status.errors.iter().filter_map(|error| Some(error.split_once("alarm:")?.1.trim()))
+}
+
+async fn can_read(
+    client: &Client,
+    serializable: bool,
+    timeout_ns: Option<u64>,
+) -> Result<(), String> {
+    let range = RangeRequest { key: "health".into(), serializable, ..RangeRequest::default() };
+    let Err(refusal) = ask(client, timeout_ns, asks("KV/Range", encoded(&range))).await else {
+        return Ok(());
+    };
+    // A real server reads as root and past its gRPC layer. Here permissions are checked after a quorum has answered.
+    let is_about_user = matches!(
+        refusal.code,
+        Code::InvalidArgument | Code::PermissionDenied | Code::Unauthenticated
+    );
+    let is_learner = refusal == status::of(&RequestError::NotSupportedForLearner.to_string());
+    if is_about_user || is_learner && client.server.borrow().has_leader {
+        return Ok(());
+    }
+    Err(refusal.message)
+}
+
+/// `Health/Check`: only the server as a whole, with the empty name, is known.
+pub(super) fn check(message: Bytes) -> Result<Bytes, Status> {
+    if !read::<HealthRequest>(message)?.service.is_empty() {
+        return Err(Status::new(Code::NotFound, "unknown service"));
+    }
+    Ok(encoded(&HealthResponse { status: SERVING }))
+}
+
+/// `Health/Watch`: the status, which never changes.
+pub(super) async fn watch(messages: &mut Messages, sender: &grpc::Sender) -> Result<(), Status> {
+    let HealthRequest { service } = read(messages.first().await?)?;
+    let status = if service.is_empty() { SERVING } else { SERVICE_UNKNOWN };
+    sender.send(&encoded(&HealthResponse { status })).await?;
+    std::future::pending().await
+}

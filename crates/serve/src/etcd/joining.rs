@@ -1,0 +1,38 @@
+//! Tells the person who runs `serve` how to start a member that a client has added.
+
+use etcd::request::Reply;
+use sim::World;
+use sim::machine::Machine;
+
+use crate::connection::Client;
+use crate::notice;
+
+/// Prints the next step, if this is the reply to `MemberAdd`.
+pub(super) async fn announce(client: &Client, reply: &Reply) {
+    let Reply::MemberChange(change) = reply else { return };
+    let Some(added) = &change.member else { return };
+    let names: Vec<String> = change.members.iter().map(|member| member.name.clone()).collect();
+    let urls = added.peer_urls.clone();
+    if let Ok(step) = client.common.host.look(move |world| next_step(world, &names, &urls)).await {
+        notice::print(&format!("a client added the member {:x}; {step}", added.id));
+    }
+}
+
+/// `names` are those of the members that have started.
+fn next_step(world: &World, names: &[String], urls: &[String]) -> String {
+    let free = world.machines().iter().filter(|one| !names.contains(&one.node().to_string()));
+    let is_named = |one: &&Machine| urls.contains(&format!("http://{}:2380", one.node()));
+    let Some(machine) = free.clone().find(is_named).or_else(|| free.clone().next()) else {
+        let nodes = world.machines().len();
+        return format!(
+            "no machine is free to run it: serve a file with `cluster etcd nodes={} members={nodes}`",
+            nodes + 1
+        );
+    };
+    let node = machine.node();
+    if machine.has_log() {
+        format!("the lines `wipe {node}` and `restart {node}` start it")
+    } else {
+        format!("the line `restart {node}` starts it")
+    }
+}

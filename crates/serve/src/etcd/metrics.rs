@@ -1,0 +1,47 @@
+//! `/version`, and `/metrics` with the figures that scripts and dashboards ask for first.
+
+use etcd::request::StatusReply;
+use hyper::{Response, StatusCode};
+
+use super::own_status;
+use crate::connection::Client;
+use crate::grpc::Frames;
+use crate::http;
+
+pub(crate) async fn version(client: &Client) -> Response<Frames> {
+    let Ok(StatusReply { version, .. }) = own_status(client).await else { return unavailable() };
+    let minor = version.rsplit_once('.').map_or(version.as_str(), |(minor, _)| minor);
+    let versions = format!("{{\"etcdserver\":\"{version}\",\"etcdcluster\":\"{minor}.0\"}}");
+    http::typed(StatusCode::OK, "application/json", versions)
+}
+
+pub(crate) async fn metrics(client: &Client) -> Response<Frames> {
+    let Ok(status) = own_status(client).await else { return unavailable() };
+    let leads = status.leader == status.header.member_id;
+    let figures = [
+        ("etcd_server_has_leader", u64::from(status.leader != 0)),
+        ("etcd_server_is_leader", u64::from(leads)),
+        ("etcd_server_is_learner", u64::from(status.is_learner)),
+        ("etcd_server_proposals_committed_total", status.raft_index),
+        ("etcd_server_proposals_applied_total", status.raft_applied_index),
+        ("etcd_server_quota_backend_bytes", super::settings(client).quota_bytes),
+        ("etcd_mvcc_db_total_size_in_bytes", status.db_size_bytes),
+        ("etcd_mvcc_db_total_size_in_use_in_bytes", status.db_size_in_use_bytes),
+        ("etcd_debugging_mvcc_current_revision", status.header.revision.unsigned_abs()),
+    ];
+    let memory = resident_bytes().map(|bytes| ("process_resident_memory_bytes", bytes));
+    let line = |(name, value): (&str, u64)| format!("# TYPE {name} gauge\n{name} {value}\n");
+    let lines: String = figures.into_iter().chain(memory).map(line).collect();
+    http::typed(StatusCode::OK, "text/plain; version=0.0.4; charset=utf-8", lines)
+}
+
+/// Of this process, which runs all servers. As in etcd 3.4, it needs Linux's `/proc`.
+fn resident_bytes() -> Option<u64> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let kib = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
+    Some(kib.trim().parse::<u64>().ok()? * 1024)
+}
+
+fn unavailable() -> Response<Frames> {
+    http::text(StatusCode::SERVICE_UNAVAILABLE, "the server does not answer\n")
+}

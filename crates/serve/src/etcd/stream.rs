@@ -1,0 +1,59 @@
+//! What all calls with many answers share: a task of their own, the client's deadline, and `hasleader`.
+//!
+//! A stream that requires a leader is refused by a server that knows none, and ended when the server has had none for
+//! three election timeouts. Source: etcd release-3.4, `etcdserver/api/v3rpc/interceptor.go`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use etcd::request::RequestError;
+use tokio::time::{sleep, timeout};
+
+use super::{Context, status};
+use crate::connection::Client;
+use crate::grpc::{self, Answer, Sender, Status};
+
+const LEADERLESS_ELECTIONS: u64 = 3;
+/// A server without a leader waits this long for a stream's first message, so that the refusal is in the recording.
+const FIRST_MESSAGE: Duration = Duration::from_millis(100);
+
+/// Runs a call until it ends, its client leaves, or the server ends it.
+pub(super) fn spawn<F>(
+    client: &Arc<Client>,
+    context: Context,
+    call: impl FnOnce(Arc<Client>, Sender) -> F,
+) -> Answer
+where
+    F: Future<Output = Result<(), Status>> + Send + 'static,
+{
+    let (sender, answer) = grpc::stream();
+    let client = Arc::clone(client);
+    let call = call(Arc::clone(&client), sender.clone());
+    tokio::spawn(async move {
+        let status = tokio::select! {
+            ended = context.in_time(call) => ended.err().unwrap_or_else(Status::ok),
+            () = leaderless(&client), if context.requires_leader => {
+                status::of(&RequestError::NoLeader.to_string())
+            }
+            () = sender.closed() => return,
+        };
+        sender.end(&context.coded(status)).await;
+    });
+    answer
+}
+
+/// Waits until the server ends a stream that requires a leader.
+async fn leaderless(client: &Client) {
+    let mut server = client.server.clone();
+    if !server.borrow().has_leader {
+        return sleep(FIRST_MESSAGE).await;
+    }
+    let cluster = &client.common.cluster;
+    let patience_ns = LEADERLESS_ELECTIONS * u64::from(cluster.election_ticks) * cluster.tick_ns;
+    let patience = client.common.host.real_time(patience_ns);
+    while server.wait_for(|server| !server.has_leader).await.is_ok() {
+        if timeout(patience, server.wait_for(|server| server.has_leader)).await.is_err() {
+            return;
+        }
+    }
+}
