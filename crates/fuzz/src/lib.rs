@@ -16,6 +16,10 @@
 //! | `zk_txn` | a transaction of ZooKeeper: decoded, encoded, applied |
 //! | `zk_snapshot` | a snapshot of ZooKeeper that lacks its checksum |
 //! | `zk_directory` | a data directory of ZooKeeper: inspection, verdict, repair, export |
+//! | `http2` | a connection, through the header filter and the count of pings |
+//! | `grpc` | the body of a call: its messages, their lines in a recording, and a server that gets them |
+//! | `gateway` | a path and a JSON body, and from there the same |
+//! | `zk_wire` | the frames of a ZooKeeper client, and from there the same |
 //!
 //! Bytes become several files by [`split`].
 
@@ -25,6 +29,7 @@ mod backend;
 mod import;
 mod log;
 mod member;
+mod network;
 pub mod seeds;
 mod split;
 mod zookeeper;
@@ -35,7 +40,7 @@ pub use split::{join, split};
 pub type Target = (&'static str, fn(&[u8]));
 
 /// All targets.
-pub const TARGETS: [Target; 11] = [
+pub const TARGETS: [Target; 15] = [
     ("wal_record", log::record),
     ("wal_directory", log::directory),
     ("snap_file", log::snap_file),
@@ -47,6 +52,10 @@ pub const TARGETS: [Target; 11] = [
     ("zk_txn", zookeeper::transaction),
     ("zk_snapshot", zookeeper::sealed_snapshot),
     ("zk_directory", zookeeper::directory),
+    ("http2", network::http2),
+    ("grpc", network::grpc),
+    ("gateway", network::gateway),
+    ("zk_wire", network::zookeeper),
 ];
 
 /// Runs one target.

@@ -17,6 +17,7 @@ use zip::write::SimpleFileOptions;
 
 use crate::join;
 
+mod network;
 mod zookeeper;
 
 /// A valid file, and the fuzz target that reads its kind.
@@ -69,6 +70,10 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "zk_txn" => zookeeper::transactions(),
         "zk_snapshot" => vec![zookeeper::snapshot_without_seal()],
         "zk_directory" => vec![zookeeper::directory()],
+        "http2" => network::connections(),
+        "grpc" => network::calls(),
+        "gateway" => network::posts(),
+        "zk_wire" => network::sessions(),
         _ => Vec::new(),
     }
 }
