@@ -13,6 +13,9 @@ use crate::scenario::{
 };
 use crate::world::{World, program_of};
 
+/// Characters of a binary value that are printed.
+const BINARY_CHARS_MAX: usize = 200;
+
 /// What a scenario has said up to a time, each with its time.
 pub fn remarks<'a>(
     scenario: &'a Scenario,
@@ -127,14 +130,50 @@ fn answered(ended: &Ended) -> Vec<String> {
     let Operation { client, command, .. } = &ended.operation;
     let program =
         program_of(*client).map_or_else(String::new, |client| format!("client {client} "));
-    let head = format!("{program}{command}");
-    std::iter::once(head).chain(output.lines().map(str::to_owned)).collect()
+    exchange(&format!("{program}{command}"), &output)
+}
+
+/// Returns a command and the lines of its output, with binary data shortened.
+///
+/// The output does not mark where a value ends, and a binary value may contain line breaks. So consecutive binary lines
+/// count as one value.
+fn exchange(command: &str, output: &str) -> Vec<String> {
+    let is_binary = |line: &str| {
+        line.contains(|one: char| {
+            one == char::REPLACEMENT_CHARACTER || one.is_control() && one != '\t'
+        })
+    };
+    let words: Vec<&str> = command.split(' ').collect();
+    // A `call` has its message in base64.
+    let mut lines = vec![if words.contains(&"call") {
+        words.into_iter().map(shortened).collect::<Vec<_>>().join(" ")
+    } else {
+        command.to_owned()
+    }];
+    let output: Vec<&str> = output.lines().collect();
+    for run in output.chunk_by(|line, next| is_binary(line) && is_binary(next)) {
+        lines.push(if is_binary(run[0]) { shortened(&run.join("\n")) } else { run[0].to_owned() });
+    }
+    lines
+}
+
+/// Returns the start of binary data as one line.
+fn shortened(data: &str) -> String {
+    let (mut text, mut rest) = (String::new(), data.chars());
+    for one in rest.by_ref().take(BINARY_CHARS_MAX) {
+        if one.is_control() {
+            text.extend(one.escape_default());
+        } else {
+            text.push(one);
+        }
+    }
+    text.extend(rest.next().map(|_| '…'));
+    text
 }
 
 fn received(command: &str, answer: &WatchAnswer) -> Vec<String> {
     let output = answer.print().unwrap_or_else(|error| error);
-    let mut lines = vec![command.to_owned()];
-    lines.extend(output.lines().map(str::to_owned));
+    let mut lines = exchange(command, &output);
     if let Heard::Ended { compacted: Some(revision), .. } = answer.heard() {
         lines.push(format!("compact revision {revision}"));
     }
