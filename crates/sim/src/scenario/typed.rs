@@ -25,15 +25,21 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, Phrase> {
     if bytes.starts_with(&[0xfe, 0xff]) || is_wide(0, 1) {
         return wide(bytes, u16::from_be_bytes);
     }
-    let text = std::str::from_utf8(bytes).map_err(|error| {
-        let place = error.valid_up_to();
-        say!(
-            "byte {place} is {:#04x}, which is not UTF-8: the text has another encoding, such as \
-             Windows-1252; save it as UTF-8",
-            bytes[place]
-        )
-    })?;
-    Ok(text.to_owned())
+    let error = match std::str::from_utf8(bytes) {
+        Ok(text) => return Ok(text.to_owned()),
+        Err(error) => error,
+    };
+    let place = error.valid_up_to();
+    let line_start = bytes.iter().rposition(|byte| *byte == b'\n').map(|at| at + 1);
+    // The recording of a killed process may end with a comment that is cut within a character.
+    if error.error_len().is_none() && line_start.is_some_and(|at| bytes.get(at) == Some(&b'#')) {
+        return decode_text(&bytes[..place]);
+    }
+    Err(say!(
+        "byte {place} is {:#04x}, which is not UTF-8: the text has another encoding, such as \
+         Windows-1252; save it as UTF-8",
+        bytes[place]
+    ))
 }
 
 fn wide(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Phrase> {
