@@ -3,13 +3,18 @@
 use clap::{Parser, Subcommand};
 
 use crate::{
-    bugs, diff, export, get, hand, hashkv, hunt, inspect, lab, link, log, open, repair, run, serve,
-    shrink, tree, verify,
+    bugs, completions, diff, export, get, hand, hashkv, hunt, inspect, lab, link, log, open,
+    repair, run, serve, shrink, tree, verify,
 };
+
+/// For the help and the manual page.
+pub(crate) const EXIT_CODES: &str = "0 for success; 1 if an expectation or a check failed, or damage or a difference \
+    was found; 2 for bad usage, unreadable input or a write error.";
 
 /// A deterministic laboratory for etcd and ZooKeeper.
 #[derive(Debug, Parser)]
-#[command(name = "quorarium", version, about, disable_help_subcommand = true)]
+#[command(name = "quorarium", version, about, max_term_width = 100)]
+#[command(after_help = format!("Exit code: {EXIT_CODES}"))]
 pub(crate) struct Options {
     #[command(subcommand)]
     pub(crate) command: Command,
@@ -54,4 +59,8 @@ pub(crate) enum Command {
     Repair(repair::Arguments),
     /// Say what a real server makes of a directory, what is damaged, and what would be lost.
     Verify(verify::Arguments),
+    /// Print a completion script for a shell.
+    Completions(completions::Arguments),
+    /// Print the manual page, in roff format.
+    Man,
 }

@@ -42,7 +42,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let mut output = Output::new();
     let is_of_now = arguments.at.or(arguments.other_at).is_none();
     if is_of_now && !arguments.json && first.last() != second.last() {
-        output.line(&progress(&first, &second))?;
+        progress(&first, &second).iter().try_for_each(|line| output.line(line))?;
     }
     let mut is_equal = true;
     for difference in diff(first.tree(), second.tree()) {
@@ -86,7 +86,7 @@ impl<'a> Side<'a> {
 }
 
 /// Up to which transaction each side goes, and whether they differ before one of them ends.
-fn progress(first: &Side<'_>, second: &Side<'_>) -> String {
+fn progress(first: &Side<'_>, second: &Side<'_>) -> [String; 2] {
     let (ahead, behind) =
         if first.last() > second.last() { (first, second) } else { (second, first) };
     let (end, path) = (behind.last(), ahead.path.display());
@@ -97,13 +97,14 @@ fn progress(first: &Side<'_>, second: &Side<'_>) -> String {
         },
         Err(error) => format!("the tree of {path} after {end} cannot be compared: {error}"),
     };
-    format!(
-        "{} goes up to transaction {}, {} up to transaction {}\n{before}",
+    let ends = format!(
+        "{} goes up to transaction {}, {} up to transaction {}",
         first.path.display(),
         first.last(),
         second.path.display(),
         second.last()
-    )
+    );
+    [ends, before]
 }
 
 /// As `diff` marks lines.

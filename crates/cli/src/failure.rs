@@ -64,7 +64,7 @@ pub(crate) enum Failure {
         /// Why.
         error: std::io::Error,
     },
-    /// Standard output is gone or full.
+    /// Standard output cannot be written. A closed pipe is no such failure.
     #[error("standard output: {0}")]
     Output(#[from] std::io::Error),
 }

@@ -20,7 +20,7 @@ pub(crate) use self::answer::Kv;
 use self::answer::{Answer, Foot, Form};
 use crate::failure::Failure;
 use crate::number;
-use crate::output::Output;
+use crate::output::{Output, warn};
 use crate::source::{self, Source};
 
 /// Arguments of `get`.
@@ -166,7 +166,8 @@ fn keys(directory: &DataDir, arguments: &Arguments, form: Form) -> Result<(), Fa
     while let Some(RangeReply { kvs, .. }) = page {
         kvs.iter().try_for_each(|kv| answer.key(kv))?;
         printed += i64::try_from(kvs.len()).unwrap_or(i64::MAX);
-        page = if kvs.is_empty() { None } else { next(&mut listing, printed).map_err(fails)? };
+        let is_done = kvs.is_empty() || answer.is_closed();
+        page = if is_done { None } else { next(&mut listing, printed).map_err(fails)? };
     }
     let is_count_only = arguments.count_only;
     answer.end(Foot { more: !is_count_only && printed < count, count, is_count_only })
@@ -180,11 +181,11 @@ fn warn_of_v2_keys(directory: &DataDir, range: &Range) {
         asked.contains(path) || rest.is_some_and(|rest| rest.starts_with(b"/"))
     };
     if let Some(path) = directory.v2_keys().iter().find(|path| is_asked(path.as_bytes())) {
-        eprintln!(
-            "quorarium: {} is a key of API 2, and `get` reads those of API 3. `inspect` lists such keys; etcd up to 3.5 \
+        warn(format_args!(
+            "{} is a key of API 2, and `get` reads those of API 3. `inspect` lists such keys; etcd up to 3.5 \
              serves them with --enable-v2",
             excerpt(path.as_bytes())
-        );
+        ));
     }
 }
 
@@ -218,11 +219,11 @@ fn node(
         output.json(&NodeSummary::of(tree, path.trim_end_matches('/'), node))?;
     } else if arguments.raw {
         output.raw(node.data.as_deref().unwrap_or_default())?;
-    } else {
+    } else if arguments.stat {
         output.bytes(node.data.as_deref().unwrap_or(b"null"))?;
-        if arguments.stat {
-            output.line(&node.client_stat().to_string())?;
-        }
+        output.lines(&node.client_stat().to_string())?;
+    } else {
+        output.raw_line(node.data.as_deref().unwrap_or(b"null"))?;
     }
     output.finish()?;
     Ok(ExitCode::SUCCESS)

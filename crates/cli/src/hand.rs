@@ -6,12 +6,12 @@ use std::process::ExitCode;
 use ::serve::{Done, ETCD_PORT, ZOOKEEPER_PORT};
 
 use crate::failure::Failure;
-use crate::output::Output;
+use crate::output::{log, print_raw, warn};
 
 /// Arguments of `do`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// The line, such as 'crash leader'; several words are one line
+    /// One argument is a line, such as 'crash leader'. Several arguments are its words, and each is passed unchanged
     #[arg(value_name = "LINE", required = true, trailing_var_arg = true)]
     line: Vec<String>,
     /// The port of the cluster's first server [default: 2379, or else 2181]
@@ -20,16 +20,18 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// The line may have options of its own, such as `get a --prefix`; a port at its end is the command's.
+    /// The line may have options of its own, such as `get a --prefix`. A port at its end is the command's, unless one was
+    /// given before the line.
     fn split(&self) -> Result<(&[String], Option<u16>), Failure> {
         let (line, port) = match self.line.as_slice() {
+            line if self.port.is_some() => return Ok((line, self.port)),
             [line @ .., name, port] if name == "--port" && !line.is_empty() => {
                 (line, port.as_str())
             }
             [line @ .., last] if last.starts_with("--port=") && !line.is_empty() => {
                 (line, &last["--port=".len()..])
             }
-            line => return Ok((line, self.port)),
+            line => return Ok((line, None)),
         };
         let port =
             port.parse().map_err(|_| Failure::Usage(format!("--port {port}: not a port")))?;
@@ -39,18 +41,37 @@ impl Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let (line, port) = arguments.split()?;
-    let done = tell(port, &line.join(" ")).map_err(|error| {
+    let done = tell(port, &joined(line)?).map_err(|error| {
         let port = port.map_or(format!("{ETCD_PORT} or {ZOOKEEPER_PORT}"), |port| port.to_string());
         Failure::Usage(format!("port {port}: {error} (is `quorarium serve` running there?)"))
     })?;
     if !done.ok {
-        eprintln!("quorarium: {}", done.text);
+        warn_of_refusal(&done.text);
         return Ok(ExitCode::from(1));
     }
-    let mut output = Output::new();
-    output.line(&done.text)?;
-    output.finish()?;
+    print_answer(&done.text)?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Prints the answer to a line as etcdctl or zkCli would.
+pub(crate) fn print_answer(text: &str) -> Result<(), Failure> {
+    print_raw(format!("{text}\n").as_bytes())
+}
+
+/// Prints why a line was not done. Further lines are indented, since they may quote data.
+pub(crate) fn warn_of_refusal(text: &str) {
+    let mut lines = text.lines();
+    warn(lines.next().unwrap_or_default());
+    lines.for_each(|line| log(format_args!("  {line}")));
+}
+
+/// Quotes words, so that the cluster splits the line into the same words again.
+fn joined(arguments: &[String]) -> Result<String, Failure> {
+    if let [line] = arguments {
+        return Ok(line.clone());
+    }
+    let line = shlex::try_join(arguments.iter().map(String::as_str));
+    line.map_err(|error| Failure::Usage(error.to_string()))
 }
 
 fn tell(port: Option<u16>, line: &str) -> io::Result<Done> {

@@ -37,8 +37,8 @@ use self::seeds::Seeds;
 use self::summary::Summary;
 use crate::bugs;
 use crate::failure::Failure;
-use crate::output::Output;
-use crate::run::read_scenario;
+use crate::output::{self, Output};
+use crate::scenario_file::read_scenario;
 
 /// Arguments of `hunt`.
 #[derive(Debug, clap::Args)]
@@ -282,6 +282,9 @@ fn report(
             }
             progress.show(&summary);
         }
+        if output.is_closed() && !summary.is_clean() {
+            break;
+        }
     }
     let busy = Duration::from_nanos(shared.busy_nanos.load(Ordering::Relaxed));
     summary.seconds = started.elapsed().as_secs_f64();
@@ -318,13 +321,13 @@ impl Progress {
         if shown.elapsed() > Duration::from_millis(200) {
             *shown = Instant::now();
             let Summary { seeds, failing, .. } = summary;
-            eprint!("\r{seeds} of {} seeds, {failing} failing ", self.total);
+            output::progress(&format!("{seeds} of {} seeds, {failing} failing ", self.total));
         }
     }
 
     fn end(&self) {
         if self.shown.is_some() {
-            eprint!("\r\x1b[K");
+            output::progress("");
         }
     }
 }

@@ -80,7 +80,7 @@ fn print(
     if is_json {
         output.json(summary)?;
     } else {
-        output.line(&overview().shortened(FACTS_MAX, Text::of("see --json")).to_string())?;
+        output.overview(overview().shortened(FACTS_MAX, Text::of("see --json")))?;
     }
     output.finish()?;
     Ok(ExitCode::SUCCESS)
@@ -90,8 +90,9 @@ fn print(
 fn fields(arguments: &Arguments, directory: &DataDir, wanted: &str) -> Result<ExitCode, Failure> {
     let (file, offset) = match wanted.rsplit_once(':') {
         Some((file, offset)) => {
-            let usage =
-                |_| Failure::Usage(format!("{offset:?} is no offset; see quorarium --help"));
+            let usage = |_| {
+                Failure::Usage(format!("{offset:?} is no offset; see quorarium inspect --help"))
+            };
             (file, Some(number::parse(offset).map_err(usage)?))
         }
         None => (wanted, None),

@@ -48,6 +48,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         } else {
             output.line(&describe(&record))?;
         }
+        if output.is_closed() {
+            break;
+        }
     }
     output.finish()?;
     source::check_log(&arguments.path, &directory)?;

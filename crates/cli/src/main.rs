@@ -3,9 +3,13 @@
 //! Exit codes: 0, all well; 1, it ran and an expectation or a check failed; 2, bad usage or
 //! unreadable input, with one line on standard error that names the place.
 
+// These macros panic when their stream is closed, and do not escape data. Use `output`.
+#![warn(clippy::print_stdout, clippy::print_stderr)]
+
 mod bugs;
 mod bump;
 mod commands;
+mod completions;
 mod diff;
 mod export;
 mod failure;
@@ -18,6 +22,7 @@ mod inspect;
 mod lab;
 mod link;
 mod log;
+mod man;
 mod node_disk;
 mod number;
 mod open;
@@ -25,17 +30,18 @@ mod output;
 mod repair;
 mod report;
 mod run;
+mod scenario_file;
 mod serve;
 mod shrink;
 mod source;
 mod trace;
 mod tree;
+mod usage;
 mod verify;
 mod violation;
 mod watches;
 mod write_out;
 
-use std::io::ErrorKind;
 use std::process::ExitCode;
 
 use clap::Parser;
@@ -48,19 +54,14 @@ use crate::failure::Failure;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    let options = match Options::try_parse() {
-        Ok(options) => options,
-        Err(error) => return usage(&error),
+    let result = match Options::try_parse() {
+        Ok(options) => run(options.command),
+        Err(error) => usage::report(&error, usage::named_command().as_deref()),
     };
-    match run(options.command) {
-        Ok(code) => code,
-        // Who reads our output has seen enough.
-        Err(Failure::Output(error)) if error.kind() == ErrorKind::BrokenPipe => ExitCode::SUCCESS,
-        Err(failure) => {
-            eprintln!("quorarium: {failure}");
-            ExitCode::from(2)
-        }
-    }
+    result.unwrap_or_else(|failure| {
+        output::warn(failure);
+        ExitCode::from(2)
+    })
 }
 
 fn run(command: Command) -> Result<ExitCode, Failure> {
@@ -83,22 +84,7 @@ fn run(command: Command) -> Result<ExitCode, Failure> {
         Command::Bugs(arguments) => bugs::run(&arguments),
         Command::Link(arguments) => link::run(&arguments),
         Command::Open(arguments) => open::run(&arguments),
+        Command::Completions(arguments) => completions::run(&arguments),
+        Command::Man => man::run(),
     }
-}
-
-/// Help goes to standard output and is no failure; all else is one line, with the nearest name there is and the way to
-/// the help.
-fn usage(error: &clap::Error) -> ExitCode {
-    if !error.use_stderr() {
-        print!("{error}");
-        return ExitCode::SUCCESS;
-    }
-    let message = error.to_string();
-    let lines: Vec<&str> = message.lines().take_while(|line| !line.is_empty()).collect();
-    let line = lines.join(" ");
-    let mut tips = message.lines().filter_map(|line| line.trim_start().strip_prefix("tip: "));
-    let nearest = tips.find(|tip| tip.contains("similar"));
-    let nearest = nearest.map(|tip| format!("; {tip}")).unwrap_or_default();
-    eprintln!("quorarium: {}{nearest}; see quorarium --help", line.trim_start_matches("error: "));
-    ExitCode::from(2)
 }

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use sim::link::Link;
 
 use crate::failure::Failure;
-use crate::output::Output;
+use crate::output::print_raw;
 
 /// Arguments of `open`.
 #[derive(Debug, clap::Args)]
@@ -17,8 +17,6 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let scenario = Link::decode(&arguments.link)?.scenario.to_string();
-    let mut output = Output::new();
-    output.line(scenario.trim_end())?;
-    output.finish()?;
+    print_raw(scenario.as_bytes())?;
     Ok(ExitCode::SUCCESS)
 }

@@ -1,11 +1,9 @@
 //! `quorarium run FILE.scn`: one scenario to its end, judged.
 
-use std::fs::File;
-use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use sim::scenario::{Scenario, TEXT_BYTES_MAX, decode_text, parse_time};
+use sim::scenario::{Scenario, parse_time};
 use sim::trace::Record;
 use sim::transcript::Transcript;
 use sim::{World, hunt};
@@ -13,6 +11,7 @@ use sim::{World, hunt};
 use crate::failure::Failure;
 use crate::output::Output;
 use crate::report::Report;
+use crate::scenario_file::{check_not_input, read_scenario};
 use crate::trace::{Form, TraceFile};
 use crate::{bugs, node_disk, violation};
 
@@ -44,24 +43,9 @@ pub(crate) struct Arguments {
     json: bool,
 }
 
-/// Reads a scenario file, and no more of it than a scenario may have.
-pub(crate) fn read_scenario(path: &Path) -> Result<Scenario, Failure> {
-    // UTF-16 takes two bytes for a letter, and two for its mark.
-    let limit = 2 * TEXT_BYTES_MAX + 2;
-    let read = || {
-        let mut bytes = Vec::new();
-        File::open(path)?.take(limit as u64 + 1).read_to_end(&mut bytes)?;
-        if bytes.len() > limit {
-            return Err(io::Error::other(format!("a scenario has at most {TEXT_BYTES_MAX} bytes")));
-        }
-        decode_text(&bytes).map_err(|why| io::Error::other(why.into_english()))
-    };
-    let text = read().map_err(|error| Failure::Read { path: path.to_owned(), error })?;
-    Scenario::read(&text).map_err(|error| Failure::Scenario { path: path.to_owned(), error })
-}
-
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let mut scenario = read_scenario(&arguments.file)?;
+    check_not_input(arguments.trace.as_deref(), &arguments.file)?;
     if let Some(seed) = arguments.seed {
         scenario.cluster.seed = seed;
     }

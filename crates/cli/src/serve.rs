@@ -1,9 +1,11 @@
 //! `quorarium serve`: a simulated cluster on ports of this machine, for any client.
 //!
-//! Lines on standard input are given to the cluster, as `quorarium do` does from elsewhere. Its end is Ctrl+C, the
-//! signal TERM, or the line `end`; the end of standard input is none.
+//! Lines on standard input are given to the cluster, as `quorarium do` does from elsewhere. The run ends with Ctrl+C,
+//! the signals TERM and HUP, or the line `end`, but not with the end of standard input.
 
-use std::io::{self, BufRead as _};
+mod input;
+
+use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -16,8 +18,9 @@ use sim::link::Link;
 use sim::scenario::Scenario;
 
 use crate::failure::Failure;
-use crate::output::Output;
-use crate::run::read_scenario;
+use crate::output::{Output, log, warn};
+use crate::scenario_file::read_scenario;
+use crate::{hand, link};
 
 /// Arguments of `serve`.
 #[derive(Debug, clap::Parser)]
@@ -46,7 +49,7 @@ pub(crate) struct Arguments {
     /// Lets virtual time run so many times faster than the clock
     #[arg(long, value_name = "X", default_value_t = 1.0, value_parser = speed)]
     speed: f64,
-    /// Writes the run to a scenario, the requests of all programs included
+    /// Writes the run to a scenario, the requests of all programs included; the file must be new or empty
     #[arg(long, value_name = "OUT.scn")]
     record: Option<PathBuf>,
 }
@@ -81,6 +84,8 @@ pub(crate) fn run_with(
     let (clients, record) = (arguments.clients.clone(), arguments.record.clone());
     let options = Options { scenario, address, port, clients, scene, speed, record };
     let cluster = Cluster::start(&options).map_err(|error| Failure::Usage(error.to_string()))?;
+    // A script may send a signal as soon as it reads `ready`.
+    let signal = cluster.catch_signals().map_err(|error| Failure::Usage(error.to_string()))?;
     started(cluster.line())?;
     let mut output = Output::new();
     for Endpoint { client, node, address } in cluster.endpoints() {
@@ -90,12 +95,12 @@ pub(crate) fn run_with(
     output.line("ready")?;
     output.finish()?;
     if let Some(scene) = scene {
-        eprintln!("scene: waits until a program {}", scene.cue);
+        log(format_args!("scene: waits until a program {}", scene.cue));
     }
     let line = cluster.line();
     thread::spawn(move || take_lines(&line));
-    let end = cluster.run_until(::serve::interrupted());
-    // A thread that panicked has said why.
+    let end = cluster.run_until(signal);
+    // A panic was already reported.
     end.map_or(Ok(ExitCode::FAILURE), finish)
 }
 
@@ -110,29 +115,47 @@ fn usual_cluster(arguments: &Arguments) -> Result<Scenario, Failure> {
 }
 
 fn take_lines(cluster: &Line) {
-    for line in io::stdin().lock().lines() {
-        let Some(answer) = line.ok().and_then(|line| cluster.enter(&line)) else { return };
+    for line in input::lines() {
+        let line = match line {
+            Ok(line) => line,
+            Err(error) if error.kind() == ErrorKind::InvalidData => {
+                warn("standard input: a line is not UTF-8");
+                continue;
+            }
+            // Such as the unreadable input of `nohup`, or a terminal that was closed.
+            Err(_) => return,
+        };
+        let Some(answer) = cluster.enter(&line) else { return };
         match answer.error {
-            Some(error) => eprintln!("{error}"),
-            None => println!("{}", answer.output),
+            Some(error) => hand::warn_of_refusal(&error),
+            None => hand::print_answer(&answer.output).unwrap_or_else(warn),
         }
     }
 }
 
 /// Prints the way back into the run.
 fn finish(end: End) -> Result<ExitCode, Failure> {
-    let End { scenario, event, fingerprint, report } = end;
+    let End { scenario, recording, event, fingerprint, report } = end;
     let mut output = Output::new();
     if let Some(report) = report {
-        output.line(&report)?;
+        output.lines(&report)?;
     }
     output.line(&format!("{event} events, fingerprint {fingerprint:016x}"))?;
-    if let Some(scenario) = scenario {
-        match Link::new(scenario, event, Some(fingerprint), String::new()).encode() {
-            Ok(link) => output.line(&link)?,
-            Err(error) => eprintln!("quorarium: no link to this run: {error}; --record keeps it"),
-        }
+    let link = scenario.map(|run| Link::new(run, event, Some(fingerprint), String::new()).encode());
+    if let Some(Ok(link)) = &link {
+        output.line(link)?;
     }
     output.finish()?;
+    match (link, recording) {
+        (Some(Ok(_)), _) => {}
+        (Some(Err(error)), Some(path)) => {
+            warn(format_args!("{}; the run is in {}", link::why_none(&error), path.display()));
+        }
+        (Some(Err(error)), None) => warn(format_args!(
+            "{}; there is no complete recording either (see --record)",
+            link::why_none(&error)
+        )),
+        (None, _) => warn("no link: the run does not fit into a scenario"),
+    }
     Ok(ExitCode::SUCCESS)
 }

@@ -17,10 +17,10 @@ use sim::link::Link;
 use sim::scenario::Scenario;
 use sim::shrink::Shrink;
 
-use crate::bugs;
 use crate::failure::Failure;
-use crate::output::Output;
-use crate::run::read_scenario;
+use crate::output::{Output, progress, warn};
+use crate::scenario_file::{check_not_input, read_scenario};
+use crate::{bugs, link};
 
 /// Arguments of `shrink`.
 #[derive(Debug, clap::Args)]
@@ -52,7 +52,9 @@ pub(crate) struct Arguments {
 #[derive(Serialize)]
 struct Report {
     scenario: String,
-    link: String,
+    /// Missing if the scenario is too long for a link.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    link: Option<String>,
     promise: &'static str,
     /// Of the scenario's text, all of them.
     lines: usize,
@@ -65,6 +67,7 @@ struct Report {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let mut scenario = read_scenario(&arguments.file)?;
+    check_not_input(arguments.out.as_deref(), &arguments.file)?;
     if let Some(seed) = arguments.seed {
         scenario.cluster.seed = seed;
     }
@@ -76,7 +79,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         Failure::Usage(format!("{file}: the run with seed {seed} does not break {what}"))
     })?;
     let stopped_early = search(&mut shrink, arguments.runs);
-    let report = Report::of(&shrink, stopped_early)?;
+    let report = Report::of(&shrink, stopped_early);
     if let Some(path) = &arguments.out {
         let failure = |error| Failure::Write { path: path.clone(), error };
         fs::write(path, &report.scenario).map_err(failure)?;
@@ -102,21 +105,22 @@ fn search(shrink: &mut Shrink, runs: u32) -> bool {
         {
             *shown = Instant::now();
             let lines = shrink.scenario().to_string().lines().count();
-            eprint!("\r{} runs, {lines} lines \x1b[K", shrink.runs());
+            progress(&format!("{} runs, {lines} lines ", shrink.runs()));
         }
     }
     if shown.is_some() {
-        eprint!("\r\x1b[K");
+        progress("");
     }
     goes_on
 }
 
 impl Report {
-    fn of(shrink: &Shrink, stopped_early: bool) -> Result<Report, Failure> {
+    fn of(shrink: &Shrink, stopped_early: bool) -> Report {
         let scenario: &Scenario = shrink.scenario();
         let text = scenario.to_string();
-        Ok(Report {
-            link: Link::new(scenario.clone(), 0, None, String::new()).encode()?,
+        let link = Link::new(scenario.clone(), 0, None, String::new()).encode();
+        Report {
+            link: link.inspect_err(|error| warn(link::why_none(error))).ok(),
             promise: shrink.promise().id(),
             lines: text.lines().count(),
             servers: scenario.cluster.nodes,
@@ -124,7 +128,7 @@ impl Report {
             runs: shrink.runs(),
             stopped_early,
             scenario: text,
-        })
+        }
     }
 
     fn write(&self, arguments: &Arguments) -> Result<(), Failure> {
@@ -132,14 +136,14 @@ impl Report {
         if arguments.json {
             output.json(self)?;
         } else if arguments.out.is_some() {
-            output.line(&self.link)?;
+            self.link.iter().try_for_each(|link| output.line(link))?;
         } else {
-            output.text(&self.scenario)?;
-            output.line(&format!("# {}", self.link))?;
+            output.raw(self.scenario.as_bytes())?;
+            self.link.iter().try_for_each(|link| output.line(&format!("# {link}")))?;
         }
         output.finish()?;
         if self.stopped_early && !arguments.json {
-            eprintln!("quorarium: stopped after {} runs; more may make it smaller", self.runs);
+            warn(format_args!("stopped after {} runs; more may make it smaller", self.runs));
         }
         Ok(())
     }

@@ -13,6 +13,8 @@ use sim::scenario::Node;
 use sim::trace::{Record, TraceEvent};
 use sim::view::{message_words, said_of};
 
+use crate::output::write_json;
+
 /// Which form.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Form {
@@ -51,9 +53,10 @@ impl TraceFile {
         if self.written.is_ok() {
             self.written = match self.form {
                 Form::Lines => line(&mut self.out, record),
-                Form::Perfetto => {
-                    events(record).iter().try_for_each(|event| write!(self.out, ",\n{event}"))
-                }
+                Form::Perfetto => events(record).iter().try_for_each(|event| {
+                    self.out.write_all(b",\n")?;
+                    write_json(&mut self.out, event)
+                }),
             };
         }
     }
@@ -68,7 +71,7 @@ impl TraceFile {
 }
 
 fn line(out: &mut impl Write, record: &Record) -> io::Result<()> {
-    serde_json::to_writer(&mut *out, record)?;
+    write_json(out, record)?;
     out.write_all(b"\n")
 }
 

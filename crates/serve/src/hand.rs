@@ -224,5 +224,5 @@ fn read(answer: &[u8]) -> Option<Done> {
     let end = answer.windows(4).position(|part| part == b"\r\n\r\n")?;
     let status = answer.strip_prefix(b"HTTP/1.1 ")?.get(..3)?;
     let text = String::from_utf8(answer[end + 4..].to_vec()).ok()?;
-    Some(Done { ok: status == b"200", text: text.trim_end().to_owned() })
+    Some(Done { ok: status == b"200", text: text.trim_end_matches('\n').to_owned() })
 }

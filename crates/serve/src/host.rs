@@ -2,6 +2,7 @@
 //!
 //! Orders go through a channel; what reaches programs comes back through the channel that went with the order.
 
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, mpsc as orders};
 
@@ -48,6 +49,8 @@ pub(crate) enum Heard {
 pub struct End {
     /// The run as a scenario, unless it is too long for one.
     pub scenario: Option<Scenario>,
+    /// The file of `--record`, unless the recording ended early.
+    pub recording: Option<PathBuf>,
     /// Its last event.
     pub event: u64,
     /// The fingerprint of the whole run.

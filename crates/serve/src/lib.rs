@@ -32,7 +32,9 @@ mod presence;
 mod record;
 mod room;
 mod scene;
+mod signals;
 mod stage;
+pub mod terminal;
 mod zookeeper;
 
 use std::convert::Infallible;
@@ -176,7 +178,14 @@ impl Cluster {
         Line { host: self.host.clone(), doors: self.doors.clone(), runtime }
     }
 
-    /// Runs until this future is done, or somebody enters the line `end`; then ends the run.
+    /// Catches Ctrl+C, TERM and HUP from now on. Returns a future for [`Cluster::run_until`] that waits for one of them.
+    pub fn catch_signals(&self) -> Result<impl Future<Output = ()> + use<>, Error> {
+        let _guard = self.runtime.enter();
+        Ok(signals::catch()?)
+    }
+
+    /// Runs until this future is done, or somebody enters the line `end`; then ends the run. `None` means that the
+    /// simulation panicked, which was reported on standard error.
     pub fn run_until(self, over: impl Future) -> Option<End> {
         self.runtime.block_on(async {
             tokio::select! {
@@ -189,9 +198,8 @@ impl Cluster {
 }
 
 fn recorder(options: &Options) -> Result<Recorder, Error> {
-    let path = options.record.clone();
-    Recorder::new(path.clone(), &options.scenario)
-        .map_err(|error| Error::Record { path: path.unwrap_or_default(), error })
+    Recorder::new(options.record.as_deref(), &options.scenario)
+        .map_err(|error| Error::Record { path: options.record.clone().unwrap_or_default(), error })
 }
 
 /// Clients expect the Auth service of any etcd.
@@ -242,23 +250,6 @@ fn open(
         (server, is_shown)
     };
     Doors(sockets.into_iter().map(open).collect())
-}
-
-/// Waits for Ctrl+C, or for the signal with which a system ends programs.
-pub async fn interrupted() {
-    let interrupt = tokio::signal::ctrl_c();
-    #[cfg(unix)]
-    {
-        use tokio::signal::unix::{SignalKind, signal};
-        if let Ok(mut terminate) = signal(SignalKind::terminate()) {
-            tokio::select! {
-                _ = interrupt => {}
-                _ = terminate.recv() => {}
-            }
-            return;
-        }
-    }
-    let _ = interrupt.await;
 }
 
 /// The world, come so far that its servers serve.

@@ -2,7 +2,7 @@
 //! time are all that has to travel.
 
 use sim::World;
-use sim::scenario::{Scenario, Statement};
+use sim::scenario::{Scenario, Statement, TIME_MAX_NS};
 
 use crate::Line;
 
@@ -18,7 +18,7 @@ impl Line {
 }
 
 fn piece(world: &World, known: usize) -> Result<Scenario, &'static str> {
-    if !world.remembers_all() {
+    if !world.remembers_all() || world.now_ns() > TIME_MAX_NS {
         return Err("the run no longer fits into a scenario");
     }
     let new = world.recorded_lines().get(known..).ok_or("this is another run")?;

@@ -1,83 +1,181 @@
 //! The recording: a scenario that grows while the cluster runs.
 //!
-//! Each action is written to the file as soon as it has run, so that a recording survives the program. At the end the
-//! file gets the `end` line, and what the scenario that the run began with expects then.
+//! However the run ends, the file replays:
+//!
+//! - An action is written before any answer to it is sent, and [`file`] makes each line atomic.
+//! - A line is written only if the scenario parser accepts it and there is still room for the last lines. Otherwise the
+//!   recording ends just before that action, and the cluster continues. The same happens after a write error.
+//! - A scenario without an `end` line stops [`AFTERMATH_NS`] after its last action. When the run passes that time, the file
+//!   gets a provisional `end` line, so the replay of a killed run still reaches every late answer.
+//!
+//! At a normal end the file gets the `end` line and the final expectations of the scenario that the run began with.
 
-use std::fs::File;
-use std::io::{self, Write as _};
-use std::path::PathBuf;
+mod file;
+#[cfg(test)]
+mod tests;
+
+use std::io;
+use std::path::{Path, PathBuf};
 
 use sim::World;
-use sim::scenario::{LINES_MAX, Line, Scenario, Statement, TEXT_BYTES_MAX};
+use sim::scenario::{
+    AFTERMATH_NS, Context, LINE_BYTES_MAX, LINES_MAX, Line, Scenario, Statement, TEXT_BYTES_MAX,
+    TIME_MAX_NS, parse_command,
+};
+
+use crate::terminal::warn;
+use file::RecordFile;
 
 /// Room for the `end` line.
 const END_BYTES: usize = 64;
 
-/// See the module's head.
+/// Why a scenario cannot hold more of the run.
+#[derive(Debug, thiserror::Error)]
+enum Limit {
+    #[error("a scenario has at most {LINES_MAX} lines")]
+    Lines,
+    #[error("a scenario has at most {TEXT_BYTES_MAX} bytes")]
+    Bytes,
+    #[error("a line of a scenario has at most {LINE_BYTES_MAX} bytes")]
+    LineBytes,
+    #[error("a scenario lasts at most 720h")]
+    Time,
+    #[error("the scenario language cannot express an action: {0}")]
+    Syntax(String),
+}
+
+/// Writes the recording. Without a file it only counts whether the run fits into a scenario, for the link and the page.
 pub(crate) struct Recorder {
-    out: Option<(PathBuf, File)>,
-    /// Lines before the first action.
-    head: usize,
-    /// Actions that were counted, and written if there is a file.
+    /// `None` also after the recording has ended early.
+    file: Option<RecordFile>,
+    /// Actions of the world that were taken.
+    taken: usize,
+    /// Size of the scenario so far, including the lines that its end needs.
     lines: usize,
     bytes: usize,
+    /// Time of the last action that was taken.
+    last_ns: u64,
+    /// Time at which a replay of the file would stop.
+    stops_ns: u64,
+    fits: bool,
+    is_ended: bool,
 }
 
 impl Recorder {
-    /// Begins the file with the cluster; without one, counts only whether the run still fits into a scenario.
-    pub(crate) fn new(path: Option<PathBuf>, scenario: &Scenario) -> io::Result<Recorder> {
+    /// Starts the file with the cluster line.
+    pub(crate) fn new(path: Option<&Path>, scenario: &Scenario) -> io::Result<Recorder> {
         let head = Scenario { lines: Vec::new(), ..scenario.clone() }.to_string();
-        let create = |path: PathBuf| {
-            let mut file = File::create(&path)?;
-            file.write_all(head.as_bytes())?;
-            Ok::<_, io::Error>((path, file))
+        let tail: String = scenario.lines.iter().filter(|line| is_final(line)).map(text).collect();
+        let mut recorder = Recorder {
+            file: None,
+            taken: 0,
+            lines: head.lines().count() + 1 + tail.lines().count(),
+            bytes: head.len() + END_BYTES + tail.len(),
+            last_ns: 0,
+            stops_ns: AFTERMATH_NS,
+            fits: true,
+            is_ended: false,
         };
-        let lines = head.lines().count();
-        Ok(Recorder {
-            out: path.map(create).transpose()?,
-            head: lines,
-            lines: 0,
-            bytes: head.len(),
-        })
+        if let Some(path) = path {
+            recorder.check_size().map_err(io::Error::other)?;
+            recorder.file = Some(RecordFile::create(path, &head)?);
+        }
+        Ok(recorder)
     }
 
-    /// Takes what has run since the last call.
+    /// Returns the file, if it has the whole run.
+    pub(crate) fn path(&self) -> Option<PathBuf> {
+        self.file.as_ref().map(|file| file.path.clone())
+    }
+
+    /// Takes the actions that have run since the last call.
     pub(crate) fn write(&mut self, world: &mut World) {
-        if !world.remembers_all() {
+        if self.fits
+            && let Err((at_ns, limit)) = self.take_all(world)
+        {
+            self.fits = false;
+            if self.file.is_some() {
+                self.end_before(at_ns, &limit);
+            } else {
+                warn(format_args!("the run can no longer be replayed: {limit}"));
+            }
+        }
+        if !self.fits {
             // Memory must not grow with a run that is too long to be recorded.
             world.forget_recorded();
-            return;
         }
-        let new = &world.recorded_lines()[self.lines..];
-        if new.is_empty() {
-            return;
+    }
+
+    /// An error has the time from which the run does not fit.
+    fn take_all(&mut self, world: &World) -> Result<(), (u64, Limit)> {
+        for line in &world.recorded_lines()[self.taken..] {
+            self.take(line, world.spec().context())?;
         }
-        let text = text(new);
-        self.lines += new.len();
+        let now_ns = world.now_ns();
+        if now_ns > TIME_MAX_NS {
+            return Err((now_ns, Limit::Time));
+        }
+        if now_ns > self.stops_ns {
+            self.stops_ns = TIME_MAX_NS.min(now_ns + AFTERMATH_NS);
+            let end = text(&end_line(self.stops_ns));
+            self.change_file(now_ns, |file| file.append_provisional(&end));
+        }
+        Ok(())
+    }
+
+    fn take(&mut self, line: &Line, context: Context) -> Result<(), (u64, Limit)> {
+        let Statement::At(at_ns, _) = line.statement else {
+            unreachable!("a world records only actions")
+        };
+        let text = text(line);
+        self.lines += 1;
         self.bytes += text.len();
-        self.append(&text);
-        // The `end` line needs room too.
-        if self.head + self.lines >= LINES_MAX || self.bytes + END_BYTES > TEXT_BYTES_MAX {
-            eprintln!(
-                "quorarium: the run no longer fits into a scenario ({LINES_MAX} lines, {TEXT_BYTES_MAX} bytes): the \
-                 cluster goes on, and the recording ends here"
-            );
-            self.append(&format!("{}\n", Statement::End(world.now_ns())));
-            self.out = None;
-            world.forget_recorded();
+        self.check_size().map_err(|limit| (at_ns, limit))?;
+        if text.len() > LINE_BYTES_MAX {
+            return Err((at_ns, Limit::LineBytes));
+        }
+        if at_ns > TIME_MAX_NS {
+            return Err((at_ns, Limit::Time));
+        }
+        let command = text[..text.len() - 1].split_once(' ').map_or("", |(_, command)| command);
+        if self.file.is_some()
+            && let Err(error) = parse_command(command, context)
+        {
+            return Err((at_ns, Limit::Syntax(error.problem.into_english())));
+        }
+        self.change_file(at_ns, |file| file.append(&text));
+        self.taken += 1;
+        (self.last_ns, self.stops_ns) = (at_ns, at_ns + AFTERMATH_NS);
+        Ok(())
+    }
+
+    fn check_size(&self) -> Result<(), Limit> {
+        if self.lines > LINES_MAX {
+            return Err(Limit::Lines);
+        }
+        if self.bytes > TEXT_BYTES_MAX { Err(Limit::Bytes) } else { Ok(()) }
+    }
+
+    /// A write error ends the recording before `at_ns`.
+    fn change_file(&mut self, at_ns: u64, change: impl FnOnce(&mut RecordFile) -> io::Result<()>) {
+        if let Some(Err(error)) = self.file.as_mut().map(change) {
+            self.end_before(at_ns, &error);
         }
     }
 
-    /// A recording that cannot be written is given up; the cluster goes on.
-    fn append(&mut self, text: &str) {
-        let Some((path, file)) = &mut self.out else { return };
-        if let Err(error) = file.write_all(text.as_bytes()) {
-            eprintln!("quorarium: {}: {error}; the recording ends here", path.display());
-            self.out = None;
+    /// Ends the file early. Its replay is the run up to `at_ns`.
+    fn end_before(&mut self, at_ns: u64, reason: &dyn std::error::Error) {
+        let Some(mut file) = self.file.take() else { return };
+        if !self.is_ended {
+            let end_ns = at_ns.saturating_sub(1).clamp(self.last_ns, TIME_MAX_NS);
+            // A full disk may have no room for this line either. The file replays without it.
+            let _ = file.append(&text(&end_line(end_ns)));
         }
+        let path = file.path.display();
+        warn(format_args!("{path}: the recording ends here and can still be replayed: {reason}"));
     }
 
-    /// Ends the run at this time, as `quorarium run` does; gives the whole of it, if it fits into a scenario.
+    /// Ends the run at this time, as `quorarium run` does. Returns the whole run, if it fits into a scenario.
     pub(crate) fn end(&mut self, world: &mut World) -> Option<Scenario> {
         self.write(world);
         let now_ns = world.now_ns();
@@ -88,19 +186,44 @@ impl Recorder {
             Statement::End(_) => false,
         };
         scenario.lines.retain(is_over);
-        let is_judged = |line: &Line| matches!(line.statement, Statement::AtEnd(_));
-        let place = scenario.lines.iter().position(is_judged).unwrap_or(scenario.lines.len());
-        let end = Line { number: 0, statement: Statement::End(now_ns) };
-        scenario.lines.insert(place, end);
+        let place = scenario.lines.iter().position(is_final).unwrap_or(scenario.lines.len());
+        scenario.lines.insert(place, end_line(now_ns));
+        self.write_end(now_ns, &scenario.lines[place..]);
         world.run_scenario(&scenario, now_ns, &mut |_| ());
-        if !world.remembers_all() {
-            return None;
+        self.fits.then_some(scenario)
+    }
+
+    /// Ends the recording after the simulation has panicked, and tells the user where the run is.
+    pub(crate) fn end_at_panic(&mut self, world: &mut World) {
+        if !self.is_ended {
+            // The world records an action before it runs it, so this includes an action that panicked.
+            self.write(world);
+            self.write_end(world.now_ns(), &[end_line(world.now_ns())]);
         }
-        self.append(&text(&scenario.lines[place..]));
-        Some(scenario)
+        let advice = match self.path() {
+            Some(path) => format!("{} has the run up to the panic", path.display()),
+            None => "there is no recording up to the panic (see --record)".to_owned(),
+        };
+        warn(format_args!("the simulation panicked, which is a bug in Quorarium; {advice}"));
+    }
+
+    fn write_end(&mut self, now_ns: u64, lines: &[Line]) {
+        self.is_ended = true;
+        for line in lines {
+            self.change_file(now_ns, |file| file.append(&text(line)));
+        }
     }
 }
 
-fn text(lines: &[Line]) -> String {
-    lines.iter().flat_map(|line| [line.to_string(), "\n".to_owned()]).collect()
+/// Whether a line is an expectation that is judged at the end of the run.
+fn is_final(line: &Line) -> bool {
+    matches!(line.statement, Statement::AtEnd(_))
+}
+
+fn end_line(at_ns: u64) -> Line {
+    Line { number: 0, statement: Statement::End(at_ns) }
+}
+
+fn text(line: &Line) -> String {
+    format!("{line}\n")
 }

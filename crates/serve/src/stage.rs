@@ -4,6 +4,7 @@
 //! Between two orders the thread lets happen what is due, and sleeps.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, mpsc as orders};
 use std::time::{Duration, Instant};
 
@@ -88,7 +89,7 @@ pub(crate) fn start(
     let last = Last(Arc::clone(&host.over));
     std::thread::spawn(move || {
         let _last = last;
-        stage.run();
+        stage.run_and_end();
     });
     (host, seen)
 }
@@ -103,23 +104,35 @@ impl Drop for Last {
 }
 
 impl Stage {
-    fn run(mut self) {
+    fn run_and_end(mut self) {
+        if let Some(Some(waits)) = self.catching(Stage::run)
+            && let Some(end) = self.catching(Stage::end)
+        {
+            let _ = waits.send(end);
+        }
+    }
+
+    /// A panic ends the recording, and gives `None`.
+    fn catching<T>(&mut self, work: fn(&mut Stage) -> T) -> Option<T> {
+        let result = catch_unwind(AssertUnwindSafe(|| work(self)));
+        result.inspect_err(|_| self.recorder.end_at_panic(&mut self.world)).ok()
+    }
+
+    /// Takes orders until one asks for the end of the run.
+    fn run(&mut self) -> Option<oneshot::Sender<End>> {
         loop {
             self.advance();
             let scene_ns = self.play.as_ref().and_then(|play| play.due_ns(self.world.now_ns()));
             let next_ns =
                 self.world.next_event_ns().into_iter().chain(scene_ns).min().unwrap_or(u64::MAX);
             match self.orders.recv_timeout(self.clock.until(next_ns).min(NAP)) {
-                Ok(Order::End(end)) => {
-                    let _ = end.send(self.end());
-                    return;
-                }
+                Ok(Order::End(waits)) => return Some(waits),
                 Ok(order) => {
                     self.advance();
                     self.take(order);
                 }
                 Err(orders::RecvTimeoutError::Timeout) => {}
-                Err(orders::RecvTimeoutError::Disconnected) => return,
+                Err(orders::RecvTimeoutError::Disconnected) => return None,
             }
         }
     }
@@ -142,6 +155,8 @@ impl Stage {
     fn publish(&mut self) {
         let mut deliveries = self.world.take_deliveries();
         self.play_scene(&mut deliveries);
+        // A request is in the recording before its answer leaves.
+        self.recorder.write(&mut self.world);
         // Connections must be silent before they hear that their requests have failed.
         for (door, machine) in self.doors.iter().zip(self.world.machines()) {
             let now = Presence::of(machine);
@@ -160,7 +175,6 @@ impl Stage {
                 let _ = waits.send(answer);
             }
         }
-        self.recorder.write(&mut self.world);
     }
 
     /// Shows the scene what reaches the program, and takes out what it wants lost.
@@ -275,13 +289,13 @@ impl Stage {
     }
 
     /// The run ends as `quorarium run` ends it, so that the recording has the same fingerprint.
-    fn end(mut self) -> End {
+    fn end(&mut self) -> End {
         self.advance();
         self.world.settle();
         let scenario = self.recorder.end(&mut self.world);
         let (event, fingerprint) = (self.world.event(), self.world.fingerprint());
-        let report = self.play.map(|play| play.report().unwrap_or_else(|why| why));
-        End { scenario, event, fingerprint, report }
+        let report = self.play.as_ref().map(|play| play.report().unwrap_or_else(|why| why));
+        End { scenario, recording: self.recorder.path(), event, fingerprint, report }
     }
 }
 

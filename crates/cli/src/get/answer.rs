@@ -90,7 +90,7 @@ impl Answer {
                     known.map(|(name, number)| format!("\"{name}\":{number}")).collect();
                 output.text(&format!("{{\"header\":{{{}}}", fields.join(",")))?;
             }
-            Form::Fields => output.line(&format!(
+            Form::Fields => output.lines(&format!(
                 "\"ClusterID\" : {cluster_id}\n\"MemberID\" : {member_id}\n\
                  \"Revision\" : {revision}\n\"RaftTerm\" : {raft_term}"
             ))?,
@@ -98,16 +98,21 @@ impl Answer {
         Ok(Answer { form, output, has_keys: false })
     }
 
+    pub(super) fn is_closed(&self) -> bool {
+        self.output.is_closed()
+    }
+
     pub(super) fn key(&mut self, kv: &KeyValue) -> Result<(), Failure> {
         let is_first = !std::mem::replace(&mut self.has_keys, true);
         match self.form {
+            Form::Simple { values_only: true, is_hex: false } => self.output.raw_line(&kv.value),
             Form::Simple { values_only, is_hex } => {
                 let parts = [Some(&kv.key).filter(|_| !values_only), Some(&kv.value)];
                 parts.into_iter().flatten().try_for_each(|bytes| {
                     if is_hex { self.output.line(&hex(bytes)) } else { self.output.bytes(bytes) }
                 })
             }
-            Form::Fields => self.output.line(&fields(kv)),
+            Form::Fields => self.output.lines(&fields(kv)),
             Form::Json | Form::EtcdctlJson => {
                 self.output.text(if is_first { ",\"kvs\":[" } else { "," })?;
                 let shown = Kv::of(kv);
@@ -125,7 +130,7 @@ impl Answer {
             Form::Simple { .. } if is_count_only => self.output.line(&count.to_string())?,
             Form::Simple { .. } => {}
             Form::Fields => {
-                self.output.line(&format!("\"More\" : {more}\n\"Count\" : {count}"))?;
+                self.output.lines(&format!("\"More\" : {more}\n\"Count\" : {count}"))?;
             }
             Form::Json | Form::EtcdctlJson => {
                 let is_ours = self.form == Form::Json;

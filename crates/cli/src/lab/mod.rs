@@ -13,7 +13,8 @@ use std::process::ExitCode;
 use clap::Parser as _;
 
 use crate::failure::Failure;
-use crate::output::Output;
+use crate::output::{Output, warn};
+use crate::usage;
 use http::Server;
 use site::Site;
 
@@ -50,7 +51,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     }
     let words =
         std::iter::once("quorarium serve").chain(arguments.serve.iter().map(String::as_str));
-    crate::serve::run_with(&crate::serve::Arguments::parse_from(words), |cluster| {
+    let serve = match crate::serve::Arguments::try_parse_from(words) {
+        Ok(serve) => serve,
+        Err(error) => return usage::report(&error, Some("serve")),
+    };
+    crate::serve::run_with(&serve, |cluster| {
         announce(arguments, &format!("{address}?live=1"))?;
         std::thread::spawn(move || server.run(site, Some(cluster)));
         Ok(())
@@ -65,7 +70,7 @@ fn announce(arguments: &Arguments, address: &str) -> Result<(), Failure> {
     if arguments.open
         && let Err(error) = open::that_detached(address)
     {
-        eprintln!("quorarium: no browser could be started ({error}): open {address} yourself");
+        warn(format_args!("no browser could be started ({error}): open {address} yourself"));
     }
     Ok(())
 }

@@ -26,6 +26,9 @@ pub(super) fn print(
         } else {
             output.line(&describe(&record))?;
         }
+        if output.is_closed() {
+            break;
+        }
     }
     Ok(())
 }

@@ -1,0 +1,89 @@
+//! Reads scenario files, and keeps commands from writing over them.
+
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::path::Path;
+
+use sim::scenario::{LINES_MAX, Scenario, TEXT_BYTES_MAX, decode_text};
+
+use crate::failure::Failure;
+use crate::output::warn;
+
+/// Reads a scenario file, and no more of it than a scenario may have.
+pub(crate) fn read_scenario(path: &Path) -> Result<Scenario, Failure> {
+    // UTF-16 takes two bytes for a letter, and two for its mark.
+    let limit = 2 * TEXT_BYTES_MAX + 2;
+    let read = || {
+        let mut bytes = Vec::new();
+        File::open(path)?.take(limit as u64 + 1).read_to_end(&mut bytes)?;
+        if bytes.len() > limit {
+            return Err(io::Error::other(format!("a scenario has at most {TEXT_BYTES_MAX} bytes")));
+        }
+        decode_text(&bytes).map_err(|why| io::Error::other(why.into_english()))
+    };
+    let text = read().map_err(|error| Failure::Read { path: path.to_owned(), error })?;
+    let shortened = without_excess_action(&text);
+    let scenario = Scenario::read(shortened.as_ref().unwrap_or(&text));
+    let scenario = scenario.map_err(|error| Failure::Scenario { path: path.to_owned(), error })?;
+    if shortened.is_some() {
+        warn(format_args!(
+            "{}: the last action before `end` is left out, since a scenario has at most {LINES_MAX} lines and \
+             {TEXT_BYTES_MAX} bytes",
+            path.display()
+        ));
+    }
+    Ok(scenario)
+}
+
+/// Release 0.4.0 also recorded the action that crossed a limit, followed by `end`. Returns such a text without that action.
+fn without_excess_action(text: &str) -> Option<String> {
+    let fits = |text: &str| text.len() <= TEXT_BYTES_MAX && text.lines().count() <= LINES_MAX;
+    if fits(text) {
+        return None;
+    }
+    let (actions, end) = text.strip_suffix('\n')?.rsplit_once('\n')?;
+    let (kept, excess) = actions.rsplit_once('\n')?;
+    let is_verb = |line: &str, verb| line.split_whitespace().take(2).any(|word| word == verb);
+    // Without an expectation, a run that should fail might pass.
+    let is_recording = is_verb(end, "end") && !is_verb(excess, "expect");
+    is_recording.then(|| format!("{kept}\n{end}\n")).filter(|text| fits(text))
+}
+
+/// Rejects an output path that leads to the scenario file, also through a link.
+pub(crate) fn check_not_input(out: Option<&Path>, input: &Path) -> Result<(), Failure> {
+    let is_input = |out: &&Path| identity(out).is_some_and(|out| Some(out) == identity(input));
+    out.filter(is_input).map_or(Ok(()), |out| {
+        let error = io::Error::other("it is the scenario that is read; write to another file");
+        Err(Failure::Write { path: out.to_owned(), error })
+    })
+}
+
+#[cfg(unix)]
+fn identity(path: &Path) -> Option<(u64, u64)> {
+    use std::os::unix::fs::MetadataExt as _;
+    let metadata = path.metadata().ok().filter(std::fs::Metadata::is_file)?;
+    Some((metadata.dev(), metadata.ino()))
+}
+
+#[cfg(not(unix))]
+fn identity(path: &Path) -> Option<std::path::PathBuf> {
+    path.canonicalize().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_one_action_over_a_limit_is_left_out() {
+        let full = format!("cluster etcd\n{}", "#\n".repeat(LINES_MAX - 2));
+        let shortened = |rest: &str| without_excess_action(&format!("{full}{rest}"));
+        assert_eq!(shortened("1s put a 1\n1s end\n"), Some(format!("{full}1s end\n")));
+        assert_eq!(shortened("1s end\n"), None, "it fits");
+        assert_eq!(shortened("1s put a 1\n1s put b 2\n1s end\n"), None);
+        assert_eq!(shortened("1s put a 1\n1s put b 2\n"), None);
+        assert_eq!(shortened("1s expect leader\n1s end\n"), None);
+        let large = format!("cluster etcd\n1s put a {}\n1s end\n", "v".repeat(TEXT_BYTES_MAX));
+        assert_eq!(without_excess_action(&large).unwrap(), "cluster etcd\n1s end\n");
+    }
+}

@@ -1,0 +1,38 @@
+//! Prints what clap has to say when it returns no arguments: help, the version, or a usage mistake.
+
+use std::process::ExitCode;
+
+use clap::CommandFactory as _;
+use clap::error::ErrorKind;
+
+use crate::commands::Options;
+use crate::failure::Failure;
+use crate::output::{log, print_raw};
+
+/// Prints help and the version to standard output. A mistake becomes a failure of one line, which names the nearest
+/// known word and the help of `command`.
+pub(crate) fn report(error: &clap::Error, command: Option<&str>) -> Result<ExitCode, Failure> {
+    let message = error.to_string();
+    if !error.use_stderr() {
+        print_raw(message.as_bytes())?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
+        message.lines().for_each(log);
+        return Ok(ExitCode::from(2));
+    }
+    let lines = message.lines().take_while(|line| !line.is_empty());
+    let line = lines.map(str::trim).collect::<Vec<_>>().join(" ");
+    let mut tips = message.lines().filter_map(|line| line.trim_start().strip_prefix("tip: "));
+    let nearest = tips.find(|tip| tip.contains("similar"));
+    let nearest = nearest.map(|tip| format!("; {tip}")).unwrap_or_default();
+    let command = command.map(|name| format!("{name} ")).unwrap_or_default();
+    let problem = line.trim_start_matches("error: ");
+    Err(Failure::Usage(format!("{problem}{nearest}; see quorarium {command}--help")))
+}
+
+/// Returns the command that the first argument names, if there is such a command.
+pub(crate) fn named_command() -> Option<String> {
+    let first = std::env::args_os().nth(1)?;
+    Options::command().find_subcommand(first).map(|command| command.get_name().to_owned())
+}

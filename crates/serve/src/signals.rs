@@ -1,0 +1,53 @@
+//! The signals that end a run in good order: Ctrl+C, TERM, and HUP when the terminal closes.
+
+use std::future::Future;
+use std::io;
+
+/// Installs the handlers now, and returns a future that waits for the first signal. Needs a runtime.
+#[cfg(unix)]
+pub(crate) fn catch() -> io::Result<impl Future<Output = ()> + use<>> {
+    use std::task::Poll;
+
+    use rustix::process::Signal;
+    use tokio::signal::unix::{SignalKind, signal};
+
+    // With a handler, a write beyond `ulimit -f` fails and no longer kills the process. Tokio never removes a handler.
+    drop(signal(SignalKind::from_raw(Signal::XFSZ.as_raw()))?);
+    let mut signals = vec![signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?];
+    if !ignores_hangup() {
+        signals.push(signal(SignalKind::hangup())?);
+    }
+    Ok(std::future::poll_fn(move |context| {
+        let is_caught = signals.iter_mut().any(|signal| signal.poll_recv(context).is_ready());
+        if is_caught { Poll::Ready(()) } else { Poll::Pending }
+    }))
+}
+
+/// Installs the handlers now, and returns a future that waits for the first signal. Needs a runtime.
+#[cfg(windows)]
+pub(crate) fn catch() -> io::Result<impl Future<Output = ()> + use<>> {
+    use tokio::signal::windows::{ctrl_c, ctrl_close};
+
+    let (mut interrupt, mut close) = (ctrl_c()?, ctrl_close()?);
+    Ok(async move {
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = close.recv() => {}
+        }
+    })
+}
+
+/// Whether the process was started with HUP ignored, as by `nohup`. A handler would undo that.
+///
+/// Only Linux tells this without unsafe code. Elsewhere HUP is left as it is unless standard output is a terminal, which
+/// it never is under `nohup`.
+#[cfg(unix)]
+fn ignores_hangup() -> bool {
+    use std::io::IsTerminal as _;
+
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    let mask = mask.and_then(|mask| u128::from_str_radix(mask.trim(), 16).ok());
+    // HUP is signal 1, the lowest bit.
+    mask.map_or_else(|| !io::stdout().is_terminal(), |mask| mask & 1 != 0)
+}
