@@ -206,7 +206,7 @@ impl Sources {
             match self.entry(&path, &name, around) {
                 Err(failure @ Failure::Read { .. }) if !is_needed(&name) => {
                     around.truncate(depth);
-                    eprintln!("quorarium: {failure}: skipped");
+                    crate::output::warn(format_args!("{failure}: skipped"));
                 }
                 result => result?,
             }
@@ -253,19 +253,19 @@ fn is_needed(name: &str) -> bool {
 /// Says what a member cannot know to be committed, and so is left out.
 pub(crate) fn warn_of_uncommitted(entries: Option<Uncommitted>) {
     if let Some(entries) = entries {
-        eprintln!("quorarium: {entries}");
+        crate::output::warn(entries);
     }
 }
 
 /// Warns where the keys are not the right ones because the log is missing, or older than a restore.
 pub(crate) fn warn_of_log(directory: &etcd::datadir::DataDir) {
     if let Some(warning) = directory.older_log_warning() {
-        eprintln!("quorarium: {warning}");
+        crate::output::warn(warning);
     }
     if directory.kind() == Kind::Etcd && directory.segments().is_empty() {
-        eprintln!(
-            "quorarium: there is no log (member/wal): what was written after the database's last commit is \
-             missing"
+        crate::output::warn(
+            "there is no log (member/wal): what was written after the database's last commit is \
+             missing",
         );
     }
 }

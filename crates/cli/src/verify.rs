@@ -39,7 +39,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     if arguments.json {
         output.json(&found)?;
     } else {
-        output.line(&found.findings(server, usize::MAX).to_string())?;
+        output.findings(found.findings(server, usize::MAX))?;
     }
     output.finish()?;
     Ok(if found.is_clean() { ExitCode::SUCCESS } else { ExitCode::from(1) })

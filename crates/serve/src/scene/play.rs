@@ -9,6 +9,7 @@ use super::deed::Did;
 use super::report::{Moment, Seen};
 use super::{Deed, Scene, script};
 use crate::hand::Pending;
+use crate::terminal::log;
 
 /// Memory for the deeds since the cue.
 const DEED_BYTES_MAX: usize = 64 << 20;
@@ -100,7 +101,7 @@ impl Play {
                 return self.steps.push_front(step);
             }
             if self.steps.is_empty() && self.mark.is_some() {
-                eprintln!("scene: over; `report` or the end of the run says what the program did");
+                log("scene: over; `report` or the end of the run says what the program did");
             }
         }
     }
@@ -115,7 +116,7 @@ impl Play {
                 self.enter(&|_| "heal".to_owned(), world);
                 *self = Play::new(self.scene);
             }
-            Step::Say(words) => eprintln!("scene: {words}"),
+            Step::Say(words) => log(format_args!("scene: {words}")),
             Step::Mark => self.mark = Some(Moment::of(world)),
             Step::LoseAnswer | Step::Require(_) => {}
         }
@@ -133,7 +134,7 @@ impl Play {
             return false;
         };
         match answer.error {
-            None => eprintln!("scene: {line}"),
+            None => log(format_args!("scene: {line}")),
             Some(_) if self.tries < TRIES => {
                 (self.tries, self.resumes_ns) = (self.tries + 1, world.now_ns() + SECOND_NS);
                 return false;
