@@ -13,9 +13,15 @@ mod lab;
 mod memory;
 mod real;
 mod real_ensemble;
+#[cfg(unix)]
+mod recordings;
 mod released;
 mod reports;
+#[cfg(unix)]
+mod running;
 mod scenarios;
 mod serve;
+#[cfg(unix)]
+mod unix;
 mod zookeeper;
 mod zookeeper_reports;
