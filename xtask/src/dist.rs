@@ -2,7 +2,8 @@
 //!
 //! - `dist/`: the static site, for any web server and any path;
 //! - `target/dist/quorarium-VERSION-site.tar.gz`: the same as an archive, in a folder `quorarium`;
-//! - `target/dist/quorarium`: the command with the page in it (`quorarium lab`), one file.
+//! - `target/dist/quorarium`: the command with the page in it (`quorarium lab`), one file;
+//! - `target/dist/share/`: its manual page and completions, laid out as under `/usr/local/share`.
 //!
 //! `dist site` stops before the command. With `--url ADDRESS` links to the site, pasted into a chat or a post, get a
 //! card with a picture: whoever draws it wants the picture's whole address.
@@ -60,6 +61,8 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     if with_command {
         let program = build_command(&archive)?;
         println!("{}: the command with the page in it (`quorarium lab`)", program.display());
+        write_shared_files(&program)?;
+        println!("{FOLDER}/share/: its manual page and completions");
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -112,6 +115,24 @@ fn build_command(site: &Path) -> Result<PathBuf, Failure> {
     let there = Path::new(FOLDER).join(&program);
     std::fs::copy(Path::new("target/release").join(program), &there)?;
     Ok(there)
+}
+
+/// Lets the command generate its manual page and completions.
+fn write_shared_files(program: &Path) -> Result<(), Failure> {
+    for (folder, name, arguments) in [
+        ("man/man1", "quorarium.1", "man"),
+        ("bash-completion/completions", "quorarium", "completions bash"),
+        ("zsh/site-functions", "_quorarium", "completions zsh"),
+        ("fish/vendor_completions.d", "quorarium.fish", "completions fish"),
+    ] {
+        let folder = Path::new(FOLDER).join("share").join(folder);
+        std::fs::create_dir_all(&folder)?;
+        let file = std::fs::File::create(folder.join(name))?;
+        if !Command::new(program).args(arguments.split(' ')).stdout(file).status()?.success() {
+            return Err(format!("`quorarium {arguments}` failed").into());
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
