@@ -6,6 +6,7 @@
 
 mod english;
 mod pattern;
+mod po;
 pub(crate) mod site;
 pub(crate) mod stories;
 
@@ -14,7 +15,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use polib::catalog::Catalog;
-use polib::message::Message as PoMessage;
+use polib::message::{Message as PoMessage, MessageFlags};
 use polib::metadata::CatalogMetadata;
 use polib::po_file;
 
@@ -22,6 +23,9 @@ use crate::{Failure, tools};
 use english::Message;
 
 const FOLDER: &str = "crates/app/src/page/words/languages";
+
+/// Makes editors and `msgfmt --check` compare the placeholders, which have the syntax of Python's `str.format`.
+const PLACEHOLDER_FLAG: &str = "python-brace-format";
 
 /// The translations of one language.
 struct Language {
@@ -81,7 +85,9 @@ fn languages() -> Result<Vec<Language>, Failure> {
             )
             .into());
         }
-        let file = po_file::parse(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+        let text = std::fs::read_to_string(&path).map_err(|error| error.to_string());
+        let file = text.and_then(|text| po::parse(&text));
+        let file = file.map_err(|error| format!("{}: {error}", path.display()))?;
         languages.push(Language { stories: stories::translations(&tag)?, tag, file });
     }
     Ok(languages)
@@ -124,12 +130,16 @@ impl Language {
             row.with_source(message.file.clone())
                 .with_msgctxt(message.context.clone())
                 .with_msgid(message.text.clone());
+            let mut flags = MessageFlags::new();
             if let Some(old) = self.in_file(message) {
-                row.with_msgstr(old.msgstr().unwrap_or_default().to_owned())
-                    .with_flags(old.flags().clone());
+                flags.clone_from(old.flags());
+                row.with_msgstr(old.msgstr().unwrap_or_default().to_owned());
                 row.with_translator_comments(old.translator_comments().to_owned());
             }
-            merged.append_or_update(row.done());
+            if pattern::has_placeholder(&message.text) {
+                flags.add_flag(PLACEHOLDER_FLAG);
+            }
+            merged.append_or_update(row.with_flags(flags).done());
         }
         merged
     }
@@ -177,6 +187,17 @@ mod tests {
                 language.tag
             );
         }
+    }
+
+    #[test]
+    fn only_texts_with_placeholders_get_the_flag_for_editors() {
+        let message =
+            |text: &str| Message { file: "a.rs".into(), context: String::new(), text: text.into() };
+        let messages = ["{node} leads", "entry {0}", "a {{brace}}", "plain"].map(message);
+        let file = Language::new("de-DE").unwrap().merged(&messages);
+        let flagged: Vec<bool> =
+            file.messages().map(|one| one.flags().contains(PLACEHOLDER_FLAG)).collect();
+        assert_eq!(flagged, [true, true, false, false]);
     }
 
     #[test]

@@ -55,6 +55,11 @@ pub(super) fn has_text(text: &str) -> bool {
     parts(text).iter().any(|part| matches!(part, Part::Text(text) if !text.trim().is_empty()))
 }
 
+/// Returns whether there is a placeholder. A doubled brace is none.
+pub(super) fn has_placeholder(text: &str) -> bool {
+    parts(text).iter().any(|part| matches!(part, Part::Placeholder(_)))
+}
+
 /// Returns the pattern by which the page looks a message up, and its translation with a letter after each hole.
 pub(super) fn compile(message: &Message, translation: &str) -> Result<(String, String), String> {
     let mut key = if message.context.is_empty() {
