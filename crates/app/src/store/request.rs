@@ -127,7 +127,8 @@ pub(super) fn refused(error: JsValue) -> StoreError {
     let message = said(&error).into();
     match name.as_deref() {
         Some("QuotaExceededError") => StoreError::Full { message },
-        Some("InvalidStateError") => StoreError::Closed,
+        // WebKit reports a lost connection as `UnknownError`. Only a new connection helps then.
+        Some("InvalidStateError" | "UnknownError") => StoreError::Closed,
         Some("VersionError") => StoreError::Newer { message },
         _ => StoreError::Aborted { message },
     }
