@@ -12,6 +12,9 @@ import time
 QUORARIUM = sys.argv[1]
 shell, terminal = pty.fork()
 if shell == 0:
+    # The tests may run under nohup, or as a background job.
+    for number in signal.SIGHUP, signal.SIGTSTP, signal.SIGTTIN, signal.SIGTTOU:
+        signal.signal(number, signal.SIG_DFL)
     environment = dict(os.environ, Q=QUORARIUM, TERM='dumb', HISTFILE='/dev/null')
     os.execvpe('bash', ['bash', '--norc', '-i'], environment)
 unread = ''

@@ -7,6 +7,7 @@ use std::process::Command;
 
 use rustix::process::Signal;
 use serde_json::Value;
+use sim::scenario::TEXT_BYTES_MAX;
 
 use crate::directories::refusal;
 use crate::real::{ours, quorarium, scratch};
@@ -14,6 +15,9 @@ use crate::running::{QUORARIUM, Running, write};
 
 /// Options of `serve`, and the start of a command that writes a value.
 const ENGINES: [(&str, &str); 2] = [("--nodes 1", "put /k"), ("--zookeeper", "create /k")];
+
+/// Other systems catch HUP only if standard output is a terminal.
+const HANGUP: Signal = if cfg!(target_os = "linux") { Signal::HUP } else { Signal::TERM };
 
 fn replay(folder: &Path) -> Value {
     ours(&["run", folder.join("run.scn").to_str().unwrap(), "--json"])
@@ -25,7 +29,7 @@ fn acknowledged(folder: &Path) -> u64 {
 
 #[test]
 fn a_signal_right_after_ready_ends_the_run_in_good_order() {
-    for signal in [Signal::TERM, Signal::HUP, Signal::INT] {
+    for signal in [Signal::TERM, HANGUP, Signal::INT] {
         let folder = scratch("record-signal");
         let ended = Running::serve(&folder, "--nodes 1 --record run.scn").end(signal);
         assert_eq!((ended.code, ended.error.as_str()), (Some(0), ""), "{signal:?}");
@@ -81,15 +85,18 @@ fn a_write_error_ends_the_recording_after_a_whole_line_and_the_cluster_continues
 #[test]
 #[ignore = "long tier: writes and replays 16 MiB twice"]
 fn a_recording_that_reaches_the_size_limit_replays() {
-    for (options, put) in ENGINES {
+    // The recording keeps the comment, which leaves room for two writes.
+    let (comment, value) = ("c".repeat(TEXT_BYTES_MAX - 3_000), "v".repeat(1_000));
+    for (cluster, put) in [("etcd nodes=1", "put /k"), ("zookeeper", "create /k")] {
         let folder = scratch("record-limit");
-        let mut running = Running::serve(&folder, &format!("{options} --record run.scn"));
-        for number in 0..18 {
-            running.enter(&format!("{put}{number} {}", "v".repeat(1_000_000)));
+        write(&folder, "large.scn", &format!("# {comment}\ncluster {cluster}"));
+        let mut running = Running::serve(&folder, "large.scn --record run.scn");
+        for number in 0..4 {
+            running.enter(&format!("{put}{number} {value}"));
         }
         let error = running.end(Signal::TERM).error;
         assert!(error.contains("at most 16777216 bytes") && error.contains("no link"), "{error}");
-        assert_eq!(acknowledged(&folder), 16, "{options}");
+        assert_eq!(acknowledged(&folder), 2, "{cluster}");
     }
 }
 
@@ -181,7 +188,7 @@ fn lab_with_clients_records_as_serve_does() {
     let script = "exec \"$0\" lab --port 0 --site site.tar --clients -- --port 0 --record run.scn";
     let mut running = Running::start(&folder, script);
     running.enter("put a 1");
-    assert_eq!((running.end(Signal::HUP).code, acknowledged(&folder)), (Some(0), 1));
+    assert_eq!((running.end(HANGUP).code, acknowledged(&folder)), (Some(0), 1));
     let again = Command::new("sh").args(["-c", script, QUORARIUM]).current_dir(&folder).output();
     assert!(refusal(&again.unwrap()).contains("exists"));
 }

@@ -33,6 +33,7 @@ impl Running {
 
     /// Runs a shell script in `folder`, with the command as `$0`, and waits for `ready`.
     pub(crate) fn start(folder: &Path, script: &str) -> Running {
+        stop_ignoring_hangup();
         let mut shell = Command::new("sh");
         shell.args(["-c", script, QUORARIUM]).current_dir(folder);
         shell.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -83,6 +84,13 @@ impl Drop for Running {
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
+}
+
+/// Tests may run under `nohup`. A child inherits an ignored signal, but not a handler.
+fn stop_ignoring_hangup() {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build().unwrap();
+    let _guard = runtime.enter();
+    drop(tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup()).unwrap());
 }
 
 /// Writes a file, and returns its path.
