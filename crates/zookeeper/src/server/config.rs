@@ -25,6 +25,8 @@ pub struct ServerConfig {
     pub session_timeout_max_ms: Option<i32>,
     /// What the wall clock shows when the machine starts, in milliseconds since 1970.
     pub started_at_ms: i64,
+    /// Added to the machine's uptime in session ids, so that separate runs do not issue the same ids.
+    pub session_id_offset_ms: i64,
     /// `preAllocSize` in bytes.
     pub preallocation_bytes: u64,
     /// `snapCount`: a snapshot is taken after half of it and a random part of the other half.
@@ -72,6 +74,7 @@ impl Default for ServerConfig {
             session_timeout_max_ms: None,
             // 2024-01-01.
             started_at_ms: 1_704_067_200_000,
+            session_id_offset_ms: 0,
             preallocation_bytes: PREALLOCATION_BYTES,
             snapshot_count: 100_000,
             snapshot_log_bytes: 4 << 30,

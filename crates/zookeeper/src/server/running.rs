@@ -64,7 +64,8 @@ impl Running {
                 config.tick_ms,
                 started_ms,
                 &database.sessions,
-            ),
+            )
+            .with_ids_from(config.server_id, started_ms + config.session_id_offset_ms),
             connections: Connections::default(),
             watches: Watches::default(),
             log: TxnLog::new(config.log_dir(), config.preallocation_bytes),

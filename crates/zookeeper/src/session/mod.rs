@@ -61,6 +61,11 @@ impl Sessions {
         sessions
     }
 
+    /// Derives session ids from this time instead of the server's start.
+    pub(crate) fn with_ids_from(self, server_id: u8, ms: i64) -> Sessions {
+        Sessions { next_id: first_id(server_id, ms), ..self }
+    }
+
     /// Begins a session and returns its number.
     pub fn create(&mut self, timeout_ms: i32, now_ms: i64) -> i64 {
         let id = self.next_id();

@@ -45,6 +45,12 @@ pub struct Settings {
     pub commit_log_count: u32,
     /// `reconfigEnabled`.
     pub is_reconfig_enabled: bool,
+    /// `clientAddresses`: whether `reconfig` stores client addresses; true if it is not set.
+    pub stores_client_addresses: Option<bool>,
+    /// `extendedTypesEnabled`: whether nodes may have a TTL; true if it is not set.
+    pub extended_types: Option<bool>,
+    /// `startTime`: the wall-clock time at virtual time 0, in milliseconds since 1970; 2024-01-01 if it is not set.
+    pub start_time_ms: Option<u64>,
 }
 
 impl Default for Settings {
@@ -64,6 +70,9 @@ impl Default for Settings {
             dial_timeout_ns: 5 * SECOND_NS,
             commit_log_count: 500,
             is_reconfig_enabled: false,
+            stores_client_addresses: None,
+            extended_types: None,
+            start_time_ms: None,
         }
     }
 }
@@ -90,18 +99,24 @@ pub(super) const KEYS: &[&str] = &[
     "commitLogCount",
     "reconfigEnabled",
     "skipACL",
+    "clientAddresses",
+    "extendedTypesEnabled",
+    "startTime",
 ];
 
 pub(super) const USAGE: &str = "cluster zookeeper [nodes=N] [members=N] [seed=N] [observers=N] [tickTime=T] \
                                 [initLimit=N] [syncLimit=N] [cnxTimeout=T] [latency=T|T..T] [sync=T|T..T] \
                                 [snapCount=N] [preAllocSize=SIZE] [minSessionTimeout=T] [maxSessionTimeout=T] \
                                 [forceSync=true|false] [syncSnapshots=true|false] [enforceQuota=true|false] \
-                                [commitLogCount=N] [reconfigEnabled=true|false] [skipACL=true|false]";
+                                [commitLogCount=N] [reconfigEnabled=true|false] [skipACL=true|false] \
+                                [clientAddresses=true|false] [extendedTypesEnabled=true|false] [startTime=MILLISECONDS]";
 
 /// Every server of an election talks to every other one, and real ensembles seldom have more than seven voters.
 pub(super) const NODES_MAX: u32 = 25;
 const LIMIT_TICKS_MAX: u64 = 1_000;
 const COMMIT_LOG_COUNT_MAX: u64 = 100_000;
+/// The end of the year 9999.
+const START_TIME_MS_MAX: u64 = 253_402_300_799_999;
 
 /// Snapshots must be at least so far apart: the original refuses less than two.
 const SNAPSHOT_COUNT_MIN: u64 = 2;
@@ -110,6 +125,8 @@ const SNAPSHOT_COUNT_MAX: u64 = 1 << 40;
 impl Settings {
     /// What the server on a machine is told.
     pub(super) fn config(&self, spec: &ClusterSpec, node: Node, rejoins: bool) -> ServerConfig {
+        let (default, start_ms) =
+            (ServerConfig::default(), self.start_time_ms.map(u64::cast_signed));
         ServerConfig {
             data_dir: super::layout::DATA_DIR.to_owned(),
             server_id: u8::try_from(node.0).unwrap_or(u8::MAX),
@@ -122,8 +139,11 @@ impl Settings {
             force_sync: self.force_sync,
             enforces_quota: self.enforces_quota,
             skips_acl: self.skips_acl,
+            extended_types: self.extended_types.unwrap_or(true),
+            started_at_ms: start_ms.unwrap_or(default.started_at_ms),
+            session_id_offset_ms: start_ms.unwrap_or(0),
             ensemble: (spec.nodes > 1).then(|| self.ensemble(spec, node, rejoins)),
-            ..ServerConfig::default()
+            ..default
         }
     }
 
@@ -137,6 +157,7 @@ impl Settings {
             sync_limit: self.sync_limit.cast_signed(),
             dial_timeout_ms: ms(self.dial_timeout_ns).into(),
             is_reconfig_enabled: self.is_reconfig_enabled,
+            stores_client_addresses: self.stores_client_addresses.unwrap_or(true),
             commit_log_count: self.commit_log_count as usize,
             rejoins,
             ..EnsembleConfig::new(members)
@@ -194,6 +215,12 @@ impl Flags for Settings {
                 self.commit_log_count = small(value.number_in(1, COMMIT_LOG_COUNT_MAX, what)?);
             }
             "reconfigEnabled" => self.is_reconfig_enabled = yes_or_no(value)?,
+            "clientAddresses" => self.stores_client_addresses = Some(yes_or_no(value)?),
+            "extendedTypesEnabled" => self.extended_types = Some(yes_or_no(value)?),
+            "startTime" => {
+                let what = text!("expected" => "milliseconds");
+                self.start_time_ms = Some(value.number_in(0, START_TIME_MS_MAX, what)?);
+            }
             _ => return Ok(false),
         }
         Ok(true)
@@ -209,6 +236,7 @@ impl Flags for Settings {
 
     fn printed(&self) -> Vec<(&'static str, String)> {
         let time = |ns: Option<u64>| ns.map(print_time).unwrap_or_default();
+        let flag = |flag: Option<bool>| flag.map(|flag| flag.to_string()).unwrap_or_default();
         vec![
             ("snapCount", self.snapshot_count.to_string()),
             ("preAllocSize", print_size(self.preallocation_bytes)),
@@ -224,6 +252,9 @@ impl Flags for Settings {
             ("cnxTimeout", print_time(self.dial_timeout_ns)),
             ("commitLogCount", self.commit_log_count.to_string()),
             ("reconfigEnabled", self.is_reconfig_enabled.to_string()),
+            ("clientAddresses", flag(self.stores_client_addresses)),
+            ("extendedTypesEnabled", flag(self.extended_types)),
+            ("startTime", self.start_time_ms.map(|ms| ms.to_string()).unwrap_or_default()),
         ]
     }
 

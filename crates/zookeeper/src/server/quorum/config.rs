@@ -17,6 +17,8 @@ pub struct EnsembleConfig {
     pub dial_timeout_ms: i64,
     /// `reconfigEnabled`.
     pub is_reconfig_enabled: bool,
+    /// Whether `reconfig` stores the client addresses that a request contains, as upstream ZooKeeper does.
+    pub stores_client_addresses: bool,
     /// `commitLogCount`: the committed transactions that stay in memory for learners, less one.
     pub commit_log_count: usize,
     /// Whether the operator has pointed `zoo.cfg` back at `members`, so that a removed server can join again.
@@ -34,6 +36,7 @@ impl EnsembleConfig {
             sync_limit: 5,
             dial_timeout_ms: 5000,
             is_reconfig_enabled: false,
+            stores_client_addresses: true,
             commit_log_count: 500,
             rejoins: false,
             bugs: Vec::new(),

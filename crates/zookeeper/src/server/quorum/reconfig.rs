@@ -53,7 +53,10 @@ impl Peer {
         }
         let changed = changed(&self.members, reconfig);
         let changed = changed.filter(|new| new.voters().count() >= VOTERS_MIN);
-        let changed = changed.ok_or(Code::BadArguments)?;
+        let mut changed = changed.ok_or(Code::BadArguments)?;
+        if !self.config.stores_client_addresses {
+            changed.servers.values_mut().for_each(|member| member.client_address = None);
+        }
         let links = self.recipients(|handler| !handler.is_observer);
         let (own, handlers) = (self.id, &self.leader().handlers);
         let follows =
