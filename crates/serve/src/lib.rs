@@ -150,7 +150,8 @@ impl Cluster {
     /// Lets the servers start, in no real time, and opens their ports.
     pub fn start(options: &Options) -> Result<Cluster, Error> {
         check_names(&options.clients)?;
-        let options = &with_auth(options.clone());
+        let options = &mut with_auth(options.clone());
+        zookeeper::set_defaults(&mut options.scenario);
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(1).enable_io().enable_time().build()?;
         let guard = runtime.enter();

@@ -3,6 +3,7 @@
 //! A connection is a stream of the world, and each frame of the client an action on it. What frames mean is the
 //! server's business (`zookeeper::wire`). A web page gets nowhere: the first four bytes of HTTP are too great a length.
 
+mod defaults;
 mod traffic;
 mod words;
 
@@ -22,6 +23,7 @@ use zookeeper::request::LENGTH_MAX;
 use zookeeper::server::{Message, Said};
 use zookeeper::wire::Call;
 
+pub(crate) use defaults::set_defaults;
 pub(crate) use traffic::Traffic;
 
 use crate::connection::{Client, unless_abandoned};
