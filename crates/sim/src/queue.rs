@@ -99,6 +99,17 @@ impl Queue {
         self.due.remove(&key);
     }
 
+    /// Removes a server's boot that is due by this time, and returns its flags.
+    pub(crate) fn take_boot(&mut self, server: Node, until_ns: u64) -> Option<Start> {
+        let mut soon = self.due.iter().take_while(|(key, _)| key.at_ns <= until_ns);
+        let (key, start) = soon.find_map(|(key, due)| {
+            let Due::Boot { node, start } = due else { return None };
+            (*node == server).then_some((*key, *start))
+        })?;
+        self.cancel(key);
+        Some(start)
+    }
+
     pub(crate) fn next_ns(&self) -> Option<u64> {
         self.due.first_key_value().map(|(key, _)| key.at_ns)
     }

@@ -119,12 +119,23 @@ impl World {
         }
     }
 
+    /// Actions run before boots of the same time. Without this, a fault at `0s` or at the time of a `restart` would find
+    /// no process, and the server would start anyway.
+    fn boot_if_due(&mut self, node: Node) {
+        if let Some(start) = self.queue.take_boot(node, self.now_ns + 1) {
+            self.boot(node, start);
+        }
+    }
+
     pub(crate) fn crash(
         &mut self,
         node: Node,
         survivors: Survivors,
         at_disk_operation: Option<u32>,
     ) {
+        if at_disk_operation.is_none() && !self.machine(node).has_power() {
+            self.boot_if_due(node);
+        }
         match at_disk_operation {
             Some(operations) => self.machine_mut(node).arm(operations, survivors),
             None if self.machine(node).has_power() => {
@@ -141,6 +152,7 @@ impl World {
     }
 
     pub(crate) fn kill(&mut self, node: Node) {
+        self.boot_if_due(node);
         if self.machine(node).is_up() {
             self.fired.insert("kill");
             let fatal = Fatal::signal(KILLED);
@@ -151,6 +163,7 @@ impl World {
 
     /// Clients lose their connections at once. A process that stands still hears of it when it goes on.
     pub(crate) fn stop(&mut self, node: Node) {
+        self.boot_if_due(node);
         let machine = self.machine(node);
         let (is_up, is_paused) = (machine.is_up(), machine.is_paused());
         if !is_up {
@@ -164,6 +177,7 @@ impl World {
     }
 
     pub(crate) fn pause(&mut self, node: Node) {
+        self.boot_if_due(node);
         self.machine_mut(node).pause();
     }
 
