@@ -270,7 +270,7 @@ fn begun(scenario: &Scenario) -> World {
         let is_ready = |machine: &Machine| match Presence::of(machine).door {
             Door::Open => machine.server().is_some_and(presence::is_serving),
             Door::Closed => true,
-            Door::Silent => false,
+            Door::Silent => !machine.has_power() || machine.is_paused(),
         };
         world.event() > 0 && founders.all(is_ready)
     };
