@@ -4,7 +4,7 @@
 //! myid                         the server's number
 //! zoo.cfg                      dynamicConfigFile=<path of the one in force>
 //! zoo.cfg.dynamic.<version>    each configuration that was in force
-//! zoo.cfg.dynamic.next         the one that is proposed, with its version
+//! zoo.cfg.dynamic.next         the one that is proposed, with its version; startup reads and deletes it
 //! ```
 //!
 //! All lie in the data directory. `zoo.cfg` has only that line, since the other settings come with the process. Without
@@ -82,14 +82,16 @@ fn list(server: &ServerConfig, name: &str, disk: &Disk) -> Result<Option<Members
     Ok(Some(members))
 }
 
-/// What an operator does before the start, as far as the disk does not show it.
+/// The file changes of a startup, including the operator's preparations.
 pub(super) fn installed(server: &ServerConfig, config: &EnsembleConfig, disk: &Disk) -> Vec<Chore> {
     let mut chores = Vec::new();
     if !disk.exists(&path(server, "myid")) {
         chores.extend(Chore::replace(path(server, "myid"), format!("{}\n", server.server_id)));
     }
+    // As `QuorumPeer.setQuorumVerifier` does. The proposal stays in memory until the next restart.
+    chores.push(Chore::Remove { path: path(server, NEXT) });
     if config.rejoins {
-        chores.extend([NEXT, STATIC].map(|name| Chore::Remove { path: path(server, name) }));
+        chores.push(Chore::Remove { path: path(server, STATIC) });
     }
     chores
 }
