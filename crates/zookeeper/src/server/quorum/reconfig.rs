@@ -5,6 +5,7 @@
 //! transaction, whom all follow without an election.
 //! Source: release-3.8, `PrepRequestProcessor.java`, `Leader.getDesignatedLeader`, `QuorumPeer.processReconfig`.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use super::roles::Between;
@@ -86,7 +87,9 @@ impl Peer {
         let acknowledged = |id: &ServerId| {
             leader.outstanding.iter().take_while(|one| one.acks.contains(id)).count()
         };
-        members.voters().max_by_key(acknowledged).unwrap_or(self.id)
+        // Upstream takes the first of a hash set, which is the lowest of ids below 16.
+        let others = members.voters().filter(|id| *id != self.id);
+        others.min_by_key(|id| Reverse(acknowledged(id))).unwrap_or(self.id)
     }
 
     /// Commits the oldest proposal, which is this configuration.
