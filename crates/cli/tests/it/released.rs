@@ -11,6 +11,12 @@ use crate::directories::{json, quorarium, scratch};
 /// `crates/sim/tests/determinism.rs` checks this table against a run of each scenario.
 const FINGERPRINTS: &str = include_str!("../../../sim/tests/fingerprints.txt");
 
+/// Released scenarios whose run was wrong, with the fingerprint that they have now.
+const CORRECTED: [(&str, &str); 1] = [
+    // The removed leader designated the highest id. A real leader designates the lowest.
+    ("ensemble-reconfig.scn", "f50c4b1dce30facc"),
+];
+
 const RECORDINGS: [&str; 2] = ["etcd-recording.scn", "zookeeper-recording.scn"];
 
 /// For each list of keys in `expected.json`, commands that together print all of them. `@` starts a path in the
@@ -64,7 +70,9 @@ fn the_released_scenarios_keep_their_fingerprints() {
         let Some(name) = file.strip_prefix("www/scenarios/") else { continue };
         let start = name.replace(".scn", " ");
         let line = FINGERPRINTS.lines().find(|line| line.starts_with(&start));
-        assert_eq!(line.and_then(|line| line.rsplit(' ').next()), released.as_str(), "{file}");
+        let corrected = CORRECTED.iter().find(|(one, _)| *one == name).map(|(_, now)| *now);
+        let wanted = corrected.or(released.as_str());
+        assert_eq!(line.and_then(|line| line.rsplit(' ').next()), wanted, "{file}");
         compared += 1;
     }
     assert_eq!(compared, 55);
