@@ -233,6 +233,9 @@ pub enum CreateMode {
 }
 
 impl CreateMode {
+    /// Stands for flags that do not fit the request's type.
+    pub(crate) const INVALID: CreateMode = CreateMode::PersistentWithTtl { ttl_ms: i64::MIN };
+
     /// Whether the node's name gets a number.
     pub fn is_sequential(self) -> bool {
         match self {

@@ -142,7 +142,7 @@ fn kind(mode: CreateMode, with_stat: bool, client: Client<'_>) -> Result<CreateK
         CreateMode::Ephemeral | CreateMode::EphemeralSequential => Ok(node(true)),
         CreateMode::Container => Ok(CreateKind::Container),
         CreateMode::PersistentWithTtl { .. } | CreateMode::PersistentSequentialWithTtl { .. }
-            if !client.config.extended_types =>
+            if !client.config.extended_types && mode != CreateMode::INVALID =>
         {
             Err(Code::Unimplemented)
         }

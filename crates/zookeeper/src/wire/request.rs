@@ -93,7 +93,8 @@ fn mode(opcode: OpCode, source: &mut Source<'_>) -> Result<CreateMode, Error> {
         (3, None) => CreateMode::EphemeralSequential,
         (5, Some(ttl_ms)) => CreateMode::PersistentWithTtl { ttl_ms },
         (6, Some(ttl_ms)) => CreateMode::PersistentSequentialWithTtl { ttl_ms },
-        _ => CreateMode::PersistentWithTtl { ttl_ms: NO_TTL },
+        (5 | 6, None) => CreateMode::PersistentWithTtl { ttl_ms: NO_TTL },
+        _ => CreateMode::INVALID,
     })
 }
 

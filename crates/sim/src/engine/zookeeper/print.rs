@@ -129,6 +129,7 @@ fn failed(ask: &Ask, code: Code) -> String {
         Code::NoAuth => "Insufficient permission : ",
         Code::BadArguments => "Arguments are not valid : ",
         Code::QuotaExceeded => "Quota has exceeded : ",
+        Code::Unimplemented => "KeeperErrorCode = Unimplemented for ",
         Code::ReconfigDisabled => return "KeeperErrorCode = Reconfig is disabled".to_owned(),
         Code::NewConfigNoQuorum => return NO_QUORUM.to_owned(),
         Code::ReconfigInProgress => return IN_PROGRESS.to_owned(),
@@ -136,8 +137,7 @@ fn failed(ask: &Ask, code: Code) -> String {
         | Code::RuntimeInconsistency
         | Code::MarshallingError
         | Code::SessionExpired
-        | Code::SessionMoved
-        | Code::Unimplemented => return code.to_string(),
+        | Code::SessionMoved => return code.to_string(),
     };
     format!("{words}{path}")
 }
