@@ -4,6 +4,7 @@
 //! server's business (`zookeeper::wire`). A web page gets nowhere: the first four bytes of HTTP are too great a length.
 
 mod defaults;
+mod last_request;
 mod traffic;
 mod words;
 
@@ -13,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use sim::client::ClientCuts;
-use sim::engine::zookeeper::{Ask, Command, WatchAnswer};
+use sim::engine::zookeeper::{Ask, Command, Frame, WatchAnswer};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{ReadHalf, WriteHalf};
@@ -125,7 +126,7 @@ impl Connection<'_> {
             let WatchAnswer::Frame(frame) = answer.zookeeper() else { continue };
             let Some(payload) = frame.payload() else { break };
             let request = frame.call.as_ref().and_then(|_| answered.try_recv().ok());
-            self.count(&frame.message, request.map(|(since, _)| since.elapsed()));
+            self.count(frame, request.map(|(since, _)| since.elapsed()));
             let sent = async {
                 to.write_u32(payload.len().try_into().map_err(io::Error::other)?).await?;
                 to.write_all(&payload).await?;
@@ -136,10 +137,10 @@ impl Connection<'_> {
         timeout(WRITE, to.flush()).await?
     }
 
-    fn count(&self, message: &Message, latency: Option<Duration>) {
+    fn count(&self, frame: &Frame, latency: Option<Duration>) {
         let mut traffic = self.traffic.lock();
-        traffic.sent(self.client.node, self.client.number, latency);
-        if let Message::Connected { session, timeout_ms, .. } = message {
+        traffic.sent(self.client.node, self.client.number, frame, latency);
+        if let Message::Connected { session, timeout_ms, .. } = &frame.message {
             traffic.connected(self.client.number, *session, *timeout_ms);
         }
     }

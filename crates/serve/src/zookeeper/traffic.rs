@@ -1,20 +1,36 @@
 //! What went through the ports since `serve` began, or since `srst` and `crst`.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant, SystemTime};
 
+use sim::engine::zookeeper::Frame;
 use sim::scenario::Node;
+
+use super::last_request::LastRequest;
 
 /// Sessions whose last connection is remembered; the oldest are forgotten.
 const SESSIONS_MAX: usize = 10_000;
 
 /// See the module's head.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Traffic {
+    /// The origin of the monotonic clock that `cons` reports.
+    started: Instant,
     pub(super) servers: BTreeMap<Node, Counts>,
     /// By their numbers.
     pub(super) connections: BTreeMap<u32, Counted>,
     last_connections: BTreeMap<i64, u32>,
+}
+
+impl Default for Traffic {
+    fn default() -> Traffic {
+        Traffic {
+            started: Instant::now(),
+            servers: BTreeMap::new(),
+            connections: BTreeMap::new(),
+            last_connections: BTreeMap::new(),
+        }
+    }
 }
 
 /// One connection.
@@ -24,6 +40,9 @@ pub(super) struct Counted {
     pub(super) queued: u64,
     /// With its timeout in milliseconds.
     pub(super) session: Option<(i64, i32)>,
+    /// When its first frame arrived.
+    pub(super) established: Option<SystemTime>,
+    pub(super) last: LastRequest,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -59,12 +78,22 @@ impl Traffic {
         let own = self.connections.entry(connection).or_default();
         own.counts.received += 1;
         own.queued += 1;
+        own.established.get_or_insert_with(SystemTime::now);
         self.servers.entry(node).or_default().received += 1;
     }
 
     /// An event has no latency.
-    pub(super) fn sent(&mut self, node: Node, connection: u32, latency: Option<Duration>) {
+    pub(super) fn sent(
+        &mut self,
+        node: Node,
+        connection: u32,
+        frame: &Frame,
+        latency: Option<Duration>,
+    ) {
         let own = self.connections.entry(connection).or_default();
+        if let Some(latency) = latency {
+            own.last.update(frame, self.started.elapsed(), latency);
+        }
         own.counts.sent(latency);
         own.queued -= u64::from(latency.is_some());
         self.servers.entry(node).or_default().sent(latency);

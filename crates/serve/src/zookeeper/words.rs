@@ -5,11 +5,13 @@
 //! Source: release-3.8, `server/command/`.
 
 use std::collections::BTreeMap;
+use std::time::UNIX_EPOCH;
 
 use sim::engine::zookeeper::{NOT_SERVING, dump, monitor, print_settings, summary};
 use sim::scenario::Node;
 use zookeeper::server::{Phase, View};
 
+use super::last_request::LastRequest;
 use super::traffic::{Counted, Counts, Traffic};
 use crate::connection::Client;
 use crate::peers::{Peer, Shared};
@@ -25,6 +27,8 @@ struct Server<'a> {
     peers: &'a BTreeMap<u32, Peer>,
     node: Node,
     port: u16,
+    /// The time on the server's clock.
+    now_ns: u64,
 }
 
 /// The answer; `None` if these bytes are no word.
@@ -60,7 +64,9 @@ pub(super) async fn answer(
     peers.retain(|_, peer| peer.node == node);
     let text = host.look(move |world| {
         let view = world.machine(node).server()?.zookeeper().server().view();
-        let mut server = Server { view, traffic: &mut traffic.lock(), peers: &peers, node, port };
+        let now_ns = world.machine(node).clock_ns(world.now_ns());
+        let mut server =
+            Server { view, traffic: &mut traffic.lock(), peers: &peers, node, port, now_ns };
         (view.phase() == Phase::Serving).then(|| text(&mut server))
     });
     let otherwise = if word == *b"isro" { "null".to_owned() } else { format!("{NOT_SERVING}\n") };
@@ -88,16 +94,30 @@ impl Server<'_> {
     fn connections(&self, with_sessions: bool) -> String {
         let line = |(number, peer): (&u32, &Peer)| {
             let counted = self.traffic.connections.get(number).copied().unwrap_or_default();
-            let Counted { counts, queued, session } = counted;
-            let (least, average, most) = counts.latency_ms();
-            let more = session.filter(|_| with_sessions).map_or_else(String::new, |(id, ms)| {
-                format!(",sid={id:#x},to={ms},minlat={least},avglat={average:.0},maxlat={most}")
-            });
+            let Counted { counts, queued, session, .. } = counted;
+            let more = self.session_fields(&counted).filter(|_| with_sessions).unwrap_or_default();
             let (address, reads) = (peer.address, u8::from(session.is_some()));
             let Counts { received, sent, .. } = counts;
             format!(" /{address}[{reads}](queued={queued},recved={received},sent={sent}{more})\n")
         };
         self.peers.iter().map(line).collect::<String>() + "\n"
+    }
+
+    /// The fields that `cons` adds for a connection with a session.
+    fn session_fields(&self, counted: &Counted) -> Option<String> {
+        let (id, timeout_ms) = counted.session?;
+        let established = counted.established?.duration_since(UNIX_EPOCH).ok()?.as_millis();
+        let LastRequest { operation, xid, zxid, answered_at, latency } = counted.last;
+        let first_zxid = || Some(self.view.connections().find(|one| one.session == id)?.first_zxid);
+        let zxid = zxid.or_else(first_zxid)?.0;
+        let xid = xid.map_or_else(String::new, |xid| format!(",lcxid={xid:#x}"));
+        let (least, average, most) = counted.counts.latency_ms();
+        Some(format!(
+            ",sid={id:#x},lop={operation},est={established},to={timeout_ms}{xid},lzxid={zxid:#x},lresp={},llat={},\
+             minlat={least},avglat={average:.0},maxlat={most}",
+            answered_at.as_millis(),
+            latency.as_millis(),
+        ))
     }
 
     fn figures(&self) -> String {
@@ -106,7 +126,7 @@ impl Server<'_> {
         format!(
             "zk_version\t{VERSION}\n{}\nzk_min_latency\t{least}\nzk_avg_latency\t{average:.1}\n\
              zk_max_latency\t{most}\nzk_packets_received\t{received}\nzk_packets_sent\t{sent}\n",
-            monitor(self.view),
+            monitor(self.view, self.now_ns),
         )
     }
 
@@ -136,7 +156,7 @@ impl Server<'_> {
     fn reset_connections(&mut self) -> String {
         let all = self.traffic.connections.iter_mut();
         let own = all.filter(|(number, _)| self.peers.contains_key(number));
-        own.for_each(|(_, one)| one.counts = Counts::default());
+        own.for_each(|(_, one)| (one.counts, one.last) = (Counts::default(), LastRequest::RESET));
         "Connection stats reset.\n".to_owned()
     }
 }

@@ -62,6 +62,11 @@ pub trait Request: fmt::Display {
     /// Whether the server looks at its connections to the other members before it answers.
     fn is_about_members(&self) -> bool;
 
+    /// Whether the answer describes the server that gives it, without naming that server.
+    fn is_about_server(&self) -> bool {
+        false
+    }
+
     /// Whether only the leader can answer it.
     fn is_for_leader(&self) -> bool;
 
@@ -320,6 +325,11 @@ pub trait Event {
     /// Whether it is part of the run, and so of its fingerprint. Some warnings are for people alone.
     fn is_of_run(&self) -> bool {
         true
+    }
+
+    /// Equal for the repetitions of an event in a retry loop, which a transcript counts.
+    fn retry_key(&self) -> Option<Phrase> {
+        None
     }
 
     /// What people want to read of it.

@@ -12,7 +12,8 @@
 //! prints it. `quorarium run` and the tests that keep the text of each scenario's run share it.
 //!
 //! The text stays short however long the run is. Routine work of servers and operations of loads are left out. A fault,
-//! compaction or snapshot that comes again and again is printed three times, and then counted.
+//! compaction or snapshot that comes again and again is printed three times, and then counted. So is each step of a
+//! retry loop, until the next fault or repair.
 
 mod text;
 
@@ -40,6 +41,8 @@ pub struct Transcript {
     last_answer: Option<Arc<Ended>>,
     /// What the console watches, by the streams that carry the responses.
     watches: Map<u64, Watch>,
+    /// The entries of each step of a retry loop since the last fault or repair, by server and retry key.
+    retries: Map<(Node, String), Vec<usize>>,
 }
 
 /// Something that happened.
@@ -119,6 +122,10 @@ impl Transcript {
     )]
     fn take_record(&mut self, world: &World, record: &Record) {
         let at_ns = record.at_ns;
+        if matches!(&record.what, TraceEvent::Acted(action) if matches!(**action, Action::Fault(_)))
+        {
+            self.retries.clear();
+        }
         match &record.what {
             TraceEvent::WatchOpened { watcher, stream, .. } => {
                 let watcher = world.clients().watcher(*watcher).filter(|one| one.client == CONSOLE);
@@ -128,7 +135,7 @@ impl Transcript {
             TraceEvent::Died(node, reason) => self.push(at_ns, What::Exited(*node, reason.clone())),
             TraceEvent::Told(node, event) => match event.warning() {
                 Some(warning) => self.warn(at_ns, *node, warning),
-                None if is_routine(event) => {}
+                None if is_routine(event) || self.count_retry(*node, event) => {}
                 None => self.happen(record),
             },
             // Clients find out one by one that a server is gone, and a cluster begins with starts.
@@ -159,6 +166,18 @@ impl Transcript {
             Some(first) => first.times += 1,
             None => self.push(at_ns, What::Warned(node, warning)),
         }
+    }
+
+    /// Returns whether the event was counted. If not, it must become the next entry.
+    fn count_retry(&mut self, node: Node, event: &ServerEvent) -> bool {
+        let Some(key) = event.retry_key() else { return false };
+        let shown = self.retries.get_or_default((node, key.into_english()));
+        let Some(last) = shown.get(SHOWN - 1) else {
+            shown.push(self.entries.len());
+            return false;
+        };
+        self.entries[*last].times += 1;
+        true
     }
 
     fn happen(&mut self, record: &Record) {

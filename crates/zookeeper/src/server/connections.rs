@@ -29,6 +29,8 @@ pub(super) struct Connection {
     pub(super) session: i64,
     pub(super) timeout_ms: i32,
     pub(super) identities: Arc<[Identity]>,
+    /// The last applied transaction when the connection was accepted.
+    pub(super) first_zxid: Zxid,
     /// What was said before the session was there; nothing once it is.
     held: Option<Vec<Said>>,
 }
@@ -78,7 +80,7 @@ impl Running {
     fn connect(&mut self, id: ConnectionId, connect: Connect, effects: &mut Effects) {
         let (seen, last) = (connect.last_zxid_seen, self.database.last_processed);
         if !self.is_serving() || seen > last {
-            if self.is_serving() && self.handover.is_some() {
+            if self.is_serving() {
                 effects.trace.push(ServerEvent::Quorum(QuorumEvent::ClientAhead { seen, last }));
             }
             effects.messages.push((id, Message::Closed));
@@ -96,8 +98,14 @@ impl Running {
             self.close_connection(old, effects);
         }
         let held = Some(Vec::new());
-        let connection =
-            Connection { address: connect.address, session, timeout_ms, identities, held };
+        let connection = Connection {
+            address: connect.address,
+            session,
+            timeout_ms,
+            identities,
+            first_zxid: last,
+            held,
+        };
         self.connections.insert(id, connection);
         let caller = Caller { connection: Some(id), session, xid: 0, identities: Arc::default() };
         if is_new {
@@ -128,6 +136,7 @@ impl Running {
     pub(super) fn connected(&mut self, id: ConnectionId, effects: &mut Effects) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
         let held = connection.held.take();
+        connection.first_zxid = self.database.last_processed;
         let (session, timeout_ms) = (connection.session, connection.timeout_ms);
         let password = password::of(session);
         effects.messages.push((id, Message::Connected { session, password, timeout_ms }));

@@ -28,6 +28,8 @@ const SNAPSHOT_PIECE_NS: u64 = NANOS_PER_MILLI;
 pub(super) struct Running {
     pub(super) config: Arc<ServerConfig>,
     pub(super) now_ns: u64,
+    /// When the server started, or took its role in an ensemble.
+    pub(super) started_ms: i64,
     /// What is applied: clients see this.
     pub(super) database: Database,
     /// The digest of the tree after the last transaction; nothing before the first.
@@ -57,6 +59,7 @@ impl Running {
         let started_ms = elapsed_ms(now_ns);
         Running {
             now_ns,
+            started_ms,
             digest,
             prepared: Prepared::new(&database),
             sessions: Sessions::new(

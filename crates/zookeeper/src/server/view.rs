@@ -1,5 +1,6 @@
 //! What panels may look at: the server's state, read only, at no cost until it is asked for.
 
+use super::config::elapsed_ms;
 use super::connections::Connection;
 use super::quorum::PeerView;
 use super::running::Running;
@@ -62,6 +63,8 @@ pub struct ConnectionView<'a> {
     pub timeout_ms: i32,
     /// Who the client is.
     pub identities: &'a [Identity],
+    /// The last applied transaction when the connection was accepted.
+    pub first_zxid: Zxid,
 }
 
 /// A snapshot that is being written.
@@ -150,13 +153,20 @@ impl<'a> View<'a> {
         connections.map(|(id, connection)| {
             let Connection { address, session, timeout_ms, identities, .. } = connection;
             let (session, timeout_ms) = (*session, *timeout_ms);
-            ConnectionView { id: *id, address, session, timeout_ms, identities }
+            let first_zxid = connection.first_zxid;
+            ConnectionView { id: *id, address, session, timeout_ms, identities, first_zxid }
         })
     }
 
     /// What the client of a connection watches: paths, each with for what.
     pub fn watches(self, id: ConnectionId) -> impl Iterator<Item = (&'a str, &'static str)> {
         self.running().into_iter().flat_map(move |running| running.watches.of(id))
+    }
+
+    /// `zk_uptime`: milliseconds since the server started, or took its role in an ensemble, at this time of its clock.
+    pub fn uptime_ms(self, now_ns: u64) -> i64 {
+        self.running()
+            .map_or(0, |running| elapsed_ms(now_ns.max(running.now_ns)) - running.started_ms)
     }
 
     /// The server's numbers. Walks over all nodes.

@@ -20,6 +20,9 @@ pub struct Event {
     pub what: What,
     /// The request that has become a transaction, if a client waits for its answer.
     pub request: Option<u64>,
+    /// Whether the fingerprint covers it.
+    #[serde(skip)]
+    is_hashed: bool,
 }
 
 /// What happened.
@@ -51,8 +54,11 @@ impl Event {
         } else if let ServerEvent::Synced { zxid } = event {
             committed = is_alone.then_some(What::Committed { committed: zxid });
         }
+        // Released runs of a standalone server have no event for a rejected session.
+        let is_hashed =
+            !(is_alone && matches!(event, ServerEvent::Quorum(QuorumEvent::ClientAhead { .. })));
         let all = [Some(What::Server(event)), committed];
-        all.into_iter().flatten().map(move |what| Event { what, request })
+        all.into_iter().flatten().map(move |what| Event { what, request, is_hashed })
     }
 }
 
@@ -132,6 +138,15 @@ impl engine::Event for Event {
     fn warning(&self) -> Option<Warning> {
         let What::Server(event) = &self.what else { return None };
         warning(event).map(|(kind, text)| Warning { kind, text: text.into_english() })
+    }
+
+    fn is_of_run(&self) -> bool {
+        self.is_hashed
+    }
+
+    fn retry_key(&self) -> Option<Phrase> {
+        let What::Server(ServerEvent::Quorum(event)) = &self.what else { return None };
+        quorum::retry_key(event)
     }
 
     fn words(&self) -> Option<(Tone, Phrase)> {

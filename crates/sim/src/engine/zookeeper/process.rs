@@ -166,7 +166,7 @@ impl Server {
     ) -> Option<OwnInput> {
         let own = command.zookeeper();
         let client = (client, own.client.clone());
-        if let Some(text) = words::answer(self.zookeeper.view(), &own.ask) {
+        if let Some(text) = words::answer(self.zookeeper.view(), now_ns, &own.ask) {
             reply(effects, request, None, Reply::Text(text));
             return None;
         }

@@ -84,10 +84,22 @@ pub(super) fn words(event: &QuorumEvent) -> Option<(Tone, Phrase)> {
                 "Refusing session request as it has seen zxid {seen} our last zxid is {last} \
                  client must try another server"
             );
-            (Tone::Plain, say!("is behind a client: {logged}"))
+            (Tone::Undecided, say!("is behind a client: {logged}"))
         }
         QuorumEvent::Submitted { .. } | QuorumEvent::Committed(_) => return None,
     })
+}
+
+/// The text by which repetitions of an event are recognised, for the events of retry loops.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other events show progress")]
+pub(super) fn retry_key(event: &QuorumEvent) -> Option<Phrase> {
+    match event {
+        QuorumEvent::Looking { vote, .. } => Some(looking(0, *vote)),
+        QuorumEvent::Left { .. }
+        | QuorumEvent::Goodbye { .. }
+        | QuorumEvent::ClientAhead { .. } => words(event).map(|(_, text)| text),
+        _ => None,
+    }
 }
 
 fn looking(round: i64, own: Vote) -> Phrase {

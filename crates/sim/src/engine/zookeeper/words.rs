@@ -4,6 +4,7 @@
 
 use std::fmt::Write as _;
 
+use ::zookeeper::Date;
 use ::zookeeper::server::quorum::{LearnerView, PeerState, PeerView, ZabState};
 use ::zookeeper::server::{Phase, View};
 
@@ -17,18 +18,16 @@ const CONNECTIONS_MAX: usize = 60;
 
 /// The answer, if the command is such a word.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other commands are asked in a session")]
-pub(super) fn answer(view: View<'_>, ask: &Ask) -> Option<String> {
-    let text: fn(View<'_>) -> String = match ask {
-        Ask::Monitor => monitor,
-        Ask::Dump => dump,
-        Ask::Summary => {
-            |view| format!("Connections: {}\n{}", view.connections().count(), summary(view))
-        }
-        Ask::Settings => |view| settings(view, CLIENT_PORT, CONNECTIONS_MAX),
+pub(super) fn answer(view: View<'_>, now_ns: u64, ask: &Ask) -> Option<String> {
+    let text = match ask {
+        Ask::Monitor => monitor(view, now_ns),
+        Ask::Dump => dump(view),
+        Ask::Summary => format!("Connections: {}\n{}", view.connections().count(), summary(view)),
+        Ask::Settings => settings(view, CLIENT_PORT, CONNECTIONS_MAX),
         _ => return None,
     };
     let is_joining = view.config().ensemble.is_some() && view.phase() != Phase::Serving;
-    Some(if is_joining { NOT_SERVING.to_owned() } else { text(view) })
+    Some(if is_joining { NOT_SERVING.to_owned() } else { text })
 }
 
 fn mode(view: View<'_>) -> &'static str {
@@ -46,7 +45,19 @@ pub fn summary(view: View<'_>) -> String {
     let found = view.monitor();
     let zxid = view.database().map_or(0, |database| database.last_processed.0);
     let (outstanding, mode, nodes) = (found.outstanding_requests, mode(view), found.znode_count);
-    format!("Outstanding: {outstanding}\nZxid: {zxid:#x}\nMode: {mode}\nNode count: {nodes}")
+    let mut text =
+        format!("Outstanding: {outstanding}\nZxid: {zxid:#x}\nMode: {mode}\nNode count: {nodes}");
+    if let Some([last, min, max]) = proposal_sizes(view) {
+        let _ = write!(text, "\nProposal sizes last/min/max: {last}/{min}/{max}");
+    }
+    text
+}
+
+/// A leader's last, smallest and largest proposal; -1 before its first proposal.
+fn proposal_sizes(view: View<'_>) -> Option<[String; 3]> {
+    let sizes =
+        view.peer().filter(|peer| peer.state() == PeerState::Leading)?.metrics().proposal_bytes;
+    Some([0, 1, 2].map(|at| sizes.map_or_else(|| "-1".to_owned(), |sizes| sizes[at].to_string())))
 }
 
 /// What `conf` prints of a server with this port for clients.
@@ -73,14 +84,15 @@ pub fn settings(view: View<'_>, port: u16, connections_max: usize) -> String {
     format!("{text}\nmembership: \n{}", peer.members())
 }
 
-/// What `mntr` prints.
-pub fn monitor(view: View<'_>) -> String {
-    let found = view.monitor();
+/// What `mntr` prints at this time of the server's clock.
+pub fn monitor(view: View<'_>, now_ns: u64) -> String {
+    let (found, metrics) = (view.monitor(), view.peer().map(PeerView::metrics).unwrap_or_default());
     let mut rows = vec![("zk_server_state", mode(view).to_owned())];
     rows.extend(view.peer().map(|peer| {
         let state = peer.state().name().to_ascii_lowercase();
         ("zk_peer_state", format!("{state} - {}", peer.zab_state().name()))
     }));
+    rows.push(("zk_uptime", view.uptime_ms(now_ns).to_string()));
     let mut figures = vec![
         ("zk_znode_count", found.znode_count),
         ("zk_watch_count", found.watch_count),
@@ -90,9 +102,17 @@ pub fn monitor(view: View<'_>) -> String {
         ("zk_outstanding_requests", found.outstanding_requests),
         ("zk_global_sessions", found.global_sessions),
         ("zk_fsync_threshold_exceed_count", found.fsync_threshold_exceed_count),
+        ("zk_looking_count", metrics.elections),
+        ("zk_diff_count", metrics.diffs),
+        ("zk_snap_count", metrics.snaps),
     ];
     figures.extend(view.peer().into_iter().flat_map(quorum_figures));
     rows.extend(figures.into_iter().map(|(name, figure)| (name, figure.to_string())));
+    if let Some([last, min, max]) = proposal_sizes(view) {
+        rows.push(("zk_last_proposal_size", last));
+        rows.push(("zk_min_proposal_size", min));
+        rows.push(("zk_max_proposal_size", max));
+    }
     rows.iter().map(|(name, value)| format!("{name}\t{value}")).collect::<Vec<_>>().join("\n")
 }
 
@@ -119,13 +139,19 @@ fn quorum_figures(peer: PeerView<'_>) -> Vec<(&'static str, usize)> {
     figures
 }
 
-/// What `dump` prints: the sessions with their ephemeral nodes.
+/// What `dump` prints: the sessions and their ephemeral nodes.
 pub fn dump(view: View<'_>) -> String {
-    let mut text = format!("Global Sessions({}):", view.sessions().count());
-    for (id, session) in view.sessions() {
-        let _ = write!(text, "\n{id:#x}\t{}ms", session.timeout_ms);
-    }
+    let mut text = "SessionTracker dump:".to_owned();
     let Some(database) = view.database() else { return text };
+    if view.peer().is_some_and(|peer| peer.state() != PeerState::Leading) {
+        let _ = write!(text, "\nGlobal Sessions({}):", database.sessions.len());
+        for (id, timeout_ms) in &database.sessions {
+            let _ = write!(text, "\n{id:#x}\t{timeout_ms}ms");
+        }
+    } else {
+        write_expiries(view, &mut text);
+    }
+    text.push_str("\nephemeral nodes dump:");
     let owners = database.tree.owners();
     let _ = write!(text, "\nSessions with Ephemerals ({}):", owners.len());
     for owner in owners {
@@ -135,4 +161,20 @@ pub fn dump(view: View<'_>) -> String {
         }
     }
     text
+}
+
+/// The sessions by the tick at which they expire. Only a leader or a standalone server tracks that.
+fn write_expiries(view: View<'_>, text: &mut String) {
+    let mut sessions: Vec<(i64, i64)> =
+        view.sessions().map(|(id, session)| (session.expires_ms, id)).collect();
+    ordered::sort_by_key(&mut sessions, |session| *session);
+    let sets = sessions.chunk_by(|one, next| one.0 == next.0);
+    let _ = write!(text, "\nSession Sets ({})/({}):", sets.clone().count(), sessions.len());
+    for set in sets {
+        let date = Date(view.config().started_at_ms + set[0].0);
+        let _ = write!(text, "\n{} expire at {date}:", set.len());
+        for (_, id) in set {
+            let _ = write!(text, "\n\t{id:#x}");
+        }
+    }
 }

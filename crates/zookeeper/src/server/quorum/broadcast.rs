@@ -116,6 +116,7 @@ impl Peer {
             // Each server finds the session's nodes by itself then.
             *paths = None;
         }
+        self.metrics.proposed(logged.encode().len());
         let (proposal, late_ms) = (Proposal(Arc::new(logged)), self.sync_deadline_ms());
         let zxid = proposal.zxid();
         self.leader().outstanding.push_back(Outstanding { zxid, acks: Vec::new() });

@@ -4,11 +4,17 @@
 //! myid                         the server's number
 //! zoo.cfg                      dynamicConfigFile=<path of the one in force>
 //! zoo.cfg.dynamic.<version>    each configuration that was in force
-//! zoo.cfg.dynamic.next         the one that is proposed, with its version; startup reads and deletes it
+//! zoo.cfg.dynamic.next         the one that is proposed, with its version
+//! zoo.cfg.dynamic.previous     a proposal that a startup found
 //! ```
 //!
+//! Upstream reads `zoo.cfg.dynamic.next` at startup and deletes it, so a second restart forgets the proposal. That frees a
+//! server which waits for the quorum of an abandoned proposal. But if the proposal was committed, such a server can help
+//! to elect a second leader. So here the proposal moves to `zoo.cfg.dynamic.previous`: an election still needs its quorum,
+//! and joining an established leader does not.
+//!
 //! All lie in the data directory. `zoo.cfg` has only that line, since the other settings come with the process. Without
-//! `reconfigEnabled` the last three are neither written nor read.
+//! `reconfigEnabled` the last four are neither written nor read.
 //! Source: release-3.8, `QuorumPeerConfig.java`.
 
 use std::sync::Arc;
@@ -23,6 +29,7 @@ use crate::server::{Cause, Fatal, ServerConfig, boot};
 const STATIC: &str = "zoo.cfg";
 const DYNAMIC: &str = "zoo.cfg.dynamic";
 const NEXT: &str = "zoo.cfg.dynamic.next";
+const PREVIOUS: &str = "zoo.cfg.dynamic.previous";
 const POINTER: &str = "dynamicConfigFile=";
 /// What is read of such a file: the list of 255 servers takes a small part of it.
 const FILE_BYTES_MAX: u64 = 1 << 20;
@@ -44,12 +51,20 @@ fn invalid(config: &ServerConfig, name: &str, why: &dyn std::fmt::Display) -> Fa
     Fatal { reason, cause: Cause::Settings }
 }
 
-/// The configuration in force, and the last one that was proposed.
+/// The configurations that a startup finds.
+pub(super) struct Stored {
+    pub(super) members: Arc<Members>,
+    /// The last one that was proposed.
+    pub(super) last_seen: Arc<Members>,
+    /// Whether an earlier startup has found that proposal already.
+    pub(super) is_proposal_old: bool,
+}
+
 pub(super) fn read(
     server: &ServerConfig,
     config: &EnsembleConfig,
     disk: &Disk,
-) -> Result<(Arc<Members>, Arc<Members>), Fatal> {
+) -> Result<Stored, Fatal> {
     let is_dynamic = config.is_reconfig_enabled && !config.rejoins;
     let stored = if is_dynamic { in_force(server, disk)? } else { None };
     let members = stored.map_or_else(|| Arc::clone(&config.members), Arc::new);
@@ -59,8 +74,10 @@ pub(super) fn read(
         return Err(Fatal { reason, cause: Cause::Removed });
     }
     let next = if is_dynamic { list(server, NEXT, disk)? } else { None };
-    let last_seen = next.map_or_else(|| Arc::clone(&members), Arc::new);
-    Ok((members, last_seen))
+    let previous = if is_dynamic && next.is_none() { list(server, PREVIOUS, disk)? } else { None };
+    let is_proposal_old = previous.is_some();
+    let last_seen = next.or(previous).map_or_else(|| Arc::clone(&members), Arc::new);
+    Ok(Stored { members, last_seen, is_proposal_old })
 }
 
 fn in_force(server: &ServerConfig, disk: &Disk) -> Result<Option<Members>, Fatal> {
@@ -83,15 +100,23 @@ fn list(server: &ServerConfig, name: &str, disk: &Disk) -> Result<Option<Members
 }
 
 /// The file changes of a startup, including the operator's preparations.
-pub(super) fn installed(server: &ServerConfig, config: &EnsembleConfig, disk: &Disk) -> Vec<Chore> {
+pub(super) fn installed(
+    server: &ServerConfig,
+    config: &EnsembleConfig,
+    stored: &Stored,
+    disk: &Disk,
+) -> Vec<Chore> {
     let mut chores = Vec::new();
     if !disk.exists(&path(server, "myid")) {
         chores.extend(Chore::replace(path(server, "myid"), format!("{}\n", server.server_id)));
     }
-    // As `QuorumPeer.setQuorumVerifier` does. The proposal stays in memory until the next restart.
-    chores.push(Chore::Remove { path: path(server, NEXT) });
     if config.rejoins {
-        chores.push(Chore::Remove { path: path(server, STATIC) });
+        chores.extend(
+            [PREVIOUS, NEXT, STATIC].map(|name| Chore::Remove { path: path(server, name) }),
+        );
+    } else if stored.last_seen.version > stored.members.version && !stored.is_proposal_old {
+        chores.extend(Chore::replace(path(server, PREVIOUS), stored.last_seen.to_string()));
+        chores.push(Chore::Remove { path: path(server, NEXT) });
     }
     chores
 }
@@ -102,7 +127,7 @@ impl Peer {
         if !self.config.is_reconfig_enabled || members.version == self.last_seen.version {
             return;
         }
-        self.last_seen = Arc::clone(members);
+        (self.last_seen, self.is_proposal_old) = (Arc::clone(members), false);
         self.chores.extend(Chore::replace(path(&self.running.config, NEXT), members.to_string()));
     }
 
@@ -115,7 +140,8 @@ impl Peer {
         self.chores.extend(Chore::replace(path(server, STATIC), pointer));
         if self.last_seen.version <= self.members.version {
             self.last_seen = Arc::clone(&self.members);
-            self.chores.push(Chore::Remove { path: path(server, NEXT) });
+            self.chores
+                .extend([PREVIOUS, NEXT].map(|name| Chore::Remove { path: path(server, name) }));
         }
     }
 }

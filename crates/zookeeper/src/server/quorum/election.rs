@@ -47,6 +47,7 @@ pub(super) struct Election {
 impl Peer {
     /// Begins an election.
     pub(super) fn look(&mut self, io: &mut Io<'_>) {
+        self.metrics.elections += 1;
         self.round = self.round.saturating_add(1);
         let (vote, now_ms) = (self.first_vote(), self.now_ms());
         self.role = Role::Looking(Election {
@@ -213,7 +214,11 @@ impl Peer {
             leader => leader.is_some_and(|leader| leader.state == PeerState::Leading),
         };
         let stands = |ballots: &Ballots| self.agree(ballots, ballot) && is_led(ballots);
-        if is_of_round && stands(&received) || stands(&settled) {
+        let stands_without_proposal = self.is_proposal_old
+            && ballot.vote.leader != self.id
+            && self.members.is_quorum(&|id| self.has_cast(&settled, id, ballot))
+            && is_led(&settled);
+        if is_of_round && stands(&received) || stands(&settled) || stands_without_proposal {
             self.round = ballot.round;
             self.conclude(ballot, io);
         }
@@ -221,6 +226,10 @@ impl Peer {
 
     /// Whether all quorums have cast this ballot.
     fn agree(&self, ballots: &Ballots, ballot: Ballot) -> bool {
+        self.has_all_quorums(&|id| self.has_cast(ballots, id, ballot))
+    }
+
+    fn has_cast(&self, ballots: &Ballots, id: ServerId, ballot: Ballot) -> bool {
         let is_same = |other: &Ballot| {
             let is_exact = [other.state, ballot.state].contains(&PeerState::Looking);
             if is_exact || self.has(Bug::VotesDifferByRound) {
@@ -229,7 +238,7 @@ impl Peer {
                 (other.vote.leader, other.vote.epoch) == (ballot.vote.leader, ballot.vote.epoch)
             }
         };
-        self.has_all_quorums(&|id| ballots.get(&id).is_some_and(is_same))
+        ballots.get(&id).is_some_and(is_same)
     }
 
     pub(super) fn election_timed_out(&mut self, io: &mut Io<'_>) {

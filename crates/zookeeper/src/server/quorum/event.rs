@@ -76,8 +76,9 @@ pub enum Parting {
     NoQuorumFor(&'static str),
     /// The leader has only these servers left.
     QuorumLost(Vec<ServerId>),
-    /// The leader proposes an epoch below the one that the learner has accepted.
-    EpochTooLow,
+    /// The leader proposes an epoch below the one that the learner has accepted: these two epochs. They are not
+    /// serialized, so that released runs keep their fingerprints.
+    EpochTooLow(#[serde(skip)] (i64, i64)),
     /// The learner has a later epoch, transaction or configuration than the leader.
     LearnerAhead,
     /// The follower has left a proposal unacknowledged for `syncLimit` ticks.
@@ -110,7 +111,12 @@ impl fmt::Display for Parting {
                 let synced = "only synced with sids";
                 return write!(f, "Not sufficient followers synced, {synced}: [ {ids:?} ]");
             }
-            Parting::EpochTooLow => "Leaders epoch is less than accepted epoch",
+            Parting::EpochTooLow((proposed, accepted)) => {
+                return write!(
+                    f,
+                    "Leaders epoch, {proposed} is less than accepted epoch, {accepted}"
+                );
+            }
             Parting::LearnerAhead => "Follower is ahead of the leader",
             Parting::AckTimedOut => "Closing connection to peer due to transaction timeout.",
             Parting::CannotTruncate => "Not able to truncate the log",

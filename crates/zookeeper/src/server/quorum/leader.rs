@@ -18,7 +18,7 @@ use super::chores::Chore;
 use super::epochs::Epoch;
 use super::{
     Body, Bug, Io, Link, Members, Packet, Parting, Peer, Port, QuorumEvent, Role, Segment,
-    ServerId, Synchronization, ZabState, epoch_start,
+    ServerId, SyncKind, Synchronization, ZabState, epoch_start,
 };
 use crate::Zxid;
 use crate::server::{Fatal, boot};
@@ -256,6 +256,10 @@ impl Peer {
         let Handler { id: learner, acknowledged: last, is_observer, .. } = *self.handler(link);
         let plan = self.plan(last, io.disk)?;
         let (reason, transactions) = (plan.reason, plan.committed.len());
+        match reason.kind() {
+            SyncKind::Diff | SyncKind::Trunc => self.metrics.diffs += 1,
+            SyncKind::Snap => self.metrics.snaps += 1,
+        }
         self.handler(link).sync = Some(Synchronization { last, reason, transactions });
         self.report(QuorumEvent::Synchronizing { learner, last, reason, transactions }, io);
         self.tell_learner(link, plan.first, io);

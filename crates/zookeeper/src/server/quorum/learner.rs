@@ -208,7 +208,7 @@ impl Peer {
 
     fn accept_epoch(&mut self, epoch: i64, io: &mut Io<'_>) -> Result<(), Stop> {
         if epoch < self.epochs.accepted {
-            return Err(Parting::EpochTooLow.into());
+            return Err(Parting::EpochTooLow((epoch, self.epochs.accepted)).into());
         }
         // Only a promise that it makes for the first time counts, so no two leaders get a quorum for one epoch.
         let is_new = epoch > self.epochs.accepted;

@@ -42,6 +42,7 @@ mod history;
 mod leader;
 mod learner;
 mod members;
+mod metrics;
 mod packet;
 mod reconfig;
 mod roles;
@@ -51,6 +52,7 @@ mod view;
 pub use config::{Bug, EnsembleConfig};
 pub use event::{Parting, QuorumEvent, SyncKind, SyncReason};
 pub use members::{Member, Members, MembersError, ServerId};
+pub use metrics::Metrics;
 pub use packet::{
     Body, Forwarded, Link, Notification, Packet, PeerState, Port, Proposal, Segment, Vote,
 };
@@ -109,6 +111,8 @@ pub(super) struct Peer {
     members: Arc<Members>,
     /// The newest configuration that was proposed to it: `lastSeenQuorumVerifier`.
     last_seen: Arc<Members>,
+    /// Whether upstream would have forgotten `last_seen` by now: see `dynamic`.
+    is_proposal_old: bool,
     role: Role,
     /// `logicalclock`.
     round: i64,
@@ -126,6 +130,7 @@ pub(super) struct Peer {
     wants_snapshot_in: Option<i64>,
     next_link: u64,
     random: Random,
+    metrics: Metrics,
 }
 
 impl Peer {
@@ -138,12 +143,12 @@ impl Peer {
         observer: &mut dyn FnMut(&Restored),
     ) -> Result<Box<Peer>, Fatal> {
         let id = ServerId::from(server.server_id);
-        let (members, last_seen) = dynamic::read(server, config, io.disk)?;
+        let stored = dynamic::read(server, config, io.disk)?;
         let (files, restored) = boot::restore(server, io.disk, io.effects, observer)?;
         let (recent, digest) =
             (history::replayed(config, &files, &restored), boot::digest(&restored));
         let (epochs, mut chores) = Epochs::read(server, restored.database.last_processed, io.disk)?;
-        chores.extend(dynamic::installed(server, config, io.disk));
+        chores.extend(dynamic::installed(server, config, &stored, io.disk));
         chores.extend(restored.snapshot.is_none().then_some(Chore::Snapshot { is_synced: true }));
         let mut running = Running::new(Arc::clone(server), seed, now_ns, restored.database, digest);
         running.stop_serving(io.effects);
@@ -154,8 +159,9 @@ impl Peer {
             id,
             config: Arc::clone(config),
             epochs,
-            members,
-            last_seen,
+            members: stored.members,
+            last_seen: stored.last_seen,
+            is_proposal_old: stored.is_proposal_old,
             role: Role::Between(Between::Booting),
             round: 0,
             elected: Ballot { vote, round: 0, state: PeerState::Looking },
@@ -169,6 +175,7 @@ impl Peer {
             wants_snapshot_in: None,
             next_link: u64::from(server.server_id) << 56 | (seed & 0xffff_ffff) << 24,
             random: Random::new(!seed.cast_signed()),
+            metrics: Metrics::default(),
         });
         // Before the first snapshot, which may be the only file that ever lists the members.
         peer.publish_members();

@@ -91,6 +91,8 @@ impl Peer {
             (false, false) => PeerState::Following,
             (false, true) => PeerState::Observing,
         };
+        // Upstream creates a new `ZooKeeperServer` for each role.
+        (self.running.started_ms, self.metrics.proposal_bytes) = (self.now_ms(), None);
         self.report(QuorumEvent::Elected { state, leader, took_ms }, io);
         if state == PeerState::Leading {
             self.lead();

@@ -1,7 +1,7 @@
 //! What panels and checks may look at in a member of an ensemble.
 
 use super::leader::HandlerStage;
-use super::{Members, Peer, PeerState, Role, ServerId, SyncKind, SyncReason, Vote};
+use super::{Members, Metrics, Peer, PeerState, Role, ServerId, SyncKind, SyncReason, Vote};
 use crate::Zxid;
 use crate::txn::Logged;
 
@@ -179,6 +179,11 @@ impl<'a> PeerView<'a> {
     pub fn outstanding(self) -> Vec<(Zxid, Vec<ServerId>)> {
         let Role::Leading(leader) = &self.0.role else { return Vec::new() };
         leader.outstanding.iter().map(|one| (one.zxid, one.acks.clone())).collect()
+    }
+
+    /// Its counters.
+    pub fn metrics(self) -> Metrics {
+        self.0.metrics
     }
 
     /// `sync` requests of learners that wait at the leader.

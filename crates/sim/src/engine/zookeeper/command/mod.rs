@@ -275,6 +275,10 @@ impl Request for Command {
         false
     }
 
+    fn is_about_server(&self) -> bool {
+        self.ask.is_word()
+    }
+
     fn is_for_leader(&self) -> bool {
         false
     }
