@@ -124,10 +124,11 @@ fn promises(world: &World) -> String {
 fn answered(ended: &Ended) -> Vec<String> {
     let console::Answer { output, error, .. } = console::answer_of(ended);
     let output = error.unwrap_or(output);
-    let Operation { client, command, .. } = &ended.operation;
+    let Operation { client, command, node, .. } = &ended.operation;
     let program =
         program_of(*client).map_or_else(String::new, |client| format!("client {client} "));
-    let head = format!("{program}{command}");
+    let server = if command.is_about_server() { format!("on {node} ") } else { String::new() };
+    let head = format!("{program}{server}{command}");
     std::iter::once(head).chain(output.lines().map(str::to_owned)).collect()
 }
 
