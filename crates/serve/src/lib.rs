@@ -272,7 +272,7 @@ fn begun(scenario: &Scenario) -> World {
             Door::Closed => true,
             Door::Silent => !machine.has_power() || machine.is_paused(),
         };
-        world.event() > 0 && founders.all(is_ready)
+        world.now_ns() > 0 && founders.all(is_ready)
     };
     world.run_while(START_NS, |world| !is_open(world));
     // The first leader also looks for leases and versions before anybody asks.
