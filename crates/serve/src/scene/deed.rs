@@ -22,7 +22,7 @@ pub(super) enum Did {
     /// A write was refused: its comparison or version did not hold, or its node exists.
     Refused,
     Read,
-    /// It asked etcd for a watch.
+    /// It asked etcd for a watch, or ZooKeeper for a persistent watch.
     Watch,
     /// A watch of its own reported a change.
     Event,
@@ -39,11 +39,13 @@ pub(super) enum Did {
     Failed,
 }
 
-/// What a read of ZooKeeper leaves a watch on.
+/// The kind of watch that a ZooKeeper request sets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Watching {
     Data,
     Children,
+    /// `addWatch`, which reports every change.
+    Persistent,
 }
 
 /// See the module's head.
@@ -193,6 +195,10 @@ fn zookeeper_answer(request: &zk::Request, result: Result<&zk::Reply, &Code>) ->
         }
         zk::Request::Read(Read::GetChildren { path, watch, .. }) => {
             return read(path, watch.then_some(Watching::Children));
+        }
+        zk::Request::Read(Read::AddWatch { path, .. }) if result.is_ok() => {
+            let watching = Some(Watching::Persistent);
+            return Some(Deed { watching, ..Deed::of(Did::Watch, path.as_bytes()) });
         }
         zk::Request::Write(write) => zookeeper_write(write)?,
         zk::Request::Multi(writes) => writes.iter().find_map(zookeeper_write)?,

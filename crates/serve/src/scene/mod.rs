@@ -14,6 +14,8 @@ mod tests;
 pub(crate) use deed::Deed;
 pub(crate) use play::Play;
 
+use std::ops::RangeInclusive;
+
 use play::Step;
 use report::Seen;
 use sim::World;
@@ -23,8 +25,7 @@ use sim::World;
 pub struct Scene {
     /// Its word.
     pub name: &'static str,
-    /// Its servers, as the line `cluster` has them.
-    pub cluster: &'static str,
+    servers: Servers,
     /// What the program must do for it to begin.
     pub cue: &'static str,
     /// Its steps, if this deed is the cue.
@@ -32,92 +33,114 @@ pub struct Scene {
     report: fn(&Seen<'_>) -> Vec<String>,
 }
 
-const ETCD: &str = "etcd";
-const ZOOKEEPER: &str = "zookeeper";
-const ENSEMBLE: &str = "zookeeper nodes=3";
+/// The clusters that a scene can run on.
+#[derive(Debug)]
+struct Servers {
+    engine: &'static str,
+    /// The lowest number is the default.
+    nodes: RangeInclusive<u32>,
+}
+
+const ETCD: Servers = Servers { engine: "etcd", nodes: 3..=3 };
+const ZOOKEEPER: Servers = Servers { engine: "zookeeper", nodes: 1..=u32::MAX };
+/// A quorum must remain when one server is killed.
+const ENSEMBLE: Servers = Servers { engine: "zookeeper", nodes: 3..=u32::MAX };
+
+impl Scene {
+    /// Returns the start of its `cluster` line for this number of servers, or why it cannot run on them.
+    pub fn cluster(&self, nodes: Option<u32>) -> Result<String, String> {
+        let Servers { engine, nodes: allowed } = &self.servers;
+        let (least, nodes) = (allowed.start(), nodes.unwrap_or(*allowed.start()));
+        if allowed.contains(&nodes) {
+            return Ok(format!("{engine} nodes={nodes}"));
+        }
+        let more = if least < allowed.end() { " or more" } else { "" };
+        Err(format!("--nodes {nodes}: expected {least}{more} for the scene {}", self.name))
+    }
+}
 
 /// All scenes.
 pub static SCENES: &[Scene] = &[
     Scene {
         name: "paused-holder",
-        cluster: ETCD,
+        servers: ETCD,
         cue: "holds a key with a lease",
         script: script::silent_holder,
         report: report::lost_lease,
     },
     Scene {
         name: "lease-partition",
-        cluster: ETCD,
+        servers: ETCD,
         cue: "holds a key with a lease",
         script: script::lease_partition,
         report: report::lost_lease,
     },
     Scene {
         name: "compacted-watch",
-        cluster: ETCD,
+        servers: ETCD,
         cue: "watches a key or a range",
         script: script::compacted_watch,
         report: report::compacted_watch,
     },
     Scene {
         name: "unknown-outcome",
-        cluster: ETCD,
+        servers: ETCD,
         cue: "writes",
         script: script::lost_answer,
         report: report::lost_answer,
     },
     Scene {
         name: "silent-watch",
-        cluster: ETCD,
+        servers: ETCD,
         cue: "watches a key or a range",
         script: script::silent_watch,
         report: report::silent_watch,
     },
     Scene {
         name: "restored-backup",
-        cluster: ETCD,
+        servers: ETCD,
         cue: "writes",
         script: script::restored_backup,
         report: report::restored_backup,
     },
     Scene {
         name: "stale-read",
-        cluster: ETCD,
+        servers: ETCD,
         cue: "reads a key or a range",
         script: script::stale_read,
         report: report::stale_read,
     },
     Scene {
         name: "expired-session",
-        cluster: ZOOKEEPER,
+        servers: ZOOKEEPER,
         cue: "holds an ephemeral node",
         script: script::silent_holder,
         report: report::lost_session,
     },
     Scene {
         name: "double-create",
-        cluster: ZOOKEEPER,
+        servers: ZOOKEEPER,
         cue: "creates a sequential node",
         script: script::double_create,
         report: report::lost_answer,
     },
     Scene {
         name: "early-restart",
-        cluster: ZOOKEEPER,
+        servers: ZOOKEEPER,
         cue: "holds an ephemeral node",
         script: script::early_restart,
         report: report::early_restart,
     },
     Scene {
         name: "single-watch",
-        cluster: ZOOKEEPER,
-        cue: "watches the children of a node, or data that is a line of text",
+        servers: ZOOKEEPER,
+        cue: "sets a one-time watch on the children of a node, or on data that is a line of text",
         script: script::single_watch,
         report: report::single_watch,
     },
     Scene {
         name: "moved-session",
-        cluster: ENSEMBLE,
+        servers: ENSEMBLE,
         cue: "holds an ephemeral node",
         script: script::moved_session,
         report: report::moved_session,

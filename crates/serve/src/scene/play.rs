@@ -31,6 +31,10 @@ pub(super) enum Step {
     Say(&'static str),
     /// The moment from which the report counts.
     Mark,
+    /// The same, with the revision of the last change instead of the cluster's.
+    MarkChange(Look<Option<i64>>),
+    /// The only step for a deed that resembles the cue: why the scene does not begin.
+    Decline(String),
 }
 
 /// See the module's head.
@@ -46,6 +50,8 @@ pub(crate) struct Play {
     tries: u32,
     resumes_ns: u64,
     failure: Option<String>,
+    /// Why the first deed that resembled the cue did not begin the scene.
+    declined: Option<String>,
 }
 
 impl Play {
@@ -60,6 +66,7 @@ impl Play {
             tries: 0,
             resumes_ns: 0,
             failure: None,
+            declined: None,
         }
     }
 
@@ -67,6 +74,13 @@ impl Play {
     pub(crate) fn see(&mut self, deed: Deed, world: &World) -> bool {
         if self.deeds.is_empty() {
             let Some(steps) = (self.scene.script)(&deed, world) else { return false };
+            if let [Step::Decline(why)] = &steps[..] {
+                if self.declined.is_none() {
+                    eprintln!("scene: {why}");
+                    self.declined = Some(why.clone());
+                }
+                return false;
+            }
             self.steps = steps.into();
         }
         if self.deed_bytes < DEED_BYTES_MAX {
@@ -117,7 +131,11 @@ impl Play {
             }
             Step::Say(words) => eprintln!("scene: {words}"),
             Step::Mark => self.mark = Some(Moment::of(world)),
-            Step::LoseAnswer | Step::Require(_) => {}
+            Step::MarkChange(revision) => {
+                let mark = self.mark.insert(Moment::of(world));
+                mark.revision = revision(world).unwrap_or(mark.revision);
+            }
+            Step::LoseAnswer | Step::Require(_) | Step::Decline(_) => {}
         }
         true
     }
@@ -154,7 +172,8 @@ impl Play {
         if let Some(failure) = &self.failure {
             return Err(format!("{name} could not go on: {failure}"));
         }
-        let waits = || format!("{name} has not begun: it waits until a program {cue}");
+        let declined = self.declined.as_ref().map_or_else(String::new, |why| format!("\n  {why}"));
+        let waits = || format!("{name} has not begun: it waits until a program {cue}{declined}");
         let (cue, deeds) = self.deeds.split_first().ok_or_else(waits)?;
         let mark = self.mark.ok_or_else(|| format!("{name} was ended too early"))?;
         let mut lines = report(&Seen { cue, mark, deeds });

@@ -5,6 +5,7 @@ use prost::Message as _;
 use sim::World;
 use sim::engine::zookeeper::{Ask, Create};
 use sim::scenario::{MILLISECOND_NS, Node, SECOND_NS};
+use zookeeper::Zxid;
 use zookeeper::server::View;
 
 use super::deed::{Deed, Did, Watching};
@@ -26,7 +27,7 @@ fn enter(line: impl Into<String>) -> Step {
     Step::Enter(Box::new(move |_| line.clone()))
 }
 
-/// Scenes that ask this of ZooKeeper have one server.
+/// The etcd server that was asked.
 fn server(cue: &Deed) -> Node {
     cue.node.unwrap_or(Node(1))
 }
@@ -120,12 +121,25 @@ pub(super) fn compacted_watch(cue: &Deed, _: &World) -> Option<Vec<Step>> {
 }
 
 pub(super) fn lost_answer(cue: &Deed, _: &World) -> Option<Vec<Step>> {
-    let steps = [Step::LoseAnswer, Step::Mark].into_iter().chain(bounce(server(cue)));
-    (cue.did == Did::Write).then(|| steps.collect())
+    (cue.did == Did::Write).then(|| lose_answer_at(server(cue)))
+}
+
+fn lose_answer_at(node: Node) -> Vec<Step> {
+    [Step::LoseAnswer, Step::Mark].into_iter().chain(bounce(node)).collect()
 }
 
 pub(super) fn double_create(cue: &Deed, world: &World) -> Option<Vec<Step>> {
-    lost_answer(cue, world).filter(|_| cue.is_sequential)
+    let is_cue = cue.did == Did::Write && cue.is_sequential;
+    is_cue.then(|| writer_at(world, Zxid(cue.revision)))?.map(lose_answer_at)
+}
+
+/// The ZooKeeper server at which the client of a recent transaction is connected.
+fn writer_at(world: &World, zxid: Zxid) -> Option<Node> {
+    if !world.has_connections() {
+        return Some(Node(1));
+    }
+    let logged = ensemble(world).find_map(|(_, view)| view.peer()?.transaction(zxid))?;
+    connected_at(world, logged.header.session)
 }
 
 pub(super) fn silent_watch(cue: &Deed, _: &World) -> Option<Vec<Step>> {
@@ -211,9 +225,16 @@ pub(super) fn early_restart(cue: &Deed, _: &World) -> Option<Vec<Step>> {
 pub(super) fn single_watch(cue: &Deed, world: &World) -> Option<Vec<Step>> {
     let path =
         String::from_utf8(cue.key.clone()).ok().filter(|path| !path.starts_with("/zookeeper"))?;
-    let [odd, even] = match cue.watching? {
+    let (watching, last_change) = (cue.watching?, last_change(path.clone(), cue.watching?));
+    let [odd, even] = match watching {
+        Watching::Persistent => {
+            return Some(vec![Step::Decline(format!(
+                "the watch on {} is persistent: it never has to be set again, so this scene does not apply to it",
+                cue.name()
+            ))]);
+        }
         Watching::Data => {
-            let data = world.machine(server(cue)).server()?.value(&cue.key)?;
+            let data = world.machine(world.leader()?).server()?.value(&cue.key)?;
             let data =
                 String::from_utf8(data).ok().filter(|data| !data.contains(char::is_control))?;
             let set = Ask::Set { path, data, version: -1, stat: false, creates: false };
@@ -227,6 +248,15 @@ pub(super) fn single_watch(cue: &Deed, world: &World) -> Option<Vec<Step>> {
     };
     let mut steps = vec![SETTLE];
     steps.extend(["isolate client all", &odd, &even, &odd, "heal"].map(enter));
-    steps.extend([OVERTIME, enter(even), Step::Mark]);
+    steps.extend([OVERTIME, enter(even), last_change]);
     Some(steps)
+}
+
+/// Marks the zxid of the node's last change. The cluster's last zxid may be later than a read that shows the change.
+fn last_change(path: String, watching: Watching) -> Step {
+    Step::MarkChange(Box::new(move |world| {
+        let stats =
+            ensemble(world).filter_map(|(_, view)| Some(view.database()?.tree.node(&path)?.stat));
+        stats.map(|stat| if watching == Watching::Data { stat.mzxid.0 } else { stat.pzxid.0 }).max()
+    }))
 }

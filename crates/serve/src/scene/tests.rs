@@ -24,11 +24,20 @@ struct Run {
 
 impl Run {
     fn of(name: &str) -> Run {
+        Run::on(name, None)
+    }
+
+    fn on(name: &str, nodes: Option<u32>) -> Run {
         let scene = SCENES.iter().find(|scene| scene.name == name).unwrap();
-        let cluster = format!("cluster {}", scene.cluster);
+        let cluster = format!("cluster {}", scene.cluster(nodes).unwrap());
         let mut world = crate::begun(&Scenario::parse(&cluster).unwrap());
         world.keep_deliveries();
         Run { world, play: Play::new(scene), connection: 1, server: 1 }
+    }
+
+    /// The client connects to this server of three; n3 leads.
+    fn in_ensemble(name: &str, server: u32) -> Run {
+        Run { server, ..Run::on(name, Some(3)) }
     }
 
     fn wait(&mut self, ns: u64) -> &mut Run {
@@ -188,4 +197,60 @@ fn a_session_that_moves_keeps_its_node_and_one_that_does_not_loses_it() {
     run.reports("did not move its session")
         .reports("began a new session")
         .reports("created /me after");
+}
+
+#[test]
+fn in_an_ensemble_the_server_that_loses_the_answer_is_that_of_the_client() {
+    for server in 1..=3 {
+        let mut run = Run::in_ensemble("double-create", server);
+        run.connect().create("/job-", 2).finish().connect().create("/job-", 2);
+        run.reports("twice: /job-0000000000 and /job-0000000001");
+        let restarted = run.world.machines().iter().filter(|machine| machine.boots() > 1);
+        assert_eq!(restarted.map(|machine| machine.node().0).collect::<Vec<_>>(), [server]);
+    }
+}
+
+#[test]
+fn in_an_ensemble_a_session_expires_at_a_follower_and_at_the_leader() {
+    for server in [2, 3] {
+        let mut run = Run::in_ensemble("expired-session", server);
+        run.connect().create("/lock", 1).finish().connect().create("/work", 0);
+        run.reports("after its session had expired: 1 write without /lock, the first to /work");
+        let mut run = Run::in_ensemble("early-restart", server);
+        run.connect().create("/me", 1).wait(5 * SECOND_NS).connect().create("/me", 1).finish();
+        run.reports("did not create /me again").reports("NodeExists");
+    }
+}
+
+#[test]
+fn in_an_ensemble_a_client_that_reads_again_sees_the_last_change() {
+    for (server, get_data_or_children) in [(2, 4), (3, 8)] {
+        let mut read = Writer::default();
+        read.int(1).int(get_data_or_children).string("/a").bool(true);
+        let mut run = Run::in_ensemble("single-watch", server);
+        run.connect().create("/a", 0).frame(Call::request, &read).finish();
+        run.reports("missed the last change of /a\n  got 1 event for 4 changes\n  did not set");
+        run.frame(Call::request, &read).reports("read the last change of /a");
+    }
+}
+
+#[test]
+fn a_persistent_watch_is_explained_and_a_later_one_time_watch_begins_the_scene() {
+    for mode in [0, 1] {
+        let mut run = Run::of("single-watch");
+        run.connect().create("/a", 0).create("/b", 0);
+        run.frame(Call::request, Writer::default().int(1).int(106).string("/a").int(mode));
+        run.reports("sets a one-time watch").reports("the watch on /a is persistent");
+        run.frame(Call::request, Writer::default().int(1).int(4).string("/b").bool(true));
+        run.finish().reports("missed the last change of /b");
+    }
+}
+
+#[test]
+fn a_scene_rejects_a_cluster_that_it_cannot_run_on() {
+    let cluster =
+        |name, nodes| SCENES.iter().find(|one| one.name == name).unwrap().cluster(Some(nodes));
+    assert_eq!(cluster("moved-session", 5).unwrap(), "zookeeper nodes=5");
+    assert!(cluster("moved-session", 2).unwrap_err().contains("expected 3 or more for"));
+    assert!(cluster("stale-read", 5).unwrap_err().contains("expected 3 for"));
 }
