@@ -28,8 +28,11 @@ pub(crate) struct Arguments {
     /// Runs one ZooKeeper server in place of three of etcd; with --nodes an ensemble
     #[arg(long)]
     zookeeper: bool,
+    /// Allows ZooKeeper's TTL nodes, as `zookeeper.extendedTypesEnabled` does
+    #[arg(long)]
+    extended_types: bool,
     /// The number of servers [default: 3; ZooKeeper: 1]
-    #[arg(long, value_name = "N", conflicts_with_all = ["file", "scene"])]
+    #[arg(long, value_name = "N", conflicts_with = "file")]
     nodes: Option<u32>,
     /// Plays a classic failure against the program that connects, and reports what that did
     #[arg(long, value_name = "NAME", conflicts_with = "file", value_parser = scene())]
@@ -70,12 +73,20 @@ pub(crate) fn run_with(
     arguments: &Arguments,
     started: impl FnOnce(Line) -> Result<(), Failure>,
 ) -> Result<ExitCode, Failure> {
-    let scenario = match &arguments.file {
+    let mut scenario = match &arguments.file {
         Some(file) => read_scenario(file)?,
         None => usual_cluster(arguments)?,
     };
     if arguments.zookeeper && !matches!(scenario.cluster.engine, Settings::Zookeeper(_)) {
         return Err(Failure::Usage("--zookeeper: this file or scene is for etcd".to_owned()));
+    }
+    if arguments.extended_types {
+        let Settings::Zookeeper(settings) = &mut scenario.cluster.engine else {
+            return Err(Failure::Usage(
+                "--extended-types: this cluster runs etcd; add --zookeeper".to_owned(),
+            ));
+        };
+        settings.extended_types = Some(true);
     }
     let Arguments { address, port, scene, speed, .. } = *arguments;
     let (clients, record) = (arguments.clients.clone(), arguments.record.clone());
@@ -102,9 +113,12 @@ pub(crate) fn run_with(
 /// Servers on one machine: their messages take less time than those of a cluster in several places.
 fn usual_cluster(arguments: &Arguments) -> Result<Scenario, Failure> {
     let engine = if arguments.zookeeper { "zookeeper" } else { "etcd" };
-    let servers = arguments.scene.map_or(engine, |scene| scene.cluster);
     let nodes = arguments.nodes.map_or_else(String::new, |nodes| format!(" nodes={nodes}"));
-    Scenario::parse(&format!("cluster {servers}{nodes} latency=100us..300us")).map_err(|error| {
+    let servers = match arguments.scene {
+        Some(scene) => scene.cluster(arguments.nodes).map_err(Failure::Usage)?,
+        None => format!("{engine}{nodes}"),
+    };
+    Scenario::parse(&format!("cluster {servers} latency=100us..300us")).map_err(|error| {
         Failure::Usage(format!("--nodes: {}; expected {}", error.problem, error.expected))
     })
 }
