@@ -2,9 +2,10 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serve::Cluster;
+use sim::{Scenario, World};
 use zookeeper::jute::{LENGTH_MAX, Reader, Writer};
 use zookeeper::session::password_of;
 
@@ -205,5 +206,94 @@ fn a_server_without_a_leader_closes_connections_until_a_restart_brings_a_majorit
     enter(&cluster, "restart n2");
     for number in [1, 2] {
         assert_eq!(Connection::asking_for(server(&cluster, number), session).session(), session);
+    }
+}
+
+fn now_ms() -> i64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis().try_into().unwrap()
+}
+
+#[test]
+fn nodes_have_the_wall_clock_time_and_the_recording_replays_it() {
+    let mut sessions = Vec::new();
+    for nodes in [1, 3] {
+        let before_ms = now_ms();
+        let cluster = start(&format!("cluster zookeeper nodes={nodes}"), 1.0, &[]);
+        let (mut client, session) = Connection::in_new_session(server(&cluster, 1));
+        client.create("/a", 0).header();
+        let stat = client.send(Writer::default().int(2).int(3).string("/a").bool(false)).frame();
+        let ctime = i64::from_be_bytes(stat[32..40].try_into().unwrap());
+        assert!((before_ms..=now_ms() + 1).contains(&ctime), "{ctime} after {before_ms}");
+        sessions.push(session >> 16 & 0xff_ffff_ffff);
+        let end = cluster.run_until(std::future::ready(())).unwrap();
+        let recording = Scenario::parse(&end.scenario.unwrap().to_string()).unwrap();
+        let mut world = World::of_scenario(&recording);
+        world.run_scenario(&recording, recording.ends_ns(), &mut |_| ());
+        assert_eq!(world.fingerprint(), end.fingerprint, "it covers every byte of the responses");
+    }
+    let is_recent = |ms: &i64| (now_ms() - ms) & 0xff_ffff_ffff < 600_000;
+    assert!(sessions.iter().all(is_recent), "session ids contain the time: {sessions:x?}");
+}
+
+#[test]
+fn ttl_nodes_need_the_setting_or_a_scenario_that_creates_them() {
+    for (rest, error) in [("", -6), (" extendedTypesEnabled=true", 0), ("\n9s create -t 1 /b", 0)] {
+        let cluster = start(&format!("cluster zookeeper{rest}"), 1.0, &[]);
+        let (mut client, _) = Connection::in_new_session(server(&cluster, 1));
+        let mut frame = Writer::default();
+        frame.int(1).int(21).string("/a").buffer(None).int(1).int(31);
+        frame.string("world").string("anyone").int(5).long(1000);
+        assert_eq!(client.send(&frame).header().2, error, "{rest}");
+    }
+}
+
+#[test]
+fn an_added_server_joins_and_the_configuration_has_no_client_address() {
+    let settings = "nodes=5 members=3 reconfigEnabled=true skipACL=true minSessionTimeout=3600s maxSessionTimeout=3600s";
+    let cluster = start(&format!("cluster zookeeper {settings}"), 20.0, &[]);
+    enter(&cluster, "restart n4");
+    enter(&cluster, "reconfig -add n4");
+    let (mut client, _) = Connection::in_new_session(server(&cluster, 4));
+    let mut frame = Writer::default();
+    frame.int(1).int(16).string("server.5=localhost:2892:3892;localhost:2190");
+    assert_eq!(client.send(frame.buffer(None).buffer(None).long(-1)).header().2, 0);
+    enter(&cluster, "restart n5");
+    let config = enter(&cluster, "config");
+    let added = "server.4=n4:2888:3888:participant\nserver.5=localhost:2892:3892:participant\n";
+    assert!(config.contains(added) && !config.contains(';'), "{config}");
+    enter(&cluster, "kill n1");
+    enter(&cluster, "kill n2");
+    let (mut client, _) = Connection::in_new_session(server(&cluster, 5));
+    assert_eq!(client.create("/a", 0).header().2, 0, "both added servers vote");
+}
+
+#[test]
+fn cons_reports_the_last_request_of_a_connection() {
+    let cluster = cluster();
+    let shows = |fields: &[&str]| {
+        let text = word(&cluster, b"cons");
+        assert!(fields.iter().all(|field| text.contains(field)), "{text}");
+    };
+    let (mut client, session) = Connection::in_new_session(server(&cluster, 1));
+    shows(&[",lop=SESS,est=", ",to=3600000,lcxid=0x0,lzxid=0x1,lresp=", ",llat="]);
+    client.create("/a", 0).header();
+    shows(&["lop=CREA", "lcxid=0x1,lzxid=0x2,"]);
+    client.create("/a", 0).header();
+    shows(&["lop=NA", "lcxid=0x1,lzxid=0x3,"]);
+    client.send(Writer::default().int(-2).int(11)).header();
+    shows(&["lop=PING", "lcxid=0x1,lzxid=0x3,"]);
+    let mut again = Connection::asking_for(server(&cluster, 1), session);
+    again.session();
+    shows(&["lop=null", "lcxid=0x0,lzxid=0x0,lresp=0,llat=0,"]);
+    word(&cluster, b"crst");
+    shows(&["lop=NA", "to=3600000,lzxid=0xffffffffffffffff,lresp=0,llat=0,"]);
+}
+
+#[test]
+fn a_server_that_is_down_from_the_start_does_not_delay_the_scenario() {
+    for fault in ["crash", "pause"] {
+        let cluster =
+            start(&format!("cluster zookeeper nodes=3\n0s {fault} n3\n59s kill n2"), 1.0, &[]);
+        assert!(word_at(server(&cluster, 2), b"srvr").contains("Mode: leader"));
     }
 }

@@ -8,6 +8,7 @@ use disk::{Disk, PageKey};
 use sim::console::{Answer, Entered, answer, enter};
 use sim::engine::ENGINES;
 use sim::scenario::{Action, Context, SECOND_NS, Scenario, parse_command};
+use sim::transcript::Transcript;
 use sim::view::{EtcdView, Inside, ServerView};
 use sim::{Node, World};
 
@@ -112,4 +113,14 @@ pub(crate) fn conditions(world: &World) -> String {
 pub(crate) fn etcd(server: ServerView) -> EtcdView {
     let Inside::Etcd(etcd) = server.inside else { panic!("it is one of etcd") };
     etcd
+}
+
+/// Runs a scenario whose expectations must all hold, and returns what `quorarium run` prints.
+pub(crate) fn transcript(text: &str) -> String {
+    let scenario = scenario(text);
+    let (mut world, mut transcript) = (World::of_scenario(&scenario), Transcript::default());
+    world.run_scenario(&scenario, scenario.ends_ns(), &mut |world| transcript.take(world));
+    let printed = transcript.lines(&scenario, &world, scenario.ends_ns()).join("\n");
+    assert!(!printed.contains('✗'), "{text}\n{printed}");
+    printed
 }
