@@ -89,6 +89,6 @@ fn send(server: &World, commands: impl Iterator<Item = Command>) {
     world.run_until(world.now_ns() + 200 * MILLISECOND_NS);
     world.finish_checks();
     assert!(world.machine(Node(1)).is_up(), "the server exited");
-    let violations = world.checks().findings().violations();
+    let violations = world.checks().found().violations();
     assert!(violations.is_empty(), "{violations:?}");
 }

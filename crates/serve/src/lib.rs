@@ -158,7 +158,8 @@ impl Cluster {
     /// Lets the servers start, in no real time, and opens their ports.
     pub fn start(options: &Options) -> Result<Cluster, Error> {
         check_names(&options.clients)?;
-        let options = &as_real(options.clone());
+        let options = &mut as_real(options.clone());
+        zookeeper::set_defaults(&mut options.scenario);
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(1).enable_io().enable_time().build()?;
         let guard = runtime.enter();
@@ -272,9 +273,9 @@ fn begun(scenario: &Scenario) -> World {
         let is_ready = |machine: &Machine| match Presence::of(machine).door {
             Door::Open => machine.server().is_some_and(presence::is_serving),
             Door::Closed => true,
-            Door::Silent => false,
+            Door::Silent => !machine.has_power() || machine.is_paused(),
         };
-        world.event() > 0 && founders.all(is_ready)
+        world.now_ns() > 0 && founders.all(is_ready)
     };
     world.run_while(START_NS, |world| !is_open(world));
     // The first leader also looks for leases and versions before anybody asks.

@@ -127,10 +127,11 @@ fn promises(world: &World) -> String {
 fn answered(ended: &Ended) -> Vec<String> {
     let console::Answer { output, error, .. } = console::answer_of(ended);
     let output = error.unwrap_or(output);
-    let Operation { client, command, .. } = &ended.operation;
+    let Operation { client, command, node, .. } = &ended.operation;
     let program =
         program_of(*client).map_or_else(String::new, |client| format!("client {client} "));
-    exchange(&format!("{program}{command}"), &output)
+    let server = if command.is_about_server() { format!("on {node} ") } else { String::new() };
+    exchange(&format!("{program}{server}{command}"), &output)
 }
 
 /// Returns a command and the lines of its output, with binary data shortened.

@@ -5,6 +5,7 @@
 //! transaction, whom all follow without an election.
 //! Source: release-3.8, `PrepRequestProcessor.java`, `Leader.getDesignatedLeader`, `QuorumPeer.processReconfig`.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use super::roles::Between;
@@ -53,7 +54,10 @@ impl Peer {
         }
         let changed = changed(&self.members, reconfig);
         let changed = changed.filter(|new| new.voters().count() >= VOTERS_MIN);
-        let changed = changed.ok_or(Code::BadArguments)?;
+        let mut changed = changed.ok_or(Code::BadArguments)?;
+        if !self.config.stores_client_addresses {
+            changed.servers.values_mut().for_each(|member| member.client_address = None);
+        }
         let links = self.recipients(|handler| !handler.is_observer);
         let (own, handlers) = (self.id, &self.leader().handlers);
         let follows =
@@ -83,7 +87,9 @@ impl Peer {
         let acknowledged = |id: &ServerId| {
             leader.outstanding.iter().take_while(|one| one.acks.contains(id)).count()
         };
-        members.voters().max_by_key(acknowledged).unwrap_or(self.id)
+        // Upstream takes the first of a hash set, which is the lowest of ids below 16.
+        let others = members.voters().filter(|id| *id != self.id);
+        others.min_by_key(|id| Reverse(acknowledged(id))).unwrap_or(self.id)
     }
 
     /// Commits the oldest proposal, which is this configuration.
