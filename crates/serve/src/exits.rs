@@ -3,7 +3,7 @@
 use sim::World;
 use sim::machine::{Blame, Machine, Power};
 
-use crate::notice;
+use crate::terminal::warn;
 
 /// For each machine, the last start whose exit was reported.
 pub(crate) struct Exits(Vec<u32>);
@@ -20,7 +20,7 @@ impl Exits {
                 && let Some(exit) = message(machine)
             {
                 *reported = machine.boots();
-                notice::print(&exit);
+                warn(exit);
             }
         }
     }

@@ -29,6 +29,7 @@ use crate::limit::Limit;
 use crate::notice::{self, Kind};
 use crate::peers::Shared;
 use crate::presence::{Door, Presence};
+use crate::terminal::warn;
 use crate::zookeeper::Traffic;
 
 const BACKLOG: u32 = 4096;
@@ -133,7 +134,7 @@ impl Port {
             "{node} runs but cannot listen on {address}: {error}; it will when the port is free"
         );
         if self.shown.borrow().failure.is_none() {
-            notice::print(&failure);
+            warn(&failure);
         }
         self.shown.send_replace(Shown { presence, failure: Some(failure) });
         tokio::time::sleep(RETRY).await;
@@ -142,7 +143,7 @@ impl Port {
     /// Takes connections for as long as the port is open.
     async fn listen(&mut self, listener: &TcpListener) -> Result<(), watch::error::RecvError> {
         if self.shown.borrow().failure.is_some() {
-            notice::print(&format!("{} listens on {} again", self.node, self.address));
+            warn(format_args!("{} listens on {} again", self.node, self.address));
         }
         loop {
             let presence = *self.server.borrow_and_update();

@@ -22,6 +22,8 @@ mod running;
 mod scenarios;
 mod serve;
 #[cfg(unix)]
+mod serve_failures;
+#[cfg(unix)]
 mod unix;
 mod zookeeper;
 mod zookeeper_reports;

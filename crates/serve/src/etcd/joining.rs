@@ -5,7 +5,7 @@ use sim::World;
 use sim::machine::Machine;
 
 use crate::connection::Client;
-use crate::notice;
+use crate::terminal::warn;
 
 /// Prints the next step, if this is the reply to `MemberAdd`.
 pub(super) async fn announce(client: &Client, reply: &Reply) {
@@ -14,7 +14,7 @@ pub(super) async fn announce(client: &Client, reply: &Reply) {
     let names: Vec<String> = change.members.iter().map(|member| member.name.clone()).collect();
     let urls = added.peer_urls.clone();
     if let Ok(step) = client.common.host.look(move |world| next_step(world, &names, &urls)).await {
-        notice::print(&format!("a client added the member {:x}; {step}", added.id));
+        warn(format_args!("a client added the member {:x}; {step}", added.id));
     }
 }
 

@@ -164,6 +164,7 @@ fn a_panic_of_the_simulation_thread_ends_the_recording_and_the_run() {
         scenario: Scenario::parse("cluster zookeeper").unwrap(),
         address: Ipv4Addr::LOCALHOST.into(),
         port: Some(0),
+        allowed_hosts: Vec::new(),
         clients: Vec::new(),
         scene: None,
         speed: 1.0,

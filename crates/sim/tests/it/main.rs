@@ -13,6 +13,7 @@ mod engines;
 mod ensemble;
 mod ensemble_pictures;
 mod ensemble_promises;
+mod etcd_without_quorum;
 mod expectations;
 mod fault_kinds;
 mod faults;
