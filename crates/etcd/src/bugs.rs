@@ -35,6 +35,8 @@ pub enum Bug {
     OverwriteSkipped,
     /// A server listens to members that were removed.
     RemovedHeard,
+    /// A compaction loses the keys that were deleted and put again at its revision (etcd 22376).
+    ReplacedKeysLost,
 }
 
 /// A set of mistakes, empty unless told otherwise: the server's own and those of its core.

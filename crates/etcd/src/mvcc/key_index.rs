@@ -293,12 +293,13 @@ impl KeyIndex {
 /// The first generation that a compaction at `at` leaves, and in it the newest revision at or below
 /// `at`.
 fn cut_of(lives: &[Generation], at: i64, rules: Rules) -> (usize, Option<usize>) {
-    let last = lives.len().checked_sub(1).expect("a key without a generation");
-    let ends_before = |generation: &Generation| {
-        let tombstone = generation.last_main();
-        if rules.tombstone_survives_compaction { tombstone < at } else { tombstone <= at }
+    let is_dropped = |pair: &&[Generation]| {
+        let tombstone = pair[0].last_main();
+        // The transaction that deleted the key may have put it again: then that put is what stays.
+        let is_replaced = !rules.loses_replaced_keys && pair[1].newest_until(at).is_some();
+        tombstone < at || (tombstone == at && (is_replaced || !rules.tombstone_survives_compaction))
     };
-    let generation = lives[..last].iter().take_while(|one| ends_before(one)).count();
+    let generation = lives.windows(2).take_while(is_dropped).count();
     (generation, lives[generation].newest_until(at))
 }
 

@@ -125,6 +125,11 @@ impl Reader {
         self.placed[at] = Placed { create_revision, mod_revision, version, lease, key, value };
     }
 
+    /// Removes the places for which no row was read.
+    pub(super) fn drop_unset(&mut self) {
+        self.placed.retain(|row| row.mod_revision != 0);
+    }
+
     pub(super) fn finish(self) -> KeyValues {
         KeyValues { placed: self.placed, bytes: self.bytes.into() }
     }

@@ -15,6 +15,8 @@
 //! * A write transaction that changes something takes one main revision; its changes are numbered
 //!   by sub revision from 0. A transaction that changes nothing takes none.
 //! * Reads at the compact revision are allowed, below it they are refused.
+//! * A compaction keeps the last change of each key at its revision, also where one transaction
+//!   changed the key several times.
 //! * `compact` moves the compact revision at once and queues the walk as a [`Compaction`].
 //!
 //! Rules that changed between releases are in [`Rules`]. Source: etcd release-3.4, `mvcc/`.
@@ -74,12 +76,18 @@ pub struct Rules {
     /// After a restore the revision is at least the scheduled compact revision (3.4.32, 3.5.14);
     /// before, only the finished one counted.
     pub scheduled_revision_is_floor: bool,
+    /// A compaction loses the keys that were deleted and put again at its revision (etcd issue
+    /// 22376). Real servers do so since 3.4.34 and 3.5.16; here only the injected bug does.
+    pub loses_replaced_keys: bool,
 }
 
 impl Rules {
     /// The rules of release 3.4.34.
-    pub const CURRENT: Self =
-        Self { tombstone_survives_compaction: true, scheduled_revision_is_floor: true };
+    pub const CURRENT: Self = Self {
+        tombstone_survives_compaction: true,
+        scheduled_revision_is_floor: true,
+        loses_replaced_keys: false,
+    };
 }
 
 impl Default for Rules {

@@ -4,6 +4,7 @@
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::{BufMut as _, Bytes};
 use prost::Message as _;
@@ -30,7 +31,8 @@ pub const BATCH_LIMIT: usize = 10_000;
 /// A key-value store with its history. Cloning it costs nothing with [`MemoryBackend`].
 ///
 /// * `compact_revision <= revision`; the first is −1 until something was compacted.
-/// * Every revision of the index is in the backend, with the same key.
+/// * Every revision of the index is in the backend, with the same key, unless
+///   [`Rules::loses_replaced_keys`].
 /// * The backend's consistent index is that of the last write which changed something.
 #[derive(Debug, Clone)]
 pub struct Store<B = MemoryBackend> {
@@ -47,6 +49,17 @@ pub struct Store<B = MemoryBackend> {
     attached: Vec<(Bytes, i64)>,
     /// For the rows that are written next.
     arena: Arena,
+    failed_read: FailedRead,
+}
+
+/// Set by a read that does not find a revision of the index in the backend. Reads only borrow the store.
+#[derive(Debug, Default)]
+struct FailedRead(AtomicBool);
+
+impl Clone for FailedRead {
+    fn clone(&self) -> Self {
+        Self(AtomicBool::new(self.0.load(Ordering::Relaxed)))
+    }
 }
 
 impl<B: Backend> Store<B> {
@@ -63,6 +76,7 @@ impl<B: Backend> Store<B> {
             compacted: None,
             attached: Vec::new(),
             arena: Arena::default(),
+            failed_read: FailedRead::default(),
         }
     }
 
@@ -234,8 +248,20 @@ impl<B: Backend> Store<B> {
             read.expect("the store decodes what it encoded or checked");
             found += 1;
         });
-        assert_eq!(found, revisions.len(), "live revisions of the index are in the backend");
+        if found < revisions.len() {
+            assert!(
+                self.rules.loses_replaced_keys,
+                "live revisions of the index are in the backend"
+            );
+            self.failed_read.0.store(true, Ordering::Relaxed);
+            rows.drop_unset();
+        }
         rows.finish()
+    }
+
+    /// Whether a read since the last call has missed a key that a compaction lost. A real server exits then.
+    pub(crate) fn take_failed_read(&self) -> bool {
+        self.rules.loses_replaced_keys && self.failed_read.0.swap(false, Ordering::Relaxed)
     }
 
     fn save_consistent_index(&mut self) {

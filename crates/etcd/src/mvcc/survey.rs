@@ -91,7 +91,11 @@ mod tests {
     fn a_survey_tells_what_the_store_tells() {
         for rules in [
             Rules::CURRENT,
-            Rules { tombstone_survives_compaction: false, scheduled_revision_is_floor: false },
+            Rules {
+                tombstone_survives_compaction: false,
+                scheduled_revision_is_floor: false,
+                ..Rules::CURRENT
+            },
         ] {
             let mut store: Store = Store::restore(MemoryBackend::default(), rules).unwrap();
             for step in 0..200_u64 {

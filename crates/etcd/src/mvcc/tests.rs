@@ -474,6 +474,8 @@ enum Step {
     Put(u8, u8),
     Delete(u8),
     DeleteRange(u8, u8),
+    /// Puts, and deletions (without a value) of all keys from one on, in any order.
+    Txn(Vec<(u8, Option<u8>)>),
     Pair((u8, u8), u8),
     Compact(u8),
     Walk,
@@ -486,7 +488,9 @@ fn step() -> impl Strategy<Value = Step> {
         3 => (0..6_u8).prop_map(Step::Delete),
         1 => (0..6_u8, 0..7_u8).prop_map(|(from, to)| Step::DeleteRange(from, to)),
         2 => ((0..6_u8, any::<u8>()), 0..6_u8).prop_map(|(put, delete)| Step::Pair(put, delete)),
+        3 => prop::collection::vec((0..6_u8, any::<Option<u8>>()), 2..6).prop_map(Step::Txn),
         1 => (0..10_u8).prop_map(Step::Compact),
+        1 => (0..2_u8).prop_map(Step::Compact),
         2 => Just(Step::Walk),
         1 => Just(Step::Commit),
     ]
@@ -556,6 +560,20 @@ fn run(store: &mut Store, model: &mut Model, step: &Step) {
             let _committed = txn.end();
             model.change(&[(key, Some(value)), (deleted, None)]);
         }
+        Step::Txn(ref operations) => {
+            let (mut txn, mut changes) = (store.write(), Vec::new());
+            for &(key, value) in operations {
+                if let Some(value) = value {
+                    txn.put(model_key(key), Bytes::copy_from_slice(&[value]), 0);
+                    changes.push((key, Some(value)));
+                } else {
+                    txn.delete_range(&KeyRange::From(model_key(key)));
+                    changes.extend((key..6).map(|key| (key, None)));
+                }
+            }
+            let _committed = txn.end();
+            model.change(&changes);
+        }
         Step::Compact(back) => {
             let revision = store.revision() - i64::from(back);
             let allowed = revision > model.compact;
@@ -587,24 +605,55 @@ fn assert_agrees(store: &Store, model: &Model) {
     }
 }
 
+/// Compares with the model before and after compactions are complete, and after a restart.
+fn assert_follows_the_model(steps: &[Step], rules: Rules) {
+    let mut store = Store::restore(MemoryBackend::default(), rules).unwrap();
+    let mut model = Model { history: vec![BTreeMap::new()], compact: -1 };
+    for step in steps {
+        run(&mut store, &mut model, step);
+    }
+    assert_agrees(&store, &model);
+
+    while store.step_compaction(1).is_some() {}
+    assert_agrees(&store, &model);
+    let rebuilt = Store::restore(store.backend().clone(), rules).unwrap();
+    assert_agrees(&rebuilt, &model);
+    let hash = |store: &Store| store.hash_kv(0).map(|found| found.hash);
+    assert_eq!(hash(&rebuilt), hash(&store), "hash");
+}
+
+/// Every order of up to four puts and deletions of one key, compacted before, at and after their revision.
+#[test]
+fn a_compaction_keeps_the_last_change_of_a_transaction() {
+    let older = Rules { tombstone_survives_compaction: false, ..Rules::CURRENT };
+    for (count, puts) in (1..=4).flat_map(|count| (0..1 << count).map(move |puts| (count, puts))) {
+        let txn = (0..count).map(|place: u8| (0, (puts >> place & 1 == 1).then_some(place)));
+        let txn = Step::Txn(txn.collect());
+        for (existing, back) in [(0, 0), (0, 1), (0, 2), (1, 0), (1, 1), (1, 2)] {
+            let steps = [Step::Put(existing, 9), txn.clone(), Step::Put(5, 9), Step::Compact(back)];
+            assert_follows_the_model(&steps, Rules::CURRENT);
+            assert_follows_the_model(&steps, older);
+        }
+    }
+}
+
+#[test]
+#[should_panic(expected = "all keys at revision")]
+fn random_steps_find_a_compaction_that_loses_replaced_keys() {
+    use proptest::strategy::ValueTree as _;
+    let mut runner = proptest::test_runner::TestRunner::deterministic();
+    for _ in 0..256 {
+        let steps = prop::collection::vec(step(), 1..60).new_tree(&mut runner).unwrap().current();
+        assert_follows_the_model(&steps, Rules { loses_replaced_keys: true, ..Rules::CURRENT });
+    }
+}
+
 proptest! {
     #[test]
     fn every_revision_above_the_compact_one_reads_as_it_was(
         steps in prop::collection::vec(step(), 1..60)
     ) {
-        let mut store = empty();
-        let mut model = Model { history: vec![BTreeMap::new()], compact: -1 };
-        for step in &steps {
-            run(&mut store, &mut model, step);
-        }
-        assert_agrees(&store, &model);
-
-        while store.step_compaction(1).is_some() {}
-        assert_agrees(&store, &model);
-        let rebuilt = Store::restore(store.backend().clone(), Rules::CURRENT).unwrap();
-        assert_agrees(&rebuilt, &model);
-        let hash = rebuilt.hash_kv(0).map(|found| found.hash);
-        prop_assert_eq!(hash, store.hash_kv(0).map(|found| found.hash), "hash");
+        assert_follows_the_model(&steps, Rules::CURRENT);
     }
 
     #[test]

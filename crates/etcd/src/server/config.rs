@@ -186,6 +186,7 @@ impl ServerConfig {
                 && !self.bugs.has(Bug::ScheduledRevisionForgotten),
             scheduled_revision_is_floor: rules.scheduled_revision_is_floor
                 && !self.bugs.has(Bug::ScheduledRevisionForgotten),
+            loses_replaced_keys: self.bugs.has(Bug::ReplacedKeysLost),
         }
     }
 
@@ -313,6 +314,7 @@ impl Version {
         Rules {
             tombstone_survives_compaction: self >= Self::of_patch(34),
             scheduled_revision_is_floor: self >= Self::of_patch(32),
+            ..Rules::CURRENT
         }
     }
 }

@@ -264,7 +264,12 @@ impl Server {
     ) -> Result<(), Fatal> {
         match std::mem::replace(&mut self.state, State::Off) {
             State::Running(mut running) => {
+                // Reads between steps are those of views and checks, not of the server.
+                running.applier.store().take_failed_read();
                 running.step(now_ns, input, disk, effects)?;
+                if running.applier.store().take_failed_read() {
+                    return Err(Fatal { reason: "range failed to find revision pair".to_owned() });
+                }
                 self.state = State::Running(running);
                 Ok(())
             }

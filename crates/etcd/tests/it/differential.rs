@@ -10,6 +10,7 @@ use std::path::Path;
 use crate::real::{self, RealEtcd, Stream, gateway};
 use bytes::Bytes;
 use disk::Disk;
+use etcd::bugs::{Bug, Bugs};
 use etcd::request::{
     AlarmAction, AlarmChange, AlarmKind, Compact, Compare, CompareResult, CompareTarget,
     DeleteRange, HashKvReply, LeaseGrant, LeaseTimeToLive, Operation, Put, Range, Reply, Request,
@@ -43,9 +44,15 @@ struct Ours {
 }
 
 impl Ours {
+    /// With the rules of the real server.
     fn start() -> Ours {
+        Ours::start_as("3.4.23", Bugs::NONE)
+    }
+
+    fn start_as(version: &str, bugs: Bugs) -> Ours {
         let config = ServerConfig {
-            version: "3.4.23".parse().unwrap(),
+            version: version.parse().unwrap(),
+            bugs,
             ..ServerConfig::for_cluster(&["n1"], "differential").remove(0)
         };
         let server = Server::new(config, 1);
@@ -244,6 +251,32 @@ impl Draw {
         Txn { compares: (0..compares).map(|_| self.compare()).collect(), success, failure }
     }
 
+    /// Puts of different keys and deletions of all keys from one on, in any order, some in nested transactions.
+    fn replacement(&mut self) -> Txn {
+        let first = self.below(12);
+        let operation = |number: u64| {
+            let operation = if self.chance(3) {
+                let range_end = Bytes::from_static(b"\0");
+                Operation::DeleteRange(DeleteRange { range_end, ..self.delete() })
+            } else {
+                let key = Bytes::from(format!("k{}", (first + number) % 12));
+                let put = Put { key, ignore_value: false, ignore_lease: false, ..self.put() };
+                Operation::Put(Put { lease: if self.chance(3) { put.lease } else { 0 }, ..put })
+            };
+            if self.chance(4) {
+                return Operation::Txn(Txn { success: vec![operation], ..Txn::default() });
+            }
+            operation
+        };
+        Txn { success: (0..5).map(operation).collect(), ..Txn::default() }
+    }
+
+    /// A compaction just before or at the current revision.
+    fn recent_compaction(&mut self) -> Request {
+        let revision = self.revision - self.below(3).cast_signed() / 2;
+        Request::Compact(Compact { revision, physical: true })
+    }
+
     fn operation(&mut self, depth: u32) -> Operation {
         match self.below(7) {
             0..=2 => Operation::Put(self.put()),
@@ -349,6 +382,24 @@ impl Pair {
         self.answers += 1;
     }
 
+    /// Changes keys several times in one revision, compacts at it or next to it, and reads all keys. An open
+    /// watch would race with the compaction for previous values, so that is done only if `compacts`.
+    fn replace_and_compact(&mut self, draw: &mut Draw, compacts: bool, place: &str) {
+        self.ask(&Request::Txn(draw.replacement()), place);
+        if draw.chance(3) {
+            self.ask(&Request::Put(draw.put()), place);
+        }
+        draw.revision = self.revision();
+        if compacts {
+            self.ask(&draw.recent_compaction(), place);
+        }
+        let all = Bytes::from_static(b"\0");
+        self.ask(
+            &Request::Range(Range { key: all.clone(), range_end: all, ..Range::default() }),
+            place,
+        );
+    }
+
     /// The hash of the history up to a revision, as members tell each other.
     fn compare_hashes(&mut self, revision: i64, place: &str) {
         let theirs = self.real.hash_kv(revision);
@@ -429,6 +480,9 @@ fn every_answer_is_that_of_a_real_server() {
             pair.ask(&draw.request(), &place);
             draw.revision = pair.revision();
         }
+        if draw.chance(3) {
+            pair.replace_and_compact(&mut draw, is_late, &place);
+        }
         pair.compare_hashes(draw.around(draw.revision), &place);
         pair.clear_alarms(&place);
         pair.ask(&Request::put(MARKER, "end"), &place);
@@ -474,4 +528,34 @@ fn sorted_ranges_come_in_the_order_of_a_real_server() {
             Range { key: key(from).into(), range_end: key(from + len).into(), ..draw.range() };
         pair.ask(&Request::Range(range), &format!("range {number}"));
     }
+}
+
+/// 3.4.23 keeps replaced keys, so servers with later rules must have the same keys.
+fn compare_replacements(name: &str, bugs: Bugs) {
+    let real = RealEtcd::start(&Path::new(env!("CARGO_TARGET_TMPDIR")).join(name));
+    let mut pair = Pair { real, ours: Ours::start_as("3.4.34", bugs), answers: 0 };
+    for id in 1..=12 {
+        pair.ask(&Request::LeaseGrant(LeaseGrant { ttl: 10_000, id }), "grant");
+    }
+    for number in sequences() {
+        let place = format!("sequence {number}");
+        let mut draw = Draw { rng: ChaCha8Rng::seed_from_u64(number), revision: pair.revision() };
+        pair.replace_and_compact(&mut draw, true, &place);
+        let id = 1 + draw.below(12).cast_signed();
+        pair.ask(&Request::LeaseRevoke { id }, &place);
+        pair.ask(&Request::LeaseGrant(LeaseGrant { ttl: 10_000, id }), &place);
+    }
+}
+
+#[test]
+#[ignore = "long tier: needs a real etcd"]
+fn replaced_keys_are_those_of_a_real_server_unless_the_bug_is_injected() {
+    if !real::is_there() {
+        return;
+    }
+    compare_replacements("replaced", Bugs::NONE);
+    let bugs = Bugs::NONE.with(Bug::ReplacedKeysLost);
+    let failure = std::panic::catch_unwind(|| compare_replacements("replaced-bug", bugs));
+    let message = failure.unwrap_err().downcast::<String>().unwrap();
+    assert!(message.contains("range failed to find revision pair"), "{message}");
 }

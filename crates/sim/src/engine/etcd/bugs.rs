@@ -75,6 +75,8 @@ toggles! {
         text!("a watch that fell below the compact revision goes on at the present (etcd 17529)");
     34 "former-leader-revokes" L2 [Server(EtcdBug::FormerLeaderRevokes)]
         text!("a leader that was replaced goes on to revoke leases (etcd 15247)");
+    52 "replaced-keys-lost" M4 [Server(EtcdBug::ReplacedKeysLost)]
+        text!("a compaction loses keys that were deleted and put again at its revision (etcd 22376)");
 }
 
 /// What servers are to break, of these toggles.
