@@ -194,10 +194,9 @@ fn equals_model(
     let options = RangeOptions { revision: at, ..RangeOptions::default() };
     let Ok(result) = store.range(&KeyRange::all(), options) else { return };
     let has: Vec<KeyValue> = result.kvs.into_iter().map(KeyValue::from).collect();
-    let mut expected = model.all(at);
-    let first = has.iter().find(|kv| expected.next() != Some(*kv));
-    let holds = first.is_none() && expected.next().is_none();
-    found.look(promise, holds, &[node], 0, || match first {
+    let holds = has.iter().eq(model.all(at));
+    let first = || has.iter().find(|kv| model.value(&kv.key, at) != Some(*kv));
+    found.look(promise, holds, &[node], 0, || match first() {
         Some(kv) => {
             say!("{node} has {} as of revision {at}; the log does not", describe::pair(kv))
         }

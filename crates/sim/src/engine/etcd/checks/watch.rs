@@ -200,6 +200,7 @@ impl Told {
         }
         let old = events.iter().find(|event| at(event) <= up_to);
         self.again(old, up_to, found);
+        let events = last_changes(&events, model);
         self.whole(&events, up_to, last, model, found);
         for event in events.iter().filter(|event| at(event) > up_to) {
             self.exact(event, model, found);
@@ -269,14 +270,17 @@ impl Told {
         let now = model.value(&kv.key, at);
         let before = model.value(&kv.key, at - 1);
         let changed = model.changed(at..=at).any(|(_, key)| *key == kv.key);
+        let is_repeated = model.is_changed_repeatedly(&kv.key, at);
         let is_right = match (event.kind, now) {
             (EventKind::Put, Some(now)) => now == kv,
-            (EventKind::Delete, None) => before.is_some() || !changed,
+            (EventKind::Delete, None) => before.is_some() || is_repeated || !changed,
             (EventKind::Put, None) | (EventKind::Delete, Some(_)) => false,
         };
         let is_compacted = at - 1 < model.compact_revision();
         let has_before = match &event.prev_kv {
             Some(told) => self.watch.prev_kv && before == Some(told),
+            // A put that creates its key has no previous value, also after a deletion in the same revision.
+            None if is_repeated && kv.version == 1 => true,
             None => !self.watch.prev_kv || before.is_none() || is_compacted,
         };
         let holds = is_wanted && changed && is_right && has_before;
@@ -337,6 +341,19 @@ impl Told {
             say!("`{watch}` at {node} {does}", watch = self.watch, node = self.node, does = say())
         });
     }
+}
+
+/// Leaves out events that a later change of the same transaction supersedes, as the model does.
+fn last_changes(events: &[Event], model: &Model) -> Vec<Event> {
+    let is_superseded = |place: usize, Event { kind, kv, .. }: &Event| {
+        let is_same =
+            |later: &Event| (&later.kv.key, later.kv.mod_revision) == (&kv.key, kv.mod_revision);
+        model.is_changed_repeatedly(&kv.key, kv.mod_revision)
+            && ((*kind == EventKind::Put) != model.value(&kv.key, kv.mod_revision).is_some()
+                || events[place + 1..].iter().any(is_same))
+    };
+    let last = events.iter().enumerate().filter(|(place, event)| !is_superseded(*place, event));
+    last.map(|(_, event)| event.clone()).collect()
 }
 
 /// A change that a watch should have received, in words.

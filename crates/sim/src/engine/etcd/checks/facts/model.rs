@@ -34,6 +34,8 @@ const TTL_MAX: i64 = 9_000_000_000;
 struct Version {
     at: i64,
     value: Option<KeyValue>,
+    /// Whether its transaction had changed the key before.
+    is_repeated: bool,
 }
 
 /// What checkpoints said of the time that a lease has left, in seconds; 0 for all of it.
@@ -223,7 +225,7 @@ impl Model {
                 _ => put.lease,
             },
         };
-        self.set(put.key.clone(), Version { at, value: Some(value) });
+        self.set(put.key.clone(), at, Some(value));
     }
 
     /// Forgets what nobody reads any more, since every server has compacted up to this revision.
@@ -246,14 +248,21 @@ impl Model {
         revision >= self.forgotten
     }
 
-    fn set(&mut self, key: Bytes, version: Version) {
-        self.last_written = version.at;
-        self.changes.insert((version.at, key.clone()));
+    fn set(&mut self, key: Bytes, at: i64, value: Option<KeyValue>) {
+        self.last_written = at;
+        self.changes.insert((at, key.clone()));
         let history = self.keys.get_or_default(key);
-        if history.back().is_some_and(|last| last.at == version.at) {
+        let is_repeated = history.back().is_some_and(|last| last.at == at);
+        if is_repeated {
             history.pop_back();
         }
-        history.push_back(version);
+        history.push_back(Version { at, value, is_repeated });
+    }
+
+    /// Whether one transaction changed a key several times. Only the last change is remembered.
+    pub(crate) fn is_changed_repeatedly(&self, key: &Bytes, at: i64) -> bool {
+        let version = self.keys.get(key).and_then(|all| all.iter().rev().find(|one| one.at <= at));
+        version.is_some_and(|version| version.at == at && version.is_repeated)
     }
 
     fn delete(&mut self, delete: &DeleteRangeRequest, at: i64, told: &mut Told) -> i64 {
@@ -265,7 +274,7 @@ impl Model {
             self.range(&delete.key, &delete.range_end, now).map(|kv| kv.key.clone()).collect();
         let count = keys.len();
         for key in keys {
-            self.set(key, Version { at, value: None });
+            self.set(key, at, None);
         }
         i64::try_from(count).unwrap_or(i64::MAX)
     }
@@ -274,7 +283,7 @@ impl Model {
         let hangs = |kv: &&KeyValue| kv.lease == lease;
         let keys: Vec<Bytes> = self.all(i64::MAX).filter(hangs).map(|kv| kv.key.clone()).collect();
         for key in keys {
-            self.set(key, Version { at, value: None });
+            self.set(key, at, None);
         }
     }
 
