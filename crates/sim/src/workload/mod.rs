@@ -245,7 +245,7 @@ macro_rules! table {
             /// Starts one more mixed load beside those that run.
             Mix(Mix) = mix "[clients=N] [key=PATTERN] [keys=even|zipf] [value=SIZE] [think=T..T | rate=N/s] \
                 [timeout=T] [retries=N] [put=W] [get=W] [stale=W] [old=W] [range=W] [del=W] [txn=W] [lease=W] \
-                [compact=W] [watches=N] [slow=N] [future=N] [silence=T] [for=T | count=N]",
+                [compact=W] [replace=W] [watches=N] [slow=N] [future=N] [silence=T] [for=T | count=N]",
             /// Lets one more operator change the cluster.
             Operator(Operator) = operator "[think=T..T] [hurry=true] [defrag=true] [for=T | count=N]",
             $($last)*

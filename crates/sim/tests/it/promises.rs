@@ -354,3 +354,55 @@ fn every_promise_and_every_toggle_has_a_row_in_the_documentation() {
         assert!(hunting.contains(&format!("\n| `{}` |", toggle.id)), "{}", toggle.id);
     }
 }
+
+const REPLACED: &str = "\
+cluster etcd nodes=1 seed=1
+1s      put cfg/a old
+1.5s    watch cfg/ --prefix --prev-kv
+2s      txn then 'del cfg/ --from-key' 'put cfg/a new'
+3s      compact 3 --physical
+3.5s    watch cfg/ --prefix --rev 3
+4s      get cfg/a
+5s      crash n1
+6s      restart n1
+9s      end
+";
+
+#[test]
+fn keys_that_a_transaction_replaced_survive_a_compaction_at_its_revision() {
+    let world = found(&format!("{REPLACED}expect value cfg/a new\n"), None);
+    assert_eq!(world.checks().found().violations(), []);
+    assert_eq!(world.judgements()[0].ok, Some(true));
+}
+
+#[test]
+fn a_server_that_loses_replaced_keys_exits_at_the_first_read() {
+    let read = "4s      get cfg/a\n";
+    let text = REPLACED.replace(
+        read,
+        &format!("{read}4.5s expect failed n1 'range failed to find revision pair'\n"),
+    );
+    let world = found(&format!("{text}expect absent cfg/a\n"), Some("replaced-keys-lost"));
+    assert!(world.checks().found().is_broken(Promise::M4));
+    let met: Vec<_> = world.judgements().iter().map(|judgement| judgement.ok).collect();
+    assert_eq!(met, [Some(true); 2], "it exits, and starts again without the key");
+}
+
+#[test]
+#[ignore = "long tier: slow"]
+fn random_replacements_violate_nothing_and_find_the_loss_of_replaced_keys() {
+    let scenario =
+        Scenario::parse(include_str!("../grounds/replace.scn")).expect("it is a scenario");
+    let toggle = Toggle::find("replaced-keys-lost").expect("it is in the list");
+    let broken = hunt::with_bugs(&scenario, &[toggle]);
+    for seed in 1..=10 {
+        assert_eq!(hunt::run(&scenario, seed, &[]).violations, [], "seed {seed}");
+    }
+    let finds = |seed| {
+        hunt::run(&broken, seed, &[Promise::M4])
+            .violations
+            .iter()
+            .any(|one| one.promise == Promise::M4)
+    };
+    assert!((1..=10).any(finds));
+}

@@ -7,7 +7,7 @@
 //! Every client sends its next operation when the one before has ended and it has thought for a
 //! while (a closed loop), or with `rate=200/s` when its turn comes (an open one). The numbers after
 //! `put`, `get` and the others are weights: what is not named is not done, and without any of them
-//! all are 1.
+//! all but `replace` are 1.
 
 mod pace;
 mod running;
@@ -108,22 +108,26 @@ pub struct Weights {
     pub lease: u32,
     /// Compacts at a revision that the client saw.
     pub compact: u32,
+    /// Deletes all keys from one on and puts some of them, in one transaction. Done only if it is named.
+    /// Not hashed, so that older runs keep their fingerprints.
+    #[serde(skip)]
+    pub replace: u32,
 }
 
 impl Weights {
     /// Names as they are written, in order.
-    pub const NAMES: [&'static str; 9] =
-        ["put", "get", "stale", "old", "range", "del", "txn", "lease", "compact"];
+    pub const NAMES: [&'static str; 10] =
+        ["put", "get", "stale", "old", "range", "del", "txn", "lease", "compact", "replace"];
 
     /// The weights in the order of [`Weights::NAMES`].
-    pub fn all(&self) -> [u32; 9] {
-        let Weights { put, get, stale, old, range, del, txn, lease, compact } = *self;
-        [put, get, stale, old, range, del, txn, lease, compact]
+    pub fn all(&self) -> [u32; 10] {
+        let Weights { put, get, stale, old, range, del, txn, lease, compact, replace } = *self;
+        [put, get, stale, old, range, del, txn, lease, compact, replace]
     }
 
-    fn of(weights: [u32; 9]) -> Weights {
-        let [put, get, stale, old, range, del, txn, lease, compact] = weights;
-        Weights { put, get, stale, old, range, del, txn, lease, compact }
+    fn of(weights: [u32; 10]) -> Weights {
+        let [put, get, stale, old, range, del, txn, lease, compact, replace] = weights;
+        Weights { put, get, stale, old, range, del, txn, lease, compact, replace }
     }
 }
 
@@ -145,14 +149,14 @@ impl Workload for Mix {
                 Some(place) => {
                     let weight =
                         small(value.number_in(0, 1_000, text!("expected" => "a weight"))?);
-                    weights.get_or_insert(([0; 9], word)).0[place] = weight;
+                    weights.get_or_insert(([0; 10], word)).0[place] = weight;
                 }
                 None => mix.set(&name, &value, &word)?,
             }
         }
         mix.weights = match weights {
-            None => Weights::of([1; 9]),
-            Some((weights, word)) if weights == [0; 9] => {
+            None => Weights { replace: 0, ..Weights::of([1; 10]) },
+            Some((weights, word)) if weights == [0; 10] => {
                 return Err(word.problem(
                     text!("nothing to do:"),
                     text!("a weight above 0 for some operation"),

@@ -6,7 +6,7 @@
 //!
 //! Some revisions change several keys: transactions, what ends with a lease, deletions of a range.
 //! These keys are neighbours, [`NEIGHBOURS`] at most, so that the search for an order, which must take
-//! keys together that an operation joins, keeps its parts small.
+//! keys together that an operation joins, keeps its parts small. Only `replace` joins all keys.
 //!
 //! What no server did is tried again within the operation's time, as etcd's client does
 //! (`clientv3/retry_interceptor.go`): a read whatever became of it, anything else only if it surely
@@ -190,6 +190,7 @@ impl Session {
                 Command::Delete(Delete { keys, prev_kv: true })
             }
             "txn" => Command::Txn(self.compare_and_write(mix, zipf)),
+            "replace" => Command::Txn(self.replace(mix, zipf)),
             "lease" => self.lease(mix, zipf),
             "compact" => Command::Compact { revision: self.before_now(), physical: false },
             name => unreachable!("{name} is no kind of operation"),
@@ -261,6 +262,18 @@ impl Session {
             success,
             failure: vec![TxnRequest::Get(get)],
         }
+    }
+
+    /// Puts neighbours, and before, between or after the puts deletes all keys from the lowest of them on.
+    /// etcd rejects any other deletion that overlaps a put.
+    fn replace(&mut self, mix: &Mix, zipf: &Zipf) -> Txn {
+        let keys = self.neighbours(mix, zipf);
+        let key = keys.iter().min().cloned().unwrap_or_default();
+        let delete = Delete { keys: Keys { key, until: Until::FromKey }, prev_kv: true };
+        let mut success = self.puts(keys, mix, 0);
+        let place = [0, 0, 1, success.len()][crate::scenario::small(self.stream.below(4)) as usize];
+        success.insert(place, TxnRequest::Delete(delete));
+        Txn { compares: Vec::new(), success, failure: Vec::new() }
     }
 
     fn puts(&self, keys: Vec<String>, mix: &Mix, lease: i64) -> Vec<TxnRequest> {
@@ -366,7 +379,7 @@ impl Session {
 
     fn learn(&mut self, command: &Command, answer: &Answer) {
         self.memory.revision = self.memory.revision.max(answer.revision.unwrap_or(0));
-        if matches!(command, Command::Delete(_)) {
+        if deletes(command) {
             self.memory.deleted = answer.revision.unwrap_or(0);
         }
         for (key, revision) in seen(command, answer) {
@@ -380,7 +393,7 @@ impl Session {
     /// A lease that was refused is not held. Transactions without a condition attach keys to it.
     fn forget(&mut self, command: &Command) {
         let is_about_lease = matches!(command, Command::Lease(_))
-            || matches!(command, Command::Txn(txn) if txn.compares.is_empty());
+            || matches!(command, Command::Txn(txn) if txn.compares.is_empty() && !deletes(command));
         if is_about_lease {
             self.memory.lease = None;
         }
@@ -394,6 +407,12 @@ fn key_at(mix: &Mix, place: u64) -> String {
         Some((low, _)) => format!("{prefix}{}{suffix}", low + place),
         None => prefix.clone(),
     }
+}
+
+fn deletes(command: &Command) -> bool {
+    let is_deletion = |request: &TxnRequest| matches!(request, TxnRequest::Delete(_));
+    matches!(command, Command::Delete(_))
+        || matches!(command, Command::Txn(txn) if txn.success.iter().any(is_deletion))
 }
 
 fn is_of_past(name: &str) -> bool {
