@@ -2,8 +2,9 @@
 
 use files::report::Served;
 use files::{DataFile, NewFiles};
-use phrase::{Phrase, say};
+use phrase::{Phrase, Say as _, say};
 
+use super::read_back::Summary;
 use super::{DataDir, StateError};
 use crate::database::Database;
 use crate::snapshot::{SnapshotWriter, ZxidDigest};
@@ -31,23 +32,26 @@ impl From<Exported> for NewFiles {
 }
 
 impl DataDir {
-    /// The state after a transaction, or the last one, as a directory from which a server starts.
+    /// The state after a transaction, or the last one, as a directory from which a server starts. It is read
+    /// back, and a difference is an error.
     pub fn export(&self, at: Option<Zxid>) -> Result<Exported, StateError> {
         let mut restored = self.state_after(at)?;
         let closed = restored.database.tree.close_without_acl();
         let missing =
             |(after, next): &(Zxid, Zxid)| say!("the transactions between {after} and {next}");
-        Ok(Exported {
-            files: vec![snapshot(&restored.database)],
-            last: restored.database.last_processed,
-            given_up: restored
-                .gaps
-                .iter()
-                .map(missing)
-                .chain(closed.iter().map(lost_acl))
-                .collect(),
-        })
+        let given_up =
+            restored.gaps.iter().map(missing).chain(closed.iter().map(lost_acl)).collect();
+        let (files, last) = (vec![snapshot(&restored.database)], restored.database.last_processed);
+        let expected = Summary::of(&restored.database);
+        drop(restored);
+        read_back(&files, expected).map_err(StateError::ReadBack)?;
+        Ok(Exported { files, last, given_up })
     }
+}
+
+fn read_back(files: &[DataFile], expected: Summary) -> Result<(), Phrase> {
+    let directory = DataDir::from_files(files.to_vec()).map_err(|error| error.say())?;
+    expected.compare(&directory.state().map_err(|error| error.say())?.database)
 }
 
 /// What it means that a node had no access list.

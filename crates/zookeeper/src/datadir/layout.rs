@@ -3,8 +3,8 @@
 use ordered::Set;
 
 use super::{DataDir, DataDirError};
-use crate::FileKind;
 use crate::database::Files;
+use crate::{FileKind, Zxid};
 use files::DataFile;
 
 /// The folder in which a server keeps logs and snapshots.
@@ -19,6 +19,8 @@ pub(super) fn find(mut files: Vec<DataFile>) -> Result<DataDir, DataDirError> {
         let anywhere = |kind| folders(&files, kind, "");
         (snapshots, logs) = (anywhere(FileKind::Snapshot), anywhere(FileKind::Log));
     }
+    let misplaced = log_with_snapshots(&files, &snapshots, &logs);
+    snapshots.retain(|folder| Some(folder) != misplaced.as_ref());
     let data = outermost(&snapshots)?;
     // A log next to the snapshots is the server's, unless a newer one lies in a log directory of its own.
     let own = data.as_ref().filter(|data| logs.contains(*data)).cloned();
@@ -47,25 +49,66 @@ pub(super) fn find(mut files: Vec<DataFile>) -> Result<DataDir, DataDirError> {
     let database = Files::of(&read);
     let log_folder = log.and_then(|log| Some(log.strip_prefix(&folder)?.to_owned()));
     let log_folder = log_folder.filter(|_| stray.is_some());
+    let is_misplaced = |file: &&DataFile| {
+        is_in(file, &misplaced) && FileKind::Snapshot.zxid(name(&file.path)).is_some()
+    };
+    let misplaced_snapshots = files
+        .iter()
+        .filter(is_misplaced)
+        .filter_map(|file| Some(below(file, &folder)?.path))
+        .collect();
     let files = files.iter().filter_map(|file| below(file, &folder)).collect();
-    Ok(DataDir { files, database, folder, log_folder })
+    Ok(DataDir { files, database, folder, log_folder, misplaced_snapshots })
 }
 
-/// A folder with logs alone, outside of the server's own one, whose newest file is newer than the one there: that of a
-/// server that was given a `dataLogDir` later. A copy of old logs is not newer.
+/// The only folder with logs, if it is a log directory into which snapshots of the only other folder were copied. One
+/// that has the files of a member is another server's.
+fn log_with_snapshots(
+    files: &[DataFile],
+    snapshots: &Set<String>,
+    logs: &Set<String>,
+) -> Option<String> {
+    let log = logs
+        .first()
+        .filter(|log| logs.len() == 1 && snapshots.len() == 2 && snapshots.contains(*log))?;
+    let data = snapshots.iter().find(|folder| *folder != log)?;
+    let server = log.strip_suffix(VERSION_2)?;
+    let of_member = [format!("{server}myid"), format!("{log}currentEpoch")];
+    let [in_data, in_log] = [data, log].map(|folder| extent(files, FileKind::Snapshot, folder));
+    let is_copy = in_data > in_log || (in_data.0 == in_log.0 && is_named_for_logs(log));
+    // A folder inside of a server's directory is a backup.
+    (is_copy
+        && !data.starts_with(server)
+        && !files.iter().any(|file| of_member.contains(&file.path)))
+    .then(|| log.clone())
+}
+
+/// The newest file of a kind in a folder, and how many there are.
+fn extent(files: &[DataFile], kind: FileKind, folder: &str) -> (Option<Zxid>, usize) {
+    let names = files.iter().filter(|file| parent(&file.path) == folder);
+    let zxids = names.filter_map(|file| kind.zxid(name(&file.path)));
+    (zxids.clone().max(), zxids.count())
+}
+
+/// Whether a folder has a usual name of a `dataLogDir`: `datalog`, `txnlogs`, `log`.
+fn is_named_for_logs(folder: &str) -> bool {
+    let folder = folder.to_ascii_lowercase();
+    ["log/version-2/", "logs/version-2/"].iter().any(|end| folder.ends_with(end))
+}
+
+/// A folder with logs alone that has newer or more log files than the server's own one: that of a server that was given
+/// a `dataLogDir` later. If it has the same files, or lies inside, only its name distinguishes it from a backup.
 fn newer_log(files: &[DataFile], logs: &Set<String>, own: &str) -> Option<String> {
-    let newest = |folder: &str| {
-        let names = files.iter().filter(|file| parent(&file.path) == folder);
-        names.filter_map(|file| FileKind::Log.zxid(name(&file.path))).max()
-    };
+    let of_logs = |folder: &str| extent(files, FileKind::Log, folder);
     let server = own.strip_suffix(VERSION_2)?;
-    let apart = logs.iter().filter(|folder| !folder.starts_with(server));
-    let has_snapshots = |folder: &str| {
-        let mut names = files.iter().filter(|file| parent(&file.path) == folder);
-        names.any(|file| FileKind::Snapshot.zxid(name(&file.path)).is_some())
+    let is_log_directory = |folder: &&String| {
+        let is_further = !folder.starts_with(server) && of_logs(folder) > of_logs(own);
+        let is_named = is_named_for_logs(folder) && of_logs(folder).0 >= of_logs(own).0;
+        *folder != own
+            && (is_further || is_named)
+            && extent(files, FileKind::Snapshot, folder).1 == 0
     };
-    let newer = apart.filter(|folder| newest(folder) > newest(own) && !has_snapshots(folder));
-    newer.max_by_key(|folder| newest(folder)).cloned()
+    logs.iter().filter(is_log_directory).max_by_key(|folder| of_logs(folder)).cloned()
 }
 
 /// The folders that contain files of a kind, with their final `/`.
@@ -166,6 +209,43 @@ mod tests {
         let older = [snapshot, own[0], own[1], "copy/version-2/log.5"];
         let read = ["version-2/snapshot.0", "version-2/log.1", "version-2/log.5"];
         assert_eq!(found(&older).unwrap(), server("data/", &read));
+    }
+
+    fn directory(paths: &[&str]) -> Result<DataDir, DataDirError> {
+        find(paths.iter().map(|path| DataFile::new(*path, Vec::new(), 0)).collect())
+    }
+
+    #[test]
+    fn snapshots_in_the_log_directory_are_not_a_second_server() {
+        let data = ["data/version-2/snapshot.0", "data/version-2/snapshot.5"];
+        for (log, stray) in [("txn", 0), ("txn", 5), ("data/log", 5)] {
+            let (log, stray) =
+                (format!("{log}/version-2/log.1"), format!("{log}/version-2/snapshot.{stray}"));
+            let found = directory(&[data[0], data[1], &log, &stray]).unwrap();
+            assert_eq!(
+                (found.database.snapshots.len(), found.misplaced_snapshots.len()),
+                (2, 1),
+                "{stray}"
+            );
+        }
+        let other = ["n2/version-2/log.1", "n2/version-2/snapshot.0"];
+        assert!(directory(&[data[0], data[1], other[0], other[1], "n2/myid"]).is_err(), "a member");
+        assert!(
+            directory(&["backup/version-2/snapshot.0", other[0], other[1]]).is_err(),
+            "a backup"
+        );
+    }
+
+    #[test]
+    fn logs_that_were_copied_to_the_log_directory_are_still_among_the_snapshots() {
+        let own = ["data/version-2/snapshot.0", "data/version-2/log.5"];
+        for apart in [
+            &["txn/version-2/log.1", "txn/version-2/log.5"][..],
+            &["datalog/version-2/log.5"],
+            &["data/log/version-2/log.9"],
+        ] {
+            assert!(directory(&[&own, apart].concat()).unwrap().log_folder.is_some(), "{apart:?}");
+        }
     }
 
     #[test]

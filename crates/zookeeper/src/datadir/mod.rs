@@ -17,6 +17,7 @@ mod listing;
 mod log_record;
 mod overview;
 mod purge;
+mod read_back;
 mod records;
 mod repair;
 mod scan;
@@ -51,6 +52,8 @@ pub struct DataDir {
     folder: String,
     /// The log directory, if there are log files in the snapshot directory as well.
     log_folder: Option<String>,
+    /// Paths of snapshots in the log directory. They are not read.
+    misplaced_snapshots: Vec<String>,
 }
 
 impl DataDir {

@@ -57,6 +57,9 @@ pub enum StateError {
         /// The first one after it.
         next: Zxid,
     },
+    /// New files do not contain the tree that was to be written.
+    #[say("the new files were read back and are discarded: {0}")]
+    ReadBack(Phrase),
 }
 
 impl DataDir {

@@ -4,6 +4,7 @@ use files::DataFile;
 use ordered::Map;
 use phrase::{Phrase, Say, Text, say, text};
 
+use super::super::read_back::Summary;
 use super::super::{DataDir, export};
 use super::RepairError;
 use super::parts::{Before, Damage, Part, Parts};
@@ -21,6 +22,10 @@ pub(super) struct Attempt {
     pub(super) done: Vec<Phrase>,
     pub(super) given_up: Vec<Phrase>,
     pub(super) warnings: Vec<Phrase>,
+    /// The tree that was written to a new snapshot.
+    tree: Option<Summary>,
+    /// How many transactions were chosen for the log, unless it is copied as it is.
+    transactions: Option<u64>,
 }
 
 /// What is intact in a directory.
@@ -45,6 +50,18 @@ impl Attempt {
 
     pub(super) fn keep(&mut self, file: DataFile) {
         self.files.insert(file.path.clone(), file);
+    }
+
+    /// Compares the files with what was to be written. `restored` is their tree.
+    pub(super) fn read_back(&self, restored: &Restored) -> Result<(), Phrase> {
+        self.tree.map_or(Ok(()), |tree| tree.compare(&restored.database))?;
+        let Some(expected) = self.transactions else { return Ok(()) };
+        let found = transactions(&Parts::of(&self.directory()?).intact);
+        if found == expected {
+            Ok(())
+        } else {
+            Err(say!("the log has {found} transactions, expected {expected}"))
+        }
     }
 
     /// The directory that consists of these files.
@@ -113,6 +130,7 @@ impl<'a> Intact<'a> {
         let snapshot = self.snapshot(&restored.database);
         let mut attempt = self.without_log();
         attempt.given_up = continuous.given_up;
+        attempt.tree = Some(Summary::of(&restored.database));
         let last = restored.database.last_processed;
         attempt.done.push(say!("wrote the tree after transaction {last} to {}", snapshot.path));
         attempt.given_up.extend(closed.iter().map(export::lost_acl));
@@ -143,6 +161,11 @@ impl<'a> Intact<'a> {
         attempt.files.retain(|path, _| !is_read(path));
         if let Some(folder) = &self.directory.log_folder {
             attempt.done.push(say!("left no log among the snapshots: all of it is in {folder}"));
+        }
+        for path in &self.directory.misplaced_snapshots {
+            attempt
+                .done
+                .push(say!("left {path} out: a server accepts no snapshot in the log directory"));
         }
         for (file, why) in &self.damaged {
             attempt.done.push(say!("left {} out: {why}", file.file.path));
@@ -196,6 +219,7 @@ impl<'a> Intact<'a> {
             kept.push(*part);
         }
         self.log.damage.iter().for_each(|damage| attempt.done.push(cut(damage, &kept)));
+        attempt.transactions = Some(transactions(&kept));
         self.write_log(attempt, &kept)
     }
 
@@ -255,6 +279,10 @@ impl<'a> Intact<'a> {
         let name = path.rsplit('/').next().unwrap_or(path);
         self.directory.log_folder.as_ref().map_or(path.into(), |folder| format!("{folder}{name}"))
     }
+}
+
+fn transactions(parts: &[Part<'_>]) -> u64 {
+    parts.iter().map(|part| part.transactions).sum()
 }
 
 fn given_up(part: &Part<'_>, cause: Text) -> Phrase {

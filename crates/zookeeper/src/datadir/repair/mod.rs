@@ -83,6 +83,9 @@ pub enum RepairError {
     /// The result would not do.
     #[say("the repaired directory would be refused too: {0}")]
     Refused(Phrase),
+    /// The new files do not contain what was to be written.
+    #[say("the new files were read back and are discarded: {0}")]
+    ReadBack(Phrase),
 }
 
 impl DataDir {
@@ -105,7 +108,8 @@ impl DataDir {
                     repaired.done.splice(0..0, flipped);
                     return Ok(repaired);
                 }
-                Err(reason) => refusal = reason,
+                Err(RepairError::Refused(reason)) => refusal = reason,
+                Err(error) => return Err(error),
             }
         }
         Err(RepairError::Refused(refusal))
@@ -113,18 +117,18 @@ impl DataDir {
 }
 
 impl Attempt {
-    /// The repaired directory if this source applies, otherwise why not.
+    /// The repaired directory if this source applies, otherwise [`RepairError::Refused`].
     fn judge(
         mut self,
         damaged: &DataDir,
         release: Release,
         source: Source,
-    ) -> Result<Repaired, Phrase> {
-        let text = |error: StateError| error.say();
-        let restored = self.directory()?.state().map_err(text)?;
+    ) -> Result<Repaired, RepairError> {
+        let refused = |error: StateError| RepairError::Refused(error.say());
+        let restored = self.directory().map_err(RepairError::Refused)?.state().map_err(refused)?;
         let last = restored.database.last_processed;
         self.write_epochs(damaged, last);
-        let found = self.directory()?.verify_files(release);
+        let found = self.directory().map_err(RepairError::Refused)?.verify_files(release);
         // Nothing but another limit lets a server read such a node.
         let longest = restored.database.tree.nodes().map(|(_, node)| node.data_len()).max();
         let is_too_long = longest > usize::try_from(LENGTH_MAX).ok();
@@ -135,14 +139,15 @@ impl Attempt {
                  Without it the server does not start"
             ));
         } else {
-            check(&found, last, source)?;
+            check(&found, last, source).map_err(RepairError::Refused)?;
         }
+        self.read_back(&restored).map_err(RepairError::ReadBack)?;
         let dropped = found.lost.iter();
         let dropped = dropped.map(|one| say!("{}: {}", one.title(), one.detail));
         self.given_up.extend(dropped);
         self.warnings.extend(found.warnings);
         self.warnings.extend(membership::removed(damaged, &restored).map(Removed::warning));
-        let Attempt { files, done, given_up, warnings } = self;
+        let Attempt { files, done, given_up, warnings, .. } = self;
         let files = files.into_iter().map(|(path, file)| file.at(path)).collect();
         Ok(Repaired { files, served: last, done, given_up, warnings })
     }

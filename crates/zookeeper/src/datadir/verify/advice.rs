@@ -25,6 +25,13 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
     let advice = |cause: Text, cure: Phrase| Advice { cause: cause.into(), cure };
     match refusal {
         Refusal::Directories => misplaced(directory),
+        Refusal::SnapshotsInLog => Advice {
+            cause: say!(
+                "the log directory contains snapshots: {}",
+                directory.misplaced_snapshots.join(", ")
+            ),
+            cure: say!("move them out of the log directory; `repair` leaves them out of a copy"),
+        },
         Refusal::Gap(..) => advice(
             text!(
                 "transactions are missing in the log; releases before 3.9.4 start without them and do not report it"

@@ -29,6 +29,8 @@ use crate::database::{Files, RestoreError, Restored};
 enum Refusal {
     /// There are log files in the snapshot directory, although the log has a directory of its own.
     Directories,
+    /// There are snapshots in the log directory.
+    SnapshotsInLog,
     /// It cannot restore its tree.
     Restore(RestoreError),
     /// Transactions are missing.
@@ -48,6 +50,11 @@ impl Refusal {
             Refusal::Directories => {
                 "org.apache.zookeeper.server.persistence.FileTxnSnapLog$SnapDirContentCheckException: Snapshot directory \
                  has log files. Check if dataLogDir and dataDir configuration is correct."
+                    .into()
+            }
+            Refusal::SnapshotsInLog => {
+                "org.apache.zookeeper.server.persistence.FileTxnSnapLog$LogDirContentCheckException: Log directory has \
+                 snapshot files. Check if dataLogDir and dataDir configuration is correct."
                     .into()
             }
             Refusal::Restore(error) => error.message(""),
@@ -83,6 +90,7 @@ impl DataDir {
     fn examine(&self, release: Release) -> (Verification, Result<Restored, RestoreError>) {
         let restored = self.files_for(release).restore_with(release.forgets_acls(), &mut |_| {});
         let refusal = match &restored {
+            _ if !self.misplaced_snapshots.is_empty() => Some(Refusal::SnapshotsInLog),
             _ if self.log_folder.is_some() => Some(Refusal::Directories),
             Ok(restored) => self.refusal(restored, release),
             Err(error) => Some(Refusal::Restore(error.clone())),

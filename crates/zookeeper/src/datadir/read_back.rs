@@ -1,0 +1,73 @@
+//! What new files must contain when they are read back.
+//!
+//! A tree is reduced to a checksum of its fields, without the snapshot writer, so that only one tree is in memory at
+//! a time.
+
+use std::hash::Hash as _;
+
+use phrase::{Phrase, say};
+
+use crate::Zxid;
+use crate::database::Database;
+use crate::tree::CONFIG;
+
+/// The content of a database.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Summary {
+    last: Zxid,
+    nodes: usize,
+    /// Of paths, data, access lists, stats and sessions.
+    checksum: u32,
+}
+
+impl Summary {
+    /// Leaves out what a server sets when it starts, as [`super::diff`] does.
+    pub(super) fn of(Database { tree, sessions, last_processed }: &Database) -> Summary {
+        let (mut sum, mut nodes) = (crc32fast::Hasher::new(), 0);
+        for (path, node) in tree.nodes().filter(|(path, _)| !path.starts_with("/zookeeper/quota/"))
+        {
+            let stat = &node.stat;
+            let mtime = if path == CONFIG { 0 } else { stat.mtime };
+            (path, &node.data, stat.czxid.0, stat.mzxid.0, stat.pzxid.0, stat.ctime, mtime)
+                .hash(&mut sum);
+            (stat.version, stat.cversion, stat.aversion, stat.ephemeral_owner).hash(&mut sum);
+            for acl in tree.acl(node).unwrap_or_default() {
+                (acl.perms, &acl.scheme, &acl.id).hash(&mut sum);
+            }
+            nodes += 1;
+        }
+        sessions.iter().for_each(|session| session.hash(&mut sum));
+        Summary { last: *last_processed, nodes, checksum: sum.finalize() }
+    }
+
+    /// Describes the difference, if the database that was read back has one.
+    pub(super) fn compare(self, read: &Database) -> Result<(), Phrase> {
+        let read = Summary::of(read);
+        if read == self {
+            return Ok(());
+        }
+        Err(say!(
+            "nodes or sessions differ: expected {} nodes after transaction {}, found {} after {}",
+            self.nodes,
+            self.last,
+            read.nodes,
+            read.last
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn another_session_or_transaction_is_a_difference() {
+        let expected = Summary::of(&Database::new());
+        assert_eq!(expected.compare(&Database::new()), Ok(()));
+        let mut with_session = Database::new();
+        with_session.sessions.insert(7, 4000);
+        assert!(expected.compare(&with_session).is_err(), "a session more");
+        let later = Database { last_processed: Zxid(5), ..Database::new() };
+        assert!(expected.compare(&later).is_err(), "a later transaction");
+    }
+}
