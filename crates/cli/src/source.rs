@@ -83,11 +83,16 @@ impl Source {
     /// The directory among files, or in the only archive among them.
     fn of(files: &[DataFile], source_name: String) -> Result<Source, Failure> {
         let found = Source::among(files.to_vec(), source_name.clone());
-        let Err(Failure::NoDataDir { error: DataDirError::NotFound { .. }, .. }) = &found else {
+        let Err(Failure::NoDataDir {
+            error: DataDirError::NotFound { .. } | DataDirError::Empty { .. },
+            ..
+        }) = &found
+        else {
             return found;
         };
-        let archives: Vec<&DataFile> =
-            files.iter().filter(|file| files::archive::is_packed(file)).collect();
+        let is_archive =
+            |file: &&DataFile| files::archive::is_packed(file) && !etcd::datadir::is_backup(file);
+        let archives: Vec<&DataFile> = files.iter().filter(is_archive).collect();
         match archives.as_slice() {
             [] => found,
             [only] => {
@@ -257,9 +262,9 @@ pub(crate) fn warn_of_uncommitted(entries: Option<Uncommitted>) {
     }
 }
 
-/// Warns where the keys are not the right ones because the log is missing, or older than a restore.
+/// Warns where the keys are not the right ones because the log is missing or of another history, or deltas are left out.
 pub(crate) fn warn_of_log(directory: &etcd::datadir::DataDir) {
-    if let Some(warning) = directory.older_log_warning() {
+    for warning in directory.history_warning().into_iter().chain(directory.deltas_warning()) {
         eprintln!("quorarium: {warning}");
     }
     if directory.kind() == Kind::Etcd && directory.segments().is_empty() {

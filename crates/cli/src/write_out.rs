@@ -1,10 +1,11 @@
 //! New files on the host's disk: only where nothing is yet.
 //!
 //! A database is written to a [`Scratch`] file next to its final place, and copied there when it is complete and
-//! verified.
+//! verified. Files are written under a temporary name and read back, and only then get their own names: after an
+//! error or a signal nothing is left that looks finished.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::Write;
+use std::io::{Read as _, Write as _};
 use std::path::{Component, Path, PathBuf};
 
 use etcd::bolt::{PIECE_BYTES, PageSource, PageStore};
@@ -14,6 +15,9 @@ use serde::Serialize;
 
 use crate::failure::Failure;
 use crate::host_file::HostFile;
+
+/// The name of a folder, and the ending of a file, until it is complete.
+const UNFINISHED: &str = "quorarium-unfinished";
 
 /// Where something will be written, as far as folders are there.
 pub(crate) struct Place {
@@ -79,13 +83,36 @@ pub(crate) fn directory(out: &Path, files: &[DataFile]) -> Result<(), Failure> {
             return Err(fails(out)(std::io::Error::other(message)));
         }
     }
+    let is_new = !out.exists();
+    let staged = out.join(UNFINISHED);
+    let written = stage(&staged, files).and_then(|()| publish(&staged, out));
+    if written.is_err() {
+        // The first error is the one to report.
+        let _ = fs::remove_dir_all(&staged);
+        let _ = is_new.then(|| fs::remove_dir(out));
+    }
+    written.map_err(fails(out))
+}
+
+fn stage(staged: &Path, files: &[DataFile]) -> std::io::Result<()> {
+    folder(staged)?;
     for file in files {
-        let path = out.join(&file.path);
-        let parent = path.parent().unwrap_or(out).to_path_buf();
-        folder(&parent).map_err(fails(&parent))?;
-        one(&path, file).map_err(fails(&path))?;
+        let path = staged.join(&file.path);
+        let named = |error: std::io::Error| {
+            std::io::Error::new(error.kind(), format!("{}: {error}", file.path))
+        };
+        folder(path.parent().unwrap_or(staged)).map_err(named)?;
+        create(&path).and_then(|target| fill(target, &path, file)).map_err(named)?;
     }
     Ok(())
+}
+
+/// Moves the content of a folder into the folder around it.
+fn publish(staged: &Path, out: &Path) -> std::io::Result<()> {
+    for entry in fs::read_dir(staged)?.collect::<Result<Vec<_>, _>>()? {
+        fs::rename(entry.path(), out.join(entry.file_name()))?;
+    }
+    fs::remove_dir(staged)
 }
 
 /// Writes one file: at a path where there is none, or below a folder by its own name.
@@ -143,14 +170,48 @@ impl PageStore for Scratch {
 }
 
 fn one(path: &Path, file: &DataFile) -> std::io::Result<()> {
-    let mut target = create(path)?;
+    if path.symlink_metadata().is_ok() {
+        return Err(std::io::Error::new(std::io::ErrorKind::AlreadyExists, "File exists"));
+    }
+    let staged = path.with_added_extension(format!("{}.{UNFINISHED}", std::process::id()));
+    let written = fill(create(&staged)?, &staged, file).and_then(|()| fs::rename(&staged, path));
+    if written.is_err() {
+        // The first error is the one to report.
+        let _ = fs::remove_file(&staged);
+    }
+    written
+}
+
+/// Writes a new file, which is at `path`, and reads it back.
+fn fill(mut target: File, path: &Path, file: &DataFile) -> std::io::Result<()> {
     match file.kept() {
         Some(bytes) => target.write_all(bytes)?,
         None => copy(file, &mut target)?,
     }
     // What follows the bytes is a hole.
     target.set_len(file.len())?;
-    target.sync_all()
+    target.sync_all()?;
+    compare(path, file)
+}
+
+/// Fails unless the file at `path` has exactly these bytes.
+fn compare(path: &Path, file: &DataFile) -> std::io::Result<()> {
+    let (mut written, mut piece, mut at) = (File::open(path)?, Vec::new(), 0);
+    loop {
+        piece.clear();
+        (&mut written).take(PIECE_BYTES).read_to_end(&mut piece)?;
+        let expected =
+            file.range(at, PIECE_BYTES.min(file.len() - at)).map_err(std::io::Error::other)?;
+        if piece != expected {
+            return Err(std::io::Error::other(format!(
+                "it was read back, and differs after offset {at}"
+            )));
+        }
+        if piece.is_empty() {
+            return Ok(());
+        }
+        at += piece.len() as u64;
+    }
 }
 
 fn copy(file: &DataFile, target: &mut File) -> std::io::Result<()> {
@@ -184,4 +245,45 @@ fn create(path: &Path) -> std::io::Result<File> {
 #[cfg(not(unix))]
 fn create(path: &Path) -> std::io::Result<File> {
     OpenOptions::new().write(true).create_new(true).open(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use etcd::bolt::Paged;
+
+    use super::*;
+
+    /// Has other bytes each time that it is read.
+    struct Unsteady(u8);
+
+    impl PageSource for Unsteady {
+        fn len(&self) -> u64 {
+            // More than is cached.
+            12 << 20
+        }
+
+        fn read_at(&mut self, _: u64, into: &mut [u8]) -> Result<(), String> {
+            self.0 = self.0.wrapping_add(1);
+            into.fill(self.0);
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn a_file_that_reads_back_differently_leaves_nothing_behind() {
+        let out = std::env::temp_dir().join(format!("quorarium-read-back-{}", std::process::id()));
+        let files = [
+            DataFile::new("member/wal/a", vec![1], 9),
+            DataFile::paged("member/snap/db", Paged::new(Unsteady(0))),
+        ];
+        let error = directory(&out, &files).unwrap_err().to_string();
+        assert!(error.contains("member/snap/db: it was read back, and differs"), "{error}");
+        assert!(!out.exists(), "not even the first file is left");
+        directory(&out, &files[..1]).unwrap();
+        assert!(file(&out.join("one.db"), &files[1]).is_err(), "a single file is read back too");
+        let names: Vec<_> =
+            fs::read_dir(&out).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+        assert_eq!(names, ["member"], "only what was complete");
+        fs::remove_dir_all(out).unwrap();
+    }
 }

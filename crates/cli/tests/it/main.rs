@@ -7,6 +7,7 @@
 
 mod acceptance;
 mod acceptance_simulated;
+mod data_loss;
 mod directories;
 mod hunts;
 mod lab;

@@ -224,14 +224,18 @@ fn errors(arguments: &[&str]) -> String {
 }
 
 #[test]
-fn keys_that_an_older_log_brings_back_come_with_a_warning() {
+fn of_a_restored_database_and_an_older_log_one_is_read_and_the_other_is_named() {
     let Some(file) = report("restored-beside-old-log-called-clean.tar.gz") else { return };
     let out = scratch("older-log").join("out");
     let written = json(&quorarium(&["export", &file, "--out", out.to_str().unwrap(), "--json"]));
     for warning in
         [written["warnings"].to_string(), errors(&["get", &file]), errors(&["hashkv", &file])]
     {
-        assert!(warning.contains("deleted keys may be back. `quorarium repair`"), "{warning}");
+        assert!(
+            warning
+                .contains("Only the log is used, which is complete. For the keys of the database"),
+            "{warning}"
+        );
     }
 }
 

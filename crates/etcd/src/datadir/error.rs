@@ -17,6 +17,14 @@ pub enum DataDirError {
         /// How many files were looked at.
         files: usize,
     },
+    /// No data directory, but a file that should be a backup and has no content.
+    #[say("{}: if it is a backup, saving it failed. Use an older one, or save it again", empty(path, *len))]
+    Empty {
+        /// Where it is.
+        path: String,
+        /// How many zeros it has.
+        len: u64,
+    },
     /// No data directory, but databases among other files, such as a folder of snapshots.
     #[say("no data directory found, but several databases; choose one: {}", first_of(paths))]
     Databases {
@@ -45,11 +53,19 @@ pub enum DataDirError {
     Disk(#[from] DiskError),
 }
 
+fn empty(path: &str, len: u64) -> Phrase {
+    if len == 0 {
+        say!("{path} is empty (0 bytes)")
+    } else {
+        say!("{path} has only zeros ({len} bytes)")
+    }
+}
+
 /// Paths that an error lists.
 const SHOWN: usize = 20;
 
 /// The first paths, and how many more there are.
-fn first_of(paths: &[String]) -> Phrase {
+pub(super) fn first_of(paths: &[String]) -> Phrase {
     let shown = paths[..paths.len().min(SHOWN)].join(", ");
     let more = paths.len().saturating_sub(SHOWN);
     if more == 0 { shown.into() } else { say!("{shown} and {more} more") }

@@ -5,6 +5,7 @@ use phrase::Say;
 use serde::Serialize;
 
 use super::{DataDir, DataDirError, DataFile};
+use crate::bolt::PIECE_BYTES;
 use crate::snap::SnapName;
 use crate::wal::SegmentName;
 
@@ -88,10 +89,8 @@ pub(super) fn recognise(files: &[DataFile]) -> Result<Found, DataDirError> {
             return Ok(Found::Here(Kind::Etcd, root));
         }
     }
-    let mut databases = files.iter().filter(|file| is_backup(file));
-    let Some(only) = databases.next() else {
-        return Err(DataDirError::NotFound { files: files.len() });
-    };
+    let mut databases = files.iter().filter(|file| has_database(file));
+    let Some(only) = databases.next() else { return Err(nothing_in(files)) };
     let others: Vec<String> = databases.map(|file| file.path.clone()).collect();
     if !others.is_empty() {
         let paths = std::iter::once(only.path.clone()).chain(others).collect();
@@ -101,6 +100,37 @@ pub(super) fn recognise(files: &[DataFile]) -> Result<Found, DataDirError> {
         return Ok(Found::Packed(only.clone()));
     }
     Ok(Found::Here(database_kind(only), Root { outside: only.path.clone(), missing: "" }))
+}
+
+/// The error for files without a database: a failed backup is named.
+fn nothing_in(files: &[DataFile]) -> DataDirError {
+    let is_meant = |file: &&DataFile| {
+        let name = file.path.rsplit('/').next().unwrap_or_default();
+        files.len() == 1 || [".db", "snapshot", "backup"].iter().any(|part| name.contains(part))
+    };
+    let empty = |file: &DataFile| {
+        let is_packed_zeros = files::archive::packed_head(file).is_some_and(|head| is_zeros(&head));
+        let unpacked = is_packed_zeros.then(|| files::archive::unpack(file).ok()).flatten();
+        let content = unpacked.as_ref().and_then(|files| files.first()).unwrap_or(file);
+        has_only_zeros(content)
+            .then(|| DataDirError::Empty { path: file.path.clone(), len: content.len() })
+    };
+    files
+        .iter()
+        .filter(is_meant)
+        .find_map(empty)
+        .unwrap_or(DataDirError::NotFound { files: files.len() })
+}
+
+fn has_only_zeros(file: &DataFile) -> bool {
+    let is_zero = |at: u64| {
+        file.range(at, PIECE_BYTES.min(file.len() - at)).is_ok_and(|piece| is_zeros(&piece))
+    };
+    (0..file.len().div_ceil(PIECE_BYTES)).all(|piece| is_zero(piece * PIECE_BYTES))
+}
+
+fn is_zeros(bytes: &[u8]) -> bool {
+    bytes.iter().all(|byte| *byte == 0)
 }
 
 /// The one etcd directory among the files, if so much of their paths is missing. Others inside it,
@@ -148,9 +178,19 @@ fn database_kind(file: &DataFile) -> Kind {
 const MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
 const MAGIC_OFFSET: u64 = 16;
 
+/// Whether a file is a backup of etcd, a failed one too. In `version-2`, `snapshot.db` is a snapshot of ZooKeeper.
+pub fn is_backup(file: &DataFile) -> bool {
+    let mut parts = file.path.rsplit('/');
+    let is_named = parts.next().is_some_and(|name| name.split('.').nth(1) == Some("db"));
+    has_database(file)
+        || (is_named
+            && parts.next() != Some("version-2")
+            && matches!(nothing_in(std::slice::from_ref(file)), DataDirError::Empty { .. }))
+}
+
 /// Whether a file among others is a database, packed or not: whatever its name is, by its first bytes; one that is
 /// named `.db`, also by its second meta page.
-pub fn is_backup(file: &DataFile) -> bool {
+fn has_database(file: &DataFile) -> bool {
     let has_magic = |head: &[u8]| head.get(16..20) == Some(&MAGIC);
     let is_named = file.path.rsplit(['.', '/']).next() == Some("db");
     file.head(MAGIC_OFFSET + 4).is_ok_and(|head| has_magic(&head))

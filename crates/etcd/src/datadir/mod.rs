@@ -15,6 +15,7 @@ mod etcd_2;
 mod export;
 mod fields;
 mod flipped_bits;
+mod ignored;
 mod inspect;
 mod kind;
 mod listing;
@@ -23,6 +24,7 @@ mod members;
 mod overview;
 mod recovered_store;
 mod repair;
+mod replaced_keys;
 mod replay;
 mod request;
 mod restored_revisions;
@@ -31,13 +33,17 @@ mod snap;
 mod space;
 mod state;
 mod summary;
+mod two_histories;
 mod unloaded;
 mod users;
 mod verify;
 mod whole_history;
+mod writes;
+
+use std::sync::OnceLock;
 
 use disk::{Disk, EntryKind};
-use phrase::Text;
+use phrase::Phrase;
 
 pub use backend::{BackendError, BackendFile, SnapshotStatus};
 pub use error::DataDirError;
@@ -65,6 +71,7 @@ pub use summary::{
 pub use verify::{Release, UnknownRelease};
 
 use self::kind::Found;
+use self::two_histories::Chosen;
 use crate::bolt::PageStore;
 use crate::request::{Range, ResponseHeader};
 use crate::wal::{RecordKind, Segment, SegmentName};
@@ -78,6 +85,10 @@ pub struct DataDir {
     segments: Vec<Segment>,
     folder: String,
     log_folder: Option<String>,
+    /// Paths of the files outside of it.
+    ignored: Vec<String>,
+    /// See [`DataDir::chosen_history`].
+    chosen: OnceLock<Option<Chosen>>,
 }
 
 impl DataDir {
@@ -91,7 +102,7 @@ impl DataDir {
             Found::Here(kind, root) => (kind, root),
             Found::Packed(file) => {
                 let directory = DataDir::from_files(files::archive::unpack(&file)?)?;
-                return Ok(DataDir { folder: file.path, ..directory });
+                return Ok(DataDir { folder: file.path, ..directory }.among(&files));
             }
         };
         let within = |file: &DataFile| {
@@ -101,13 +112,49 @@ impl DataDir {
         };
         let own = files.iter().filter_map(within).collect();
         let directory = DataDir::new(kind, own, root.outside);
-        Ok(detached_log::joined(&directory, &files).unwrap_or(directory))
+        Ok(detached_log::joined(&directory, &files).unwrap_or(directory).among(&files))
+    }
+
+    /// Notes which of the files that it was found among are outside of it.
+    fn among(mut self, files: &[DataFile]) -> DataDir {
+        let is_in = |file: &DataFile, folder: &str| file.clone().below(folder).is_some();
+        let is_outside = |file: &&DataFile| {
+            !is_in(file, &self.folder)
+                && !self.log_folder.as_ref().is_some_and(|log| is_in(file, log))
+        };
+        self.ignored = files.iter().filter(is_outside).map(|file| file.path.clone()).collect();
+        ordered::sort_by(&mut self.ignored, Ord::cmp);
+        self
+    }
+
+    /// Which one to read, if database and log are of different histories.
+    fn chosen_history(&self) -> Option<Chosen> {
+        *self.chosen.get_or_init(|| two_histories::choose(self))
+    }
+
+    /// The directory without its log and its snapshots.
+    fn database_alone(&self) -> DataDir {
+        let is_database =
+            |file: &&DataFile| file.path.strip_prefix(kind::SNAP_DIRECTORY) == Some("db");
+        DataDir::new(
+            self.kind,
+            self.files.iter().filter(is_database).cloned().collect(),
+            self.folder.clone(),
+        )
     }
 
     fn new(kind: Kind, mut files: Vec<DataFile>, folder: String) -> DataDir {
         ordered::sort_by(&mut files, |a, b| a.path.cmp(&b.path));
         let segments = files.iter().filter_map(segment).collect();
-        DataDir { kind, files, segments, folder, log_folder: None }
+        DataDir {
+            kind,
+            files,
+            segments,
+            folder,
+            log_folder: None,
+            ignored: Vec::new(),
+            chosen: OnceLock::new(),
+        }
     }
 
     /// The data directory below `root` of a simulated disk, as a process would read it.
@@ -155,9 +202,15 @@ impl DataDir {
         self.segments.iter().find_map(problem)
     }
 
-    /// A warning for readers of the keys, if a snapshot was restored next to an older log.
-    pub fn older_log_warning(&self) -> Option<Text> {
-        whole_history::older_log(self).map(whole_history::OlderLog::warning)
+    /// A warning for readers of the keys, if database and log are of different histories or a server has mixed two.
+    pub fn history_warning(&self) -> Option<Phrase> {
+        let other = self.chosen_history().map(Chosen::other);
+        other.or_else(|| whole_history::mix_warning(self)).map(Phrase::from)
+    }
+
+    /// A warning for readers of the keys, if files next to a snapshot have later revisions.
+    pub fn deltas_warning(&self) -> Option<Phrase> {
+        ignored::deltas(self).map(|lost| lost.detail)
     }
 
     /// The paths of the keys of API 2, sorted. They are no part of [`DataDir::state`].
@@ -175,7 +228,8 @@ impl DataDir {
         BackendFile::of(self)
     }
 
-    /// The keys that a server would serve from it.
+    /// The keys that a server would serve from it. Of two different histories only one is read: see
+    /// [`DataDir::history_warning`].
     pub fn state(&self) -> Result<State, StateError> {
         State::of(self)
     }
@@ -206,18 +260,19 @@ impl DataDir {
     /// What a server of a release makes of it, by default of the release that wrote it, and what
     /// is wrong with it.
     pub fn verify(&self, release: Option<Release>) -> Verification {
-        verify::verify(self, release)
+        verify::verify(self, release, release.is_some())
     }
 
     /// The state, at a revision if one is given, in files that a real server accepts; a revision
     /// that was compacted is had from a log that is the whole history of the store. The
-    /// database is written into `store`, which has no bytes yet (a `Vec` does where it fits memory).
+    /// database is written into `store`, which has no bytes yet (a `Vec` does where it fits memory). The new files are
+    /// read back, and a difference is an error.
     pub fn export(
         &self,
         export: impl Into<Export>,
         store: impl PageStore + 'static,
     ) -> Result<Exported, ExportError> {
-        export::export(self, &self.state()?, export.into(), store)
+        export::export(self, State::before_compactions(self)?, export.into(), store)
     }
 
     /// A directory that servers of a release accept, with all that can still be read. A database

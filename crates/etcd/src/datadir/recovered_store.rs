@@ -8,13 +8,16 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use phrase::{Phrase, Say, say};
+use prost::Message as _;
 
 use super::alignment::join;
 use super::export;
 use super::kind::SNAP_DIRECTORY;
 use super::repair::RepairError;
+use super::replaced_keys::{self, Assumed, LostPuts};
 use super::restored_revisions::{PutRight, put_right};
 use super::salvage::{Loss, salvage, strewn};
+use super::two_histories::Chosen;
 use super::verify::Flaw;
 use super::{
     BackendError, BackendFile, DamageAt, DamageKind, DataDir, DataFile, Release, State,
@@ -44,12 +47,22 @@ pub(super) struct Base {
     pub(super) given_up: Vec<Phrase>,
     /// What may be damaged and cannot be checked.
     pub(super) not_checked: Vec<Phrase>,
+    /// Whether the database is of another history, and left out.
+    pub(super) is_database_foreign: bool,
 }
 
 impl Base {
     fn new(store: Store<FileBackend>, applied: u64) -> Base {
         let (done, given_up, not_checked) = (Vec::new(), Vec::new(), Vec::new());
-        Base { store, applied, witness: None, done, given_up, not_checked }
+        Base {
+            store,
+            applied,
+            witness: None,
+            done,
+            given_up,
+            not_checked,
+            is_database_foreign: false,
+        }
     }
 
     /// Takes a backend whose revisions are the same.
@@ -115,19 +128,29 @@ struct Sources<'a> {
     complete: Option<State>,
 }
 
-/// Finds the best store that a directory has, for servers of a release.
+/// Finds the best store that a directory has, for servers of a release. Nothing if the log is of another history
+/// than the database and lacks its beginning: then no entry of it may be used.
 pub(super) fn base(
     directory: &DataDir,
     entries: &BTreeMap<u64, raft::Entry>,
     release: Release,
-) -> Result<Base, RepairError> {
+) -> Result<Option<Base>, RepairError> {
     let sources = Sources::of(directory, entries, release);
+    if sources.is_of_other_store() && sources.log.is_err() {
+        return Ok(None);
+    }
     let found = SOURCES.into_iter().find_map(|source| sources.base(source));
     let mut base = found.ok_or_else(|| sources.nothing_left())?;
     if sources.path != DB {
         base.done.insert(0, say!("{} is used as the database", sources.path));
     }
-    Ok(base)
+    if sources.is_of_other_store() {
+        base.is_database_foreign = true;
+        base.given_up.insert(0, Chosen::Log.other().into());
+    } else {
+        sources.restore_replaced_keys(&mut base);
+    }
+    Ok(Some(base))
 }
 
 impl<'a> Sources<'a> {
@@ -270,6 +293,32 @@ impl Sources<'_> {
             },
         ));
         base
+    }
+
+    /// Puts back the keys that a compaction has lost.
+    fn restore_replaced_keys(&self, base: &mut Base) {
+        let mut backend = base.store.backend().clone();
+        for LostPuts { index, rows, assumed } in
+            replaced_keys::lost(self.directory, &backend, base.applied)
+        {
+            base.done.push(say!(
+                "{}: {} keys that a compaction had lost are restored from entry {index} of the log",
+                self.path,
+                rows.len()
+            ));
+            base.not_checked.extend(assumed.map(|assumed| match assumed {
+                Assumed::Comparisons => say!(
+                    "whether the comparisons of entry {index} held: if not, an earlier transaction had put other values"
+                ),
+                Assumed::Revision => {
+                    say!("the revision of the keys of entry {index}: they get that of the next compaction in the log")
+                }
+            }));
+            for (revision, kv) in rows {
+                backend.put(Bucket::Key, &revision.to_bytes(), kv.encode_to_vec().into());
+            }
+            base.replace(backend.clone());
+        }
     }
 
     /// The same with every revision as the log has it where both tell one history, and without what else is `gone`;

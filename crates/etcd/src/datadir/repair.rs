@@ -12,7 +12,9 @@
 //!
 //! A database without a log is exported: a server that began a new log over it would ignore its first writes.
 //!
-//! The result is verified before it is returned. What could not be kept is listed.
+//! A database and a log of different histories are never merged ([`super::two_histories`]).
+//!
+//! New files are read back, and the result is verified before it is returned. What could not be kept is listed.
 
 use std::collections::BTreeMap;
 
@@ -25,14 +27,15 @@ use super::inspect::Contents;
 use super::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use super::recovered_store::{Base, base, consecutive};
 use super::salvage::{Loss, salvage, strewn};
+use super::two_histories::Chosen;
 use super::verify::{self, Scan, api_2};
 use super::whole_history::older_log;
 use super::{
     BackendFile, DamageAt, DamageKind, DataDir, DataDirError, DataFile, ExportAs, Kind, Release,
-    State, StateError, Verdict, etcd_2, flipped_bits, snap,
+    State, StateError, Verdict, etcd_2, flipped_bits, ignored, replaced_keys, snap,
 };
 use crate::bolt::PageStore;
-use crate::mvcc::{Backend as _, Bucket, Rules};
+use crate::mvcc::{Backend as _, Bucket, Compaction, Rules};
 
 /// For a server whose log was in another folder, or seems to have been.
 const OWN_LOG: Text = text!(
@@ -118,6 +121,19 @@ pub(super) fn repair(
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
+    let mut repaired = of_own_files(directory, release, bump_revision, store)?;
+    repaired.given_up.extend(directory.deltas_warning());
+    repaired.warnings.extend(ignored::others(directory));
+    Ok(repaired)
+}
+
+fn of_own_files(
+    directory: &DataDir,
+    release: Option<Release>,
+    bump_revision: i64,
+    store: impl PageStore + 'static,
+) -> Result<Repaired, RepairError> {
+    let is_patch_known = release.is_some();
     let release = release.unwrap_or_else(|| verify::release_of(directory));
     if is_of_others(directory) {
         return Err(RepairError::NotEtcd);
@@ -135,7 +151,9 @@ pub(super) fn repair(
     }));
     let mended = with_database.unwrap_or(mended);
     let repaired = match cut(&mended, &scan) {
-        Some(gentle) if bump_revision == 0 && is_mended(&gentle.files, release) => gentle,
+        Some(gentle) if bump_revision == 0 && is_mended(&gentle.files, release, is_patch_known) => {
+            gentle
+        }
         Some(_) | None => rebuilt(&mended, &scan, release, bump_revision, store)?,
     };
     let mut repaired = checked(repaired, release)?;
@@ -192,7 +210,7 @@ fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
     let file = directory.backend()?;
     let read = salvage(&file, Rules::CURRENT).ok().or_else(|| strewn(&file, Rules::CURRENT));
     let (store, lost) = read.ok_or(error)?;
-    Ok((State::boot(store, &[])?, lost))
+    Ok((State::uncompacted(store, &[])?, lost))
 }
 
 /// Writes the content of a snapshot file, or of a backend by itself, to a new snapshot file with its own digest.
@@ -206,7 +224,7 @@ fn snapshot(
     let (state, lost) = readable(directory).or_else(longer)?;
     let mut given_up: Vec<Phrase> = lost.iter().map(Loss::say).collect();
     let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
-    let exported = export::export_state(directory, &state, export, store)?;
+    let exported = export::export_state(directory, state, export, store)?;
     let done = vec![say!("the content was written to a new file, with a correct digest")];
     given_up.extend(exported.given_up);
     let (files, served) = (exported.files, Some(exported.revision));
@@ -228,11 +246,13 @@ fn without_log(
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let (state, lost) = readable(directory)?;
+    let mut members = 0;
+    state.store().backend().each(Bucket::Members, &mut |_, _| members += 1);
     let export = Export { bump_revision, ..ExportAs::Directory.into() };
     let exported = if lost.is_empty() {
-        export::export(directory, &state, export, store)?
+        export::export(directory, state, export, store)?
     } else {
-        export::export_state(directory, &state, export, store)?
+        export::export_state(directory, state, export, store)?
     };
     let done = vec![say!("database, log and snapshot are new files: there was no log")];
     let mut given_up = exported.given_up;
@@ -241,8 +261,6 @@ fn without_log(
         say!("the log, with everything after the database's last commit and the name of the member: a server \
          continues as the only member of a new cluster"),
     );
-    let mut members = 0;
-    state.store().backend().each(Bucket::Members, &mut |_, _| members += 1);
     let mut warnings = vec![OWN_LOG.into()];
     warnings.extend((members > 1).then(|| APART.into()));
     Ok(Repaired {
@@ -254,6 +272,19 @@ fn without_log(
         is_one_of_several: false,
         lacks_entries: false,
     })
+}
+
+/// The same next to a log of another history that cannot be replayed.
+fn without_foreign_log(
+    directory: &DataDir,
+    bump_revision: i64,
+    store: impl PageStore + 'static,
+) -> Result<Repaired, RepairError> {
+    let mut repaired = without_log(&directory.database_alone(), bump_revision, store)?;
+    repaired.done =
+        vec![say!("database, log and snapshot are new files, made from the database alone")];
+    repaired.given_up.insert(0, Chosen::Database.other().into());
+    Ok(repaired)
 }
 
 /// The gentle way; nothing if entries that can be read follow the damage, unless they are of etcd 2: a rebuilt store has
@@ -317,9 +348,9 @@ fn is_segment(directory: &DataDir, file: &DataFile) -> bool {
 
 /// Whether a server boots from the files, loses nothing, and nothing is damaged but for files that
 /// are not there and not needed.
-fn is_mended(files: &[DataFile], release: Release) -> bool {
+fn is_mended(files: &[DataFile], release: Release, is_patch_known: bool) -> bool {
     let Ok(directory) = DataDir::from_files(files.to_vec()) else { return false };
-    let found = directory.verify(Some(release));
+    let found = verify::verify(&directory, Some(release), is_patch_known);
     let db = format!("{SNAP_DIRECTORY}db");
     let is_needless =
         |damage: &DamageAt| damage.kind == DamageKind::MissingFile && damage.file != db;
@@ -334,7 +365,7 @@ fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairE
     }
     repaired.served = found.revision();
     repaired.is_one_of_several = found.quorum.is_some();
-    repaired.warnings.extend(found.quorum.map(|quorum| {
+    repaired.warnings.extend(found.quorum.filter(|quorum| !quorum.is_learner).map(|quorum| {
         say!(
             "the member is one of {} voters, and serves clients only together with a majority of them. \
              `export` makes a directory for a single server",
@@ -360,8 +391,18 @@ fn rebuilt(
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let entries = held(directory, scan);
-    let Base { store: base, applied: from, witness, mut done, mut given_up, not_checked } =
-        base(directory, &entries, release)?;
+    let Some(base) = base(directory, &entries, release)? else {
+        return without_foreign_log(directory, bump_revision, store);
+    };
+    let Base {
+        store: base,
+        applied: from,
+        witness,
+        mut done,
+        mut given_up,
+        not_checked,
+        is_database_foreign,
+    } = base;
     done.extend(base.compactions().last().map(|compaction| {
         let revision = compaction.revision();
         say!("an interrupted compaction is completed: history up to revision {revision} is gone")
@@ -378,13 +419,14 @@ fn rebuilt(
     let state = match witness {
         Some(left) => {
             let witness = |key: &[u8]| left.get(Bucket::Key, key);
-            State::witnessed(base, committed.iter().cloned(), &witness)?.compacted()
+            State::witnessed(base, committed.iter().cloned(), &witness)?
         }
-        None => State::boot(base, committed)?,
+        None => State::uncompacted(base, committed)?,
     };
+    done.extend(replaced_keys_kept(&state));
     let applied = state.applied_index();
     given_up.extend(lost_entries(&entries, applied, &following));
-    let gone = known_of(directory, scan, applied);
+    let gone = known_of(directory, scan, applied, is_database_foreign);
     let warnings: Vec<Phrase> =
         not_checked.into_iter().map(|what| say!("not checked: {what}")).collect();
     let lacks_entries = gone.is_some();
@@ -409,7 +451,7 @@ fn rebuilt(
     };
     let last = state.store().revision();
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: true };
-    let files = export::write(&state, &state, &identity, ExportAs::Directory, range, store)?;
+    let files = export::write(state, None, &identity, ExportAs::Directory, range, store)?;
     done.push(say!("database, log and snapshot are new files, as of entry {applied}"));
     Ok(Repaired {
         files,
@@ -420,6 +462,19 @@ fn rebuilt(
         is_one_of_several: false,
         lacks_entries,
     })
+}
+
+/// Names the compactions that a real server must not be left to do.
+fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
+    let due: Vec<i64> = state.store().compactions().map(Compaction::revision).collect();
+    if due.is_empty() {
+        return Vec::new();
+    }
+    let at_risk = replaced_keys::at_risk(state.store().backend(), due[0]).into_iter();
+    at_risk
+        .filter(|one| due.contains(&one.revision))
+        .map(|one| say!("the compaction at revision {} is done, and keeps the keys that were replaced there", one.revision))
+        .collect()
 }
 
 /// What raft holds after all good records, later ones in place of earlier ones.
@@ -448,9 +503,15 @@ fn lost_entries(
 }
 
 /// Names entries that are known only from a commit index, a snapshot or the backend.
-fn known_of(directory: &DataDir, scan: &Scan, applied: u64) -> Option<Phrase> {
+fn known_of(
+    directory: &DataDir,
+    scan: &Scan,
+    applied: u64,
+    is_database_foreign: bool,
+) -> Option<Phrase> {
     let snapshots = snap::files(directory).filter_map(snap::name).map(|name| name.index);
     let backend = directory.backend().and_then(|backend| backend.consistent_index());
+    let backend = backend.ok().filter(|_| !is_database_foreign);
     let last = snapshots.chain(backend).chain([scan.commit]).max()?;
     let words = || say!("entries {} to {last}: they existed and are gone", applied + 1);
     (last > applied).then(words)

@@ -138,7 +138,7 @@ mod tests {
 
     fn keys(log: Vec<InternalRaftRequest>) -> usize {
         let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
-        State::boot(empty, &entries(log)).unwrap().store().index().iter().count()
+        State::uncompacted(empty, &entries(log)).unwrap().store().index().iter().count()
     }
 
     #[test]
@@ -166,7 +166,7 @@ mod tests {
         };
         let made = |log: &[InternalRaftRequest]| {
             let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
-            let state = State::boot(empty, &entries(log.to_vec())).unwrap();
+            let state = State::uncompacted(empty, &entries(log.to_vec())).unwrap();
             state.store().backend().bucket(Bucket::AuthRoles).len()
         };
         log.push(role("no"));

@@ -7,6 +7,8 @@
 //! with it, as at a boot. Snapshot files and bare bbolt files have no log; a snapshot file whose
 //! digest is not that of its bytes is an error, which `repair` passes over.
 //!
+//! A database and a log of different histories are never mixed: see [`super::two_histories`].
+//!
 //! Where authentication is on, users and roles decide what an entry does: see [`super::users`] and
 //! [`super::replay`].
 
@@ -17,10 +19,11 @@ use crate::mvcc::{FileBackend, HashKv, MvccError, Rules, Store};
 use crate::request::{Range, RangeReply, RequestError};
 
 use super::backend::check_digest;
-use super::inspect::Contents;
+use super::inspect::{Contents, whole_log};
 use super::kind::SNAP_DIRECTORY;
 use super::replay::{self, Witness};
 use super::summary::End;
+use super::two_histories::Chosen;
 use super::users::Passwords;
 use super::verify::{self, Rule};
 use super::{BackendError, BackendFile, DataDir, Kind, Uncommitted};
@@ -102,6 +105,11 @@ impl StateError {
 
 impl State {
     pub(super) fn of(directory: &DataDir) -> Result<State, StateError> {
+        State::before_compactions(directory)?.compacted().checked()
+    }
+
+    /// The same with its compactions queued, not done.
+    pub(super) fn before_compactions(directory: &DataDir) -> Result<State, StateError> {
         State::of_source(&Source::of(directory)?).map_err(|error| error.placed(directory))
     }
 
@@ -112,15 +120,7 @@ impl State {
 
     fn of_source(source: &Source) -> Result<State, StateError> {
         let store = source.open(|backend| backend.store(Rules::CURRENT))?;
-        State::boot(store, source.committed())?.of_file(source.path())?.beside(source)
-    }
-
-    /// A store and, on top, entries; compactions are complete.
-    pub(super) fn boot(
-        store: Store<FileBackend>,
-        entries: &[raft::Entry],
-    ) -> Result<State, StateError> {
-        State::uncompacted(store, entries).map(State::compacted)
+        State::uncompacted(store, source.committed())?.of_file(source.path())?.beside(source)
     }
 
     /// The same with its compactions done.
@@ -138,7 +138,7 @@ impl State {
         }
     }
 
-    /// The same with revisions left in the backend that no reader can reach.
+    /// A store and, on top, entries. Revisions that no reader can reach are left in the backend.
     pub(super) fn uncompacted(
         store: Store<FileBackend>,
         entries: &[raft::Entry],
@@ -218,9 +218,12 @@ impl State {
 
     /// The same, of a backend at this path, unless that could not be read to the end.
     pub(super) fn of_file(self, path: &str) -> Result<State, StateError> {
-        let state = State { path: path.into(), ..self };
-        match state.problem() {
-            None => Ok(state),
+        State { path: path.into(), ..self }.checked()
+    }
+
+    fn checked(self) -> Result<State, StateError> {
+        match self.problem() {
+            None => Ok(self),
             Some(problem) => Err(problem),
         }
     }
@@ -325,7 +328,10 @@ impl Source {
         if let (Kind::EtcdSnapshot, [only]) = (directory.kind(), directory.files()) {
             check_digest(only)?;
         }
-        if directory.kind() != Kind::Etcd || directory.segments().is_empty() {
+        if directory.kind() != Kind::Etcd
+            || directory.segments().is_empty()
+            || directory.chosen_history() == Some(Chosen::Database)
+        {
             return Source::of_backend(directory);
         }
         let mut log = Contents::of(directory);
@@ -336,9 +342,11 @@ impl Source {
             return Err(StateError::Log { end: log.end.unwrap_or(nowhere) });
         };
         let from = log.snapshot.as_ref().map_or(0, |mark| mark.index);
-        let backend = backend_at(directory, from)?;
         let end = if is_lone { u64::MAX } else { replay.hard_state.commit };
-        Ok(Source { backend, entries: replay.entries, end })
+        if directory.chosen_history() == Some(Chosen::Log) {
+            return Ok(Source { backend: None, entries: whole_log(directory), end });
+        }
+        Ok(Source { backend: backend_at(directory, from)?, entries: replay.entries, end })
     }
 
     fn of_backend(directory: &DataDir) -> Result<Source, StateError> {

@@ -42,24 +42,12 @@ pub(super) enum OlderLog {
     Applied,
 }
 
-impl OlderLog {
-    /// What it means for the keys.
-    pub(super) fn warning(self) -> Text {
-        match self {
-            OlderLog::ToBeApplied => {
-                text!(
-                    "a snapshot was restored next to the log of before, and these keys mix the two as a server would: deleted \
-                 keys may be back. `quorarium repair` of the source writes a directory without that mix"
-                )
-            }
-            OlderLog::Applied => {
-                text!(
-                    "a snapshot was restored here, and the log of before was then applied to it: keys that had been deleted \
-                 may be back"
-                )
-            }
-        }
-    }
+/// A warning if a server has applied an older log to a restored store.
+pub(super) fn mix_warning(directory: &DataDir) -> Option<Text> {
+    (older_log(directory) == Some(OlderLog::Applied)).then_some(text!(
+        "a snapshot was restored here, and the log of before was then applied to it: keys that had been deleted \
+         may be back"
+    ))
 }
 
 /// Whether a snapshot was restored next to an older log: one that has neither its vote nor its mark.

@@ -27,8 +27,9 @@ fn hash(directory: &DataDir) -> (i64, u32) {
 #[test]
 fn a_snapshot_restored_next_to_the_log_of_before_is_reported_and_brings_nothing_back() {
     let Some(directory) = reported("restored-beside-old-log-called-clean") else { return };
-    assert_eq!(hash(&directory), (7, 2_196_948_887), "what 3.5.30 makes of it: `web` is back");
+    assert_eq!(hash(&directory), (6, 232_946_175), "the log alone: `web` stays deleted");
     let found = directory.verify(None);
+    assert_eq!(found.revision(), Some(7), "3.5.30 mixes the two");
     assert_eq!(found.verdict, Verdict::Boots);
     assert_eq!(found.damage[0].kind, DamageKind::OtherStore, "{found:#?}");
     assert!(cause(&found).contains("deleted keys come back"), "{found:#?}");

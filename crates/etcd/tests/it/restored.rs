@@ -32,7 +32,7 @@ fn struck(mut files: Vec<DataFile>, bytes: &[u8], change: impl Fn(&mut [u8])) ->
 
 /// What `etcdctl snapshot restore` makes of a directory's snapshot: the store, a log that begins with
 /// the member alone, and a snapshot as of there.
-fn restored(source: &DataDir) -> Vec<DataFile> {
+pub(crate) fn restored(source: &DataDir) -> Vec<DataFile> {
     let snapshot = source.export(ExportAs::Snapshot, Vec::new()).unwrap().files;
     let exported = directory(snapshot).export(ExportAs::Directory, Vec::new()).unwrap().files;
     let file = |end: &str| exported.iter().find(|file| file.path.ends_with(end)).unwrap();
@@ -73,7 +73,7 @@ fn after_a_restore() -> Machine {
     Machine::boot(&restored(&directory(source.files())))
 }
 
-fn listed(directory: &DataDir, revision: i64) -> Vec<KeyValue> {
+pub(crate) fn listed(directory: &DataDir, revision: i64) -> Vec<KeyValue> {
     let all = Range { range_end: Bytes::from_static(b"\0"), revision, ..Range::default() };
     let mut listing = directory.list(&all).unwrap();
     listing.next_page(i64::MAX).unwrap().unwrap().kvs
@@ -159,7 +159,7 @@ fn a_directory_without_its_log_is_told_and_takes_writes_once_it_is_repaired() {
 }
 
 /// The store of the first files with the log of the later ones.
-fn with_later_log(before: Vec<DataFile>, after: Vec<DataFile>) -> DataDir {
+pub(crate) fn with_later_log(before: Vec<DataFile>, after: Vec<DataFile>) -> DataDir {
     let is_log = |file: &DataFile| file.path.starts_with("member/wal/");
     let store = before.into_iter().filter(|file| !is_log(file));
     directory(store.chain(after.into_iter().filter(is_log)).collect())

@@ -218,7 +218,7 @@ impl Collector {
     /// An archive as a stream that cannot be read twice.
     pub fn stream(&mut self, mut stream: impl Read) -> Result<(), ArchiveError> {
         let head = self.head(&mut stream)?;
-        let format = Format::of(&head);
+        let (format, is_empty) = (Format::of(&head), head.is_empty());
         self.is_packed = true;
         let mut stream = Cursor::new(head).chain(stream);
         match format {
@@ -236,6 +236,7 @@ impl Collector {
                 self.zip(Cursor::new(bytes))
             }
             Format::Foreign(program) => Err(self.foreign(program)),
+            Format::Other if is_empty => Err(self.refused("", say!("it is empty (0 bytes)"))),
             Format::Other => Err(self.refused("", say!("neither .tar.gz, .tar nor .zip"))),
         }
     }

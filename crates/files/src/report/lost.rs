@@ -54,6 +54,8 @@ pub enum LostKind {
     Revision,
     /// Several revisions.
     Revisions,
+    /// Keys that a compaction removes although they exist.
+    Keys,
     /// One transaction.
     Transaction,
     /// Several transactions.
@@ -73,6 +75,7 @@ impl Say for LostKind {
             LostKind::Entries => text!("loss" => "entries"),
             LostKind::Revision => text!("loss" => "revision"),
             LostKind::Revisions => text!("loss" => "revisions"),
+            LostKind::Keys => text!("loss" => "keys"),
             LostKind::Transaction => text!("loss" => "transaction"),
             LostKind::Transactions => text!("loss" => "transactions"),
             LostKind::Nodes => text!("loss" => "nodes"),

@@ -109,6 +109,9 @@ pub struct Advice {
 pub struct Quorum {
     /// Members with a vote.
     pub voters: usize,
+    /// Whether the member is none of them.
+    #[serde(rename = "learner", skip_serializing_if = "std::ops::Not::not")]
+    pub is_learner: bool,
     /// What may be served beyond that revision.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uncommitted: Option<Uncommitted>,
@@ -116,7 +119,14 @@ pub struct Quorum {
 
 impl Say for Quorum {
     fn say(&self) -> Phrase {
-        let majority = say!("together with a majority of its cluster's {} voters", self.voters);
+        let majority = if self.is_learner {
+            say!(
+                "as a learner, which depends on a majority of its cluster's {} voters",
+                self.voters
+            )
+        } else {
+            say!("together with a majority of its cluster's {} voters", self.voters)
+        };
         match self.uncommitted {
             Some(entries) => say!("{majority}; {entries}"),
             None => majority,

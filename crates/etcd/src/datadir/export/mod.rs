@@ -16,6 +16,7 @@
 //! stood. The directory is a cluster of one, the source's member: it needs no other to serve.
 
 mod database;
+mod read_back;
 
 pub(super) use database::{Written, users};
 
@@ -28,13 +29,16 @@ use phrase::{Phrase, Say, Text, say, text};
 use prost::Message as _;
 use sha2::{Digest as _, Sha256};
 
+use self::read_back::{Expected, Summary};
 use super::backend::contents::REVISION_END;
 use super::inspect::Contents;
 use super::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use super::listing::Pages;
+use super::two_histories::Chosen;
 use super::verify::is_harmful;
 use super::{
-    BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, State, StateError, members,
+    BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, LostKind, State, StateError,
+    ignored, members,
 };
 use crate::bolt::{BuildError, PIECE_BYTES, PageStore, Paged};
 use crate::membership::{self, Cluster, Member, join_context, promote_context};
@@ -139,6 +143,9 @@ pub enum ExportError {
     /// The new backend cannot be written.
     #[say("backend: {0}")]
     Build(#[from] BuildError),
+    /// The new files do not contain what was to be written.
+    #[say("the new files were read back and are discarded: {0}")]
+    ReadBack(Phrase),
 }
 
 /// Who the exported server is, and where its log stands.
@@ -158,22 +165,31 @@ pub(super) struct Identity {
 /// Exports a directory, whose state this is; lists all that a server would lose or read wrongly.
 pub(super) fn export(
     directory: &DataDir,
-    state: &State,
+    state: State,
     export: Export,
     store: impl PageStore + 'static,
 ) -> Result<Exported, ExportError> {
-    let mut exported = export_state(directory, state, export, store)?;
-    let found = directory.verify(None);
-    // Entries that are gone from the log alone are in the state.
-    let is_lost = |lost: &&Lost| lost.last_index.is_none_or(|last| last > state.applied_index());
+    let alone =
+        (directory.chosen_history() == Some(Chosen::Database)).then(|| directory.database_alone());
+    let (source, applied) = (alone.as_ref().unwrap_or(directory), state.applied_index());
+    let mut exported = export_state(source, state, export, store)?;
+    let mut found = source.verify(None);
+    // Entries that are gone from the log alone are in the state, and so are keys that a server would lose.
+    let is_lost = |lost: &&Lost| {
+        lost.what != LostKind::Keys && lost.last_index.is_none_or(|last| last > applied)
+    };
+    if directory.chosen_history() == Some(Chosen::Log) {
+        found.damage.retain(|damage| damage.kind != DamageKind::OtherStore);
+    }
     let lost = found.lost.iter().filter(is_lost);
     exported.given_up.extend(lost.map(|lost| say!("{}: {}", lost.file, lost.detail)));
     let damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::MissingFile);
     exported.given_up.extend(damage.map(lost_to));
-    exported.warnings.extend(directory.older_log_warning().map(Phrase::from));
+    exported.warnings.extend(directory.history_warning());
     if exported.warnings.is_empty() && found.damage.iter().any(|damage| is_harmful(damage.kind)) {
         exported.warnings.push(DAMAGED.into());
     }
+    exported.warnings.extend(ignored::others(directory));
     Ok(exported)
 }
 
@@ -189,7 +205,7 @@ fn lost_to(DamageAt { file, record, detail, kind, .. }: &DamageAt) -> Phrase {
 /// The same of a state that was made of the directory.
 pub(super) fn export_state(
     directory: &DataDir,
-    state: &State,
+    state: State,
     export: Export,
     store: impl PageStore + 'static,
 ) -> Result<Exported, ExportError> {
@@ -197,15 +213,15 @@ pub(super) fn export_state(
     let mut given_up = Vec::new();
     let is_compacted = (1..state.store().compact_revision()).contains(&revision);
     let past = is_compacted.then(|| directory.state_at(revision)).transpose()?;
-    let history = past.as_ref().unwrap_or(state);
+    let history = past.as_ref().unwrap_or(&state);
     let last = bound(history, revision, &mut given_up)?;
     if last < history.store().revision() {
-        given_up.extend(ended_leases(history, state, last)?);
+        given_up.extend(ended_leases(history, &state, last)?);
     }
-    let identity = identity(directory, state, form, &mut given_up)?;
-    given_up.extend(without_auth.then(|| users_left_out(state)).flatten());
+    let identity = identity(directory, &state, form, &mut given_up)?;
+    given_up.extend(without_auth.then(|| users_left_out(&state)).flatten());
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: !without_auth };
-    let exported = write(state, history, &identity, form, range, store)?;
+    let exported = write(state, past, &identity, form, range, store)?;
     let revision = range.bumped.unwrap_or(last);
     Ok(Exported { files: exported, revision, given_up, warnings: Vec::new() })
 }
@@ -340,9 +356,27 @@ pub(super) fn restored(directory: &DataDir, index: u64) -> Identity {
     Identity::lone(id, cluster_id, cluster, 1, index)
 }
 
+/// Completes the compactions, writes the files and reads them back. Revisions are those of `past` if that is given.
+pub(super) fn write(
+    state: State,
+    past: Option<State>,
+    identity: &Identity,
+    form: ExportAs,
+    range: Written,
+    store: impl PageStore + 'static,
+) -> Result<Vec<DataFile>, ExportError> {
+    let history = past.as_ref().unwrap_or(&state);
+    let compacted = history.store().compact_revision();
+    let summary = Summary::of(history, compacted, range.last);
+    let (state, past) = (state.compacted(), past.map(State::compacted));
+    let files = files(&state, past.as_ref().unwrap_or(&state), identity, form, range, store)?;
+    Expected { summary, compacted, state: &state, identity, range }.check(&files, form)?;
+    Ok(files)
+}
+
 /// The files; the database is what was written into `store`. Revisions are those of `history`, all
 /// else is that of `state`.
-pub(super) fn write(
+fn files(
     state: &State,
     history: &State,
     identity: &Identity,

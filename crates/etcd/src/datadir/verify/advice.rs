@@ -54,7 +54,17 @@ pub(super) fn on_member(
     boot: &Boot,
     found: &Verification,
 ) -> Option<Advice> {
+    let is_foreign = found.damage.iter().any(|damage| damage.kind == DamageKind::OtherStore);
     let mut advice = match found.verdict {
+        _ if is_foreign && older_log(directory) != Some(OlderLog::ToBeApplied) => advice(
+            text!(
+                "the database and the log are of different histories, as after a restored database was copied into the directory"
+            ),
+            text!(
+                "to continue from the database, restore it into an empty directory. `quorarium repair` uses the log if \
+                 that is complete, and otherwise the database; it never merges them"
+            ),
+        ),
         Verdict::Refuses => on_refusal(directory, release, boot, found),
         Verdict::Boots | Verdict::Repairs => on_start(directory, boot, found)?,
     };

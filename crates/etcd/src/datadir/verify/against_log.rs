@@ -9,7 +9,7 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
-use phrase::{Phrase, Say, say, text};
+use phrase::{Phrase, Say, Text, say, text};
 use prost::Message as _;
 
 use super::buckets;
@@ -67,13 +67,7 @@ pub(super) fn check(
             "a snapshot was restored, but the log is the one of before: a server applies it over the \
                       restored keys"
         );
-        found.push(DamageAt::new(
-            path,
-            (0, 0),
-            DamageKind::OtherStore,
-            text!("part of a directory" => "the database"),
-            detail,
-        ));
+        found.push(other_store(path, detail));
         return Vec::new();
     }
     let (log, unloaded) = unloaded_log(directory);
@@ -82,6 +76,15 @@ pub(super) fn check(
     let mut compared = store.log(&log);
     if store.unloaded.has_failed() {
         compared = Err(Unlike::Log(say!("the log has changed while it was read")));
+    }
+    // Damage explains a newest revision that the log does not have, and so does a wrong consistent index.
+    let is_of_index = |damage: &DamageAt| damage.kind == DamageKind::ConsistentIndex;
+    let is_explained = found.iter().any(|damage| damage.file == path)
+        || compared
+            .as_ref()
+            .is_ok_and(|it| it.differences.iter().any(is_of_index) || it.ends_with(None));
+    if !is_explained && path.ends_with("/db") && directory.chosen_history().is_some() {
+        compared = Err(Unlike::Store);
     }
     match compared {
         Ok(compared) => {
@@ -102,16 +105,15 @@ pub(super) fn check(
                 "its revisions are not those that the log produces: it belongs to another cluster, \
                           or is an older copy; a server mixes the two"
             );
-            found.push(DamageAt::new(
-                path,
-                (0, 0),
-                DamageKind::OtherStore,
-                text!("part of a directory" => "the database"),
-                detail,
-            ));
+            found.push(other_store(path, detail));
             Vec::new()
         }
     }
+}
+
+fn other_store(path: &str, detail: Text) -> DamageAt {
+    let record = text!("part of a directory" => "the database");
+    DamageAt::new(path, (0, 0), DamageKind::OtherStore, record, detail)
 }
 
 /// What comes of a comparison.
@@ -460,6 +462,8 @@ impl<'a> Comparison<'a> {
     fn take(&mut self, pair: &Pair) {
         let revision = Revision::from_bytes(&pair.key).map(|stored| stored.revision.main);
         let made = self.made.get(Bucket::Key, &pair.key);
+        let is_all = *self.told.end() == i64::MAX;
+        self.parting.look_for_other_store(&pair.key, &pair.value, made.as_ref(), is_all);
         if made.is_none() && revision.is_none_or(|revision| !self.told.contains(&revision)) {
             return;
         }
@@ -477,7 +481,7 @@ impl<'a> Comparison<'a> {
     /// Adds what differs, up to where there are two histories; an error if the two have nothing to do with each
     /// other: damage is the exception. A database that names the member whose log it is is its own.
     fn finish(self, is_own: bool, found: &mut Vec<DamageAt>) -> Result<Stretch, Unlike> {
-        if self.others > self.same && !is_own {
+        if (self.others > self.same && !is_own) || self.parting.is_other_store() {
             return Err(Unlike::Store);
         }
         let Comparison { parting, told, found: differences, .. } = self;

@@ -363,7 +363,8 @@ impl Boot {
         let applied = self.backend.as_ref().map_or(0, |backend| backend.0);
         let uncommitted = uncommitted(&read.entries, read.hard_state.commit.max(applied));
         let voters = cluster.members().filter(|member| cluster.has_vote(member.id)).count();
-        Some(Quorum { voters, uncommitted })
+        let is_learner = cluster.member(own).is_some() && !cluster.has_vote(own);
+        Some(Quorum { voters, is_learner, uncommitted })
     }
 
     /// Restores the store and applies what the log has beyond it.

@@ -40,6 +40,10 @@ pub(in crate::datadir) struct Parting<'a> {
     first: Option<i64>,
     /// The last one that was taken, or up to which the store is compacted, if none can be missing behind that.
     before: Option<i64>,
+    /// Whether a put was seen that neither damage nor a cut log explains.
+    has_foreign_put: bool,
+    /// How many puts in a row differ from the log, up to the last one that was seen.
+    differing: usize,
 }
 
 impl<'a> Parting<'a> {
@@ -48,7 +52,16 @@ impl<'a> Parting<'a> {
     pub(in crate::datadir) fn new(made: &'a State, compact: Option<i64>) -> Parting<'a> {
         // The first revision is 2.
         let before = compact.map(|compact| compact.max(1));
-        Parting { made, agreed: 0, agreed_in_term: 0, doubtful: None, first: None, before }
+        Parting {
+            made,
+            agreed: 0,
+            agreed_in_term: 0,
+            doubtful: None,
+            first: None,
+            before,
+            has_foreign_put: false,
+            differing: 0,
+        }
     }
 
     /// Takes the next revision and what the log makes of it.
@@ -83,6 +96,45 @@ impl<'a> Parting<'a> {
             self.first.get_or_insert(revision);
         }
         Beside::Another
+    }
+
+    /// Looks at the next revision, before [`Parting::take`], for signs of a database that was restored and copied here.
+    /// `is_all`: the log has all entries that the store has applied.
+    pub(super) fn look_for_other_store(
+        &mut self,
+        key: &[u8],
+        value: &[u8],
+        made: Option<&Bytes>,
+        is_all: bool,
+    ) {
+        if made.is_some_and(|made| made == value) {
+            self.differing = 0;
+            return;
+        }
+        let revision = main_of(key);
+        let is_beyond = is_all && revision > self.made.store().revision();
+        let is_put = Revision::from_bytes(key).is_some_and(|stored| !stored.tombstone);
+        if !(is_put
+            && (is_beyond || made.is_some())
+            && is_whole(key, value)
+            && self.has_agreed(revision, SURE))
+        {
+            return;
+        }
+        // A damaged length cuts a row short or extends it. Other damage leaves the length.
+        let is_other = |made: &Bytes| {
+            made.len() != value.len() && !made.starts_with(value) && !value.starts_with(made)
+        };
+        let made = made.filter(|made| !self.is_of_older_key(value, made));
+        self.has_foreign_put |= is_beyond || made.is_some_and(is_other);
+        self.differing +=
+            usize::from(made.is_some_and(|made| !is_all || !has_another_value(value, made)));
+    }
+
+    /// Whether the store is not that of the log: it has other puts in a term that it has surely applied, or in
+    /// place of the log's last puts. Where it ends with the log, other values alone count as damage.
+    pub(super) fn is_other_store(&self) -> bool {
+        self.has_foreign_put || self.differing > 1
     }
 
     /// Whether a deletion, whose row does not say its revision, is further on than there can be one.

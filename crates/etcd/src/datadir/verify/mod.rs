@@ -28,6 +28,7 @@ mod membership;
 mod pages;
 mod reading;
 mod release;
+mod replaced;
 mod revisions;
 mod walk;
 
@@ -36,8 +37,8 @@ use phrase::{Phrase, say, text};
 
 use super::kind::SNAP_DIRECTORY;
 use super::request::v2_request;
-use super::whole_history::{OlderLog, older_log};
-use super::{DamageAt, DamageKind, DataDir, Kind, Served, Verification};
+use super::whole_history::mix_warning;
+use super::{DamageAt, DamageKind, DataDir, Kind, Served, Verification, ignored};
 
 pub(super) use advice::is_harmful;
 pub(super) use against_log::{Told, made};
@@ -102,21 +103,30 @@ impl Dies {
 }
 
 /// Verifies a directory as a server of a release would meet it; without one, of the release that
-/// wrote it as far as the files tell.
-pub(super) fn verify(directory: &DataDir, release: Option<Release>) -> Verification {
+/// wrote it as far as the files tell. They do not show the patch: unless that is known, what only later patches lose
+/// counts as lost.
+pub(super) fn verify(
+    directory: &DataDir,
+    release: Option<Release>,
+    is_patch_known: bool,
+) -> Verification {
     let versions = super::inspect::versions(directory);
     let release = release.unwrap_or_else(|| newest_among(&versions));
-    match directory.kind() {
+    let loses_replaced_keys = !is_patch_known || release.has(Rule::LosesReplacedKeys);
+    let mut found = match directory.kind() {
         Kind::Etcd => {
-            let mut found = member(directory, release);
+            let mut found = member(directory, release, loses_replaced_keys);
             found.warnings.extend(release.skipped_since(&versions));
             found
         }
-        Kind::EtcdSnapshot | Kind::Bbolt => pages::file(directory, release),
-    }
+        Kind::EtcdSnapshot | Kind::Bbolt => pages::file(directory, release, loses_replaced_keys),
+    };
+    found.lost.extend(ignored::deltas(directory));
+    found.not_checked.extend(ignored::others(directory));
+    found
 }
 
-fn member(directory: &DataDir, release: Release) -> Verification {
+fn member(directory: &DataDir, release: Release, loses_replaced_keys: bool) -> Verification {
     let path = format!("{SNAP_DIRECTORY}db");
     let walked = Walked::over(directory, &path);
     let mut boot = boot::boot(directory, release, walked.as_ref().map(Walked::is_whole));
@@ -133,8 +143,9 @@ fn member(directory: &DataDir, release: Release) -> Verification {
     let opened = boot.opened.take();
     let backend =
         walked.and_then(|walked| pages::check(directory, &walked, opened, &mut found.damage));
+    let mut first_replacing = 0;
     let told = backend.map(|contents| {
-        revisions::check(&path, &contents, &mut found.damage);
+        first_replacing = revisions::check(&path, &contents, &mut found.damage);
         found.warnings.extend(revisions::warnings(&contents));
         let Verification { damage, not_checked, .. } = &mut found;
         against_log::check(directory, &path, &contents, release, damage, not_checked)
@@ -143,6 +154,7 @@ fn member(directory: &DataDir, release: Release) -> Verification {
         lost::lost(directory, &boot, &scan, &told.unwrap_or_default(), &mut found.not_checked);
     found.warnings.extend(membership::warnings(directory, release));
     found.warnings.extend(log_warning(directory));
+    found.warnings.extend(learner_warning(&boot));
     if let Some(dies) = boot.died.as_ref().filter(|dies| dies.cause.is_none()) {
         name_death(dies, &mut found.damage);
     }
@@ -150,7 +162,27 @@ fn member(directory: &DataDir, release: Release) -> Verification {
     found.not_checked.extend(newer(release));
     found.not_checked.extend(api_2_in_log(&boot, release));
     found.advice = advice::on_member(directory, release, &boot, &found);
+    if boot.state.is_some()
+        && found.damage.iter().all(|damage| damage.kind != DamageKind::OtherStore)
+    {
+        replaced::check(
+            directory,
+            boot.state.as_ref(),
+            first_replacing,
+            loses_replaced_keys,
+            &mut found,
+        );
+    }
     found
+}
+
+/// Warns that etcd's usual way back from a lost majority does not work for a learner.
+fn learner_warning(boot: &boot::Boot) -> Option<Phrase> {
+    let words = text!(
+        "the member is a learner. If all voters are lost, --force-new-cluster panics with this directory (removed all \
+         voters): `quorarium export` writes one in which it is the only voter"
+    );
+    boot.quorum.filter(|quorum| quorum.is_learner).map(|_| words.into())
 }
 
 /// Warns of a log that is not where a server looks for it, or not that of the store.
@@ -158,7 +190,7 @@ fn log_warning(directory: &DataDir) -> Option<Phrase> {
     if let Some(folder) = directory.log_folder() {
         return Some(say!("the log is in {folder}: start the server with --wal-dir"));
     }
-    older_log(directory).filter(|log| *log == OlderLog::Applied).map(|log| log.warning().into())
+    mix_warning(directory).map(Phrase::from)
 }
 
 /// Says that the first patches of 3.7 may panic on what 3.6 still translates. No such server was tried.

@@ -7,7 +7,7 @@ use phrase::{Say, say, text};
 use super::backend::Opened;
 use super::mapped::{Mapped, Pair};
 use super::walk::{Tree, Visit};
-use super::{Dies, Release, advice, revisions};
+use super::{Dies, Release, advice, replaced, revisions};
 use crate::bolt::{Check, Fault, File, OpenError, Problem};
 use crate::datadir::backend::check_digest;
 use crate::datadir::{DataDir, DataFile, Kind};
@@ -136,7 +136,11 @@ pub(super) fn unreadable(path: &str, dies: &Dies) -> DamageAt {
 }
 
 /// Verifies a snapshot file or a bare bbolt file.
-pub(super) fn file(directory: &DataDir, release: Release) -> Verification {
+pub(super) fn file(
+    directory: &DataDir,
+    release: Release,
+    loses_replaced_keys: bool,
+) -> Verification {
     let mut found = Verification::new(release.to_string());
     let [only] = directory.files() else {
         found.verdict = Verdict::Refuses;
@@ -158,8 +162,9 @@ pub(super) fn file(directory: &DataDir, release: Release) -> Verification {
         .as_ref()
         .and_then(|walked| check(directory, walked, opened.clone().ok(), &mut found.damage));
     let opened = opened.map(|opened| opened.known(walked.map(|walked| walked.is_whole())));
+    let mut first_replacing = None;
     if let Some(contents) = contents.as_ref().filter(|contents| contents.is_of_etcd()) {
-        revisions::check(&only.path, contents, &mut found.damage);
+        first_replacing = Some(revisions::check(&only.path, contents, &mut found.damage));
         found.warnings.extend(revisions::warnings(contents));
     }
     match opened.and_then(|opened| served(&opened, only, release, contents.as_ref())) {
@@ -194,6 +199,9 @@ pub(super) fn file(directory: &DataDir, release: Release) -> Verification {
     }
     found.not_checked.extend(super::newer(release));
     found.advice = advice::on_file(directory.kind(), &found);
+    if let Some(from) = first_replacing.filter(|_| found.is_clean()) {
+        replaced::check(directory, None, from, loses_replaced_keys, &mut found);
+    }
     found
 }
 

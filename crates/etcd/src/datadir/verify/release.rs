@@ -92,6 +92,9 @@ rules! {
     KeepsTombstone:
         "a tombstone at the compact revision is kept",
         [From(34), From(16), All, All];
+    LosesReplacedKeys:
+        "a compaction loses the keys that were deleted and put again at its revision (issue 22376)",
+        [From(34), From(16), All, All];
     LogsByZapAlone:
         "all messages have the form of the newer logger (zap)",
         [Never, All, All, All];

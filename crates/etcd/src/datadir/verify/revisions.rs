@@ -68,18 +68,22 @@ pub(super) fn warnings(contents: &Contents) -> Vec<Phrase> {
     found
 }
 
-/// Checks all buckets.
-pub(super) fn check(path: &str, contents: &Contents, found: &mut Vec<DamageAt>) {
-    let mut checker = Checker { path, page_bytes: contents.page_bytes, found: Vec::new() };
+/// Checks all buckets. Returns a revision before which no transaction deletes a key and puts it again.
+pub(super) fn check(path: &str, contents: &Contents, found: &mut Vec<DamageAt>) -> i64 {
+    let mut checker =
+        Checker { path, page_bytes: contents.page_bytes, found: Vec::new(), first_replacing: None };
     let walk = checker.buckets(contents);
     found.append(&mut checker.found);
     found.extend(walk.err().map(|dies| unreadable(path, &dies)));
+    checker.first_replacing.unwrap_or(0)
 }
 
 struct Checker<'a> {
     path: &'a str,
     page_bytes: u64,
     found: Vec<DamageAt>,
+    /// The first revision that deletes a key and puts it again; without one, the last revision.
+    first_replacing: Option<i64>,
 }
 
 /// All keys, with bytes of their own: those of a page would keep the page.
@@ -117,6 +121,7 @@ impl Checker<'_> {
         }
         let compaction = Compaction::of(contents)?;
         let newest = self.history(contents, compaction.revision())?;
+        self.first_replacing.get_or_insert(newest);
         self.found.extend(compaction.flaw(newest).map(|detail| {
             DamageAt::new(
                 self.path,
@@ -241,6 +246,9 @@ impl Checker<'_> {
         let is_tombstone = stored.tombstone;
         let before = keys.get(&kv.key[..]);
         let is_first = before.is_none_or(|before| before.is_tombstone);
+        if before.is_some_and(|before| before.is_tombstone && before.main == main) {
+            self.first_replacing.get_or_insert(main);
+        }
         let wrong = if is_tombstone {
             let rest = KeyValue { key: Bytes::new(), ..kv.clone() };
             if rest != KeyValue::default() {

@@ -1,6 +1,7 @@
 //! A lone server in memory, to make data directories with.
 
 use disk::Disk;
+use etcd::bugs::Bugs;
 use etcd::datadir::{DataDir, DataFile};
 use etcd::request::{Reply, Request, RequestError, RequestId};
 use etcd::server::{Effects, Input, Phase, Server, ServerConfig};
@@ -18,6 +19,11 @@ pub(crate) struct Machine {
 impl Machine {
     /// The member that `etcdctl snapshot restore` names without flags, on a disk with some files.
     pub(crate) fn boot(files: &[DataFile]) -> Machine {
+        Machine::boot_with(files, Bugs::NONE)
+    }
+
+    /// The same with injected bugs.
+    pub(crate) fn boot_with(files: &[DataFile], bugs: Bugs) -> Machine {
         let mut disk = Disk::new(1 << 30);
         for file in files {
             let path = format!("{ROOT}/{}", file.path);
@@ -28,7 +34,7 @@ impl Machine {
             disk.write(id, 0, &bytes).unwrap();
             disk.set_len(id, file.len()).unwrap();
         }
-        let server = Server::new(config(), 1);
+        let server = Server::new(ServerConfig { bugs, ..config() }, 1);
         let mut machine = Machine { server, disk, now_ns: 0, requests: 0 };
         machine.input(Input::Boot);
         while machine.server.view().phase() != Phase::Serving {

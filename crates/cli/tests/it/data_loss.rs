@@ -1,0 +1,156 @@
+//! Reported inputs of which a command lost keys, mixed two stores, or left something unsaid.
+
+use std::fs;
+use std::io::Write as _;
+use std::path::Path;
+
+use serde_json::Value;
+
+use crate::directories::{json, quorarium, refusal, scratch};
+
+fn report(name: &str) -> Option<String> {
+    Some(reference::data("reports3")?.join(name).to_str().unwrap().to_owned())
+}
+
+fn stdout(arguments: &[&str]) -> String {
+    String::from_utf8(quorarium(arguments).stdout).unwrap()
+}
+
+/// The findings, which must have this exit code.
+fn verify(file: &str, code: i32) -> String {
+    let output = quorarium(&["verify", file]);
+    let found = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(output.status.code(), Some(code), "{found}");
+    assert_eq!(found.contains("nothing would be lost"), code == 0, "{found}");
+    found
+}
+
+/// Writes a snapshot file or a directory; returns its path and the report.
+fn written(name: &str, arguments: &[&str]) -> (String, Value) {
+    let out = scratch(name).join("out").to_str().unwrap().to_owned();
+    let report = json(&quorarium(&[arguments, &["--out", &out, "--json"]].concat()));
+    (out, report)
+}
+
+#[test]
+fn replaced_keys_are_exported_and_their_loss_is_announced() {
+    let Some(file) = report("replaced-keys-lost-by-export.tar.gz") else { return };
+    assert!(verify(&file, 1).contains("revision 6 deletes and puts 3 keys"));
+    for (revision, count) in [("0", "5\n"), ("6", "4\n")] {
+        let (out, _) =
+            written("replaced", &["export", &file, "--as", "etcd-snapshot", "--rev", revision]);
+        assert_eq!(stdout(&["get", &out, "--count-only"]), count);
+        assert_eq!(stdout(&["get", &out]), stdout(&["get", &file, "--rev", revision]));
+    }
+}
+
+#[test]
+fn replaced_keys_that_a_real_server_has_lost_are_restored() {
+    let Some(file) = report("replaced-keys-lost-called-clean.tar.gz") else { return };
+    assert!(verify(&file, 1).contains("entry 6 of the log puts /cfg/c"));
+    let (out, _) = written("replaced-lost", &["repair", &file]);
+    assert_eq!(
+        stdout(&["get", &out, "/cfg/", "--prefix", "--print-value-only"]),
+        "new-a\nnew-b\nnew-c\n"
+    );
+}
+
+#[test]
+fn a_restored_database_in_a_live_directory_is_named_and_not_merged() {
+    let Some(file) = report("restored-database-in-live-directory.tar.gz") else { return };
+    assert!(verify(&file, 1).contains("other store"));
+    for command in ["repair", "export"] {
+        let (out, report) = written("two-histories", &[command, &file]);
+        let hash = json(&quorarium(&["hashkv", &out, "--json"]));
+        assert_eq!(
+            (&hash["revision"], &hash["hash"]),
+            (&11.into(), &570_180_601.into()),
+            "as 3.5.30 had it"
+        );
+        assert!(report.to_string().contains("add member/snap/db to the path"), "{report}");
+    }
+    let database = stdout(&["get", &format!("{file}/member/snap/db"), "--keys-only"]);
+    assert_eq!(database.trim(), "/registry/pods/default/db");
+}
+
+#[test]
+fn deltas_and_other_files_that_are_not_read_are_named() {
+    let Some(file) = report("gardener-deltas-ignored.tar.gz") else { return };
+    let errors = String::from_utf8(quorarium(&["get", &file]).stderr).unwrap();
+    let [export, repair] = ["export", "repair"]
+        .map(|command| written("deltas", &[command, &file]).1["given_up"].to_string());
+    for text in [verify(&file, 1), errors, export, repair] {
+        assert!(
+            text.contains("continue to revision 23") && text.contains("Incr-00000020-"),
+            "{text}"
+        );
+    }
+    // Deltas of an earlier full snapshot have nothing new.
+    let (out, _) = written("older-deltas", &["repair", &file]);
+    let folder = Path::new(&out).parent().unwrap();
+    for name in ["Incr-00000003-00000011-1", "notes.txt"] {
+        fs::write(folder.join(name), "x").unwrap();
+    }
+    let found = verify(folder.to_str().unwrap(), 0);
+    assert!(
+        found.contains("files that were not read: Incr-00000003-00000011-1, notes.txt"),
+        "{found}"
+    );
+}
+
+#[test]
+fn a_learner_is_called_one_and_exported_as_a_voter() {
+    let Some(file) = report("only-a-learner-is-left.tar.gz") else { return };
+    let found = verify(&file, 0);
+    assert!(
+        found.contains("as a learner")
+            && found.contains("(removed all voters): `quorarium export`"),
+        "{found}"
+    );
+    let (out, _) = written("learner", &["export", &file]);
+    assert_eq!(
+        json(&quorarium(&["hashkv", &out, "--json"]))["hash"],
+        3_929_007_951_u32,
+        "as 3.5.30 has it"
+    );
+    assert!(!verify(&out, 0).contains("learner"));
+}
+
+#[test]
+fn a_backup_without_content_is_called_a_failed_one() {
+    let gzip = |bytes: &[u8]| {
+        let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        encoder.write_all(bytes).unwrap();
+        encoder.finish().unwrap()
+    };
+    let (empty, zeros) = ("is empty (0 bytes)", "has only zeros (8192 bytes)");
+    for (name, bytes, words) in [
+        ("snapshot.db", Vec::new(), empty),
+        ("snapshot.db", vec![0; 8192], zeros),
+        ("snapshot.db.gz", gzip(&[]), empty),
+        ("etcd.backup.gz", gzip(&[0; 8192]), zeros),
+    ] {
+        let root = scratch("failed-backup");
+        let (folder, archive) = (root.join("backups"), root.join("backups.tar"));
+        fs::create_dir(&folder).unwrap();
+        fs::write(folder.join(name), bytes).unwrap();
+        fs::write(folder.join("README"), "nightly").unwrap();
+        let mut builder = tar::Builder::new(fs::File::create(&archive).unwrap());
+        builder.append_dir_all("backups", &folder).unwrap();
+        builder.finish().unwrap();
+        for source in [folder.join(name), folder, archive] {
+            let error = refusal(&quorarium(&["verify", source.to_str().unwrap()]));
+            assert!(error.contains(words) && error.contains("saving it failed"), "{error}");
+        }
+    }
+}
+
+#[test]
+fn a_snapshot_in_the_log_directory_of_zookeeper_is_reported_and_left_out() {
+    let Some(folder) = reference::data("reports3-zookeeper") else { return };
+    let file = folder.join("snapshot-in-the-log-directory-not-said.tar.gz");
+    let found = verify(file.to_str().unwrap(), 1);
+    assert!(found.contains("Log directory has snapshot files. Check if dataLogDir"), "{found}");
+    let (out, _) = written("snapshot-in-log", &["repair", file.to_str().unwrap()]);
+    assert!(verify(&out, 0).contains("transaction 0xb1"));
+}

@@ -1,0 +1,107 @@
+//! Opens new files as any other directory, and compares them with the state that they were written from.
+//!
+//! The writer copies rows of the backend after all compactions. The expected keys come from the index, before the
+//! compactions. Both sides are reduced to checksums, so that values never pile up in memory.
+
+use phrase::{Phrase, Say as _, Text, text};
+
+use super::{ExportAs, ExportError, Identity, Written};
+use crate::datadir::alignment::main_of;
+use crate::datadir::{DataDir, DataFile, State};
+use crate::mvcc::{Bucket, KeyRange, Revision};
+
+/// What a store contains up to a revision.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Summary {
+    /// How many keys exist.
+    keys: usize,
+    /// The checksum of their rows.
+    values: u32,
+    /// The checksum of all rows after the compact revision.
+    history: u32,
+}
+
+impl Summary {
+    /// `compacted` is the compact revision of the source: a bump raises that of the new files.
+    pub(super) fn of(state: &State, compacted: i64, last: i64) -> Summary {
+        let all = KeyRange::all();
+        // The empty row of a bump is no key.
+        let keys = state.store().index().range(&all, last).filter(|(key, _)| !key.is_empty());
+        let mut live: Vec<Revision> = keys.map(|(_, found)| found.modified).collect();
+        live.sort_unstable();
+        let (mut values, mut history) = (0, 0);
+        state.store().backend().each(Bucket::Key, &mut |name, value| {
+            let add = |sum: u32| crc32c::crc32c_append(crc32c::crc32c_append(sum, name), value);
+            if Revision::from_bytes(name).is_some_and(|at| live.binary_search(&at.revision).is_ok())
+            {
+                values = add(values);
+            }
+            if compacted < main_of(name) && main_of(name) <= last {
+                history = add(history);
+            }
+        });
+        Summary { keys: live.len(), values, history }
+    }
+}
+
+/// What new files must contain.
+pub(super) struct Expected<'a> {
+    pub(super) summary: Summary,
+    pub(super) compacted: i64,
+    /// Has the leases, alarms, users and roles.
+    pub(super) state: &'a State,
+    pub(super) identity: &'a Identity,
+    pub(super) range: Written,
+}
+
+impl Expected<'_> {
+    /// Fails if the files cannot be read, or contain anything else.
+    pub(super) fn check(&self, files: &[DataFile], form: ExportAs) -> Result<(), ExportError> {
+        let unreadable = ExportError::ReadBack;
+        let directory =
+            DataDir::from_files(files.to_vec()).map_err(|error| unreadable(error.say()))?;
+        let read =
+            State::before_compactions(&directory).map_err(|error| unreadable(error.say()))?;
+        let header = directory.response_header();
+        let Identity { id, cluster_id, index, .. } = *self.identity;
+        let is_member =
+            form == ExportAs::Snapshot || (header.member_id, header.cluster_id) == (id, cluster_id);
+        let difference = if is_member && read.backend_index() == index {
+            self.difference(&read)
+        } else {
+            Some(text!("the member or the consistent index differs"))
+        };
+        let problem = read.problem().map(|problem| problem.say());
+        problem.or(difference.map(Phrase::from)).map_or(Ok(()), |why| Err(unreadable(why)))
+    }
+
+    fn difference(&self, read: &State) -> Option<Text> {
+        let Written { last, bumped, has_auth } = self.range;
+        let store = read.store();
+        // Entries that were not known to be committed may add to the state.
+        let has_tail = read.applied_index() > read.backend_index();
+        let revisions = (bumped.unwrap_or(last), bumped.unwrap_or(self.compacted));
+        if !has_tail && (store.revision(), store.compact_revision()) != revisions {
+            return Some(text!("the revision or the compact revision differs"));
+        }
+        if Summary::of(read, self.compacted, last) != self.summary {
+            return Some(text!("keys or their history differ"));
+        }
+        let rows = |state: &State, bucket: Bucket| {
+            let mut rows = state.store().backend().bucket(bucket);
+            // Passwords that only the log had were hashed on the way.
+            let is_hashed =
+                |name: &_| bucket == Bucket::AuthUsers && self.state.passwords().contains_key(name);
+            rows.iter_mut().filter(|(name, _)| is_hashed(name)).for_each(|(_, user)| user.clear());
+            rows
+        };
+        let is_same = |bucket: Bucket| {
+            let is_written = has_auth || matches!(bucket, Bucket::Lease | Bucket::Alarm);
+            rows(read, bucket) == if is_written { rows(self.state, bucket) } else { Vec::new() }
+        };
+        let buckets =
+            [Bucket::Lease, Bucket::Alarm, Bucket::Auth, Bucket::AuthUsers, Bucket::AuthRoles];
+        (!has_tail && !buckets.into_iter().all(is_same))
+            .then_some(text!("leases, alarms, users or roles differ"))
+    }
+}

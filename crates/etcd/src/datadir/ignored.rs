@@ -1,0 +1,43 @@
+//! Files next to a directory or a database that no command reads.
+//!
+//! Gardener's backups are a full snapshot and deltas, `Incr-FIRST-LAST-TIME`, with the revisions after it. The deltas
+//! are not applied, so their revisions are reported as lost.
+
+use files::report::{Lost, LostKind};
+use phrase::{Phrase, say};
+
+use super::error::first_of;
+use super::two_histories::newest_revision;
+use super::{DataDir, Kind};
+
+/// The revisions that only deltas have.
+pub(super) fn deltas(directory: &DataDir) -> Option<Lost> {
+    let mut paths: Vec<String> =
+        directory.ignored.iter().filter(|path| last_of(path).is_some()).cloned().collect();
+    if paths.is_empty() || directory.kind() == Kind::Etcd {
+        return None;
+    }
+    let newest = directory.backend().ok().as_ref().and_then(newest_revision).unwrap_or(1);
+    paths.retain(|path| last_of(path) > Some(newest));
+    let last = paths.iter().filter_map(|path| last_of(path)).max()?;
+    let detail = say!(
+        "the snapshot ends at revision {newest}. Gardener's deltas continue to revision {last} and are not applied: {}. \
+         `etcdbrctl restore` applies them",
+        first_of(&paths)
+    );
+    let lost = Lost::new(LostKind::Revisions, &paths[0], detail);
+    Some(Lost { revision: Some(newest + 1), last_revision: Some(last), ..lost })
+}
+
+/// Names the files, except for deltas that [`deltas`] stands for.
+pub(super) fn others(directory: &DataDir) -> Option<Phrase> {
+    let has_deltas = deltas(directory).is_some();
+    let mut paths = directory.ignored.clone();
+    paths.retain(|path| !has_deltas || last_of(path).is_none());
+    (!paths.is_empty()).then(|| say!("files that were not read: {}", first_of(&paths)))
+}
+
+/// The last revision of a delta.
+fn last_of(path: &str) -> Option<i64> {
+    path.rsplit('/').next()?.strip_prefix("Incr-")?.split('-').nth(1)?.parse().ok()
+}

@@ -1,0 +1,121 @@
+//! Keys that one transaction deletes and puts again (etcd issue 22376).
+//!
+//! Since 3.4.34 and 3.5.16 a compaction at exactly that revision keeps the tombstones and removes the puts:
+//!
+//! ```text
+//! before   6_0t a   6_1t b   6_2 a=new   6_3 b=new
+//! after    6_0t a   6_1t b
+//! ```
+//!
+//! [`at_risk`] finds such revisions before the compaction, and [`lost`] finds the removed puts in the log afterwards.
+//! The next compaction removes the tombstones too, and then less is known.
+
+mod with_tombstones;
+mod without_tombstones;
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
+use bytes::Bytes;
+use prost::Message as _;
+
+use super::DataDir;
+use super::alignment::main_of;
+use super::inspect::unloaded_log;
+use super::state::until;
+use crate::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
+use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+use crate::proto::mvccpb::KeyValue;
+use crate::proto::rpc::PutRequest;
+
+/// A revision that deletes keys and puts them again.
+#[derive(Debug)]
+pub(super) struct Replacement {
+    pub(super) revision: i64,
+    /// The first of the keys.
+    pub(super) key: Bytes,
+    /// How many keys there are.
+    pub(super) count: usize,
+}
+
+/// The replacements that no compaction has reached yet, from a revision on, oldest first.
+pub(super) fn at_risk(backend: &FileBackend, from: i64) -> Vec<Replacement> {
+    let mut found: Vec<Replacement> = Vec::new();
+    let (mut revision, mut deleted) = (0, BTreeSet::new());
+    let from =
+        Revision::new(mark(backend, FINISHED_COMPACT_REVISION).saturating_add(1).max(from), 0);
+    backend.scan(Bucket::Key, &from.to_bytes(), None, &mut |name, value| {
+        let Some(at) = Revision::from_bytes(name) else { return ControlFlow::Continue(()) };
+        if std::mem::replace(&mut revision, at.revision.main) != revision {
+            deleted.clear();
+        }
+        let key = || KeyValue::decode(value).unwrap_or_default().key;
+        if at.tombstone {
+            deleted.insert(key());
+        } else if !deleted.is_empty() && deleted.contains(&key()) {
+            match found.last_mut().filter(|last| last.revision == revision) {
+                Some(last) => last.count += 1,
+                None => found.push(Replacement { revision, key: key(), count: 1 }),
+            }
+        }
+        ControlFlow::Continue(())
+    });
+    found
+}
+
+/// The revision of the last compaction that began; 0 if there was none.
+pub(super) fn scheduled(backend: &FileBackend) -> i64 {
+    mark(backend, SCHEDULED_COMPACT_REVISION)
+}
+
+fn mark(backend: &FileBackend, name: &[u8]) -> i64 {
+    backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value))
+}
+
+/// Puts of one transaction that a compaction has removed.
+#[derive(Debug)]
+pub(super) struct LostPuts {
+    /// The transaction's log entry.
+    pub(super) index: u64,
+    /// The rows as they were.
+    pub(super) rows: Vec<(Revision, KeyValue)>,
+    pub(super) assumed: Option<Assumed>,
+}
+
+/// What the log does not show of lost puts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Assumed {
+    /// That the comparisons of the transaction held. If not, an earlier transaction made the revision.
+    Comparisons,
+    /// That their revision is that of the next compaction in the log.
+    Revision,
+}
+
+/// The puts that a backend lacks, unless the keys were deleted or created anew since. `applied` is its consistent index.
+pub(super) fn lost(directory: &DataDir, backend: &FileBackend, applied: u64) -> Vec<LostPuts> {
+    if scheduled(backend) == 0 {
+        return Vec::new();
+    }
+    let (log, unloaded) = unloaded_log(directory);
+    let mut lost = Vec::from_iter(with_tombstones::lost(backend, &log, &unloaded, applied));
+    // Otherwise missing entries may have deleted the keys.
+    if log.last().is_some_and(|last| last.index >= applied) {
+        let mut earlier = without_tombstones::lost(backend, until(&log, applied), &unloaded);
+        earlier.retain(|one| lost.iter().all(|known| known.index != one.index));
+        lost.extend(earlier);
+    }
+    lost
+}
+
+/// The row of a put that creates its key.
+fn created(revision: Revision, put: &PutRequest) -> (Revision, KeyValue) {
+    let kv = KeyValue {
+        key: put.key.clone(),
+        create_revision: revision.main,
+        mod_revision: revision.main,
+        version: 1,
+        value: put.value.clone(),
+        lease: put.lease,
+    };
+    (revision, kv)
+}

@@ -1,0 +1,158 @@
+//! A database next to a log that did not produce it, as after a restored `db` was copied into a live directory.
+//!
+//! A server applies the log's entries after the consistent index to that database. The result is a store that never
+//! existed: deleted keys come back, and writes happen twice. Readers use one of the two, and name the other.
+//!
+//! The test here is cheap enough for every command: an entry up to the consistent index
+//! must have made the database's newest revision. `verify` and `repair` also compare all revisions.
+
+use phrase::{Text, text};
+use prost::Message as _;
+
+use super::inspect::unloaded_log;
+use super::replaced_keys::scheduled;
+use super::request::v3_request;
+use super::state::until;
+use super::unloaded::is_write;
+use super::verify::is_a_bit_away;
+use super::whole_history::{self, OlderLog};
+use super::writes::{Writes, may_have_refused};
+use super::{BackendFile, DataDir};
+use crate::mvcc::{Bucket, FileBackend, Revision};
+use crate::proto::mvccpb::KeyValue;
+use crate::proto::rpc::PutRequest;
+
+/// So many transactions with comparisons at the end of a purged log have not all failed.
+const CONDITIONAL_PUTS: usize = 64;
+/// So many puts of the log are not in an older database by chance.
+const LATER_PUTS: usize = 3;
+
+/// Which of two histories is used.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Chosen {
+    /// The log, which is the whole history of its store.
+    Log,
+    /// The database: the log lacks its beginning.
+    Database,
+}
+
+impl Chosen {
+    /// Names the other history, and how to get it.
+    pub(super) fn other(self) -> Text {
+        match self {
+            Chosen::Log => text!(
+                "the database is of another history than the log, as after a restore next to the old log. Only the \
+                 log is used, which is complete. For the keys of the database, add member/snap/db to the path"
+            ),
+            Chosen::Database => text!(
+                "the log is of another history than the database, and lacks its beginning. Only the database is used. \
+                 For the keys of the log, put its own database back; `quorarium log` prints its entries"
+            ),
+        }
+    }
+}
+
+/// Which one to use, if the log did not produce the database.
+pub(super) fn choose(directory: &DataDir) -> Option<Chosen> {
+    let file = directory.backend().ok().filter(|_| !directory.segments().is_empty())?;
+    let (log, unloaded) = unloaded_log(directory);
+    let first = log.first()?.index;
+    let chosen =
+        whole_history::check(directory, Some(first)).map_or(Chosen::Database, |()| Chosen::Log);
+    if whole_history::older_log(directory) == Some(OlderLog::ToBeApplied) {
+        return Some(chosen);
+    }
+    let index = file.consistent_index().ok()?;
+    let (applied, later) = log.split_at(until(&log, index).len());
+    // A whole log may also have been cut and continued: only a comparison of all revisions shows that.
+    let is_decisive = chosen == Chosen::Database && log.last()?.index >= index;
+    if !is_decisive && !unloaded.load_each(later).any(|entry| is_write(&entry)) {
+        return None;
+    }
+    let (newest, backend) = (Newest::of(&file)?, FileBackend::new(file.file().clone()).ok()?);
+    let (mut count, mut certain, mut conditional) = (0, 0, 0);
+    for writes in unloaded.load_each(applied).rev().filter_map(|entry| with_puts(&entry)) {
+        if writes.puts().any(|put| newest.may_come_from(put, count == 0)) {
+            return None;
+        }
+        count += 1;
+        certain += usize::from(writes.has_plain_puts() && !writes.is_conditional());
+        conditional += usize::from(writes.has_plain_puts() && writes.is_conditional());
+    }
+    let is_foreign = if chosen == Chosen::Log {
+        true
+    } else if count == 0 {
+        has_later_puts(
+            &backend,
+            &mut unloaded.load_each(later).filter_map(|entry| with_puts(&entry)),
+        )
+    } else {
+        // The log's last put must be the last row, unless a deletion followed or the put was refused.
+        (certain > 0 || (first > 1 && conditional >= CONDITIONAL_PUTS))
+            && !newest.is_tombstone
+            && newest.revision > scheduled(&backend)
+            && !may_have_refused(&backend, applied)
+    };
+    // `etcdctl migrate` writes revisions that no entry has made.
+    (is_foreign && !unloaded.has_failed() && directory.v2_keys().is_empty()).then_some(chosen)
+}
+
+fn with_puts(entry: &raft::Entry) -> Option<Writes> {
+    Some(Writes::of(*v3_request(entry)?)).filter(|writes| writes.puts().next().is_some())
+}
+
+/// Whether a database that is older than all puts of the log has the first of them already, in their order and nowhere else:
+/// then it is a backup that was taken later. A client that repeats itself leaves them more than once.
+fn has_later_puts(backend: &FileBackend, later: &mut dyn Iterator<Item = Writes>) -> bool {
+    let later: Vec<Writes> = later.take(LATER_PUTS).collect();
+    let mut revisions = vec![Vec::new(); later.len()];
+    backend.each(Bucket::Key, &mut |_, value| {
+        let kv = KeyValue::decode(value).unwrap_or_default();
+        for (writes, found) in later.iter().zip(&mut revisions) {
+            let is_put = writes.puts().any(|put| put.key == kv.key && put.value == kv.value);
+            if is_put && found.len() < 2 && found.last() != Some(&kv.mod_revision) {
+                found.push(kv.mod_revision);
+            }
+        }
+    });
+    let follows =
+        |pair: &[Vec<i64>]| matches!((&pair[0][..], &pair[1][..]), ([one], [next]) if one < next);
+    later.len() == LATER_PUTS && revisions.windows(2).all(follows)
+}
+
+/// The last row of a database.
+struct Newest {
+    revision: i64,
+    is_tombstone: bool,
+    kv: KeyValue,
+}
+
+/// The revision of a database's last row.
+pub(super) fn newest_revision(file: &BackendFile) -> Option<i64> {
+    Newest::of(file).map(|newest| newest.revision)
+}
+
+impl Newest {
+    /// Nothing if there is none, or if it is damaged.
+    fn of(file: &BackendFile) -> Option<Newest> {
+        let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok()??;
+        let item = bucket.cursor().last().ok()??;
+        let (at, kv) =
+            (Revision::from_bytes(&item.key)?, KeyValue::decode(item.value.clone()).ok()?);
+        // `--bump-revision` leaves an empty row.
+        let is_whole = at.tombstone || item.value.is_empty() || kv.mod_revision == at.revision.main;
+        is_whole.then_some(Newest { revision: at.revision.main, is_tombstone: at.tombstone, kv })
+    }
+
+    /// Whether a put made this row, or the key that it deletes. Pages have no checksums, so a flipped bit is allowed,
+    /// and for the last put any damage that leaves the length of the value.
+    fn may_come_from(&self, put: &PutRequest, is_last: bool) -> bool {
+        let KeyValue { key, value, .. } = &self.kv;
+        let is_any_value = self.is_tombstone || put.ignore_value;
+        if put.key != key {
+            return is_a_bit_away(&put.key, key)
+                && (self.is_tombstone || (is_last && put.value == value));
+        }
+        is_any_value || put.value == value || (is_last && put.value.len() == value.len())
+    }
+}

@@ -1,0 +1,93 @@
+//! What `verify` reports of keys that a compaction loses or has lost: see [`replaced_keys`].
+
+use files::report::{Advice, DamageAt, DamageKind, Lost, LostKind, Verdict, Verification};
+use phrase::{Phrase, say, text};
+
+use super::revisions::excerpt;
+use crate::datadir::replaced_keys::{self, Assumed, LostPuts, Replacement};
+use crate::datadir::{DataDir, State};
+use crate::mvcc::{Compaction, FileBackend, Revision};
+
+/// Revisions that are listed one by one.
+const SHOWN: usize = 5;
+
+/// Adds the findings. `started` is the store after the start, if there is a log. `is_affected`: whether the server
+/// may be of a release that loses such keys. No revision before `from` replaces keys.
+pub(super) fn check(
+    directory: &DataDir,
+    started: Option<&State>,
+    from: i64,
+    is_affected: bool,
+    found: &mut Verification,
+) {
+    let Ok(file) = directory.backend() else { return };
+    let Ok(backend) = FileBackend::new(file.file().clone()) else { return };
+    let store = started.map(State::store);
+    let compactions = store.into_iter().flat_map(|store| store.compactions());
+    let mut due: Vec<i64> = compactions.map(Compaction::revision).collect();
+    due.push(replaced_keys::scheduled(&backend));
+    let mut at_risk = replaced_keys::at_risk(store.map_or(&backend, |store| store.backend()), from);
+    let doomed: Vec<Lost> = at_risk
+        .extract_if(.., |one| is_affected && due.contains(&one.revision))
+        .map(|one| loss(file.path(), &one))
+        .collect();
+    found.warnings.extend(at_risk.iter().rev().take(SHOWN).map(warning));
+    let applied = file.consistent_index().unwrap_or(0);
+    let mut lost = replaced_keys::lost(directory, &backend, applied);
+    let is_lost = !doomed.is_empty() || !lost.is_empty();
+    // A log that is the store's whole history has shown the same rows, with their revisions and without the cause.
+    let is_shown = found.damage.iter().any(|known| known.kind == DamageKind::MissingRevision);
+    lost.retain(|one| !is_shown || one.assumed != Some(Assumed::Revision));
+    let damage: Vec<DamageAt> = lost.iter().flat_map(|one| damage(file.path(), one)).collect();
+    if found.verdict != Verdict::Refuses && is_lost {
+        found.advice = Some(Advice {
+            cause: text!(
+                "a compaction at a revision that deletes keys and puts them again loses these keys, on every member \
+                 (etcd issue 22376)"
+            )
+            .into(),
+            cure: text!(
+                "`quorarium repair` writes new files that contain the keys. Repair every member, or export one \
+                 repaired member and restore the cluster from it"
+            )
+            .into(),
+        });
+    }
+    found.damage.retain(|known| damage.iter().all(|new| new.record != known.record));
+    found.damage.extend(damage);
+    found.lost.extend(doomed);
+}
+
+fn loss(path: &str, Replacement { revision, key, count }: &Replacement) -> Lost {
+    let detail = say!(
+        "revision {revision} deletes and puts {count} keys, the first of them {}, and a compaction at that revision \
+         is due. etcd since 3.4.34 and 3.5.16 loses these keys, and exits when one is read: range failed to find \
+         revision pair",
+        excerpt(key)
+    );
+    Lost::new(LostKind::Keys, path, detail)
+}
+
+fn warning(Replacement { revision, key, count }: &Replacement) -> Phrase {
+    say!(
+        "revision {revision} deletes and puts {count} keys, the first of them {}. etcd since 3.4.34 and 3.5.16 loses \
+         these keys in a compaction at exactly that revision (etcd issue 22376)",
+        excerpt(key)
+    )
+}
+
+fn damage(path: &str, LostPuts { index, rows, assumed }: &LostPuts) -> Vec<DamageAt> {
+    let mut found = Vec::new();
+    for (Revision { main, sub }, kv) in rows {
+        let key = excerpt(&kv.key);
+        let revision = (*assumed != Some(Assumed::Revision)).then_some(*main);
+        let record = revision.map_or_else(|| say!("key {key}"), |_| say!("revision {main}_{sub}"));
+        let detail =
+            say!("entry {index} of the log puts {key}, and a compaction has removed that put");
+        found.push(DamageAt {
+            revision,
+            ..DamageAt::new(path, (0, 0), DamageKind::MissingRevision, record, detail)
+        });
+    }
+    found
+}

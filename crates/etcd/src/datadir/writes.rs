@@ -1,0 +1,126 @@
+//! The puts and deletions that a log entry asks for. Which branch of a transaction ran is not in the log.
+
+use super::request::v3_request;
+use crate::mvcc::{Backend as _, Bucket, FileBackend, KeyRange};
+use crate::proto::etcdserverpb::InternalRaftRequest;
+use crate::proto::rpc::request_op::Request as Operation;
+use crate::proto::rpc::{AlarmAction, PutRequest, RequestOp, TxnRequest};
+
+/// Nested transactions multiply the paths; only so many are listed.
+const PATHS_MAX: usize = 16;
+
+/// One operation that changes keys.
+#[derive(Debug, Clone)]
+pub(super) enum Write {
+    Put(PutRequest),
+    Delete(KeyRange),
+}
+
+impl Write {
+    pub(super) fn put(&self) -> Option<&PutRequest> {
+        match self {
+            Write::Put(put) => Some(put),
+            Write::Delete(_) => None,
+        }
+    }
+}
+
+/// The writes of one request.
+#[derive(Debug, Default)]
+pub(super) struct Writes {
+    /// Those of all branches.
+    all: Vec<Write>,
+    /// For each outcome of the comparisons, the positions in `all` that are carried out, in order.
+    paths: Vec<Vec<usize>>,
+}
+
+impl Writes {
+    pub(super) fn of(request: InternalRaftRequest) -> Writes {
+        let put = request.put.map(Operation::RequestPut);
+        let delete = request.delete_range.map(Operation::RequestDeleteRange);
+        let request = put.or(delete).or(request.txn.map(Operation::RequestTxn));
+        let mut writes = Writes::default();
+        writes.paths = writes.add_branch(vec![RequestOp { request }]);
+        writes
+    }
+
+    fn add_branch(&mut self, operations: Vec<RequestOp>) -> Vec<Vec<usize>> {
+        let mut paths = vec![Vec::new()];
+        for operation in operations.into_iter().filter_map(|operation| operation.request) {
+            let write = match operation {
+                Operation::RequestPut(put) => Write::Put(put),
+                Operation::RequestDeleteRange(delete) => {
+                    Write::Delete(KeyRange::new(&delete.key, &delete.range_end))
+                }
+                Operation::RequestRange(_) => continue,
+                Operation::RequestTxn(txn) => {
+                    paths = self.add_txn(&paths, txn);
+                    continue;
+                }
+            };
+            for path in &mut paths {
+                path.push(self.all.len());
+            }
+            self.all.push(write);
+        }
+        paths
+    }
+
+    fn add_txn(&mut self, before: &[Vec<usize>], txn: TxnRequest) -> Vec<Vec<usize>> {
+        let mut ends = self.add_branch(txn.success);
+        // Without comparisons the other branch never runs.
+        if !txn.compare.is_empty() {
+            ends.extend(self.add_branch(txn.failure));
+        }
+        let mut paths = Vec::new();
+        for path in before {
+            paths.extend(ends.iter().map(|end| [&path[..], end].concat()));
+        }
+        paths.truncate(PATHS_MAX);
+        paths
+    }
+
+    /// The sequences of writes of which one was carried out.
+    pub(super) fn paths(&self) -> impl Iterator<Item = Vec<&Write>> {
+        self.paths.iter().map(|path| path.iter().map(|place| &self.all[*place]).collect())
+    }
+
+    /// Whether comparisons decide what is carried out.
+    pub(super) fn is_conditional(&self) -> bool {
+        self.paths.len() > 1
+    }
+
+    /// The writes of all branches.
+    pub(super) fn all(&self) -> &[Write] {
+        &self.all
+    }
+
+    /// The puts of all branches.
+    pub(super) fn puts(&self) -> impl Iterator<Item = &PutRequest> {
+        self.all.iter().filter_map(Write::put)
+    }
+
+    /// Whether it has puts, and none of them depends on a lease or on an existing key.
+    pub(super) fn has_plain_puts(&self) -> bool {
+        let is_plain = |put: &PutRequest| put.lease == 0 && !put.ignore_value && !put.ignore_lease;
+        self.puts().next().is_some() && self.puts().all(is_plain)
+    }
+
+    /// Whether some branch deletes a key.
+    pub(super) fn may_delete(&self, key: &[u8]) -> bool {
+        self.all.iter().any(|write| matches!(write, Write::Delete(range) if range.contains(key)))
+    }
+}
+
+/// Whether authentication or an alarm may have made a server refuse writes of the entries that it has applied.
+pub(super) fn may_have_refused(backend: &FileBackend, applied: &[raft::Entry]) -> bool {
+    let ends_refusals = |entry: &raft::Entry| {
+        v3_request(entry).is_some_and(|request| {
+            request.auth_disable.is_some()
+                || request.alarm.is_some_and(|alarm| alarm.action() != AlarmAction::Get)
+        })
+    };
+    backend.get(Bucket::Auth, b"authEnabled").is_some_and(|on| on[..] != [0])
+        || !backend.bucket(Bucket::Alarm).is_empty()
+        || applied.iter().any(ends_refusals)
+}

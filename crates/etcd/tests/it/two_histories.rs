@@ -1,0 +1,99 @@
+//! A restored database in a live directory: every command reads the log's history or the database's, never a mix.
+
+use etcd::datadir::{DataDir, DataFile, ExportAs};
+use etcd::request::{KeyValue, Request};
+
+use crate::machine::{Machine, directory};
+use crate::restored::{listed, restored};
+
+const DB: &str = "member/snap/db";
+
+/// The files of a server that goes on from `start`, and those of a restore of a backup that it made on the way.
+fn live_and_restored(start: &[DataFile]) -> (Vec<DataFile>, Vec<DataFile>) {
+    let mut live = Machine::boot(start);
+    (0..3).for_each(|number| live.put(&format!("saved-{number}"), "value"));
+    let saved = restored(&directory(live.files()));
+    live.call(Request::delete("saved-1")).unwrap();
+    (0..6).for_each(|number| live.put(&format!("live-{number}"), "value"));
+    (live.files(), saved)
+}
+
+/// Directories whose log is the whole history, lacks its beginning, and follows an earlier restore.
+fn starts() -> [Vec<DataFile>; 3] {
+    let mut first = Machine::boot(&[]);
+    first.put("first", "value");
+    let first = directory(first.files());
+    [Vec::new(), first.export(ExportAs::Directory, Vec::new()).unwrap().files, restored(&first)]
+}
+
+fn with_database(live: &[DataFile], other: &[DataFile]) -> DataDir {
+    let rest = live.iter().filter(|file| file.path != DB);
+    directory(rest.chain(other.iter().filter(|file| file.path == DB)).cloned().collect())
+}
+
+fn keys(files: &[DataFile]) -> Vec<KeyValue> {
+    listed(&directory(files.to_vec()), 0)
+}
+
+/// `own` are the writes of the restored server before its database is copied.
+fn assert_never_merged(start: &[DataFile], own: &[u32], prefix: &str) {
+    let (live, saved) = live_and_restored(start);
+    for &own in own {
+        let mut other = saved.clone();
+        if own > 0 {
+            let mut machine = Machine::boot(&saved);
+            (0..own).for_each(|number| machine.put(&format!("{prefix}-{number}"), "value"));
+            other = machine.files();
+        }
+        let (mixed, histories) = (with_database(&live, &other), [keys(&live), keys(&other)]);
+        let case = format!("{own} writes to {prefix}, {} files at the start", start.len());
+        let repaired = mixed.repair(None, 0, Vec::new()).unwrap();
+        assert!(
+            histories.contains(&keys(&repaired.files)),
+            "repair, {case}: {:?}",
+            keys(&repaired.files)
+        );
+        // A database that is ahead of a partial log may as well be a later copy of the own one.
+        let found = mixed.inspect();
+        let is_ahead = found.consistent_index > found.wal.map(|wal| wal.last_index);
+        let is_named = !repaired.given_up.is_empty();
+        assert!(is_named || (is_ahead && !start.is_empty()), "the other history is named, {case}");
+        // A database that is behind the log's snapshot is an error.
+        if let Ok(exported) = mixed.export(ExportAs::Snapshot, Vec::new()) {
+            assert!(histories.contains(&keys(&exported.files)), "export, {case}");
+            assert_eq!(listed(&mixed, 0), keys(&exported.files), "get, {case}");
+        }
+    }
+}
+
+#[test]
+fn a_database_that_was_just_restored_is_not_merged_with_the_log() {
+    for start in starts() {
+        assert_never_merged(&start, &[0], "own");
+    }
+}
+
+/// With each write the consistent index moves on: behind the log's last entry, at it, and ahead of it.
+#[test]
+#[ignore = "long tier: slow"]
+fn a_restored_database_that_has_served_is_not_merged_at_any_index() {
+    for start in starts() {
+        // The second prefix is as long as that of the live server's keys.
+        for prefix in ["restored", "copy"] {
+            assert_never_merged(&start, &Vec::from_iter(1..14), prefix);
+        }
+    }
+}
+
+#[test]
+fn an_older_copy_of_the_own_database_is_one_history_with_the_log() {
+    for start in starts() {
+        let mut live = Machine::boot(&start);
+        live.put("a", "1");
+        let older = live.files();
+        (0..3).for_each(|number| live.put("a", &number.to_string()));
+        let source = with_database(&live.files(), &older);
+        assert_eq!((source.history_warning(), listed(&source, 0)), (None, keys(&live.files())));
+        assert!(source.verify(None).is_clean(), "{:#?}", source.verify(None));
+    }
+}
