@@ -190,6 +190,7 @@ impl ServerConfig {
                 && !self.bugs.has(Bug::ScheduledRevisionForgotten),
             scheduled_revision_is_floor: rules.scheduled_revision_is_floor
                 && !self.bugs.has(Bug::ScheduledRevisionForgotten),
+            loses_replaced_keys: self.bugs.has(Bug::ReplacedKeysLost),
         }
     }
 
@@ -317,6 +318,7 @@ impl Version {
         Rules {
             tombstone_survives_compaction: self >= Self::of_patch(34),
             scheduled_revision_is_floor: self >= Self::of_patch(32),
+            ..Rules::CURRENT
         }
     }
 }
