@@ -5,7 +5,10 @@
 //! belongs to, so the state that it should show is known; and since it also must not be older than
 //! anything that its client could know of when it asked, that order is a linearization.
 
-use etcd::request::{KeyValue, Range, RangeReply, Reply, Request, RequestError};
+use etcd::request::{
+    KeyValue, Operation, OperationReply, Range, RangeReply, Reply, Request, RequestError, Txn,
+    TxnReply,
+};
 use ordered::{SharedMap, SharedSet};
 use phrase::{Phrase, say};
 
@@ -70,7 +73,11 @@ impl Check for Clients {
         let look = Look { replay: &facts.replay, floor, node, request };
         match (asked, &answer.body) {
             (Request::Range(range), AnswerBody::Etcd(Reply::Range(reply))) => {
-                look.read(range, reply, found);
+                look.freshness(reply.header.revision, range.serializable, found);
+                look.read(range, reply, reply.header.revision, range.serializable, found);
+            }
+            (Request::Txn(txn), AnswerBody::Etcd(Reply::Txn(reply))) if txn.is_read_only() => {
+                look.read_txn(txn, reply, found);
             }
             (Request::Range(range), AnswerBody::Error(message)) => {
                 look.refused(range, message, found);
@@ -144,6 +151,17 @@ impl Clients {
     }
 }
 
+fn read_promise(is_serializable: bool) -> Promise {
+    if is_serializable { Promise::Serializable } else { Promise::Replay }
+}
+
+/// Whether a key is within a range's revision filters. A bound of 0 is no bound.
+fn passes_filters(range: &Range, kv: &KeyValue) -> bool {
+    let is_within = |revision, min, max| revision >= min && (max == 0 || revision <= max);
+    is_within(kv.mod_revision, range.min_mod_revision, range.max_mod_revision)
+        && is_within(kv.create_revision, range.min_create_revision, range.max_create_revision)
+}
+
 /// One answer under the eye.
 struct Look<'a> {
     replay: &'a Replay,
@@ -161,10 +179,30 @@ impl Look<'_> {
         }
     }
 
-    fn read(&self, range: &Range, reply: &RangeReply, found: &mut Found) {
-        let (revision, floor) = (reply.header.revision, self.floor);
-        let promise = if range.serializable { Promise::Serializable } else { Promise::Replay };
-        let is_fresh = range.serializable || revision >= floor.revision;
+    /// A read-only transaction has no log entry. Its compares and ranges must all match the revision in its header.
+    fn read_txn(&self, txn: &Txn, reply: &TxnReply, found: &mut Found) {
+        let (revision, is_serializable) = (reply.header.revision, txn.is_serializable());
+        let model = &self.replay.model;
+        if !model.remembers(revision) {
+            return;
+        }
+        let succeeds = txn.compares.iter().all(|one| model.compares(&one.clone().into(), revision));
+        let operations = if succeeds { &txn.success } else { &txn.failure };
+        let holds = reply.succeeded == succeeds && reply.responses.len() == operations.len();
+        self.report(read_promise(is_serializable), holds, found, || {
+            say!("{} takes the wrong branch of a transaction at revision {revision}", self.node)
+        });
+        for pair in operations.iter().zip(&reply.responses).filter(|_| holds) {
+            if let (Operation::Range(range), OperationReply::Range(reply)) = pair {
+                self.read(range, reply, revision, is_serializable, found);
+            }
+        }
+        self.freshness(revision, is_serializable, found);
+    }
+
+    fn freshness(&self, revision: i64, is_serializable: bool, found: &mut Found) {
+        let (floor, promise) = (self.floor, read_promise(is_serializable));
+        let is_fresh = is_serializable || revision >= floor.revision;
         self.report(promise, is_fresh, found, || {
             say!(
                 "{} answers a linearizable read at revision {revision}; revision {} was known to a \
@@ -173,15 +211,26 @@ impl Look<'_> {
                 floor.revision
             )
         });
-        let is_past = range.revision > 0;
+    }
+
+    /// Checks the keys of a range that was served while the store was at `revision`.
+    fn read(
+        &self,
+        range: &Range,
+        reply: &RangeReply,
+        revision: i64,
+        is_serializable: bool,
+        found: &mut Found,
+    ) {
+        let (floor, is_past) = (self.floor, range.revision > 0);
         let at = if is_past { range.revision } else { revision };
-        if is_past && !range.serializable && floor.compact_revision > 0 {
+        if is_past && !is_serializable && floor.compact_revision > 0 {
             let holds = at >= floor.compact_revision;
             self.report(Promise::M3, holds, found, || {
                 say!("{} reads at {at}, below the compact revision", self.node)
             });
         }
-        let promise = if is_past { Promise::M3 } else { promise };
+        let promise = if is_past { Promise::M3 } else { read_promise(is_serializable) };
         self.content(promise, range, reply, at, found);
     }
 
@@ -196,9 +245,10 @@ impl Look<'_> {
         if !self.replay.model.remembers(at) {
             return;
         }
-        let expected: Vec<&KeyValue> =
+        let mut expected: Vec<&KeyValue> =
             self.replay.model.range(&range.key, &range.range_end, at).collect();
         let count = i64::try_from(expected.len()).unwrap_or(i64::MAX);
+        expected.retain(|kv| passes_filters(range, kv));
         let limit = usize::try_from(range.limit).ok().filter(|limit| *limit > 0);
         let shown = expected.len().min(limit.unwrap_or(usize::MAX));
         let sorted = range.sort_order == etcd::request::SortOrder::None
@@ -295,7 +345,8 @@ mod tests {
     use etcd::proto::rpc::request_op::Request as Operation;
     use etcd::proto::rpc::{DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest};
     use etcd::request::{
-        DeleteRange, DeleteRangeReply, OperationReply, Put, PutReply, ResponseHeader, Txn, TxnReply,
+        Compare, CompareResult, CompareTarget, DeleteRange, DeleteRangeReply, Put, PutReply,
+        ResponseHeader,
     };
     use prost::Message as _;
 
@@ -373,8 +424,31 @@ mod tests {
             let responses =
                 vec![OperationReply::Range(range), OperationReply::Put(PutReply::default())];
             let reply = Reply::Txn(TxnReply { header: HEADER, succeeded: true, responses });
-            assert_eq!(after(logged, &Request::Txn(Txn::default()), reply), broken);
+            let success = vec![super::Operation::Put(Put::default())];
+            let asked = Request::Txn(Txn { success, ..Txn::default() });
+            assert_eq!(after(logged, &asked, reply), broken);
         }
+    }
+
+    /// Checks a response to `if k == "v" then get k`. Another client has written revision 3.
+    fn after_read_only(succeeded: bool, read: Option<KeyValue>) -> Vec<Promise> {
+        let put = PutRequest { key: "other".into(), ..PutRequest::default() };
+        let logged = InternalRaftRequest { put: Some(put), ..Default::default() };
+        let is_v = Compare::one("k".into(), CompareResult::Equal, CompareTarget::Value("v".into()));
+        let get = super::Operation::Range(Range { key: "k".into(), ..Range::default() });
+        let asked = Txn { compares: vec![is_v], success: vec![get], failure: Vec::new() };
+        let range = RangeReply { kvs: Vec::from_iter(read), count: 1, ..RangeReply::default() };
+        let responses = Vec::from_iter(succeeded.then_some(OperationReply::Range(range)));
+        let reply = Reply::Txn(TxnReply { header: HEADER, succeeded, responses });
+        after(logged, &Request::Txn(asked), reply)
+    }
+
+    #[test]
+    fn a_read_only_transaction_with_a_wrong_value_or_branch_breaks_the_replay() {
+        for (read, broken) in tellings() {
+            assert_eq!(after_read_only(true, read), broken);
+        }
+        assert_eq!(after_read_only(false, None), [Promise::Replay]);
     }
 
     #[test]

@@ -59,7 +59,7 @@ fn operations(history: &SharedList<Did>) -> Vec<Operation> {
         let (id, invoked, returned) = (did.request, did.invoked, did.returned());
         let hint = reply(did).and_then(hint);
         operations.push(Operation { id, invoked, returned, branches, hint });
-        for branch in names.expiries(request) {
+        for branch in names.possible_writes(request, reply(did)) {
             operations.push(Operation::new(id, invoked, None, branch));
         }
     }
@@ -97,6 +97,7 @@ fn is_searched(command: &Command) -> bool {
     match call(command.etcd()) {
         Some(Request::Put(put)) => !put.ignore_value,
         Some(Request::DeleteRange(_)) => true,
+        Some(Request::Txn(txn)) if txn.is_read_only() => !txn.is_serializable(),
         Some(Request::Txn(txn)) => !txn.success.iter().chain(&txn.failure).any(keeps_a_value),
         Some(Request::Range(range)) => answers::is_whole(&range),
         _ => false,

@@ -3,6 +3,8 @@
 //! A compare of revisions becomes one of values, since each revision of a key has one value that
 //! some reply told of; one that nobody told of says nothing. A key on a lease may be deleted when
 //! that one ends: an operation of unknown outcome that sees exactly the value put with the lease.
+//!
+//! If a key gets the same value twice, that value no longer identifies a revision, so a compare with it is left out.
 
 use ordered::{Map, Set};
 
@@ -22,6 +24,8 @@ pub(super) struct Names {
     values: Map<Bytes, Value>,
     /// The value of a key's revision.
     revisions: Map<(Key, i64), Value>,
+    /// How many puts write each value to each key.
+    puts: Map<(Key, i64), u32>,
 }
 
 impl Names {
@@ -57,6 +61,7 @@ impl Names {
 
     fn put_at(&mut self, put: &Put, revision: Option<i64>) {
         let (key, value) = (self.key(&put.key), self.value(&put.value));
+        *self.puts.get_or_default((key, value.into())) += 1;
         if let Some(revision) = revision {
             self.revisions.insert((key, revision), value);
         }
@@ -121,16 +126,16 @@ impl Names {
                 Some(vec![Branch { sees, writes: Vec::new() }])
             }
             (Request::Txn(txn), reply) => {
-                let succeeded = match reply {
-                    Some(Reply::Txn(reply)) => Some(reply.succeeded),
-                    _ => None,
+                let (succeeded, responses) = match reply {
+                    Some(Reply::Txn(reply)) => (Some(reply.succeeded), &reply.responses[..]),
+                    _ => (None, &[][..]),
                 };
                 let mut branches = Vec::new();
                 if succeeded != Some(false) {
-                    branches.push(self.success(txn));
+                    branches.push(self.success(txn, responses));
                 }
                 if succeeded != Some(true) {
-                    branches.extend(self.failures(txn));
+                    branches.extend(self.failures(txn, responses));
                 }
                 for branch in &mut branches {
                     branch.sees.extend(&sees);
@@ -141,8 +146,33 @@ impl Names {
         }
     }
 
+    /// Writes that may or may not follow from an operation: lease expiries, and the writes of nested transactions
+    /// whose branch is unknown because there was no reply.
+    pub(super) fn possible_writes(
+        &mut self,
+        request: &Request,
+        reply: Option<&Reply>,
+    ) -> Vec<Branch> {
+        let mut branches = self.expiries(request);
+        if let (Request::Txn(txn), None) = (request, reply) {
+            self.nested_branches(txn, &mut branches);
+        }
+        branches
+    }
+
+    fn nested_branches(&mut self, txn: &Txn, branches: &mut Vec<Branch>) {
+        for operation in txn.success.iter().chain(&txn.failure) {
+            let Operation::Txn(inner) = operation else { continue };
+            for operations in [&inner.success, &inner.failure] {
+                let writes = self.writes(operations, &[]);
+                branches.extend((!writes.is_empty()).then(|| Branch { sees: Vec::new(), writes }));
+            }
+            self.nested_branches(inner, branches);
+        }
+    }
+
     /// Deletions that may follow when the leases of an operation's puts end.
-    pub(super) fn expiries(&mut self, request: &Request) -> Vec<Branch> {
+    fn expiries(&mut self, request: &Request) -> Vec<Branch> {
         let mut puts = Vec::new();
         match request {
             Request::Put(put) => puts.push(put),
@@ -167,15 +197,15 @@ impl Names {
         self.keys.iter().filter(|(found, _)| is_in(found)).map(|(_, number)| *number).collect()
     }
 
-    fn success(&mut self, txn: &Txn) -> Branch {
+    fn success(&mut self, txn: &Txn, responses: &[OperationReply]) -> Branch {
         let known = txn.compares.iter().filter_map(|compare| self.compared(compare));
         let sees: Vec<(Key, Sees)> = known.collect();
-        Branch { sees, writes: self.writes(&txn.success) }
+        Branch { sees, writes: self.writes(&txn.success, responses) }
     }
 
     /// One of the compares did not hold; if nothing is known of one of them, nothing is seen.
-    fn failures(&mut self, txn: &Txn) -> Vec<Branch> {
-        let writes = self.writes(&txn.failure);
+    fn failures(&mut self, txn: &Txn, responses: &[OperationReply]) -> Vec<Branch> {
+        let writes = self.writes(&txn.failure, responses);
         let known: Set<Option<(u32, Value, bool)>> = txn
             .compares
             .iter()
@@ -201,7 +231,11 @@ impl Names {
         let key = *self.keys.get(&compare.key).filter(|_| compare.range_end.is_empty())?;
         let value = match &compare.target {
             CompareTarget::Mod(0) | CompareTarget::Create(0) | CompareTarget::Version(0) => 0,
-            CompareTarget::Mod(revision) => *self.revisions.get(&(key, *revision))?,
+            CompareTarget::Mod(revision) => {
+                let is_unique =
+                    |value: &&Value| self.puts.get(&(key, (**value).into())) <= Some(&1);
+                *self.revisions.get(&(key, *revision)).filter(is_unique)?
+            }
             CompareTarget::Value(value) if compare.result == CompareResult::Equal => {
                 *self.values.get(value)?
             }
@@ -215,9 +249,14 @@ impl Names {
         }
     }
 
-    fn writes(&mut self, operations: &[Operation]) -> Vec<(Key, Value)> {
+    /// The writes of a branch. `responses` show which branch each nested transaction took.
+    fn writes(
+        &mut self,
+        operations: &[Operation],
+        responses: &[OperationReply],
+    ) -> Vec<(Key, Value)> {
         let mut writes = Vec::new();
-        for operation in operations {
+        for (place, operation) in operations.iter().enumerate() {
             match operation {
                 Operation::Put(put) => {
                     writes.push((self.key(&put.key), self.value(&put.value)));
@@ -226,7 +265,12 @@ impl Names {
                     let keys = self.in_range(&delete.key, &delete.range_end);
                     writes.extend(keys.into_iter().map(|key| (key, 0)));
                 }
-                Operation::Range(_) | Operation::Txn(_) => {}
+                Operation::Txn(inner) => {
+                    let Some(OperationReply::Txn(reply)) = responses.get(place) else { continue };
+                    let taken = if reply.succeeded { &inner.success } else { &inner.failure };
+                    writes.extend(self.writes(taken, &reply.responses));
+                }
+                Operation::Range(_) => {}
             }
         }
         writes

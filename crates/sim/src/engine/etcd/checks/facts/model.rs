@@ -310,7 +310,7 @@ impl Model {
 
     /// The depth is bounded by the decoder.
     fn choose(&self, txn: TxnRequest, chosen: &mut Vec<Operation>) -> bool {
-        let succeeded = txn.compare.iter().all(|compare| self.compares(compare));
+        let succeeded = txn.compare.iter().all(|compare| self.compares(compare, i64::MAX));
         let branch = if succeeded { txn.success } else { txn.failure };
         for operation in branch.into_iter().filter_map(|operation| operation.request) {
             if let Operation::RequestTxn(inner) = operation {
@@ -322,9 +322,9 @@ impl Model {
         succeeded
     }
 
-    fn compares(&self, compare: &Compare) -> bool {
-        let found: Vec<&KeyValue> =
-            self.range(&compare.key, &compare.range_end, i64::MAX).collect();
+    /// Whether a compare holds at a revision.
+    pub(crate) fn compares(&self, compare: &Compare, at: i64) -> bool {
+        let found: Vec<&KeyValue> = self.range(&compare.key, &compare.range_end, at).collect();
         if found.is_empty() {
             let absent = KeyValue::default();
             return compare.target() != CompareTarget::Value && compare_one(compare, &absent);
