@@ -33,7 +33,7 @@ use phrase::{Phrase, say};
 
 use crate::client::Operation;
 use crate::engine::{Command, Message, WatchAnswer};
-use crate::machine::{Answer, Effects, Excuse, Fatal, Machine};
+use crate::machine::{Answer, Effects, Excuse, Fatal, Input, Machine};
 use crate::scenario::{Fault, FaultNames, Node};
 
 /// Election timeouts after which a quorum must have made progress. An election that fails is held
@@ -95,6 +95,9 @@ pub trait Judge {
 
     /// A fault strikes or ends while this server leads.
     fn struck(&mut self, _: &Fault, _leader: Option<Node>) {}
+
+    /// A server is about to process an input. It may exit or lose power before the step ends.
+    fn before_step(&mut self, _: Node, _: &Input) {}
 
     /// A server did what an input made it do.
     fn after_step(&mut self, _: &Machine, _: &Effects) {}

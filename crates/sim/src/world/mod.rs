@@ -284,9 +284,9 @@ impl World {
     /// One input for one running machine, and what comes of it.
     pub(super) fn feed(&mut self, node: Node, input: Input) {
         let now_ns = self.now_ns;
-        let machine = self.machine_mut(node);
-        let Some(input) = machine.take_in(input) else { return };
-        match machine.step(now_ns, input) {
+        let Some(input) = self.machine_mut(node).take_in(input) else { return };
+        self.checks.before_step(node, &input);
+        match self.machine_mut(node).step(now_ns, input) {
             Stepped::Ran(effects) => {
                 self.checks.after_step(&self.machines[node.index()], &effects);
                 self.take_effects(node, effects);

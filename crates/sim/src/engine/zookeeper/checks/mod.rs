@@ -34,7 +34,7 @@ use super::print::Reply;
 use crate::check::{Asked, Found, Judge, LeftAlone, Promise, WatchOpened};
 use crate::client::Operation;
 use crate::engine::{self, AnswerBody, Message, WatchAnswer};
-use crate::machine::{Answer, Effects, Excuse, Fatal, Machine};
+use crate::machine::{Answer, Effects, Excuse, Fatal, Input, Machine};
 use crate::scenario::{Fault, FaultNames, Node};
 
 /// Transactions whose databases are remembered: more than can be on their way to a disk.
@@ -195,6 +195,12 @@ impl Judge for Checks {
 
     fn struck(&mut self, _: &Fault, _: Option<Node>) {
         self.in_ensemble(|ensemble, _| ensemble.liveness.disturbed());
+    }
+
+    fn before_step(&mut self, node: Node, input: &Input) {
+        if let Input::Message(message) = input {
+            self.in_ensemble(|ensemble, _| ensemble.takes(node, message.zookeeper().packet()));
+        }
     }
 
     fn after_step(&mut self, machine: &Machine, effects: &Effects) {

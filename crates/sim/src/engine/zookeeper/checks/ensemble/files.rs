@@ -26,6 +26,8 @@ pub(super) struct Files {
     pending: VecDeque<Record>,
     /// The last committed transaction that was durable when it stopped.
     owed: Zxid,
+    /// The target of a `TRUNC` that is not complete. The server may already have removed the transactions after it.
+    pub(super) truncating_to: Option<Zxid>,
     /// `acceptedEpoch` and `currentEpoch`, as they were durable.
     epochs: [i64; 2],
 }
@@ -86,6 +88,12 @@ impl Files {
     pub(super) fn cut(&mut self, last: Zxid) {
         self.pending.retain(|record| record.zxid <= last);
         (self.last, self.durable) = (last, self.durable.min(last));
+        self.truncating_to = None;
+    }
+
+    /// The last transaction that a restart has to restore, if that is committed.
+    pub(super) fn retained(&self) -> Zxid {
+        self.truncating_to.map_or(self.durable, |target| target.min(self.durable))
     }
 
     /// Its process has ended, while this much of what is durable is committed.
@@ -102,7 +110,7 @@ impl Files {
             });
         }
         self.pending.clear();
-        (self.last, self.durable) = (last, last);
+        (self.last, self.durable, self.truncating_to) = (last, last, None);
     }
 
     /// Reads the two epochs' files.
@@ -157,6 +165,19 @@ mod tests {
             files.look_at_epochs(Node(1), disk, found);
         }
         assert_eq!(details(found), ["n1 has acceptedEpoch 1 on its disk, and had 3"]);
+    }
+
+    #[test]
+    fn an_unfinished_trunc_excuses_only_the_transactions_after_its_target() {
+        let restored_to = |last| {
+            let (durable, truncating_to) = (Zxid(9), Some(Zxid(6)));
+            let mut files = Files { durable, truncating_to, ..Files::default() };
+            let found = &mut Found::new();
+            files.stopped(files.retained());
+            files.restored(Node(1), Zxid(last), false, found);
+            found.is_broken(Promise::Z8)
+        };
+        assert_eq!([5, 6, 9].map(restored_to), [true, false, false]);
     }
 
     #[test]

@@ -2,12 +2,14 @@
 //!
 //! They have time for what the protocol waits for: an election that has gone on for long repeats its votes rarely, a
 //! dial may have to time out, and so may a few attempts with a leader that has no quorum.
+//!
+//! One server may stay LOOKING, as a real one does: see [`Liveness::is_locked_out`].
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::ServerConfig;
 use phrase::{Phrase, say};
 
-use super::Member;
+use super::{Member, id};
 use crate::check::{Found, Promise};
 use crate::scenario::{MILLISECOND_NS, Node, SECOND_NS, print_time};
 
@@ -72,18 +74,38 @@ impl Liveness {
         if self.quorum.is_empty() {
             return;
         }
-        let idle = self.quorum.iter().find(|node| all[node.index()].serves_in.is_none());
+        let is_idle = |node: &&Node| all[node.index()].serves_in.is_none();
         let serving_since_ns = self.serving_since_ns.unwrap_or(now_ns);
-        self.serving_since_ns = idle.is_none().then_some(serving_since_ns);
+        self.serving_since_ns =
+            (!self.quorum.iter().any(|node| is_idle(&node))).then_some(serving_since_ns);
         if now_ns < self.due_ns {
             return;
         }
+        let idle = self.expected(all).find(is_idle);
         let stuck =
             idle.map(|idle| say!("{idle} does not serve")).or_else(|| self.behind(all, last));
         found.look(Promise::Liveness, stuck.is_none(), &self.quorum, 0, || {
             say!("left alone since {}: {}", print_time(self.since_ns), stuck.unwrap_or_default())
         });
         self.begin(all, last, now_ns);
+    }
+
+    /// The servers of the quorum that have to make progress.
+    fn expected(&self, all: &[Member]) -> impl Iterator<Item = &Node> {
+        self.quorum.iter().filter(|node| !self.is_locked_out(&all[node.index()], all))
+    }
+
+    /// Whether a server cannot join the established leader. It has seen a proposed configuration that the leader has
+    /// dropped, and waits for a quorum of that configuration to report the leader. Observers do not count.
+    /// Source: release-3.8, `FastLeaderElection.getVoteTracker`, `lookForLeader`.
+    fn is_locked_out(&self, member: &Member, all: &[Member]) -> bool {
+        let [_, proposed] = &member.configurations[..] else { return false };
+        let is_backer =
+            |node: &&Node| all[node.index()].backs_leader && all[node.index()].serves_in.is_some();
+        let backers = || self.quorum.iter().filter(is_backer);
+        member.looking_since_ns.is_some()
+            && backers().next().is_some()
+            && !proposed.is_quorum(&|server| backers().any(|node| id(*node) == server))
     }
 
     fn begin(&mut self, all: &[Member], last: Zxid, now_ns: u64) {
@@ -100,7 +122,7 @@ impl Liveness {
     fn behind(&self, all: &[Member], last: Zxid) -> Option<Phrase> {
         // A later leader may have dropped it.
         let wanted = Some(self.proposed).filter(|zxid| zxid.epoch() == last.epoch())?.min(last);
-        let behind = self.quorum.iter().find(|node| all[node.index()].applied < wanted)?;
+        let behind = self.expected(all).find(|node| all[node.index()].applied < wanted)?;
         Some(say!("{behind} has not applied transaction {wanted}"))
     }
 
@@ -127,7 +149,12 @@ mod tests {
 
     /// What is found in two minutes with two servers, of which the second one is so.
     fn found(second: Member) -> Vec<(u64, String)> {
-        let first = Member { serves_in: Some(1), applied: Zxid(9), ..Member::default() };
+        let first = Member {
+            serves_in: Some(1),
+            applied: Zxid(9),
+            backs_leader: true,
+            ..Member::default()
+        };
         let (all, found) = ([first, second], &mut Found::new());
         let mut liveness = Liveness { limits_ns: SECOND_NS, ..Liveness::default() };
         for second in 100..220 {
@@ -149,5 +176,16 @@ mod tests {
         let looking = Member { looking_since_ns: Some(0), ..Member::default() };
         let [(166, idle)] = &found(looking)[..] else { panic!("and a pause of 60 s") };
         assert!(idle.ends_with("n2 does not serve"), "{idle}");
+    }
+
+    #[test]
+    fn a_server_may_stay_looking_only_if_the_leader_lacks_a_quorum_of_its_proposed_configuration() {
+        let looking = |proposed: &str| {
+            let lists = ["server.1=a:1:2", proposed];
+            let configurations = lists.map(|list| list.parse().expect("a list")).to_vec();
+            Member { looking_since_ns: Some(0), configurations, ..Member::default() }
+        };
+        assert_eq!(found(looking("server.1=a:1:2\nserver.2=b:1:2")), []);
+        assert_eq!(found(looking("server.1=a:1:2\nserver.2=b:1:2:observer")).len(), 1);
     }
 }

@@ -25,7 +25,9 @@ use std::sync::Arc;
 
 use ::zookeeper::Zxid;
 use ::zookeeper::database::Database;
-use ::zookeeper::server::quorum::{Members, Parting, PeerView, QuorumEvent, ServerId, ZabState};
+use ::zookeeper::server::quorum::{
+    Members, Packet, Parting, PeerState, PeerView, QuorumEvent, ServerId, ZabState,
+};
 use ::zookeeper::server::{Phase, ServerEvent};
 use ordered::Map;
 use phrase::{Phrase, say};
@@ -76,6 +78,8 @@ struct Member {
     /// Its tree's last transaction while it serves.
     applied: Zxid,
     looking_since_ns: Option<u64>,
+    /// It is LEADING or FOLLOWING, so a server that looks for the leader counts its vote.
+    backs_leader: bool,
     /// Its configuration, and the one that was proposed to it.
     configurations: Vec<Members>,
     /// Its tree comes from its own files, and has not been compared since.
@@ -178,7 +182,7 @@ impl Ensemble {
 
     /// Its process is gone.
     pub(super) fn stopped(&mut self, node: Node) {
-        let kept = self.all[node.index()].files.durable.min(self.history.committed);
+        let kept = self.all[node.index()].files.retained().min(self.history.committed);
         let kept = self.history.up_to(kept).filter(|kept| kept.counter() > 0).unwrap_or_default();
         let member = self.member(node);
         member.files.stopped(kept);
@@ -213,6 +217,13 @@ impl Ensemble {
 
     // ---- steps ----
 
+    /// A learner reports a truncation only once it is durable, so the checks note the packet that begins it.
+    pub(super) fn takes(&mut self, node: Node, packet: Option<&Packet>) {
+        if let Some(Packet::Trunc(target)) = packet {
+            self.member(node).files.truncating_to = Some(*target);
+        }
+    }
+
     pub(super) fn stepped(&mut self, step: &Step<'_>, shared: &mut Shared) {
         let (Some(peer), Some(database)) = (step.view.peer(), step.view.database()) else { return };
         let (node, found) = (step.node, &mut shared.found);
@@ -246,6 +257,7 @@ impl Ensemble {
         }
         let member = self.member(node);
         member.note_configurations(peer);
+        member.backs_leader = matches!(peer.state(), PeerState::Leading | PeerState::Following);
         member.clock_stands = step.machine.shown_ns() > step.machine.clock_ns(found.now_ns);
         if peer.current_epoch() == peer.accepted_epoch() {
             member.owes_epoch = false;
@@ -272,7 +284,10 @@ impl Ensemble {
     ) {
         let node = step.node;
         match event {
-            QuorumEvent::Looking { .. } => self.member(node).looking_since_ns = Some(found.now_ns),
+            QuorumEvent::Looking { .. } => {
+                let member = self.member(node);
+                (member.looking_since_ns, member.files.truncating_to) = (Some(found.now_ns), None);
+            }
             QuorumEvent::Elected { .. } => self.member(node).looking_since_ns = None,
             QuorumEvent::AcceptedEpoch(_) | QuorumEvent::CurrentEpoch(_) => {
                 self.member(node).look_at_epochs(node, &step.machine.disk, found);
