@@ -1,8 +1,10 @@
 //! What came of a run, as the JSON document of `quorarium run --json`. Field names are part of the command line's
 //! promise.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
-use sim::check::{Promise, State};
+use sim::check::State;
 use sim::client::Ended;
 use sim::judge::Judgement;
 use sim::scenario::{Question, Remark, Scenario};
@@ -31,6 +33,9 @@ pub(crate) struct Report {
     unannounced: bool,
     ops: Ops,
     unknown_checks: Vec<String>,
+    /// Why each of those is unknown.
+    unknown_reasons: BTreeMap<&'static str, String>,
+    lost_writes: Vec<violation::LossRow>,
     faults: Faults,
 }
 
@@ -126,7 +131,15 @@ impl Report {
                 failed: operations.failed,
                 unknown: operations.unknown,
             },
-            unknown_checks: unknown_checks(world),
+            unknown_checks: unknown_checks(world).map(|(id, _)| id.to_owned()).collect(),
+            unknown_reasons: unknown_checks(world).collect(),
+            lost_writes: world
+                .checks()
+                .found()
+                .losses()
+                .iter()
+                .map(violation::LossRow::of)
+                .collect(),
             faults: Faults {
                 drawn: world.faults_drawn().iter().collect(),
                 fired: world.faults_fired().iter().collect(),
@@ -208,10 +221,10 @@ impl Expect {
     }
 }
 
-/// Promises that were neither kept nor broken as far as the run shows.
-fn unknown_checks(world: &World) -> Vec<String> {
-    let checks = world.checks();
-    let is_unknown =
-        |promise: &Promise| matches!(checks.found().state(*promise), State::Unknown { .. });
-    checks.promises().into_iter().filter(is_unknown).map(|one| one.id().to_owned()).collect()
+/// The invariants that the run leaves inconclusive, each with the reason.
+fn unknown_checks(world: &World) -> impl Iterator<Item = (&'static str, String)> {
+    world.checks().promises().into_iter().filter_map(|promise| {
+        let State::Unknown { why } = world.checks().found().state(promise) else { return None };
+        Some((promise.id(), why.to_string()))
+    })
 }

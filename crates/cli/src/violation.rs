@@ -1,7 +1,7 @@
-//! A broken promise as the command line tells it.
+//! Violations and lost writes as the CLI reports them.
 
 use serde::{Deserialize, Serialize};
-use sim::check::{RecordPlace, Violation};
+use sim::check::{Loss, RecordPlace, Violation};
 use sim::link::Link;
 use sim::scenario::{Scenario, print_time};
 
@@ -37,6 +37,37 @@ struct Record {
     file: String,
     offset: u64,
     length: u64,
+}
+
+/// A row of `lost_writes`.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct LossRow {
+    event: u64,
+    virtual_ns: u64,
+    node: String,
+    cause: String,
+    count: usize,
+    writes: Vec<String>,
+    detail: String,
+}
+
+impl LossRow {
+    pub(crate) fn of(loss: &Loss) -> LossRow {
+        LossRow {
+            event: loss.event,
+            virtual_ns: loss.virtual_ns,
+            node: loss.node.to_string(),
+            cause: loss.cause.to_string(),
+            count: loss.count,
+            writes: loss.writes.clone(),
+            detail: loss.detail.to_string(),
+        }
+    }
+
+    pub(crate) fn line(&self) -> String {
+        let LossRow { detail, event, virtual_ns, .. } = self;
+        format!("  ! data loss: {detail} (event {event}, {})", print_time(*virtual_ns))
+    }
 }
 
 impl Record {

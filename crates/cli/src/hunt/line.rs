@@ -1,6 +1,8 @@
 //! The lines that a hunt prints: one of each seed that it reports, and the summary. Those of
 //! `--json` are read again by `--merge`.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use sim::hunt::Run;
 use sim::scenario::Scenario;
@@ -31,6 +33,10 @@ pub(super) struct Ended {
     unmet: Vec<String>,
     acknowledged: u64,
     undecided: Vec<String>,
+    #[serde(default)]
+    undecided_reasons: BTreeMap<String, String>,
+    #[serde(default)]
+    lost_writes: Vec<violation::LossRow>,
     unfired: Vec<String>,
 }
 
@@ -46,6 +52,12 @@ impl Line {
             unmet: unmet.collect(),
             acknowledged: run.operations.acknowledged,
             undecided: run.undecided.iter().map(|(promise, _)| promise.id().to_owned()).collect(),
+            undecided_reasons: run
+                .undecided
+                .iter()
+                .map(|(one, why)| (one.id().to_owned(), why.clone()))
+                .collect(),
+            lost_writes: run.losses.iter().map(violation::LossRow::of).collect(),
             unfired: run.unfired().iter().map(str::to_owned).collect(),
         })
     }
@@ -65,11 +77,21 @@ impl Line {
             Line::Panicked { seed, panic } => {
                 output.line(&format!("seed {seed} panicked: {panic}"))
             }
-            Line::Ended(Ended { seed, fingerprint, violations, unmet, .. }) => {
+            Line::Ended(Ended {
+                seed,
+                fingerprint,
+                violations,
+                unmet,
+                undecided_reasons,
+                lost_writes,
+                ..
+            }) => {
                 output.line(&format!("seed {seed} fingerprint {fingerprint}"))?;
                 unmet.iter().try_for_each(|unmet| output.line(unmet))?;
+                let losses = lost_writes.iter().map(violation::LossRow::line);
+                let reasons = undecided_reasons.iter().map(|(id, why)| format!("  ? {id}: {why}"));
                 let lines = violations.iter().flat_map(violation::Row::lines);
-                lines.into_iter().try_for_each(|line| output.line(&line))
+                lines.chain(losses).chain(reasons).try_for_each(|line| output.line(&line))
             }
         }
     }

@@ -20,6 +20,9 @@ pub(super) struct Summary {
     pub(super) panicked: u64,
     /// Runs in which a check could not decide.
     pub(super) undecided: u64,
+    /// Runs in which a fault destroyed acknowledged writes.
+    #[serde(default)]
+    pub(super) lost_writes: u64,
     /// Runs in which a fault that was drawn did nothing.
     pub(super) unfired: u64,
     pub(super) acknowledged: u64,
@@ -69,6 +72,7 @@ impl Summary {
         self.failed += run.operations.failed;
         self.unknown += run.operations.unknown;
         self.undecided += u64::from(!run.undecided.is_empty());
+        self.lost_writes += u64::from(!run.losses.is_empty());
         self.unfired += u64::from(!run.unfired().is_empty());
         for fault in run.drawn.iter() {
             let met = self.faults.entry(fault.to_owned()).or_default();
@@ -106,6 +110,7 @@ impl Summary {
             sum.failing += one.failing;
             sum.panicked += one.panicked;
             sum.undecided += one.undecided;
+            sum.lost_writes += one.lost_writes;
             sum.unfired += one.unfired;
             sum.acknowledged += one.acknowledged;
             sum.failed += one.failed;
@@ -162,6 +167,12 @@ impl Summary {
         ))?;
         for (promise, runs) in &self.broken {
             output.line(&format!("{promise} broken in {runs} of {seeds} runs"))?;
+        }
+        if self.lost_writes > 0 {
+            output.line(&format!(
+                "acknowledged writes lost in {} of {seeds} runs; --every-seed shows the causes",
+                self.lost_writes
+            ))?;
         }
         if !self.faults.is_empty() {
             let met =
@@ -222,6 +233,6 @@ mod tests {
         };
         let of_etcd = never(&["R1", "W1"]);
         assert!(of_etcd.contains(&"R2") && !of_etcd.contains(&"R1") && !of_etcd.contains(&"Z1"));
-        assert_eq!(never(&["W1", "Z1"]), ["fatal", "Z2", "Z3", "Z4", "Z5"]);
+        assert_eq!(never(&["W1", "Z1"]), ["fatal", "Z2", "Z3", "Z4", "Z5", "Z9"]);
     }
 }

@@ -18,12 +18,15 @@
 
 mod history;
 pub mod linearizability;
+mod loss;
 mod past;
 mod promise;
 mod told;
 mod violation;
 
 pub(crate) use history::{Did, History};
+pub(crate) use loss::Acknowledged;
+pub use loss::Loss;
 pub(crate) use past::Past;
 pub use promise::{PROMISES, Promise, PromiseGroup, PromiseInfo};
 pub use told::{Asked, LeftAlone, WatchOpened};

@@ -123,6 +123,7 @@ promises! {
     Z6 "Z6" "one-leader-an-epoch" Raft text!("At most one leader is established in an epoch.");
     Z7 "Z7" "one-history" Raft text!("Servers serve the same transactions in the same order; what was dropped never returns.");
     Z8 "Z8" "epochs-ascend" Durability text!("Epochs and zxids on a disk never go back; currentEpoch is at most acceptedEpoch.");
+    Z9 "Z9" "sessions-expire" Session text!("A session ends once its client is gone, also across a leader change.");
 }
 
 impl Promise {

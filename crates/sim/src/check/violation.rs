@@ -3,6 +3,7 @@
 use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
 
+use super::loss::Losses;
 use super::promise::{PROMISES, Promise};
 use crate::scenario::Node;
 
@@ -81,6 +82,7 @@ pub struct Found {
     /// Violations of which it was found out what they involve.
     explained: usize,
     tallies: Vec<Tally>,
+    pub(super) losses: Losses,
     pub(crate) event: u64,
     pub(crate) now_ns: u64,
 }
@@ -88,7 +90,8 @@ pub struct Found {
 impl Found {
     pub(crate) fn new() -> Found {
         let tallies = vec![Tally::default(); PROMISES.len()];
-        Found { violations: Vec::new(), explained: 0, tallies, event: 0, now_ns: 0 }
+        let losses = Losses::default();
+        Found { violations: Vec::new(), explained: 0, tallies, losses, event: 0, now_ns: 0 }
     }
 
     /// There was something to look at, and the promise held.
@@ -208,6 +211,11 @@ impl Found {
     /// Marks a promise as unknown for the rest of the run, whatever is found later.
     pub(crate) fn undecided(&mut self, promise: Promise, why: Phrase) {
         self.tallies[promise.place()].undecided.get_or_insert(why);
+    }
+
+    /// As `undecided`, but replaces an earlier reason.
+    pub(super) fn set_undecided(&mut self, promise: Promise, why: Phrase) {
+        self.tallies[promise.place()].undecided = Some(why);
     }
 
     /// Broken promises in the order in which they were found; of each promise the first few.

@@ -5,6 +5,7 @@
 //! does a client's patience of [`PATIENCE_NS`]. Reads that did not come back are failed: they
 //! change nothing either way.
 
+mod calls;
 mod cuts;
 mod keeper;
 mod session;
@@ -22,6 +23,7 @@ pub(crate) use session::Duty;
 pub(crate) use watch::{RECONNECT_NS, compacted, digest};
 pub use watch::{WATCHERS_MAX, Watcher};
 
+use calls::Calls;
 use keeper::Keepers;
 use stream::Streams;
 use watch::WatcherHead;
@@ -162,6 +164,7 @@ pub struct Clients {
     pub(crate) keepers: Keepers,
     watchers: Map<u64, Watcher>,
     streams: Streams,
+    calls: Calls,
     pub(crate) cuts: ClientCuts,
     /// Servers that asked another one in the place of a program, by request.
     homes: Map<u64, Node>,
@@ -202,7 +205,7 @@ impl Clients {
             next_client: self.next_client,
             pending: self.orphans.iter().copied().chain(pending).collect(),
             workloads: self.workloads.head(),
-            operations: self.operations,
+            operations: self.operations_with_calls(),
             turn: self.turn,
             watchers: self.watchers.values().map(Watcher::head).collect(),
             next_watcher: self.next_watcher,
@@ -228,6 +231,7 @@ impl Clients {
             turn: head.turn,
             watchers: watchers.map(|one| (one.watcher, one)).collect(),
             streams: Map::new(),
+            calls: Map::new(),
             cuts: ClientCuts::default(),
             homes: Map::new(),
             received: VecDeque::new(),
@@ -426,6 +430,8 @@ impl Clients {
         self.cuts.clear();
         self.connection_free_ns.clear();
         self.streams = Map::new();
+        self.operations = self.operations_with_calls();
+        self.calls.clear();
         self.homes = Map::new();
         let pending = std::mem::take(&mut self.pending);
         let mut orphans = std::mem::take(&mut self.orphans);
@@ -469,7 +475,7 @@ impl Clients {
 
     /// As [`operations`](Self::operations) would be if nothing under way were answered any more.
     pub fn operations_at_end(&self) -> Operations {
-        let mut operations = self.operations;
+        let mut operations = self.operations_with_calls();
         let pending = self.pending.values().map(|one| one.command.is_read());
         for is_read in self.orphans.iter().map(|(_, is_read)| *is_read).chain(pending) {
             operations.count(outcome(Certainty::Unknown, is_read));

@@ -37,6 +37,7 @@ impl Clients {
     pub(crate) fn close_stream(&mut self, client: u32) -> Option<(u64, Node)> {
         let closed = self.streams.remove(&client)?;
         self.stream_free_ns.remove(&closed.0);
+        self.end_calls(client);
         Some(closed)
     }
 

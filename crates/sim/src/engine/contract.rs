@@ -56,6 +56,11 @@ pub trait Request: fmt::Display {
         false
     }
 
+    /// The kind of operation that it counts as, if it is sent on a stream and gets one response there.
+    fn stream_operation(&self) -> Option<RequestKind> {
+        None
+    }
+
     /// The number of what its client keeps alive from now on, by asking for it again and again.
     fn keeps_alive(&self) -> Option<i64>;
 
@@ -174,6 +179,11 @@ pub trait Telling {
 
     /// The request that it answers, in a few words, where programs send requests on the stream too.
     fn request(&self) -> Option<String> {
+        None
+    }
+
+    /// The [operation](Request::stream_operation) that it ends, and whether that has succeeded.
+    fn ended_operation(&self) -> Option<(RequestKind, bool)> {
         None
     }
 

@@ -13,7 +13,7 @@ pub use inevitable::{FUTURES, Fate, Inevitable, Moment, steepest};
 use serde::{Deserialize, Serialize};
 
 use crate::bugs::Toggle;
-use crate::check::{Promise, Violation};
+use crate::check::{Loss, Promise, Violation};
 use crate::client::Operations;
 use crate::judge::Judgement;
 use crate::scenario::{Action, Expected, FaultNames, Line, Scenario, Statement};
@@ -40,6 +40,9 @@ pub struct Run {
     pub operations: Operations,
     /// Promises that could not be decided, with the reason.
     pub undecided: Vec<(Promise, String)>,
+    /// Acknowledged writes that faults have destroyed. The web app does not use them.
+    #[serde(skip)]
+    pub losses: Vec<Loss>,
     /// Promises that there was something to look at for.
     pub looked: Vec<Promise>,
     /// Faults that were in play.
@@ -102,6 +105,7 @@ fn finish(mut world: World, scenario: &Scenario, seed: u64, until_broken: &[Prom
         unmet: unmet.cloned().collect(),
         operations,
         undecided: found.undecided_ones().map(|(one, why)| (one, why.to_string())).collect(),
+        losses: found.losses().to_vec(),
         looked: found.looked_at().collect(),
         drawn: world.faults_drawn().clone(),
         fired: world.faults_fired(),

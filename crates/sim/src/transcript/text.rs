@@ -1,6 +1,7 @@
 //! The lines of a transcript.
 
 use ordered::sort_by_key;
+use phrase::Phrase;
 
 use super::{Entry, Transcript, What};
 use crate::check::{State, Violation};
@@ -33,10 +34,13 @@ impl Transcript {
         let entries = entries.map(|(place, entry)| (entry.at_ns, self.entry(place, entry)));
         let found = world.checks().found().violations().iter();
         let violations = found.map(|one| (one.virtual_ns, vec![violation(one)]));
+        let losses = world.checks().found().losses().iter();
+        let losses =
+            losses.map(|one| (one.virtual_ns, vec![format!("! data loss: {}", one.detail)]));
         let remarks = remarks(scenario, world, until_ns);
         let remarks = remarks.map(|(at_ns, one)| (at_ns, remark(one).into_iter().collect()));
         let mut by_time: Vec<(u64, Vec<String>)> =
-            entries.chain(violations).chain(remarks).collect();
+            entries.chain(violations).chain(losses).chain(remarks).collect();
         sort_by_key(&mut by_time, |(at_ns, _)| *at_ns);
         let mut lines = figures(world);
         lines.extend(by_time.into_iter().flat_map(|(at_ns, texts)| timed(at_ns, texts)));
@@ -96,6 +100,7 @@ fn figures(world: &World) -> Vec<String> {
         ),
     ];
     lines.push(promises(world));
+    lines.extend(reasons(world));
     let names = |faults: &FaultNames| faults.iter().collect::<Vec<_>>().join(", ");
     if !world.faults_drawn().is_empty() {
         lines.push(format!("  faults in play: {}", names(world.faults_drawn())));
@@ -119,6 +124,27 @@ fn promises(world: &World) -> String {
         if ids.is_empty() { String::new() } else { format!("; {what}:{ids}") }
     };
     format!("  promises: {kept} kept{}{}", of("broken", broken), of("unknown", unknown))
+}
+
+/// Why invariants are unknown: one line for each reason. The last line stands for all that the run did not exercise.
+fn reasons(world: &World) -> Vec<String> {
+    let (checks, found) = (world.checks(), world.checks().found());
+    let mut groups: Vec<(String, &Phrase)> = Vec::new();
+    for (promise, why) in found.undecided_ones() {
+        match groups.iter_mut().find(|(_, known)| *known == why) {
+            Some((ids, _)) => *ids = format!("{ids} {}", promise.id()),
+            None => groups.push((promise.id().to_owned(), why)),
+        }
+    }
+    let line = |(ids, why): &(String, &Phrase)| format!("    unknown {ids}: {why}");
+    let mut lines: Vec<String> = groups.iter().map(line).collect();
+    let unexercised = checks.promises().into_iter().find_map(|promise| {
+        let State::Unknown { why } = found.state(promise) else { return None };
+        found.undecided_ones().all(|(other, _)| other != promise).then_some(why)
+    });
+    let which = if lines.is_empty() { "unknown" } else { "the other unknown ones" };
+    lines.extend(unexercised.map(|why| format!("    {which}: {why}")));
+    lines
 }
 
 fn answered(ended: &Ended) -> Vec<String> {

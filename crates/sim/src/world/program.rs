@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::{Asking, World};
 use crate::client::{Ended, Operation};
-use crate::engine::{Command, WatchAnswer};
+use crate::engine::{Command, HAS_ENSEMBLES, WatchAnswer};
 use crate::machine::{Answer, Certainty, Input, WatchSaid};
 use crate::queue::Due;
 use crate::scenario::{Does, MILLISECOND_NS, Node, PROGRAMS_MAX, Program, SECOND_NS, TIME_MAX_NS};
@@ -149,6 +149,9 @@ impl World {
     /// The first message opens the stream.
     pub(super) fn say_on_stream(&mut self, client: u32, node: Node, command: Command) {
         let (stream, arrives_ns) = self.clients.say_on_stream(self.now_ns, client, node);
+        if HAS_ENSEMBLES && let Some(kind) = command.stream_operation() {
+            self.clients.call_sent(client, kind);
+        }
         let said = WatchSaid::Sent(Arc::new(command));
         self.queue.push(arrives_ns, Due::WatchArrival { stream, node, said });
     }
@@ -156,6 +159,9 @@ impl World {
     /// Takes what a server said on a stream that no watcher listens to.
     pub(super) fn program_hears(&mut self, stream: u64, answer: Arc<WatchAnswer>) {
         let Some((client, node)) = self.clients.stream_owner(stream) else { return };
+        if HAS_ENSEMBLES && let Some((kind, has_succeeded)) = answer.ended_operation() {
+            self.clients.call_answered(client, kind, has_succeeded);
+        }
         self.tell(TraceEvent::WatchHeard { stream, answer: Arc::clone(&answer) });
         self.deliver(client, |program| Delivery::Watch(program, answer));
         let said = WatchSaid::Taken(1);

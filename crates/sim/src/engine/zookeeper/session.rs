@@ -408,6 +408,10 @@ impl Telling for Told {
         if let Told::Frame(frame) = self { frame.request() } else { None }
     }
 
+    fn ended_operation(&self) -> Option<(engine::RequestKind, bool)> {
+        if let Told::Frame(frame) = self { frame.ended_operation() } else { None }
+    }
+
     fn timeout_ns(&self) -> Option<u64> {
         let Told::Connected { timeout_ms, .. } = self else { return None };
         Some(nanoseconds(*timeout_ms))

@@ -6,12 +6,13 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use ::zookeeper::request::{Read, Request};
 use ::zookeeper::server::{Message, Said};
 use ::zookeeper::wire::{self, Call};
 use serde::{Serialize, Serializer};
 
 use super::print;
-use crate::engine::{Change as _, WatchEvent};
+use crate::engine::{Change as _, RequestKind, WatchEvent};
 
 /// The calls of one connection that have no answer yet, oldest first.
 #[derive(Clone, Debug, Default)]
@@ -24,6 +25,24 @@ pub struct Frame {
     pub message: Message,
     /// What it answers; events and the end of the connection answer nothing.
     pub call: Option<Arc<Call>>,
+}
+
+/// The kind of operation that a frame counts as. What a client library sends by itself is no operation: `connect`, pings,
+/// `auth` and `setWatches`.
+pub(super) fn operation(call: &Call) -> Option<RequestKind> {
+    let is_read = match call.said() {
+        Said::Request {
+            request: Request::Auth { .. } | Request::Read(Read::SetWatches(_)),
+            ..
+        }
+        | Said::Connect(_)
+        | Said::Unknown { .. }
+        | Said::Ping
+        | Said::Close => return None,
+        Said::Request { request, .. } => matches!(request, Request::Read(_)),
+        Said::Invalid { is_write, .. } => !is_write,
+    };
+    Some(RequestKind::of(false, is_read))
 }
 
 impl Socket {
@@ -52,6 +71,12 @@ impl Frame {
     pub(super) fn event(&self) -> Option<WatchEvent> {
         let Message::Event(event) = &self.message else { return None };
         Some(WatchEvent::Zookeeper(event.clone()))
+    }
+
+    /// The operation that it answers, and whether that has succeeded.
+    pub(super) fn ended_operation(&self) -> Option<(RequestKind, bool)> {
+        let Message::Answer { result, .. } = &self.message else { return None };
+        Some((operation(self.call.as_ref()?)?, result.is_ok()))
     }
 
     /// The call in a few words.

@@ -44,6 +44,14 @@ impl Checks {
         }
     }
 
+    fn add_excuse(&mut self, node: Node, excuse: Excuse) {
+        let shadow = self.facts.shadows.of_mut(node);
+        if !shadow.excuses.contains(&excuse) {
+            shadow.excuses.push(excuse);
+        }
+        self.every.disturbed();
+    }
+
     fn stopped(&mut self, node: Node, has_power: bool) {
         self.facts.shadows.of_mut(node).stopped(has_power);
         self.every.stopped(node);
@@ -121,11 +129,10 @@ impl Judge for Checks {
 
     /// Something was done to a disk that its server need not survive.
     fn excuse(&mut self, node: Node, excuse: Excuse) {
-        let shadow = self.facts.shadows.of_mut(node);
-        if !shadow.excuses.contains(&excuse) {
-            shadow.excuses.push(excuse);
+        if excuse == Excuse::Lost {
+            self.found.disk_lost_data(node);
         }
-        self.every.disturbed();
+        self.add_excuse(node, excuse);
     }
 
     /// Its disk works again.
@@ -136,12 +143,19 @@ impl Judge for Checks {
 
     /// Its disk was replaced by an empty one.
     fn wiped(&mut self, node: Node) {
-        self.excuse(node, Excuse::Lost);
+        // The disk of a removed member holds nothing that the cluster relies on.
+        if self.facts.configurations.has_member(self.facts.shadows.of(node).member_id) {
+            self.found.disk_wiped(node);
+        }
+        self.add_excuse(node, Excuse::Lost);
         self.facts.shadows.of_mut(node).durable = Log::default();
     }
 
     /// A fault strikes or ends; reports leave out what mends.
     fn struck(&mut self, fault: &Fault, leader: Option<Node>) {
+        if let Fault::RestartAlone(restart) = fault {
+            self.found.may_lose_writes(say!("`{}` started a new cluster", restart.to_string()));
+        }
         if fault.breaks() {
             self.facts.past.push(
                 self.found.now_ns,

@@ -134,6 +134,7 @@ checks! {
     liveness Liveness: Liveness,
     deaths Deaths: Fatal,
     leadership Leadership: StableLeader,
+    loss Losses: ,
 }
 
 #[cfg(test)]

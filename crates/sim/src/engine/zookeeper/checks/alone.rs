@@ -30,6 +30,8 @@ pub(super) struct Alone {
     multis: VecDeque<Multi>,
     /// What each `multi` on its way to it changes if it succeeds.
     pub(super) asked: Map<u64, Vec<Change>>,
+    /// Since when it has served without a fault.
+    pub(super) calm_since_ns: Option<u64>,
     /// The last write whose client has an answer.
     answered: Zxid,
     /// Where the last transactions were logged, the newest last.
@@ -70,11 +72,11 @@ impl Alone {
     pub(super) fn multi_answered(
         &mut self,
         node: Node,
-        request: u64,
+        zxid: Zxid,
         told: Vec<Change>,
         found: &mut Found,
     ) {
-        let place = self.multis.iter().position(|multi| multi.request == request);
+        let place = self.multis.iter().position(|multi| multi.zxid == zxid);
         let (Some(place), Some(database)) = (place, self.databases.back()) else { return };
         let multi = &mut self.multis[place];
         let has_failed = told.is_empty();
@@ -115,9 +117,10 @@ impl Alone {
             )]
             match event {
                 ServerEvent::Ready => self.restored(node, database, shared),
-                ServerEvent::Prepared { zxid, .. } => {
-                    let request = request.unwrap_or_default();
-                    if let Some(changes) = self.asked.remove(&request) {
+                ServerEvent::Prepared { zxid, connection, xid } => {
+                    let simulated = request.and_then(|id| Some((id, self.asked.remove(&id)?)));
+                    let external = || shared.external.multi(connection.as_ref()?.0, *xid);
+                    if let Some((request, changes)) = simulated.or_else(external) {
                         self.prepared(Multi { request, zxid: *zxid, changes });
                     }
                 }
@@ -149,15 +152,41 @@ impl Alone {
         let faults = shared.faults.get_or_default(node);
         if faults.is_whole() && self.answered != Zxid::ZERO {
             self.compare(node, database, faults, &mut shared.found);
+        } else if let Some(loss) = shared.found.loss_cause()
+            && let Some((_, Some(detail))) = self.differs(node, database, faults)
+        {
+            shared.found.undecided(Promise::Z1, say!("{loss}, and then {detail}"));
         }
         faults.recovered();
         let last = database.last_processed;
+        shared.found.entries_lost(node, &|zxid| zxid > number(last));
         let is_behind = self.databases.back().is_some_and(|live| live.last_processed > last);
         self.go_on_from(database);
         shared.clients.note_lists_of(&database.tree);
         if is_behind {
-            shared.clients.forget_watches();
+            shared.forget_watches();
         }
+    }
+
+    /// The database that it had at the restored transaction, if that is remembered, and how the restored one differs.
+    fn differs(
+        &self,
+        node: Node,
+        restored: &Database,
+        faults: &Faults,
+    ) -> Option<(&Database, Option<Phrase>)> {
+        let live = self
+            .databases
+            .iter()
+            .rev()
+            .find(|live| live.last_processed == restored.last_processed)?;
+        let detail = difference(live, restored).map(|Difference { what, since }| {
+            let (last, since) = (self.transaction(live.last_processed), self.transaction(since));
+            say!(
+                "{node} is restored to transaction {last}, and differs: {what}, last changed by {since}; {faults}"
+            )
+        });
+        Some((live, detail))
     }
 
     /// Compares what a start has restored with what it had before.
@@ -166,14 +195,10 @@ impl Alone {
         found.look(Promise::W1, answered <= last, &[node], number(answered), || {
             say!("{node} has answered transaction {answered}, and its database ends with {last}")
         });
-        let live = self.databases.iter().rev().find(|live| live.last_processed == last);
-        if let Some(difference) = live.map(|live| difference(live, database)) {
-            found.look(Promise::Z1, difference.is_none(), &[node], number(last), || {
-                let Difference { what, since } = difference.unwrap_or_default();
-                let (last, since) = (self.transaction(last), self.transaction(since));
-                say!(
-                    "{node} is restored to transaction {last}, and differs: {what}, last changed by {since}; {faults}"
-                )
+        let (live, detail) = self.differs(node, database, faults).unzip();
+        if let Some(detail) = detail {
+            found.look(Promise::Z1, detail.is_none(), &[node], number(last), || {
+                detail.unwrap_or_default()
             });
         }
         for multi in self.multis.iter().filter(|multi| multi.zxid <= last) {

@@ -1,9 +1,8 @@
 //! What clients send and hear in their sessions, on whichever server: Z3 and Z5.
 
 use ::zookeeper::Acl;
-use ::zookeeper::tree::Tree;
+use ::zookeeper::tree::{Tree, ZOOKEEPER};
 use ordered::{Map, Set};
-use phrase::say;
 
 use super::super::command::Ask;
 use super::super::connection::Client;
@@ -11,7 +10,7 @@ use super::super::print::Reply;
 use super::super::session::Told;
 use super::order::{Answered, Order};
 use super::watch::Watching;
-use crate::check::{Asked, Found, Promise, WatchOpened};
+use crate::check::{Asked, Found, WatchOpened};
 use crate::client::Operation;
 use crate::engine::{AnswerBody, WatchAnswer};
 use crate::machine::Answer;
@@ -85,7 +84,7 @@ impl Clients {
     }
 
     /// Notes the nodes that get an access list of their own.
-    fn note_lists(&mut self, ask: &Ask) {
+    pub(super) fn note_lists(&mut self, ask: &Ask) {
         if let Ask::Multi(all) = ask {
             for ask in all {
                 self.note_lists(ask);
@@ -99,30 +98,23 @@ impl Clients {
         }
     }
 
-    /// Whether a node may have had an access list of its own; of a sequential one the name without its number counts.
-    fn is_listed(&self, path: &str) -> bool {
+    /// Whether Z5 leaves a node out: the server changes its own nodes without events, and sends no events to a client that
+    /// an access list excludes. For a sequential node the name without its number counts.
+    pub(super) fn is_exempt(&self, ask: &Ask) -> bool {
+        let Some(path) = ask.path() else { return false };
         let numbered = path.len().checked_sub(NUMBER_DIGITS).and_then(|end| path.get(..end));
-        [Some(path), numbered].into_iter().flatten().any(|path| self.listed.contains(path))
+        path.starts_with(ZOOKEEPER)
+            || [Some(path), numbered].into_iter().flatten().any(|path| self.listed.contains(path))
     }
 
     /// A client has an answer of a server.
     fn answered(&mut self, operation: &Operation, zxid: i64, reply: &Reply, found: &mut Found) {
         let own = operation.command.zookeeper();
         let Operation { client, request, node, .. } = *operation;
-        let is_listed = own.ask.path().is_some_and(|path| self.is_listed(path));
+        let is_exempt = self.is_exempt(&own.ask);
         let Some(talk) = self.talks.get_mut(&(client, own.client.clone())) else { return };
-        talk.order.answered(Answered { node, request, ask: &own.ask, zxid }, found);
-        let Some(has_heard) = talk.watching.saw(&own.ask, reply).filter(|_| !is_listed) else {
-            return;
-        };
-        if has_heard {
-            found.looked(Promise::Z5);
-            return;
-        }
-        let detail = say!(
-            "`{}` shows a change of which its client has not heard, although it watches that",
-            own.ask
-        );
-        found.broken(Promise::Z5, &[node], zxid.cast_unsigned(), &[request], detail);
+        let answered = Answered { node, request, ask: &own.ask, zxid };
+        talk.order.answered(answered, found);
+        talk.watching.judge(answered, reply, is_exempt, found);
     }
 }

@@ -7,34 +7,44 @@
 //! | `faults` | `fatal` |
 //! | `database` | Z2; how two databases differ |
 //! | `clients`, `order`, `watch` | Z3: a client's requests keep their order. Z5: an event comes before the data |
+//! | `external`, `call` | the same for external clients |
+//! | `expiry` | Z9: a session ends once its client is gone |
 //! | `multi` | Z4: a `multi` is done or not done |
 
 mod alone;
+mod call;
 mod clients;
 mod database;
 mod ensemble;
+mod expiry;
+mod external;
 mod faults;
 mod multi;
 mod order;
 mod watch;
 
 use ::zookeeper::Zxid;
-use ::zookeeper::server::{ServerEvent, View};
+use ::zookeeper::server::{Message as Sent, Phase, ServerEvent, View};
+use bytes::Bytes;
 use ordered::Map;
 use phrase::say;
 
 use self::alone::Alone;
 use self::clients::Clients;
-use self::ensemble::Ensemble;
 pub(super) use self::ensemble::Fate;
+use self::ensemble::{Answered, Ensemble};
+use self::expiry::Expiry;
+use self::external::{External, Pending};
 use self::faults::Faults;
 use super::command::Ask;
 use super::event::What;
 use super::print::Reply;
-use crate::check::{Asked, Found, Judge, LeftAlone, Promise, WatchOpened};
+use super::session::Told;
+use crate::check::{Acknowledged, Asked, Found, Judge, LeftAlone, Promise, WatchOpened};
 use crate::client::Operation;
 use crate::engine::{self, AnswerBody, Message, WatchAnswer};
-use crate::machine::{Answer, Effects, Excuse, Fatal, Input, Machine};
+use crate::fault::{KINDS, Kind, Survival};
+use crate::machine::{Answer, Effects, Excuse, Fatal, Input, Machine, WatchSaid, Word};
 use crate::scenario::{Fault, FaultNames, Node};
 
 /// Transactions whose databases are remembered: more than can be on their way to a disk.
@@ -42,10 +52,10 @@ const REMEMBERED: usize = 2_000;
 
 /// The promises of a server alone, and those of an ensemble.
 pub(super) const PROMISES: [&[Promise]; 2] = {
-    use Promise::{Fatal, Liveness, R7, Replay, W1, Z1, Z2, Z3, Z4, Z5, Z6, Z7, Z8};
+    use Promise::{Fatal, Liveness, R7, Replay, W1, Z1, Z2, Z3, Z4, Z5, Z6, Z7, Z8, Z9};
     [
-        &[W1, Fatal, Z1, Z2, Z3, Z4, Z5],
-        &[R7, W1, Replay, Liveness, Fatal, Z1, Z2, Z3, Z4, Z5, Z6, Z7, Z8],
+        &[W1, Fatal, Z1, Z2, Z3, Z4, Z5, Z9],
+        &[R7, W1, Replay, Liveness, Fatal, Z1, Z2, Z3, Z4, Z5, Z6, Z7, Z8, Z9],
     ]
 };
 
@@ -62,6 +72,18 @@ struct Shared {
     found: Found,
     faults: Map<Node, Faults>,
     clients: Clients,
+    external: External,
+    expiry: Expiry,
+    /// `forceSync=false`.
+    skips_syncs: bool,
+}
+
+impl Shared {
+    /// Transactions were lost, so what clients saw may never have happened.
+    fn forget_watches(&mut self) {
+        self.clients.forget_watches();
+        self.external.forget_watches();
+    }
 }
 
 #[derive(Clone)]
@@ -75,15 +97,40 @@ struct Step<'a> {
     node: Node,
     view: View<'a>,
     machine: &'a Machine,
-    trace: &'a [engine::ServerEvent],
+    effects: &'a Effects,
 }
 
 impl Step<'_> {
+    /// Whether the machine's clock was set back, so that none of the server's timers runs.
+    fn clock_stands(&self, now_ns: u64) -> bool {
+        self.machine.shown_ns() > self.machine.clock_ns(now_ns)
+    }
+
     /// What the server has reported, each with the request that it is about.
     fn events(&self) -> impl Iterator<Item = (&ServerEvent, Option<u64>)> {
-        self.trace.iter().map(engine::ServerEvent::zookeeper).filter_map(|event| {
+        self.effects.trace.iter().map(engine::ServerEvent::zookeeper).filter_map(|event| {
             let What::Server(own) = &event.what else { return None };
             Some((own, event.request))
+        })
+    }
+
+    /// What the server has sent on the streams of its clients.
+    fn told(&self) -> impl Iterator<Item = (u64, &Told)> {
+        self.effects.said.iter().filter_map(|word| {
+            let Word::Watch(stream, answer) = word else { return None };
+            Some((*stream, answer.zookeeper()))
+        })
+    }
+
+    /// The streams on which the server has accepted a session, each with that session.
+    fn accepted_sessions(&self) -> impl Iterator<Item = (u64, i64)> {
+        self.told().filter_map(|(stream, told)| {
+            if let Told::Frame(frame) = told
+                && let Sent::Connected { session, .. } = frame.message
+            {
+                return Some((stream, session));
+            }
+            if let Told::Connected { session, .. } = told { Some((stream, *session)) } else { None }
         })
     }
 }
@@ -99,8 +146,14 @@ impl Checks {
         } else {
             Servers::Alone(Box::default())
         };
-        let shared =
-            Shared { found: Found::new(), faults: Map::new(), clients: Clients::default() };
+        let shared = Shared {
+            found: Found::new(),
+            faults: Map::new(),
+            clients: Clients::default(),
+            external: External::default(),
+            expiry: Expiry::default(),
+            skips_syncs: false,
+        };
         Checks { shared, servers }
     }
 
@@ -116,6 +169,98 @@ impl Checks {
     fn in_ensemble(&mut self, look: impl FnOnce(&mut Ensemble, &mut Shared)) {
         if let Servers::Ensemble(ensemble) = &mut self.servers {
             look(ensemble, &mut self.shared);
+        }
+    }
+
+    fn stopped(&mut self, node: Node) {
+        self.shared.external.close_all(node);
+        match &mut self.servers {
+            Servers::Alone(alone) => alone.calm_since_ns = None,
+            Servers::Ensemble(ensemble) => ensemble.stopped(node),
+        }
+    }
+
+    /// Checks a response to any client. `committed_before` is what an ensemble had committed when the request was sent.
+    fn look_at_answer(&mut self, answered: Answered<'_>, committed_before: Option<Zxid>) {
+        let (Answered { node, ask, reply, zxid, .. }, found) = (answered, &mut self.shared.found);
+        if let Some(path) = answered.written_path() {
+            let key = Bytes::copy_from_slice(path.as_bytes());
+            found.acknowledged(Acknowledged { index: number(zxid), verb: ask.verb(), key });
+        }
+        match (&mut self.servers, ask, reply, committed_before) {
+            (Servers::Alone(alone), Ask::Multi(all), Reply::Answer(reply), _) => {
+                alone.multi_answered(node, zxid, multi::answered(all, reply), found);
+            }
+            (Servers::Ensemble(ensemble), _, _, Some(before)) => {
+                ensemble.answered(answered, before, found)
+            }
+            _ => {}
+        }
+    }
+
+    /// A server receives something on the stream of a client.
+    fn stream_input(&mut self, node: Node, stream: u64, said: &WatchSaid) {
+        let Shared { found, clients, external, expiry, .. } = &mut self.shared;
+        match said {
+            WatchSaid::Open { watch, .. } => {
+                let session = watch.zookeeper();
+                expiry.contact((session.id, session.timeout_ms), found.now_ns);
+            }
+            WatchSaid::Sent(command) => {
+                let Ask::Call(call) = &command.zookeeper().ask else { return };
+                let committed = match &self.servers {
+                    Servers::Alone(_) => Zxid::ZERO,
+                    Servers::Ensemble(ensemble) => ensemble.last_committed(),
+                };
+                external.received((node, stream), call, committed, clients);
+                if let Some(session) = external.session(stream) {
+                    expiry.contact(session, found.now_ns);
+                }
+            }
+            WatchSaid::Close => external.close(stream),
+            WatchSaid::Ping | WatchSaid::Taken(_) => {}
+        }
+    }
+
+    /// Checks the frames that a server has sent to external clients.
+    fn look_at_frames(&mut self, step: &Step<'_>) {
+        for (stream, told) in step.told() {
+            let Told::Frame(frame) = told else { continue };
+            let Shared { found, clients, external, .. } = &mut self.shared;
+            if let Some((pending, reply, zxid)) = external.sent(stream, frame, clients, found) {
+                let Pending { request, ask, committed_before } = pending;
+                let answered =
+                    Answered { node: step.node, request, ask: &ask, reply: &reply, zxid };
+                self.look_at_answer(answered, Some(committed_before));
+            }
+        }
+    }
+
+    /// Z9.
+    fn look_at_sessions(&mut self, step: &Step<'_>) {
+        let (Shared { found, external, expiry, .. }, view) = (&mut self.shared, step.view);
+        if step.events().any(|(event, _)| matches!(event, ServerEvent::SessionExpired { .. })) {
+            found.looked(Promise::Z9);
+        }
+        if !expiry.is_due(step.node, found.now_ns) {
+            return;
+        }
+        // A simulated client sends pings for as long as it has a connection. An external client may hang.
+        for one in view.connections().filter(|one| external.session(one.id.0).is_none()) {
+            expiry.contact((one.session, one.timeout_ms), found.now_ns);
+        }
+        let calm_ns = match &mut self.servers {
+            Servers::Alone(alone) => {
+                if view.phase() != Phase::Serving || step.clock_stands(found.now_ns) {
+                    alone.calm_since_ns = None;
+                }
+                // The end of a session waits for a sync that began on a slow disk.
+                alone.calm_since_ns.filter(|_| !view.is_syncing())
+            }
+            Servers::Ensemble(ensemble) => ensemble.leads_undisturbed_since_ns(step.node),
+        };
+        if let Some((calm_ns, database)) = calm_ns.zip(view.database()) {
+            expiry.look(step.node, (&database.sessions, view.config()), calm_ns, found);
         }
     }
 }
@@ -138,10 +283,18 @@ impl Judge for Checks {
             let why = say!("a fault of before this world was resumed may be the reason of a death");
             self.shared.found.undecided(Promise::Fatal, why);
         }
-        self.in_ensemble(|ensemble, _| ensemble.resumed(drawn));
+        let loses = |kind: &&&Kind| matches!(kind.survival, Survival::NotSurvived(_));
+        if let Some(kind) = KINDS.iter().filter(loses).find(|kind| drawn.contain(kind.name)) {
+            self.shared
+                .found
+                .may_lose_writes(say!("`{}` came before this world was resumed", kind.name));
+        }
+        self.in_ensemble(|ensemble, _| ensemble.resumed());
     }
 
     fn booted(&mut self, machine: &Machine) {
+        let config = machine.server().map(|server| server.zookeeper().server().view().config());
+        self.shared.skips_syncs = config.is_some_and(|config| !config.force_sync);
         self.in_ensemble(|ensemble, shared| ensemble.booted(machine, shared));
     }
 
@@ -153,10 +306,8 @@ impl Judge for Checks {
     fn died(&mut self, machine: &Machine, fatal: &Fatal) {
         let node = machine.node();
         let mut is_expected = self.faults(node).explain(fatal);
-        self.in_ensemble(|ensemble, _| {
-            is_expected |= ensemble.explains(node, fatal);
-            ensemble.stopped(node);
-        });
+        self.in_ensemble(|ensemble, _| is_expected |= ensemble.explains(node, fatal));
+        self.stopped(node);
         let faults = &*self.shared.faults.get_or_default(node);
         self.shared.found.look(Promise::Fatal, is_expected, &[node], 0, || {
             let reason = &fatal.reason;
@@ -169,13 +320,17 @@ impl Judge for Checks {
 
     fn power_cut(&mut self, node: Node) {
         self.faults(node).lost_power = true;
-        self.in_ensemble(|ensemble, _| ensemble.power_cut(node));
+        self.stopped(node);
+        if self.shared.skips_syncs {
+            self.shared.found.may_lose_writes(say!("{node} lost power with forceSync=false"));
+        }
     }
 
     fn excuse(&mut self, node: Node, excuse: Excuse) {
         self.faults(node).add(excuse);
         if excuse == Excuse::Lost {
-            self.shared.clients.forget_watches();
+            self.shared.found.disk_lost_data(node);
+            self.shared.forget_watches();
             self.in_ensemble(|ensemble, _| ensemble.lost_data(node));
         }
     }
@@ -186,7 +341,8 @@ impl Judge for Checks {
 
     fn wiped(&mut self, node: Node) {
         *self.faults(node) = Faults::default();
-        self.shared.clients.forget_watches();
+        self.shared.found.disk_wiped(node);
+        self.shared.forget_watches();
         match &mut self.servers {
             Servers::Alone(alone) => alone.wiped(),
             Servers::Ensemble(ensemble) => ensemble.wiped(node),
@@ -194,31 +350,44 @@ impl Judge for Checks {
     }
 
     fn struck(&mut self, _: &Fault, _: Option<Node>) {
-        self.in_ensemble(|ensemble, _| ensemble.liveness.disturbed());
+        match &mut self.servers {
+            Servers::Alone(alone) => alone.calm_since_ns = None,
+            Servers::Ensemble(ensemble) => ensemble.liveness.disturbed(),
+        }
     }
 
     fn before_step(&mut self, node: Node, input: &Input) {
         if let Input::Message(message) = input {
             self.in_ensemble(|ensemble, _| ensemble.takes(node, message.zookeeper().packet()));
+        } else if let Input::Watch { stream, said } = input {
+            self.stream_input(node, *stream, said);
         }
     }
 
     fn after_step(&mut self, machine: &Machine, effects: &Effects) {
         let Some(server) = machine.server() else { return };
         let view = server.zookeeper().server().view();
-        let step = Step { node: machine.node(), view, machine, trace: &effects.trace };
+        let step = Step { node: machine.node(), view, machine, effects };
         match &mut self.servers {
             Servers::Alone(alone) => alone.stepped(&step, &mut self.shared),
             Servers::Ensemble(ensemble) => ensemble.stepped(&step, &mut self.shared),
         }
+        self.look_at_frames(&step);
+        self.look_at_sessions(&step);
     }
 
     fn received(&mut self, from: Node, to: Node, _: &Message) {
         self.in_ensemble(|ensemble, _| ensemble.liveness.received(from, to));
     }
 
-    fn look_at_quorum(&mut self, alone: LeftAlone) {
-        self.in_ensemble(|ensemble, shared| ensemble.left_alone(alone, shared));
+    fn look_at_quorum(&mut self, left_alone: LeftAlone) {
+        match &mut self.servers {
+            Servers::Alone(alone) => {
+                let since_ns = alone.calm_since_ns.unwrap_or(self.shared.found.now_ns);
+                alone.calm_since_ns = (!left_alone.quorum.is_empty()).then_some(since_ns);
+            }
+            Servers::Ensemble(ensemble) => ensemble.left_alone(left_alone, &mut self.shared),
+        }
     }
 
     fn asked(&mut self, asked: &Asked<'_>) {
@@ -236,18 +405,15 @@ impl Judge for Checks {
     }
 
     fn answered(&mut self, node: Node, request: u64, command: &engine::Command, answer: &Answer) {
-        let AnswerBody::Zookeeper(reply) = &answer.body else { return };
-        let (ask, found) = (&command.zookeeper().ask, &mut self.shared.found);
-        match (&mut self.servers, ask, reply, answer.revision) {
-            (Servers::Alone(alone), Ask::Multi(all), Reply::Answer(reply), _) => {
-                alone.multi_answered(node, request, multi::answered(all, reply), found);
-            }
-            (Servers::Ensemble(ensemble), _, _, Some(zxid)) => {
-                let answered = ensemble::Answered { node, request, ask, reply, zxid: Zxid(zxid) };
-                ensemble.answered(answered, found);
-            }
-            _ => {}
-        }
+        let (AnswerBody::Zookeeper(reply), Some(zxid)) = (&answer.body, answer.revision) else {
+            return;
+        };
+        let committed_before = match &self.servers {
+            Servers::Alone(_) => None,
+            Servers::Ensemble(ensemble) => ensemble.committed_before(request),
+        };
+        let (ask, zxid) = (&command.zookeeper().ask, Zxid(zxid));
+        self.look_at_answer(Answered { node, request, ask, reply, zxid }, committed_before);
     }
 
     fn ended(&mut self, operation: &Operation, answer: &Answer) {

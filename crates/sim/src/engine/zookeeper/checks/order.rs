@@ -36,10 +36,15 @@ pub(super) struct Answered<'a> {
 }
 
 impl Order {
-    /// The client has a new connection. What was under way may be lost with the old one.
+    /// The client has a new connection. Requests on the old one get no response; an ensemble's `moves` follows them.
     pub(super) fn connected(&mut self, last_seen: i64) {
         self.waiting.clear();
         self.seen = self.seen.max(last_seen);
+    }
+
+    /// The last transaction that the client has seen.
+    pub(super) fn seen(&self) -> i64 {
+        self.seen
     }
 
     pub(super) fn sent(&mut self, request: u64, ask: &Ask) {
@@ -60,7 +65,8 @@ impl Order {
         let Some(sent) = place.map(|place| self.waiting.remove(place)) else { return };
         let earlier = &self.waiting[..place.unwrap_or(0)];
         let overtaken = earlier.iter().find(|sent| sent.is_one_request);
-        let is_own_transaction = sent.is_one_request && ask.is_write();
+        let is_own_transaction =
+            sent.is_one_request && ask.is_write() && !matches!(ask, Ask::Call(_));
         let detail = if let Some(overtaken) = overtaken {
             say!(
                 "request {request} was sent after request {}, and is answered before it",
@@ -101,7 +107,6 @@ fn is_one_request(ask: &Ask) -> bool {
         | Ask::Summary
         | Ask::Settings
         | Ask::Connect(_)
-        | Ask::Call(_)
         | Ask::Vanish => false,
         Ask::Create(_)
         | Ask::Get(_)
@@ -120,6 +125,7 @@ fn is_one_request(ask: &Ask) -> bool {
         | Ask::Count(_)
         | Ask::Config(_)
         | Ask::Reconfig(_)
+        | Ask::Call(_)
         | Ask::Close => true,
     }
 }

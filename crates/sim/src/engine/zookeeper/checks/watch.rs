@@ -6,13 +6,16 @@
 //!
 //! A client is not notified of a node that it may not read. So nodes that ever had an access list of their own are left out.
 
-use ::zookeeper::request::Reply as Answer;
+use ::zookeeper::request::{Reply as Answer, SetWatches};
 use ::zookeeper::server::{EventKind, WatchEvent};
 use ::zookeeper::{ClientStat, Code, Zxid};
 use ordered::Map;
+use phrase::say;
 
 use super::super::command::{Ask, Look};
 use super::super::print::Reply;
+use super::order::Answered;
+use crate::check::{Found, Promise};
 
 /// What a client in its session watches.
 #[derive(Clone, Debug, Default)]
@@ -62,10 +65,33 @@ impl Watching {
         }
     }
 
+    /// Checks a response against the client's watches. `is_exempt` is true for a node that Z5 leaves out.
+    pub(super) fn judge(
+        &mut self,
+        answered: Answered<'_>,
+        reply: &Reply,
+        is_exempt: bool,
+        found: &mut Found,
+    ) {
+        let Answered { node, request, ask, zxid } = answered;
+        match self.saw(ask, reply).filter(|_| !is_exempt) {
+            None => {}
+            Some(true) => found.looked(Promise::Z5),
+            Some(false) => {
+                let detail = say!(
+                    "`{}` shows a change of which its client has not heard, although it watches that",
+                    ask
+                );
+                found.broken(Promise::Z5, &[node], zxid.cast_unsigned(), &[request], detail);
+            }
+        }
+    }
+
     /// An answer has arrived: whether the client had heard of what it shows. `None` if it watches nothing there.
-    pub(super) fn saw(&mut self, ask: &Ask, reply: &Reply) -> Option<bool> {
+    fn saw(&mut self, ask: &Ask, reply: &Reply) -> Option<bool> {
         let path = ask.path()?;
-        if let Ask::RemoveWatches(_) = ask {
+        // Up to 3.8 a persistent watch replaces a one-time watch on the same path.
+        if let Ask::RemoveWatches(_) | Ask::AddWatch { .. } = ask {
             self.paths.remove(path);
             return None;
         }
@@ -95,6 +121,17 @@ impl Watching {
             (ask, shown.children, is_absent)
         {
             self.paths.get_or_default(path.to_owned()).children = Some(names.to_vec());
+        }
+    }
+
+    /// Takes over the watches of an earlier connection that the client has set again.
+    pub(super) fn set_again(&mut self, earlier: &Watching, set: &SetWatches) {
+        let known = |path: &String| earlier.paths.get(path).cloned().unwrap_or_default();
+        for path in set.data.iter().chain(&set.exist) {
+            self.paths.get_or_default(path.clone()).data = known(path).data;
+        }
+        for path in &set.child {
+            self.paths.get_or_default(path.clone()).children = known(path).children;
         }
     }
 

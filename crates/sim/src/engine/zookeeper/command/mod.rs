@@ -267,6 +267,10 @@ impl Request for Command {
         matches!(self.ask, Ask::Call(_))
     }
 
+    fn stream_operation(&self) -> Option<RequestKind> {
+        if let Ask::Call(call) = &self.ask { super::socket::operation(call) } else { None }
+    }
+
     fn keeps_alive(&self) -> Option<i64> {
         None
     }

@@ -93,11 +93,26 @@ impl Answered<'_> {
         is_write && is_decided
     }
 
+    /// The first path that the request has changed, if it is a write that has succeeded.
+    pub(in super::super) fn written_path(&self) -> Option<&str> {
+        let has_succeeded = match self.reply {
+            Reply::Answer(answer) => !has_failed(answer),
+            Reply::Text(_) => true,
+            Reply::Failed(_) | Reply::Refused(_) => false,
+        };
+        let asks =
+            if let Ask::Multi(all) = self.ask { all } else { std::slice::from_ref(self.ask) };
+        asks.iter().find(|ask| has_succeeded && ask.is_write())?.path()
+    }
+
     /// Whether the trees after and before its transaction explain it; `None` for what is not compared.
     fn fits(&self, tree: &Tree, before: Option<&Tree>) -> Option<bool> {
         let path = self.ask.path().filter(|path| !path.starts_with(ZOOKEEPER))?;
         let node = tree.node(path);
-        let has = |node: &Znode, data: &str| node.data.as_deref() == Some(data.as_bytes());
+        // The data of an external client need not be UTF-8, and was converted in the same way.
+        let has = |node: &Znode, data: &str| {
+            String::from_utf8_lossy(node.data.as_deref().unwrap_or_default()) == data
+        };
         let answer = match (self.ask, self.reply) {
             (_, Reply::Answer(answer)) => answer,
             (Ask::Create(create), Reply::Failed(Code::NodeExists)) if !create.is_sequential => {

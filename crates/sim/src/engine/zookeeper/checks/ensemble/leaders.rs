@@ -9,6 +9,7 @@ use ::zookeeper::txn::{Logged, Txn};
 use phrase::{say, text};
 
 use super::super::database::look_at_ephemerals;
+use super::super::number;
 use super::history::Place;
 use super::{Ensemble, id};
 use crate::check::{Found, Promise};
@@ -51,6 +52,11 @@ impl Ensemble {
 
     pub(super) fn established(&mut self, leader: Established<'_>, found: &mut Found) {
         let Established { node, epoch, members, .. } = leader;
+        // After a loss of data the epochs can start again below the newest one.
+        let lacks_writes = leader.last < self.all[node.index()].acknowledged_before_election;
+        if lacks_writes && found.loss_cause().is_some() {
+            self.leaders.retain(|known, _| *known <= epoch);
+        }
         let is_newest = self.newest().is_none_or(|(newest, _)| newest <= epoch);
         match self.leaders.insert(epoch, node) {
             None => found.looked(Promise::Z6),
@@ -95,6 +101,7 @@ impl Ensemble {
         if last < acknowledged {
             let detail = say!("{begins}, and a client was answered as of {acknowledged}");
             self.broken(Promise::W1, &[node], acknowledged, detail, found);
+            found.entries_lost(node, &|zxid| zxid > number(last));
         } else if acknowledged != Zxid::ZERO {
             found.looked(Promise::W1);
         }
@@ -126,6 +133,15 @@ impl Ensemble {
             return;
         }
         self.history.propose(zxid, logged);
+        if let Some(logged) = logged
+            && let Some(newer) = self.moves.proposed(logged)
+        {
+            let session = logged.header.session;
+            let detail = say!(
+                "{node} proposes transaction {zxid} for an old connection of session {session:#x}, after write {newer} was acknowledged on a newer one"
+            );
+            self.broken(Promise::Z3, &[node], zxid, detail, found);
+        }
         if let Some(members) = logged.and_then(proposed_members) {
             self.note_removed(&members);
             self.next_members = Some((zxid, Arc::new(members)));
@@ -278,7 +294,7 @@ mod tests {
         let mut wiped = Three(three.0.clone(), three.1.clone());
         three.establish(3, 2, 0);
         assert_eq!(three.broken(), ["W1", "Z7"]);
-        wiped.0.wiped(Node(2));
+        wiped.1.disk_wiped(Node(2));
         wiped.establish(3, 2, 0);
         assert_eq!(wiped.broken(), [""; 0]);
         assert!(wiped.1.undecided_ones().any(|(promise, _)| promise == Promise::W1), "nor kept");

@@ -135,6 +135,13 @@ impl Liveness {
         }
     }
 
+    /// Since when the whole quorum has served, if it includes `node` and serves in `epoch`.
+    pub(super) fn serving_since_ns(&self, node: Node, epoch: i64, all: &[Member]) -> Option<u64> {
+        let is_of_epoch = |node: &Node| all[node.index()].serves_in == Some(epoch);
+        self.serving_since_ns
+            .filter(|_| self.quorum.contains(&node) && self.quorum.iter().all(is_of_epoch))
+    }
+
     /// A server has stopped serving.
     pub(super) fn left(&mut self, node: Node) {
         if self.quorum.contains(&node) {

@@ -11,6 +11,7 @@
 //! | `files` | Z8: epochs and transactions on a disk |
 //! | `answers` | `replay`, Z4 |
 //! | `liveness` | `liveness` |
+//! | `moves` | Z3 across the connections of a session |
 //!
 //! A disk that has lost data can take committed transactions from the whole ensemble. If something breaks after such a
 //! loss, the promises about the order are unknown from then on.
@@ -20,6 +21,7 @@ mod files;
 mod history;
 mod leaders;
 mod liveness;
+mod moves;
 
 use std::sync::Arc;
 
@@ -38,13 +40,13 @@ use self::files::Files;
 use self::history::{History, Place};
 use self::leaders::Established;
 use self::liveness::Liveness;
+use self::moves::Moves;
 use super::database::{Difference, difference, look_at_ephemerals};
 use super::{PROMISES, Shared, Step, number};
 use crate::check::{Found, LeftAlone, Promise};
 use crate::client::{Operation, PATIENCE_NS};
-use crate::fault::{KINDS, Kind, Survival};
 use crate::machine::{Answer, Blame, Fatal, Machine};
-use crate::scenario::{FaultNames, Node};
+use crate::scenario::Node;
 
 /// What is known of an ensemble.
 #[derive(Clone, Default)]
@@ -64,8 +66,7 @@ pub(super) struct Ensemble {
     pub(super) liveness: Liveness,
     /// `forceSync=false`.
     skips_syncs: bool,
-    /// The first loss of data.
-    loss: Option<Phrase>,
+    moves: Moves,
 }
 
 /// What is known of one of its servers.
@@ -78,6 +79,8 @@ struct Member {
     /// Its tree's last transaction while it serves.
     applied: Zxid,
     looking_since_ns: Option<u64>,
+    /// The last acknowledged transaction when its last election ended.
+    acknowledged_before_election: Zxid,
     /// It is LEADING or FOLLOWING, so a server that looks for the leader counts its vote.
     backs_leader: bool,
     /// Its configuration, and the one that was proposed to it.
@@ -139,7 +142,7 @@ impl Ensemble {
         found: &mut Found,
     ) {
         // As with a server alone, `forceSync=false` is a choice against W1.
-        let loss = self.loss.as_ref().filter(|_| promise != Promise::W1 || !self.skips_syncs);
+        let loss = found.loss_cause().filter(|_| promise != Promise::W1 || !self.skips_syncs);
         let Some(loss) = loss else {
             return found.broken(promise, nodes, number(zxid), &[], detail);
         };
@@ -152,13 +155,10 @@ impl Ensemble {
 
     // ---- machines ----
 
-    pub(super) fn resumed(&mut self, drawn: &FaultNames) {
+    pub(super) fn resumed(&mut self) {
         for member in &mut self.all {
             (member.may_be_removed, member.owes_epoch) = (true, true);
         }
-        let loses = |kind: &&&Kind| matches!(kind.survival, Survival::NotSurvived(_));
-        let lost = KINDS.iter().filter(loses).find(|kind| drawn.contain(kind.name));
-        self.loss = lost.map(|kind| say!("`{}` came before this world was resumed", kind.name));
     }
 
     pub(super) fn booted(&mut self, machine: &Machine, shared: &mut Shared) {
@@ -191,21 +191,12 @@ impl Ensemble {
         self.liveness.disturbed();
     }
 
-    pub(super) fn power_cut(&mut self, node: Node) {
-        self.stopped(node);
-        if self.skips_syncs {
-            self.loss.get_or_insert_with(|| say!("{node} lost power with forceSync=false"));
-        }
-    }
-
     pub(super) fn lost_data(&mut self, node: Node) {
         self.member(node).has_lost_data = true;
-        self.loss.get_or_insert_with(|| say!("the disk of {node} lost data"));
     }
 
     pub(super) fn wiped(&mut self, node: Node) {
         self.member(node).files = Files::default();
-        self.loss.get_or_insert_with(|| say!("the disk of {node} was wiped"));
     }
 
     /// Whether a real member refuses to start for the same reason.
@@ -227,6 +218,9 @@ impl Ensemble {
     pub(super) fn stepped(&mut self, step: &Step<'_>, shared: &mut Shared) {
         let (Some(peer), Some(database)) = (step.view.peer(), step.view.database()) else { return };
         let (node, found) = (step.node, &mut shared.found);
+        for (stream, session) in step.accepted_sessions() {
+            self.moves.connected(session, stream);
+        }
         for (event, _) in step.events() {
             let member = &mut self.all[node.index()];
             #[expect(
@@ -245,6 +239,11 @@ impl Ensemble {
                 ServerEvent::Prepared { zxid, .. } => {
                     self.proposed(node, *zxid, peer.transaction(*zxid), found);
                 }
+                ServerEvent::Answered { zxid, connection, xid } => {
+                    if let Some(logged) = peer.transaction(*zxid) {
+                        self.moves.answered(logged.header.session, connection.0, *xid, *zxid);
+                    }
+                }
                 ServerEvent::Appended { zxid, file, offset, length } => {
                     member.files.appended(node, *zxid, (file, *offset..offset + length), found);
                 }
@@ -258,7 +257,7 @@ impl Ensemble {
         let member = self.member(node);
         member.note_configurations(peer);
         member.backs_leader = matches!(peer.state(), PeerState::Leading | PeerState::Following);
-        member.clock_stands = step.machine.shown_ns() > step.machine.clock_ns(found.now_ns);
+        member.clock_stands = step.clock_stands(found.now_ns);
         if peer.current_epoch() == peer.accepted_epoch() {
             member.owes_epoch = false;
         } else if peer.zab_state() == ZabState::Synchronization {
@@ -288,7 +287,14 @@ impl Ensemble {
                 let member = self.member(node);
                 (member.looking_since_ns, member.files.truncating_to) = (Some(found.now_ns), None);
             }
-            QuorumEvent::Elected { .. } => self.member(node).looking_since_ns = None,
+            QuorumEvent::Elected { .. } => {
+                let member = &mut self.all[node.index()];
+                member.looking_since_ns = None;
+                member.acknowledged_before_election = self.acknowledged;
+            }
+            &QuorumEvent::Submitted { connection, session, xid } => {
+                self.moves.submitted(session, connection.0, xid);
+            }
             QuorumEvent::AcceptedEpoch(_) | QuorumEvent::CurrentEpoch(_) => {
                 self.member(node).look_at_epochs(node, &step.machine.disk, found);
             }
@@ -356,11 +362,25 @@ impl Ensemble {
         self.asked.insert(request, self.history.committed);
     }
 
-    pub(super) fn answered(&mut self, answered: Answered<'_>, found: &mut Found) {
-        let Some(&committed_before) = self.asked.get(&answered.request) else { return };
+    /// The last committed transaction.
+    pub(super) fn last_committed(&self) -> Zxid {
+        self.history.committed
+    }
+
+    /// What was committed when a request of a simulated client was sent.
+    pub(super) fn committed_before(&self, request: u64) -> Option<Zxid> {
+        self.asked.get(&request).copied()
+    }
+
+    pub(super) fn answered(
+        &mut self,
+        answered: Answered<'_>,
+        committed_before: Zxid,
+        found: &mut Found,
+    ) {
         let epoch = self.member(answered.node).serves_in.unwrap_or_default();
         answered.look(Known { history: &self.history, committed_before, epoch }, found);
-        if answered.is_transaction() {
+        if answered.is_transaction() || answered.written_path().is_some() {
             self.acknowledged = self.acknowledged.max(answered.zxid);
         }
     }
@@ -371,6 +391,14 @@ impl Ensemble {
         if self.asked.remove(&request).is_some() && is_late {
             self.liveness.timed_out(node, request, started_ns, found);
         }
+    }
+
+    /// Since when a server has been the leader of a fault-free quorum in which every server serves.
+    pub(super) fn leads_undisturbed_since_ns(&self, node: Node) -> Option<u64> {
+        let epoch = self.all[node.index()]
+            .serves_in
+            .filter(|epoch| self.leaders.get(epoch) == Some(&node))?;
+        self.liveness.serving_since_ns(node, epoch, &self.all)
     }
 
     /// Progress is demanded of servers with sound disks and clocks that all hear each other, and are a quorum of every

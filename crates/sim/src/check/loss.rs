@@ -1,0 +1,186 @@
+//! Acknowledged writes that a fault has destroyed.
+//!
+//! Real clusters do not survive some faults, such as a wiped disk. A write that is lost after one is reported with that
+//! fault as its cause, and W1 is inconclusive from then on. A write that is lost without such a fault violates W1.
+
+use bytes::Bytes;
+use ordered::SharedList;
+use phrase::{Phrase, say};
+
+use super::{Found, Promise};
+use crate::scenario::Node;
+use crate::view::excerpt;
+
+/// At least this many of the latest acknowledged writes are remembered.
+const REMEMBERED: usize = 2_000;
+/// Writes that a report names.
+const NAMED: usize = 3;
+/// The latest faults that a cause names.
+const CAUSES: usize = 3;
+/// Reports that are kept.
+const LOSSES_MAX: usize = 16;
+
+/// Acknowledged writes that were found to be lost at one event.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Loss {
+    /// The event.
+    pub event: u64,
+    /// Its virtual time.
+    pub virtual_ns: u64,
+    /// The server that leads without the writes.
+    pub node: Node,
+    /// The faults that explain the loss.
+    pub cause: Phrase,
+    /// How many writes are lost. A lower bound if there are thousands.
+    pub count: usize,
+    /// The first few writes, such as `create /a`.
+    pub writes: Vec<String>,
+    /// All of this as one sentence.
+    pub detail: Phrase,
+}
+
+/// A write whose client was told that it succeeded.
+#[derive(Clone, Debug)]
+pub(crate) struct Acknowledged {
+    /// Its log index or zxid.
+    pub(crate) index: u64,
+    pub(crate) verb: &'static str,
+    /// Its first key or path; empty if it has none.
+    pub(crate) key: Bytes,
+}
+
+/// The writes that could be lost, the faults that could explain it, and the losses so far.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Losses {
+    acknowledged: SharedList<Acknowledged>,
+    has_forgotten: bool,
+    causes: Vec<Phrase>,
+    reported: Vec<Loss>,
+}
+
+impl Found {
+    /// Acknowledged writes that faults have destroyed, oldest first.
+    pub fn losses(&self) -> &[Loss] {
+        &self.losses.reported
+    }
+
+    pub(crate) fn acknowledged(&mut self, write: Acknowledged) {
+        let Losses { acknowledged, has_forgotten, .. } = &mut self.losses;
+        if acknowledged.len() == 2 * REMEMBERED {
+            *acknowledged = acknowledged.iter().skip(REMEMBERED).cloned().collect();
+            *has_forgotten = true;
+        }
+        acknowledged.push_back(write);
+    }
+
+    /// Notes a fault that may destroy acknowledged writes.
+    pub(crate) fn may_lose_writes(&mut self, cause: Phrase) {
+        let causes = &mut self.losses.causes;
+        causes.retain(|known| *known != cause);
+        if causes.len() == CAUSES {
+            causes.remove(0);
+        }
+        causes.push(cause);
+    }
+
+    pub(crate) fn disk_wiped(&mut self, node: Node) {
+        self.may_lose_writes(say!("the disk of {node} was wiped"));
+    }
+
+    pub(crate) fn disk_lost_data(&mut self, node: Node) {
+        self.may_lose_writes(say!("the disk of {node} lost data"));
+    }
+
+    /// The latest faults that may have destroyed writes, if there were any.
+    pub(crate) fn loss_cause(&self) -> Option<Phrase> {
+        let causes = &self.losses.causes;
+        (!causes.is_empty()).then(|| Phrase::list(causes.iter().cloned()))
+    }
+
+    /// `node` leads without the entries for which `is_lost` is true. Reports the acknowledged ones if a fault explains it.
+    #[cold]
+    pub(crate) fn entries_lost(&mut self, node: Node, is_lost: &dyn Fn(u64) -> bool) {
+        let Some(cause) = self.loss_cause() else { return };
+        let all = &self.losses.acknowledged;
+        let lost = || all.iter().filter(|write| is_lost(write.index));
+        let count = lost().count();
+        if count == 0 {
+            return;
+        }
+        let writes: Vec<String> = lost().take(NAMED).map(Acknowledged::name).collect();
+        let (named, more) = (format!("`{}`", writes.join("`, `")), count - writes.len());
+        let list = match more {
+            0 => named.into(),
+            _ if self.losses.has_forgotten && count == all.len() => {
+                say!("{named} and at least {more} more")
+            }
+            _ => say!("{named} and {more} more"),
+        };
+        let detail = say!("{cause}, and then {node} leads without acknowledged writes: {list}");
+        self.losses.acknowledged = all.iter().filter(|one| !is_lost(one.index)).cloned().collect();
+        self.set_undecided(Promise::W1, detail.clone());
+        if self.losses.reported.len() < LOSSES_MAX {
+            let (event, virtual_ns) = (self.event, self.now_ns);
+            self.losses.reported.push(Loss {
+                event,
+                virtual_ns,
+                node,
+                cause,
+                count,
+                writes,
+                detail,
+            });
+        }
+    }
+}
+
+impl Acknowledged {
+    fn name(&self) -> String {
+        if self.key.is_empty() {
+            return self.verb.to_owned();
+        }
+        format!("{} {}", self.verb, excerpt(&self.key))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn after_writes(count: u64) -> Found {
+        let mut found = Found::new();
+        for index in 1..=count {
+            found.acknowledged(Acknowledged {
+                index,
+                verb: "put",
+                key: format!("k{index}").into(),
+            });
+        }
+        found.disk_wiped(Node(2));
+        found
+    }
+
+    #[test]
+    fn a_loss_names_its_first_writes_and_is_reported_once() {
+        let mut found = after_writes(9);
+        found.entries_lost(Node(1), &|index| index > 4);
+        found.entries_lost(Node(3), &|index| index > 4);
+        let [loss] = found.losses() else { panic!("{:?}", found.losses()) };
+        assert_eq!(
+            loss.detail,
+            "the disk of n2 was wiped, and then n1 leads without acknowledged writes: `put k5`, `put k6`, \
+             `put k7` and 2 more"
+        );
+    }
+
+    #[test]
+    fn the_count_is_a_lower_bound_once_writes_were_forgotten() {
+        let mut found = after_writes(4_001);
+        found.entries_lost(Node(1), &|_| true);
+        assert!(
+            found.losses()[0].detail.ends_with("and at least 1998 more"),
+            "{:?}",
+            found.losses()
+        );
+    }
+}

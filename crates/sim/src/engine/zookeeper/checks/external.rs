@@ -1,0 +1,198 @@
+//! The connections of external clients (`client N call …`): Z3, Z5, and the requests that the other checks compare.
+//!
+//! The checks see the frames as the server does, since they cannot know what a program has read. A new connection
+//! therefore relies only on what the client sends: the last zxid that it has seen, and the watches that it sets again.
+//! Reports name a request by its xid.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use ::zookeeper::Zxid;
+use ::zookeeper::request::{Read, Request};
+use ::zookeeper::server::{Message, Said};
+use ::zookeeper::wire::Call;
+use ordered::Map;
+
+use super::super::command::Ask;
+use super::super::print::Reply;
+use super::super::socket::Frame;
+use super::call::ask_of;
+use super::clients::Clients;
+use super::multi::{self, Change};
+use super::order::{Answered, Order};
+use super::watch::Watching;
+use crate::check::Found;
+use crate::scenario::Node;
+
+/// Closed connections that are remembered, in case their sessions come back.
+const CLOSED_MAX: usize = 256;
+
+/// All connections of external clients.
+#[derive(Clone, Default)]
+pub(super) struct External {
+    /// By stream.
+    open: Map<u64, Connection>,
+    /// Oldest first.
+    closed: VecDeque<Connection>,
+}
+
+#[derive(Clone)]
+struct Connection {
+    node: Node,
+    /// 0 until a new session has its id.
+    session: i64,
+    /// The session timeout that the client has asked for.
+    timeout_ms: i32,
+    /// Requests without a response, oldest first.
+    pending: VecDeque<Pending>,
+    order: Order,
+    watching: Watching,
+    /// The watches of the session's previous connection, if the client has seen all responses on it.
+    earlier: Watching,
+}
+
+/// A request that a server has received.
+#[derive(Clone)]
+pub(super) struct Pending {
+    /// Its xid.
+    pub(super) request: u64,
+    pub(super) ask: Ask,
+    /// What an ensemble had committed when the request arrived.
+    pub(super) committed_before: Zxid,
+}
+
+fn request_of(xid: i32) -> u64 {
+    xid.cast_unsigned().into()
+}
+
+impl External {
+    /// A server receives a frame.
+    pub(super) fn received(
+        &mut self,
+        (node, stream): (Node, u64),
+        call: &Arc<Call>,
+        committed_before: Zxid,
+        clients: &mut Clients,
+    ) {
+        if let Said::Connect(connect) = call.said() {
+            let (session, timeout_ms, seen) =
+                (connect.session, connect.timeout_ms, connect.last_zxid_seen.0);
+            let (mut order, earlier) = (Order::default(), self.earlier_watches(session, seen));
+            order.connected(seen);
+            let (pending, watching) = (VecDeque::new(), Watching::default());
+            self.open.insert(
+                stream,
+                Connection { node, session, timeout_ms, pending, order, watching, earlier },
+            );
+        } else if let Some(connection) = self.open.get_mut(&stream)
+            && let Some((ask, xid)) = ask_of(call).zip(call.xid())
+        {
+            let request = request_of(xid);
+            clients.note_lists(&ask);
+            connection.order.sent(request, &ask);
+            connection.pending.push_back(Pending { request, ask, committed_before });
+        }
+    }
+
+    fn earlier_watches(&self, session: i64, seen: i64) -> Watching {
+        let all = self.closed.iter().chain(self.open.values());
+        let earlier = all.rev().find(|one| session != 0 && one.session == session);
+        let earlier = earlier.filter(|one| one.order.seen() <= seen);
+        earlier.map(|one| one.watching.clone()).unwrap_or_default()
+    }
+
+    /// A server sends a frame. Returns the request that it answers, with the response and its zxid.
+    pub(super) fn sent(
+        &mut self,
+        stream: u64,
+        frame: &Frame,
+        clients: &Clients,
+        found: &mut Found,
+    ) -> Option<(Pending, Reply, Zxid)> {
+        let connection = self.open.get_mut(&stream)?;
+        match &frame.message {
+            // Responses to `auth` and to unknown types have no zxid.
+            Message::Answer { xid, zxid, result } if *zxid > Zxid::ZERO => {
+                let reply = result.clone().map_or_else(Reply::Failed, Reply::Answer);
+                let pending = connection.answered(*xid, *zxid, &reply, clients, found)?;
+                return Some((pending, reply, *zxid));
+            }
+            Message::Connected { session, .. } => connection.session = *session,
+            Message::Event(event) => {
+                connection.watching.heard(event);
+                connection.earlier.heard(event);
+            }
+            Message::Closed => self.close(stream),
+            Message::Answer { .. } | Message::Pong { .. } | Message::SessionExpired => {}
+        }
+        None
+    }
+
+    pub(super) fn close(&mut self, stream: u64) {
+        let Some(mut connection) = self.open.remove(&stream) else { return };
+        if self.closed.len() == CLOSED_MAX {
+            self.closed.pop_front();
+        }
+        connection.pending.clear();
+        self.closed.push_back(connection);
+    }
+
+    /// A server has stopped.
+    pub(super) fn close_all(&mut self, node: Node) {
+        let streams = self.open.iter().filter(|(_, one)| one.node == node);
+        for stream in streams.map(|(stream, _)| *stream).collect::<Vec<_>>() {
+            self.close(stream);
+        }
+    }
+
+    /// Transactions were lost, so what clients saw may never have happened.
+    pub(super) fn forget_watches(&mut self) {
+        self.closed.clear();
+        for connection in self.open.values_mut() {
+            connection.watching.forget();
+            connection.earlier.forget();
+        }
+    }
+
+    /// The session of a connection, and the timeout that its client has asked for. `None` for a simulated client.
+    pub(super) fn session(&self, stream: u64) -> Option<(i64, i32)> {
+        self.open.get(&stream).map(|one| (one.session, one.timeout_ms))
+    }
+
+    /// The request with this xid and what it would change, if it is a `multi`.
+    pub(super) fn multi(&self, stream: u64, xid: i32) -> Option<(u64, Vec<Change>)> {
+        let pending = self
+            .open
+            .get(&stream)?
+            .pending
+            .iter()
+            .rev()
+            .find(|one| one.request == request_of(xid))?;
+        let Ask::Multi(all) = &pending.ask else { return None };
+        Some((pending.request, multi::asked(all)))
+    }
+}
+
+impl Connection {
+    fn answered(
+        &mut self,
+        xid: i32,
+        zxid: Zxid,
+        reply: &Reply,
+        clients: &Clients,
+        found: &mut Found,
+    ) -> Option<Pending> {
+        let place = self.pending.iter().position(|one| one.request == request_of(xid))?;
+        let pending = self.pending.remove(place)?;
+        let Pending { request, ref ask, .. } = pending;
+        let answered = Answered { node: self.node, request, ask, zxid: zxid.0 };
+        self.order.answered(answered, found);
+        self.watching.judge(answered, reply, clients.is_exempt(ask), found);
+        if let Ask::Call(call) = ask
+            && let Said::Request { request: Request::Read(Read::SetWatches(set)), .. } = call.said()
+        {
+            self.watching.set_again(&self.earlier, set);
+        }
+        Some(pending)
+    }
+}
