@@ -61,6 +61,28 @@ fn a_run_whose_expectations_hold_ends_with_0_and_its_report() {
 }
 
 #[test]
+fn a_run_and_a_hunt_report_a_lost_write_and_why_invariants_are_unknown() {
+    let text = "cluster zookeeper nodes=1\n1s create /a\n2s wipe n1\n3s restart n1\n4s end\n";
+    let path = file("lost-write.scn", text).display().to_string();
+    let report = json(&["run", &path, "--json"]);
+    let loss = &report["lost_writes"][0];
+    assert_eq!((&loss["cause"], &loss["count"]), (&"the disk of n1 was wiped".into(), &1.into()));
+    assert_eq!(
+        (&loss["writes"][0], &loss["detail"]),
+        (&"create /a".into(), &report["unknown_reasons"]["W1"])
+    );
+    for id in report["unknown_checks"].as_array().expect("a list") {
+        assert!(report["unknown_reasons"][id.as_str().expect("an id")].is_string(), "{id}");
+    }
+    let hunt = out(&quorarium(&["hunt", &path, "--seeds", "1..3", "--every-seed"]));
+    for part in
+        ["! data loss: the disk of n1 was wiped", "? W1: the disk", "writes lost in 2 of 2 runs"]
+    {
+        assert!(hunt.contains(part), "{hunt}");
+    }
+}
+
+#[test]
 fn a_run_prints_notes_and_questions_at_their_times_and_waits_for_nobody() {
     let lines = "1s put a 1\n2s note 'All is well.'\n2.5s ask 'Is it?' yes no answer=yes\n3s end";
     let path = scenario("remarks.scn", lines);

@@ -6,7 +6,7 @@ use sim::bugs::Toggle;
 use sim::check::{Promise, State};
 use sim::{Scenario, World, hunt};
 
-use crate::support::{Store, command, scenario, seeds};
+use crate::support::{Store, command, played, scenario, seeds};
 
 /// Each bug of an ensemble, its ground, and a seed that shows it there.
 const BUGS: [(&str, &str, u64); 12] = [
@@ -28,13 +28,6 @@ fn ground_text(name: &str) -> String {
     let folder = if name == "zookeeper-chaos" { "../../www/scenarios" } else { "tests/grounds" };
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("{folder}/{name}.scn"));
     std::fs::read_to_string(path).unwrap()
-}
-
-fn played(text: &str) -> World {
-    let scenario = scenario(text);
-    let mut world = World::of_scenario(&scenario);
-    world.run_scenario(&scenario, scenario.ends_ns(), &mut |_| {});
-    world
 }
 
 fn assert_clean(ground: &Scenario, seed: u64) -> Vec<Promise> {
@@ -65,7 +58,13 @@ fn each_bug_breaks_its_promise_with_a_seed_that_is_clean_without_it() {
 fn ensembles_of_any_size_keep_every_promise_and_put_each_to_the_test() {
     let chaos = ground_text("zookeeper-chaos");
     let voters = |nodes| chaos.replace("nodes=4 seed=1 observers=1", nodes);
-    let grounds = [voters("nodes=2"), voters("nodes=5"), ground_text("reconfig"), chaos.clone()];
+    let grounds = [
+        voters("nodes=2"),
+        voters("nodes=5"),
+        ground_text("reconfig"),
+        ground_text("client-cut"),
+        chaos.clone(),
+    ];
     let mut unseen = played("cluster zookeeper nodes=3\n1s end\n").checks().promises();
     for ground in grounds.map(|text| scenario(&text)) {
         for seed in seeds(1..3) {

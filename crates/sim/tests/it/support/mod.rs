@@ -26,6 +26,14 @@ pub(crate) fn world(text: &str) -> World {
     World::of_scenario(&scenario(text))
 }
 
+/// Runs a scenario to its end.
+pub(crate) fn played(text: &str) -> World {
+    let scenario = scenario(text);
+    let mut world = World::of_scenario(&scenario);
+    world.run_scenario(&scenario, scenario.ends_ns(), &mut |_| {});
+    world
+}
+
 /// Reads a command.
 pub(crate) fn command(text: &str) -> Action {
     parse_command(text, Context { engine: ENGINES[0], nodes: 101 })

@@ -434,7 +434,7 @@ mod tests {
     fn after_read_only(succeeded: bool, read: Option<KeyValue>) -> Vec<Promise> {
         let put = PutRequest { key: "other".into(), ..PutRequest::default() };
         let logged = InternalRaftRequest { put: Some(put), ..Default::default() };
-        let is_v = Compare::one("k".into(), CompareResult::Equal, CompareTarget::Value("v".into()));
+        let is_v = Compare::one("k", CompareResult::Equal, CompareTarget::Value("v".into()));
         let get = super::Operation::Range(Range { key: "k".into(), ..Range::default() });
         let asked = Txn { compares: vec![is_v], success: vec![get], failure: Vec::new() };
         let range = RangeReply { kvs: Vec::from_iter(read), count: 1, ..RangeReply::default() };

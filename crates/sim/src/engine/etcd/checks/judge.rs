@@ -8,9 +8,7 @@ use super::facts::configurations::has_quorum;
 use super::facts::shadow::{Log, Shadow};
 use super::group::{Answered, Ended, Received, Step};
 use super::{Every, Facts, promises};
-use crate::check::{
-    Asked, Found, Judge, LeftAlone, PROMISES, Promise, PromiseGroup, State, WatchOpened,
-};
+use crate::check::{Asked, Found, Judge, LeftAlone, Promise, PromiseGroup, State, WatchOpened};
 use crate::client::Operation;
 use crate::engine::etcd::{Message, call};
 use crate::engine::{self, Command, WatchAnswer};
@@ -172,8 +170,8 @@ impl Judge for Checks {
         let step = Step { node: machine.node(), machine, effects };
         if let Some(news) = self.facts.follow(&step) {
             if let Some(why) = news.lost {
-                for promise in PROMISES.iter().filter(|promise| needs_replay(**promise)) {
-                    self.found.undecided(*promise, why.into());
+                for promise in promises().into_iter().filter(|promise| needs_replay(*promise)) {
+                    self.found.undecided(promise, why.into());
                 }
             }
             self.look(|every, facts, found| every.stepped(facts, &step, &news, found));

@@ -196,3 +196,126 @@ impl Connection {
         Some(pending)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use ::zookeeper::ClientStat;
+    use ::zookeeper::request::Reply as Answer;
+    use ::zookeeper::server::{EventKind, WatchEvent};
+
+    use super::*;
+    use crate::check::Promise;
+
+    /// A client of session 7, and a server whose responses the test makes up.
+    struct Peers {
+        external: External,
+        clients: Clients,
+        found: Found,
+        stream: u64,
+    }
+
+    impl Peers {
+        /// The client has read `/a` with a watch at zxid 5.
+        fn watching() -> Peers {
+            let mut peers = Peers {
+                external: External::default(),
+                clients: Clients::default(),
+                found: Found::new(),
+                stream: 0,
+            };
+            peers.connect(0);
+            peers.get(1);
+            peers.data(1, 5);
+            peers
+        }
+
+        fn send(&mut self, call: Call) {
+            self.external.received(
+                (Node(1), self.stream),
+                &Arc::new(call),
+                Zxid::ZERO,
+                &mut self.clients,
+            );
+        }
+
+        fn connect(&mut self, seen: i64) {
+            self.external.close(self.stream);
+            self.stream += 1;
+            let frame = [&[0; 4][..], &seen.to_be_bytes(), &[0; 4], &7_i64.to_be_bytes(), &[0; 4]];
+            self.send(Call::first(frame.concat().into()));
+        }
+
+        fn request(&mut self, xid: i32, opcode: i32, record: &[&[u8]]) {
+            let frame = [&xid.to_be_bytes()[..], &opcode.to_be_bytes(), &record.concat()].concat();
+            self.send(Call::request(frame.into()));
+        }
+
+        fn get(&mut self, xid: i32) {
+            self.request(xid, 4, &[b"\0\0\0\x02/a\x01"]);
+        }
+
+        /// Sets the watch on `/a` again.
+        fn set_watches(&mut self, seen: i64) {
+            self.request(-8, 101, &[&seen.to_be_bytes(), b"\0\0\0\x01\0\0\0\x02/a", &[0; 8]]);
+        }
+
+        fn reply(&mut self, message: Message) {
+            self.external.sent(
+                self.stream,
+                &Frame { message, call: None },
+                &self.clients,
+                &mut self.found,
+            );
+        }
+
+        /// Responds with `/a` as transaction `zxid` has written it.
+        fn data(&mut self, xid: i32, zxid: i64) {
+            let stat = ClientStat { mzxid: Zxid(zxid), ..ClientStat::default() };
+            let result = Ok(Answer::Data { data: None, stat });
+            self.reply(Message::Answer { xid, zxid: Zxid(zxid), result });
+        }
+
+        fn broken(&self) -> Vec<Promise> {
+            self.found.violations().iter().map(|violation| violation.promise).collect()
+        }
+    }
+
+    #[test]
+    fn a_response_that_overtakes_another_or_is_older_than_the_client_breaks_z3() {
+        let mut overtaken = Peers::watching();
+        overtaken.get(2);
+        overtaken.get(3);
+        overtaken.data(3, 5);
+        assert_eq!(overtaken.broken(), [Promise::Z3]);
+        let mut behind = Peers::watching();
+        behind.connect(5);
+        behind.get(2);
+        behind.data(2, 4);
+        assert_eq!(behind.broken(), [Promise::Z3]);
+    }
+
+    /// The client reconnects and reads a change of `/a`.
+    fn after_reconnect(seen: i64, sets_watch: bool, gets_event: bool) -> Vec<Promise> {
+        let mut peers = Peers::watching();
+        peers.connect(seen);
+        if sets_watch {
+            peers.set_watches(seen);
+            if gets_event {
+                let kind = EventKind::DataChanged;
+                peers.reply(Message::Event(WatchEvent { kind, path: "/a".into() }));
+            }
+            peers.reply(Message::Answer { xid: -8, zxid: Zxid(6), result: Ok(Answer::Done) });
+        }
+        peers.get(2);
+        peers.data(2, 6);
+        peers.broken()
+    }
+
+    #[test]
+    fn only_a_watch_that_is_set_again_needs_its_event_on_a_new_connection() {
+        assert_eq!(after_reconnect(5, true, false), [Promise::Z5]);
+        assert_eq!(after_reconnect(5, true, true), []);
+        assert_eq!(after_reconnect(5, false, false), [], "kazoo does not set watches again");
+        assert_eq!(after_reconnect(4, true, false), [], "the client never got the first response");
+    }
+}

@@ -1,0 +1,49 @@
+//! Each directed stress scenario reaches the situation that it is written for, and holds there.
+
+use sim::check::{Promise, State};
+use sim::scenario::{Node, SECOND_NS};
+use sim::{World, hunt};
+
+use crate::support::{played, scenario, seeds};
+
+const CLIENT_CUT: &str = include_str!("../grounds/client-cut.scn");
+const SILENT_MEMBERS: &str = include_str!("../grounds/silent-members.scn");
+const REFUSED_REVOCATION: &str = include_str!("../grounds/refused-revocation.scn");
+
+#[test]
+fn each_scenario_exercises_its_invariant() {
+    let all = [
+        (CLIENT_CUT, Promise::Z9),
+        (SILENT_MEMBERS, Promise::Liveness),
+        (REFUSED_REVOCATION, Promise::L1),
+    ];
+    for (text, promise) in all {
+        for seed in seeds(1..2) {
+            let run = hunt::run(&scenario(text), seed, &[]);
+            assert_eq!((run.violations, run.undecided), (vec![], vec![]), "seed {seed} of {text}");
+            assert!(run.looked.contains(&promise), "seed {seed} of {text}");
+        }
+    }
+}
+
+#[test]
+fn a_refused_revocation_is_repeated_seconds_later() {
+    let mut world = World::of_scenario(&scenario(REFUSED_REVOCATION));
+    let mut is_held_at = |seconds| {
+        world.run_until(seconds * SECOND_NS);
+        world.machine(Node(1)).server().unwrap().value(b"held").is_some()
+    };
+    assert_eq!([6, 12].map(&mut is_held_at), [true, false], "the lease expires at 4 s");
+}
+
+/// n1 forwards `old` with a delay, and the leader gets it after it has acknowledged `new`.
+#[test]
+fn the_leader_rejects_the_delayed_write_of_a_session_that_has_moved() {
+    let world = played(
+        "cluster zookeeper nodes=3 seed=1\n1s as a on n1 create /a\n2s delay 1s n1\n2.1s as a set /a old\n\
+         2.2s isolate client a from n1\n2.3s as a set /a new\n4s heal\n6s expect value /a new\n6s end\n",
+    );
+    assert_eq!(world.judgements()[0].ok, Some(true));
+    assert_eq!((world.operations().acknowledged, world.operations().unknown), (2, 1));
+    assert!(matches!(world.checks().found().state(Promise::Z3), State::Holds { .. }));
+}
