@@ -6,7 +6,7 @@ use sim::check::{Promise, State};
 use crate::support::played;
 
 const CONNECT: &str = "call connect AAAAAAAAAAAAAAAAAAAXcAAAAAAAAAAAAAAAEAAAAAAAAAAAAAAAAAAAAAA=";
-/// Of `/a`, with the xids 1 and 2.
+/// Two requests to create `/a`, with the xids 1 and 2.
 const CREATE: [&str; 2] = [
     "call create AAAAAQAAAAEAAAACL2H/////AAAAAQAAAB8AAAAFd29ybGQAAAAGYW55b25lAAAAAA==",
     "call create AAAAAgAAAAEAAAACL2H/////AAAAAQAAAB8AAAAFd29ybGQAAAAGYW55b25lAAAAAA==",

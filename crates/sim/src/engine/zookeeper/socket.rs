@@ -27,7 +27,7 @@ pub struct Frame {
     pub call: Option<Arc<Call>>,
 }
 
-/// The kind of operation that a frame counts as. What a client library sends by itself is no operation: `connect`, pings,
+/// The kind of operation that a frame counts as. What a client library sends automatically is no operation: `connect`, pings,
 /// `auth` and `setWatches`.
 pub(super) fn operation(call: &Call) -> Option<RequestKind> {
     let is_read = match call.said() {
