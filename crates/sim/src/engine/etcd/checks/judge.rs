@@ -8,9 +8,7 @@ use super::facts::configurations::has_quorum;
 use super::facts::shadow::{Log, Shadow};
 use super::group::{Answered, Ended, Received, Step};
 use super::{Every, Facts, promises};
-use crate::check::{
-    Asked, Found, Judge, LeftAlone, PROMISES, Promise, PromiseGroup, State, WatchOpened,
-};
+use crate::check::{Asked, Found, Judge, LeftAlone, Promise, PromiseGroup, State, WatchOpened};
 use crate::client::Operation;
 use crate::engine::etcd::{Message, call};
 use crate::engine::{self, Command, WatchAnswer};
@@ -42,6 +40,14 @@ impl Checks {
             let facts = &self.facts;
             self.found.explain(&|violation| explain(violation, facts));
         }
+    }
+
+    fn add_excuse(&mut self, node: Node, excuse: Excuse) {
+        let shadow = self.facts.shadows.of_mut(node);
+        if !shadow.excuses.contains(&excuse) {
+            shadow.excuses.push(excuse);
+        }
+        self.every.disturbed();
     }
 
     fn stopped(&mut self, node: Node, has_power: bool) {
@@ -121,11 +127,10 @@ impl Judge for Checks {
 
     /// Something was done to a disk that its server need not survive.
     fn excuse(&mut self, node: Node, excuse: Excuse) {
-        let shadow = self.facts.shadows.of_mut(node);
-        if !shadow.excuses.contains(&excuse) {
-            shadow.excuses.push(excuse);
+        if excuse == Excuse::Lost {
+            self.found.disk_lost_data(node);
         }
-        self.every.disturbed();
+        self.add_excuse(node, excuse);
     }
 
     /// Its disk works again.
@@ -136,12 +141,19 @@ impl Judge for Checks {
 
     /// Its disk was replaced by an empty one.
     fn wiped(&mut self, node: Node) {
-        self.excuse(node, Excuse::Lost);
+        // The disk of a removed member holds nothing that the cluster relies on.
+        if self.facts.configurations.has_member(self.facts.shadows.of(node).member_id) {
+            self.found.disk_wiped(node);
+        }
+        self.add_excuse(node, Excuse::Lost);
         self.facts.shadows.of_mut(node).durable = Log::default();
     }
 
     /// A fault strikes or ends; reports leave out what mends.
     fn struck(&mut self, fault: &Fault, leader: Option<Node>) {
+        if let Fault::RestartAlone(restart) = fault {
+            self.found.may_lose_writes(say!("`{}` started a new cluster", restart.to_string()));
+        }
         if fault.breaks() {
             self.facts.past.push(
                 self.found.now_ns,
@@ -158,8 +170,8 @@ impl Judge for Checks {
         let step = Step { node: machine.node(), machine, effects };
         if let Some(news) = self.facts.follow(&step) {
             if let Some(why) = news.lost {
-                for promise in PROMISES.iter().filter(|promise| needs_replay(**promise)) {
-                    self.found.undecided(*promise, why.into());
+                for promise in promises().into_iter().filter(|promise| needs_replay(*promise)) {
+                    self.found.undecided(promise, why.into());
                 }
             }
             self.look(|every, facts, found| every.stepped(facts, &step, &news, found));
