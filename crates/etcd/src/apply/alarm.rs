@@ -75,6 +75,8 @@ impl Forbidden {
                 alarms.retain(|alarm| request.alarm() == AlarmType::None || alarm.kind == own.kind);
                 return AlarmReply { alarms };
             }
+            // No member and no kind: the key would be empty. etcd 3.4 exits, and 3.5 ignores the request.
+            AlarmAction::Activate if key.is_empty() => return AlarmReply::default(),
             AlarmAction::Activate if !stands => {
                 store.set(Bucket::Alarm, &key, Bytes::new());
                 if others == 0 && own.kind != AlarmKind::None {

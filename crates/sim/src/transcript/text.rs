@@ -5,7 +5,7 @@ use phrase::Phrase;
 
 use super::{Entry, Transcript, What};
 use crate::check::{State, Violation};
-use crate::client::{Ended, Operation};
+use crate::client::{CONSOLE, Ended, Operation, Outcome};
 use crate::console;
 use crate::engine::{Heard, WatchAnswer};
 use crate::judge::Judgement;
@@ -102,6 +102,10 @@ fn figures(world: &World) -> Vec<String> {
             operations.acknowledged, operations.failed, operations.unknown
         ),
     ];
+    lines.extend(
+        last_error_of_load(world)
+            .map(|error| format!("    the last operation of a load failed: {error}")),
+    );
     lines.push(promises(world));
     lines.extend(reasons(world));
     let names = |faults: &FaultNames| faults.iter().collect::<Vec<_>>().join(", ");
@@ -110,6 +114,13 @@ fn figures(world: &World) -> Vec<String> {
         lines.push(format!("  faults that did something: {}", names(&world.faults_fired())));
     }
     lines
+}
+
+/// Operations of loads are not listed, so a load that ends with a refusal would give no reason.
+fn last_error_of_load(world: &World) -> Option<Phrase> {
+    let is_load = |client: u32| client != CONSOLE && program_of(client).is_none();
+    let last = world.clients().ended().rfind(|ended| is_load(ended.operation.client))?;
+    console::answer_of(last).error.filter(|_| last.outcome == Outcome::Failed)
 }
 
 /// Counts the promises that were kept, and names the others: a promise that is unknown was never put to the test.

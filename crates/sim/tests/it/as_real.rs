@@ -10,7 +10,7 @@ use sim::engine::Warning;
 use sim::trace::TraceEvent;
 use sim::view::{Inside, SessionClient};
 
-use crate::support::{command, run_for, scenario, typed, world};
+use crate::support::{command, run_for, scenario, transcript, typed, world};
 
 fn told(world: &mut World, line: &str) -> String {
     let answer = typed(world, line);
@@ -283,4 +283,13 @@ fn a_learner_is_seen_as_one_until_it_is_promoted() {
     let told: Vec<&str> =
         log.iter().map(|line| &*line.text).filter(|text| text.contains("n4")).collect();
     assert!(told.contains(&"promotes n4 to a voter"), "{told:?}");
+}
+
+#[test]
+fn a_value_over_the_request_limit_reaches_the_server_and_is_refused() {
+    for (value, is_refused) in [("1572000B", false), ("1573000B", true), ("2MB", true)] {
+        let printed =
+            transcript(&format!("cluster etcd nodes=1\n1s load put value={value} count=1\n3s end"));
+        assert_eq!(printed.contains("etcdserver: request is too large"), is_refused, "{printed}");
+    }
 }
