@@ -36,6 +36,10 @@ pub fn escape(text: &str) -> Cow<'_, str> {
 /// Writes one escaped line to standard error. Unlike `eprintln!`, it does not panic if standard error is closed.
 pub fn log(line: impl Display) {
     let line = format!("{}\n", escape(&line.to_string()));
+    if cfg!(test) {
+        // The test harness captures only this macro.
+        return eprint!("{line}");
+    }
     // There is no other place to report this error.
     let _ = io::stderr().write_all(line.as_bytes());
 }

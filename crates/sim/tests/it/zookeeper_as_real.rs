@@ -114,7 +114,8 @@ fn an_epoch_loop_names_its_epochs_and_is_counted_until_the_next_fault() {
         let printed = prints(&format!("{start}{end}"), &["more later)"]);
         let reason = "Leaders epoch, 1 is less than accepted epoch, 2";
         assert_eq!(printed.matches(reason).count(), times, "{printed}");
-        assert!(printed.lines().count() < 100, "{printed}");
+        let events = printed.lines().skip_while(|line| !line.contains("has written snapshot.0"));
+        assert!(events.count() < 100, "{printed}");
     }
 }
 
@@ -156,4 +157,13 @@ fn the_leader_counts_proposal_sizes_elections_and_synchronisations() {
         "zk_uptime\t57",
     ];
     prints(scenario, &texts);
+}
+
+#[test]
+fn a_server_with_the_epoch_of_a_failed_election_is_locked_out_without_an_alarm() {
+    prints(
+        "nodes=4 seed=548 observers=1 tick=200ms initLimit=5 syncLimit=3 cnxTimeout=1s\n1s disk full n2\n\
+         1.6s isolate leader\n4.752s heal\n5s disk mend n2\n20s end\nexpect no-violation",
+        &["is less than accepted epoch"],
+    );
 }

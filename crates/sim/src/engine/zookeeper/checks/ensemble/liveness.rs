@@ -3,7 +3,7 @@
 //! They have time for what the protocol waits for: an election that has gone on for long repeats its votes rarely, a
 //! dial may have to time out, and so may a few attempts with a leader that has no quorum.
 //!
-//! One server may stay LOOKING, as a real one does: see [`Liveness::is_locked_out`].
+//! A server may be unable to join the leader, as a real one is: see [`Liveness::is_locked_out`].
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::ServerConfig;
@@ -95,17 +95,23 @@ impl Liveness {
         self.quorum.iter().filter(|node| !self.is_locked_out(&all[node.index()], all))
     }
 
-    /// Whether a server cannot join the established leader. It has seen a proposed configuration that the leader has
-    /// dropped, and waits for a quorum of that configuration to report the leader. Observers do not count.
-    /// Source: release-3.8, `FastLeaderElection.getVoteTracker`, `lookForLeader`.
+    /// Whether a server cannot join the established leader. That happens in two cases:
+    ///
+    /// - It has accepted a later epoch, in an election that failed.
+    /// - It has seen a proposed configuration that the leader has dropped, and waits for a quorum of that configuration
+    ///   to report the leader. Observers do not count.
+    ///
+    /// Source: release-3.8, `Learner.registerWithLeader`, `FastLeaderElection.getVoteTracker`.
     fn is_locked_out(&self, member: &Member, all: &[Member]) -> bool {
-        let [_, proposed] = &member.configurations[..] else { return false };
-        let is_backer =
-            |node: &&Node| all[node.index()].backs_leader && all[node.index()].serves_in.is_some();
-        let backers = || self.quorum.iter().filter(is_backer);
-        member.looking_since_ns.is_some()
-            && backers().next().is_some()
-            && !proposed.is_quorum(&|server| backers().any(|node| id(*node) == server))
+        let serves_in =
+            |node: &Node| all[node.index()].serves_in.filter(|_| all[node.index()].backs_leader);
+        let Some(epoch) = self.quorum.iter().find_map(serves_in) else { return false };
+        let is_backer = |server| {
+            self.quorum.iter().any(|node| id(*node) == server && serves_in(node).is_some())
+        };
+        let lacks_quorum =
+            matches!(&member.configurations[..], [_, proposed] if !proposed.is_quorum(&is_backer));
+        member.accepted_epoch > epoch || lacks_quorum && member.looking_since_ns.is_some()
     }
 
     fn begin(&mut self, all: &[Member], last: Zxid, now_ns: u64) {
@@ -183,6 +189,12 @@ mod tests {
         let looking = Member { looking_since_ns: Some(0), ..Member::default() };
         let [(166, idle)] = &found(looking)[..] else { panic!("and a pause of 60 s") };
         assert!(idle.ends_with("n2 does not serve"), "{idle}");
+    }
+
+    #[test]
+    fn a_server_need_not_serve_if_it_has_accepted_a_later_epoch_than_the_leaders() {
+        assert_eq!(found(Member { accepted_epoch: 2, ..Member::default() }), []);
+        assert_ne!(found(Member { accepted_epoch: 1, ..Member::default() }), []);
     }
 
     #[test]

@@ -78,6 +78,7 @@ struct Member {
     serves_in: Option<i64>,
     /// Its tree's last transaction while it serves.
     applied: Zxid,
+    accepted_epoch: i64,
     looking_since_ns: Option<u64>,
     /// The last acknowledged transaction when its last election ended.
     acknowledged_before_election: Zxid,
@@ -257,6 +258,7 @@ impl Ensemble {
         let member = self.member(node);
         member.note_configurations(peer);
         member.backs_leader = matches!(peer.state(), PeerState::Leading | PeerState::Following);
+        member.accepted_epoch = peer.accepted_epoch();
         member.clock_stands = step.clock_stands(found.now_ns);
         if peer.current_epoch() == peer.accepted_epoch() {
             member.owes_epoch = false;
