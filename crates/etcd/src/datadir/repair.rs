@@ -27,7 +27,7 @@ use super::inspect::Contents;
 use super::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use super::recovered_store::{Base, base, consecutive};
 use super::salvage::{Loss, salvage, strewn};
-use super::two_histories::Chosen;
+use super::two_histories::{self, Chosen};
 use super::verify::{self, Scan, api_2};
 use super::whole_history::older_log;
 use super::{
@@ -123,6 +123,9 @@ pub(super) fn repair(
 ) -> Result<Repaired, RepairError> {
     let mut repaired = of_own_files(directory, release, bump_revision, store)?;
     repaired.given_up.extend(directory.deltas_warning());
+    // Files that were copied have it from their verification.
+    let doubt = two_histories::doubt(directory).filter(|doubt| !repaired.warnings.contains(doubt));
+    repaired.warnings.extend(doubt);
     repaired.warnings.extend(ignored::others(directory));
     Ok(repaired)
 }

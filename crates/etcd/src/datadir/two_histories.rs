@@ -6,7 +6,7 @@
 //! The test here is cheap enough for every command: an entry up to the consistent index
 //! must have made the database's newest revision. `verify` and `repair` also compare all revisions.
 
-use phrase::{Text, text};
+use phrase::{Phrase, Text, text};
 use prost::Message as _;
 
 use super::inspect::unloaded_log;
@@ -34,6 +34,8 @@ pub(super) enum Chosen {
     Log,
     /// The database: the log lacks its beginning.
     Database,
+    /// Both, as a server does: they may be one history, and the files do not show it.
+    Both,
 }
 
 impl Chosen {
@@ -48,11 +50,16 @@ impl Chosen {
                 "the log is of another history than the database, and lacks its beginning. Only the database is used. \
                  For the keys of the log, put its own database back; `quorarium log` prints its entries"
             ),
+            Chosen::Both => text!(
+                "the log is applied to a database that has its first puts already. That is right if a client repeated \
+                 them. If the database is a later backup that was copied here, add member/snap/db to the path to read \
+                 it alone"
+            ),
         }
     }
 }
 
-/// Which one to use, if the log did not produce the database.
+/// Which one to use, if the log did not produce the database, or may not have.
 pub(super) fn choose(directory: &DataDir) -> Option<Chosen> {
     let file = directory.backend().ok().filter(|_| !directory.segments().is_empty())?;
     let (log, unloaded) = unloaded_log(directory);
@@ -82,10 +89,8 @@ pub(super) fn choose(directory: &DataDir) -> Option<Chosen> {
     let is_foreign = if chosen == Chosen::Log {
         true
     } else if count == 0 {
-        has_later_puts(
-            &backend,
-            &mut unloaded.load_each(later).filter_map(|entry| with_puts(&entry)),
-        )
+        let mut later = unloaded.load_each(later).filter_map(|entry| with_puts(&entry));
+        return has_later_puts(&backend, &mut later).then_some(Chosen::Both);
     } else {
         // The log's last put must be the last row, unless a deletion followed or the put was refused.
         (certain > 0 || (first > 1 && conditional >= CONDITIONAL_PUTS))
@@ -97,12 +102,16 @@ pub(super) fn choose(directory: &DataDir) -> Option<Chosen> {
     (is_foreign && !unloaded.has_failed() && directory.v2_keys().is_empty()).then_some(chosen)
 }
 
+/// A warning if database and log may be of two histories, and are used together.
+pub(super) fn doubt(directory: &DataDir) -> Option<Phrase> {
+    (directory.chosen_history() == Some(Chosen::Both)).then(|| Chosen::Both.other().into())
+}
+
 fn with_puts(entry: &raft::Entry) -> Option<Writes> {
     Some(Writes::of(*v3_request(entry)?)).filter(|writes| writes.puts().next().is_some())
 }
 
-/// Whether a database that is older than all puts of the log has the first of them already, in their order and nowhere else:
-/// then it is a backup that was taken later. A client that repeats itself leaves them more than once.
+/// Whether a database that is older than all puts of the log has the first of them already, once and in their order.
 fn has_later_puts(backend: &FileBackend, later: &mut dyn Iterator<Item = Writes>) -> bool {
     let later: Vec<Writes> = later.take(LATER_PUTS).collect();
     let mut revisions = vec![Vec::new(); later.len()];

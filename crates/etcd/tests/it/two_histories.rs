@@ -7,6 +7,8 @@ use crate::machine::{Machine, directory};
 use crate::restored::{listed, restored};
 
 const DB: &str = "member/snap/db";
+/// The last entries of the live log.
+const LIVE_WRITES: u64 = 10;
 
 /// The files of a server that goes on from `start`, and those of a restore of a backup that it made on the way.
 fn live_and_restored(start: &[DataFile]) -> (Vec<DataFile>, Vec<DataFile>) {
@@ -48,14 +50,26 @@ fn assert_never_merged(start: &[DataFile], own: &[u32], prefix: &str) {
         let (mixed, histories) = (with_database(&live, &other), [keys(&live), keys(&other)]);
         let case = format!("{own} writes to {prefix}, {} files at the start", start.len());
         let repaired = mixed.repair(None, 0, Vec::new()).unwrap();
+        let found = mixed.inspect();
+        let (index, last) = (found.consistent_index.unwrap(), found.wal.unwrap().last_index);
+        // A partial log whose puts all come after the database: a client that repeats itself leaves the same files.
+        if let Some(doubt) =
+            mixed.history_warning().filter(|it| it.contains("if a client repeated"))
+        {
+            assert!(!start.is_empty() && index + LIVE_WRITES <= last, "{case}");
+            assert!(
+                repaired.warnings.contains(&doubt) && mixed.verify(None).warnings.contains(&doubt),
+                "{case}"
+            );
+            continue;
+        }
         assert!(
             histories.contains(&keys(&repaired.files)),
             "repair, {case}: {:?}",
             keys(&repaired.files)
         );
         // A database that is ahead of a partial log may as well be a later copy of the own one.
-        let found = mixed.inspect();
-        let is_ahead = found.consistent_index > found.wal.map(|wal| wal.last_index);
+        let is_ahead = index > last;
         let is_named = !repaired.given_up.is_empty();
         assert!(is_named || (is_ahead && !start.is_empty()), "the other history is named, {case}");
         // A database that is behind the log's snapshot is an error.

@@ -186,7 +186,7 @@ pub(super) fn export(
     let damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::MissingFile);
     exported.given_up.extend(damage.map(lost_to));
     exported.warnings.extend(directory.history_warning());
-    if exported.warnings.is_empty() && found.damage.iter().any(|damage| is_harmful(damage.kind)) {
+    if found.damage.iter().any(|damage| is_harmful(damage.kind)) {
         exported.warnings.push(DAMAGED.into());
     }
     exported.warnings.extend(ignored::others(directory));

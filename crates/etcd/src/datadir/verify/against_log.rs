@@ -24,6 +24,7 @@ use crate::datadir::inspect::unloaded_log;
 use crate::datadir::replay::Witness;
 use crate::datadir::request::v3_request;
 use crate::datadir::state::until;
+use crate::datadir::two_histories::Chosen;
 use crate::datadir::unloaded::Unloaded;
 use crate::datadir::whole_history::OlderLog;
 use crate::datadir::{BackendFile, DataDir, State, whole_history};
@@ -83,7 +84,10 @@ pub(super) fn check(
         || compared
             .as_ref()
             .is_ok_and(|it| it.differences.iter().any(is_of_index) || it.ends_with(None));
-    if !is_explained && path.ends_with("/db") && directory.chosen_history().is_some() {
+    if !is_explained
+        && path.ends_with("/db")
+        && directory.chosen_history().is_some_and(|chosen| chosen != Chosen::Both)
+    {
         compared = Err(Unlike::Store);
     }
     match compared {

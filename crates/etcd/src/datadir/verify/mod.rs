@@ -38,7 +38,7 @@ use phrase::{Phrase, say, text};
 use super::kind::SNAP_DIRECTORY;
 use super::request::v2_request;
 use super::whole_history::mix_warning;
-use super::{DamageAt, DamageKind, DataDir, Kind, Served, Verification, ignored};
+use super::{DamageAt, DamageKind, DataDir, Kind, Served, Verification, ignored, two_histories};
 
 pub(super) use advice::is_harmful;
 pub(super) use against_log::{Told, made};
@@ -154,6 +154,7 @@ fn member(directory: &DataDir, release: Release, loses_replaced_keys: bool) -> V
         lost::lost(directory, &boot, &scan, &told.unwrap_or_default(), &mut found.not_checked);
     found.warnings.extend(membership::warnings(directory, release));
     found.warnings.extend(log_warning(directory));
+    found.warnings.extend(two_histories::doubt(directory));
     found.warnings.extend(learner_warning(&boot));
     if let Some(dies) = boot.died.as_ref().filter(|dies| dies.cause.is_none()) {
         name_death(dies, &mut found.damage);
