@@ -84,7 +84,10 @@ impl Source {
     fn of(files: &[DataFile], source_name: String) -> Result<Source, Failure> {
         let found = Source::among(files.to_vec(), source_name.clone());
         let Err(Failure::NoDataDir {
-            error: DataDirError::NotFound { .. } | DataDirError::Empty { .. },
+            error:
+                DataDirError::NotFound { .. }
+                | DataDirError::Empty { .. }
+                | DataDirError::NoDatabase { .. },
             ..
         }) = &found
         else {
@@ -97,13 +100,23 @@ impl Source {
             [] => found,
             [only] => {
                 let within = format!("{source_name}/{}", only.path);
-                Source::among(files::archive::unpack(only)?, within)
+                let others =
+                    files.iter().map(|file| file.path.clone()).filter(|path| *path != only.path);
+                Ok(Source::among(files::archive::unpack(only)?, within)?.beside(others.collect()))
             }
             several => {
                 let paths = several.iter().map(|file| file.path.clone()).collect();
                 let error = DataDirError::Archives { paths };
                 Err(Failure::NoDataDir { source_name, error })
             }
+        }
+    }
+
+    /// Notes files next to a directory of etcd that are not read.
+    fn beside(self, paths: Vec<String>) -> Source {
+        match self {
+            Source::Etcd(directory) => Source::Etcd(directory.beside(paths)),
+            other @ Source::Zookeeper(_) => other,
         }
     }
 
@@ -146,10 +159,31 @@ fn read(path: &Path, out: Option<Place>, log: LogIn) -> Result<Source, Failure> 
     }
     let Sources { collector, mut databases, .. } = sources;
     databases.extend(collector.into_files());
+    let deltas = if folder.as_os_str().is_empty() {
+        let entries = || sorted_entries(&path.with_file_name(".")).unwrap_or_default();
+        deltas_beside(path, entries)
+    } else {
+        deltas_beside(folder, || {
+            databases
+                .iter()
+                .map(|file| PathBuf::from(&file.path))
+                .filter(|other| other.parent() == folder.parent())
+                .collect()
+        })
+    };
     let folder = folder.to_string_lossy();
     let files: Vec<DataFile> =
         databases.into_iter().filter_map(|file| file.below(&folder)).collect();
-    Source::of(&files, source_name)
+    Ok(Source::of(&files, source_name)?.beside(deltas))
+}
+
+/// The names of Gardener's deltas among the `neighbours` of a file, if that is one of its full snapshots.
+fn deltas_beside(file: &Path, neighbours: impl FnOnce() -> Vec<PathBuf>) -> Vec<String> {
+    let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    if !name(file).starts_with("Full-") {
+        return Vec::new();
+    }
+    neighbours().iter().map(|path| name(path)).filter(|name| name.starts_with("Incr-")).collect()
 }
 
 /// The archive that a path leads into, and the folder in it; of any other path the path itself.

@@ -54,7 +54,10 @@ pub(crate) fn release<R: FromStr<Err: Display>>(named: Option<&str>) -> Result<O
 fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Verification, Failure> {
     let mut found = directory.verify(release(arguments.release.as_deref())?);
     source::check_log(&arguments.path, directory)?;
-    if directory.kind() == Kind::Etcd && arguments.path.is_dir() && !directory.folder().is_empty() {
+    // In an archive that lies in the folder there is no such path.
+    let is_deeper =
+        !directory.folder().is_empty() && arguments.path.join(directory.folder()).is_dir();
+    if directory.kind() == Kind::Etcd && is_deeper {
         let warning = format!(
             "the data directory is {}: a server that is started with {} begins without data",
             arguments.path.join(directory.folder()).display(),

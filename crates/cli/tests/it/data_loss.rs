@@ -85,6 +85,11 @@ fn deltas_and_other_files_that_are_not_read_are_named() {
             "{text}"
         );
     }
+    let full = "backup/v2/Full-00000000-00000011-1790000000.gz";
+    let unpacked = crate::reports::unpacked(&file, "deltas-unpacked");
+    for source in [Path::new(&file), &unpacked] {
+        assert!(verify(source.join(full).to_str().unwrap(), 1).contains("continue to revision 23"));
+    }
     // Deltas of an earlier full snapshot have nothing new.
     let (out, _) = written("older-deltas", &["repair", &file]);
     let folder = Path::new(&out).parent().unwrap();
@@ -153,4 +158,27 @@ fn a_snapshot_in_the_log_directory_of_zookeeper_is_reported_and_left_out() {
     assert!(found.contains("Log directory has snapshot files. Check if dataLogDir"), "{found}");
     let (out, _) = written("snapshot-in-log", &["repair", file.to_str().unwrap()]);
     assert!(verify(&out, 0).contains("transaction 0xb1"));
+}
+
+#[test]
+fn an_error_message_that_was_saved_as_a_snapshot_is_shown() {
+    let folder = scratch("error-as-backup");
+    fs::write(folder.join("snapshot.db"), "Error: context deadline exceeded\n").unwrap();
+    for source in [folder.join("snapshot.db"), folder] {
+        let error = refusal(&quorarium(&["verify", source.to_str().unwrap()]));
+        assert!(
+            error.contains("33 bytes, and begins with `Error: context deadline exceeded\\n`"),
+            "{error}"
+        );
+    }
+}
+
+#[test]
+fn new_files_with_an_alarm_come_with_a_warning() {
+    let Some(folder) = reference::data("reports2") else { return };
+    let file = folder.join("snapshot-with-an-alarm.db");
+    for command in ["export", "repair"] {
+        let (_, report) = written("alarm", &[command, file.to_str().unwrap()]);
+        assert!(report["warnings"][0].as_str().unwrap().starts_with("alarm NOSPACE"), "{report}");
+    }
 }

@@ -24,7 +24,7 @@ fn hash(path: &Path) -> Value {
 }
 
 /// Unpacks an archive into a new folder.
-fn unpacked(archive: &str, name: &str) -> PathBuf {
+pub(crate) fn unpacked(archive: &str, name: &str) -> PathBuf {
     let folder = scratch(name);
     let file = flate2::read::GzDecoder::new(fs::File::open(archive).unwrap());
     tar::Archive::new(file).unpack(&folder).unwrap();

@@ -25,6 +25,16 @@ pub enum DataDirError {
         /// How many zeros it has.
         len: u64,
     },
+    /// No data directory, but a file that is named as a database and has something else.
+    #[say("{path} is no database of etcd: it has {len} bytes, and begins with `{head}`")]
+    NoDatabase {
+        /// Where it is.
+        path: String,
+        /// Its length.
+        len: u64,
+        /// Its first bytes, escaped.
+        head: String,
+    },
     /// No data directory, but databases among other files, such as a folder of snapshots.
     #[say("no data directory found, but several databases; choose one: {}", first_of(paths))]
     Databases {

@@ -102,6 +102,9 @@ pub(super) fn recognise(files: &[DataFile]) -> Result<Found, DataDirError> {
     Ok(Found::Here(database_kind(only), Root { outside: only.path.clone(), missing: "" }))
 }
 
+/// Bytes that an error shows of a file that is no database: often an error message was saved in its place.
+const HEAD_BYTES: u64 = 48;
+
 /// The error for files without a database: a failed backup is named.
 fn nothing_in(files: &[DataFile]) -> DataDirError {
     let is_meant = |file: &&DataFile| {
@@ -115,11 +118,14 @@ fn nothing_in(files: &[DataFile]) -> DataDirError {
         has_only_zeros(content)
             .then(|| DataDirError::Empty { path: file.path.clone(), len: content.len() })
     };
-    files
-        .iter()
-        .filter(is_meant)
-        .find_map(empty)
-        .unwrap_or(DataDirError::NotFound { files: files.len() })
+    let other = |file: &DataFile| {
+        let head =
+            file.head(HEAD_BYTES).ok().filter(|_| file.path.rsplit('.').next() == Some("db"))?;
+        let head = head.escape_ascii().to_string();
+        Some(DataDirError::NoDatabase { path: file.path.clone(), len: file.len(), head })
+    };
+    let failed = files.iter().filter(is_meant).find_map(|file| empty(file).or_else(|| other(file)));
+    failed.unwrap_or(DataDirError::NotFound { files: files.len() })
 }
 
 fn has_only_zeros(file: &DataFile) -> bool {
@@ -178,14 +184,14 @@ fn database_kind(file: &DataFile) -> Kind {
 const MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
 const MAGIC_OFFSET: u64 = 16;
 
-/// Whether a file is a backup of etcd, a failed one too. In `version-2`, `snapshot.db` is a snapshot of ZooKeeper.
+/// Whether a file is a backup of etcd, a failed one too. `snapshot.db` is ZooKeeper's snapshot of transaction 0xdb only
+/// in `version-2`, or if it begins as one.
 pub fn is_backup(file: &DataFile) -> bool {
     let mut parts = file.path.rsplit('/');
-    let is_named = parts.next().is_some_and(|name| name.split('.').nth(1) == Some("db"));
-    has_database(file)
-        || (is_named
-            && parts.next() != Some("version-2")
-            && matches!(nothing_in(std::slice::from_ref(file)), DataDirError::Empty { .. }))
+    let is_named = matches!(parts.next(), Some("snapshot.db" | "snapshot.db.gz"))
+        && parts.next() != Some("version-2");
+    let head = || files::archive::packed_head(file).or_else(|| Some(file.head(4).ok()?.to_vec()));
+    has_database(file) || (is_named && !head().is_some_and(|head| head.starts_with(b"ZKSN")))
 }
 
 /// Whether a file among others is a database, packed or not: whatever its name is, by its first bytes; one that is

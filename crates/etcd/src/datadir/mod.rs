@@ -116,13 +116,20 @@ impl DataDir {
     }
 
     /// Notes which of the files that it was found among are outside of it.
-    fn among(mut self, files: &[DataFile]) -> DataDir {
+    fn among(self, files: &[DataFile]) -> DataDir {
         let is_in = |file: &DataFile, folder: &str| file.clone().below(folder).is_some();
         let is_outside = |file: &&DataFile| {
             !is_in(file, &self.folder)
                 && !self.log_folder.as_ref().is_some_and(|log| is_in(file, log))
         };
-        self.ignored = files.iter().filter(is_outside).map(|file| file.path.clone()).collect();
+        let outside = files.iter().filter(is_outside).map(|file| file.path.clone()).collect();
+        self.beside(outside)
+    }
+
+    /// Notes the paths of further files next to it, which commands then name as not read.
+    #[must_use]
+    pub fn beside(mut self, paths: Vec<String>) -> DataDir {
+        self.ignored.extend(paths);
         ordered::sort_by(&mut self.ignored, Ord::cmp);
         self
     }

@@ -236,7 +236,7 @@ fn snapshot(
         served,
         done,
         given_up,
-        warnings: Vec::new(),
+        warnings: exported.warnings,
         is_one_of_several: false,
         lacks_entries: false,
     })

@@ -35,7 +35,7 @@ use super::inspect::Contents;
 use super::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use super::listing::Pages;
 use super::two_histories::Chosen;
-use super::verify::is_harmful;
+use super::verify::{alarm_warning, is_harmful};
 use super::{
     BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, LostKind, State, StateError,
     ignored, members,
@@ -221,9 +221,11 @@ pub(super) fn export_state(
     let identity = identity(directory, &state, form, &mut given_up)?;
     given_up.extend(without_auth.then(|| users_left_out(&state)).flatten());
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: !without_auth };
+    let alarms = state.store().backend().bucket(Bucket::Alarm);
+    let warnings = alarms.iter().filter_map(|(key, _)| alarm_warning(key)).collect();
     let exported = write(state, past, &identity, form, range, store)?;
     let revision = range.bumped.unwrap_or(last);
-    Ok(Exported { files: exported, revision, given_up, warnings: Vec::new() })
+    Ok(Exported { files: exported, revision, given_up, warnings })
 }
 
 /// The revision to which a bump raises the last one; nothing for a bump by 0.

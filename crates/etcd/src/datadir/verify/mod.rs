@@ -49,6 +49,7 @@ pub(super) use log_damage::{Flip, Scan, resync, resync_budget, scan};
 use pages::Walked;
 pub(super) use release::Rule;
 pub use release::{Release, UnknownRelease};
+pub(super) use revisions::alarm_warning;
 
 /// A server's last words.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -45,27 +45,31 @@ pub(super) fn warnings(contents: &Contents) -> Vec<Phrase> {
     let mut found: Vec<Phrase> = compaction.and_then(Compaction::broken_off).into_iter().collect();
     // What cannot be read is damage, and reported as such.
     let _ = contents.each("alarm", &mut |pair| {
-        let Ok(alarm) = AlarmMember::decode(pair.key.clone()) else { return Ok(()) };
-        let words = match alarm.alarm() {
-            AlarmType::Nospace => {
-                text!(
-                    "alarm NOSPACE: writes that take space are refused until it is disarmed. First compact (`etcdctl compact \
-                 REVISION`), then defragment (`etcdctl defrag`), then disarm (`etcdctl alarm disarm`). If that frees too little, delete keys or raise \
-                 --quota-backend-bytes"
-                )
-            }
-            AlarmType::Corrupt => {
-                text!(
-                    "alarm CORRUPT: the members have different data. Writes are refused, reads are served. Replace the member that \
-                 differs, then disarm (`etcdctl alarm disarm`), which by itself cures nothing"
-                )
-            }
-            AlarmType::None => return Ok(()),
-        };
-        found.push(words.into());
+        found.extend(alarm_warning(&pair.key));
         Ok(())
     });
     found
+}
+
+/// What servers refuse for an alarm, by its key in the database.
+pub(in crate::datadir) fn alarm_warning(key: &[u8]) -> Option<Phrase> {
+    let words = match AlarmMember::decode(key).ok()?.alarm() {
+        AlarmType::Nospace => {
+            text!(
+                "alarm NOSPACE: writes that take space are refused until it is disarmed. First compact (`etcdctl compact \
+                 REVISION`), then defragment (`etcdctl defrag`), then disarm (`etcdctl alarm disarm`). If that frees too little, delete keys or raise \
+                 --quota-backend-bytes"
+            )
+        }
+        AlarmType::Corrupt => {
+            text!(
+                "alarm CORRUPT: the members have different data. Writes are refused, reads are served. Replace the member that \
+                 differs, then disarm (`etcdctl alarm disarm`), which by itself cures nothing"
+            )
+        }
+        AlarmType::None => return None,
+    };
+    Some(words.into())
 }
 
 /// Checks all buckets. Returns a revision before which no transaction deletes a key and puts it again.
