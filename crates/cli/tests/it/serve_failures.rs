@@ -81,7 +81,10 @@ fn a_client_that_attempts_tls_is_reported_once() {
             assert_eq!(ask(&mut connect(running.port), b"\x16\x03\x01\x02\x00\x01"), "");
         }
         let errors = errors(running);
-        assert!(matches!(&errors[..], [one] if one.contains("attempted TLS with n1")), "{errors:?}");
+        assert!(
+            matches!(&errors[..], [one] if one.contains("attempted TLS with n1")),
+            "{errors:?}"
+        );
     }
 }
 
@@ -109,7 +112,10 @@ fn the_soft_limit_of_files_is_raised_and_the_hard_one_is_reported() {
 #[ignore = "long tier: opens 10,000 connections"]
 fn ten_thousand_connections_are_served() {
     let Rlimit { maximum, .. } = getrlimit(Resource::Nofile);
-    assert!(maximum.is_none_or(|files| files > 11_000), "this test needs `ulimit -Hn` above 11,000");
+    assert!(
+        maximum.is_none_or(|files| files > 11_000),
+        "this test needs `ulimit -Hn` above 11,000"
+    );
     setrlimit(Resource::Nofile, Rlimit { current: maximum.or(Some(11_000)), maximum }).unwrap();
     let script = "ulimit -Sn 1024; exec \"$0\" serve --port 0";
     let running = Running::start(&scratch("serve-connections"), script);

@@ -50,6 +50,10 @@ fn late_heartbeats_are_logged_only_by_a_leader_that_outlasts_the_stall() {
         let printed = transcript(&format!(
             "cluster etcd nodes=3 seed=1\n2s disk slow leader {stall}\n2s load put rate=50/s for=5s\n9s end"
         ));
-        assert_eq!(printed.contains("failed to send out heartbeat on time"), is_logged, "{printed}");
+        assert_eq!(
+            printed.contains("failed to send out heartbeat on time"),
+            is_logged,
+            "{printed}"
+        );
     }
 }
