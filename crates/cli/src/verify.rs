@@ -54,7 +54,7 @@ pub(crate) fn release<R: FromStr<Err: Display>>(named: Option<&str>) -> Result<O
 fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Verification, Failure> {
     let mut found = directory.verify(release(arguments.release.as_deref())?);
     source::check_log(&arguments.path, directory)?;
-    // In an archive that lies in the folder there is no such path.
+    // A directory in an archive has no such path.
     let is_deeper =
         !directory.folder().is_empty() && arguments.path.join(directory.folder()).is_dir();
     if directory.kind() == Kind::Etcd && is_deeper {

@@ -235,7 +235,7 @@ impl DataDir {
         BackendFile::of(self)
     }
 
-    /// The keys that a server would serve from it. Of two different histories only one is read: see
+    /// The keys that a server would serve from it. Only one of two different histories is read: see
     /// [`DataDir::history_warning`].
     pub fn state(&self) -> Result<State, StateError> {
         State::of(self)

@@ -22,9 +22,9 @@ use crate::mvcc::{Bucket, FileBackend, Revision};
 use crate::proto::mvccpb::KeyValue;
 use crate::proto::rpc::PutRequest;
 
-/// So many transactions with comparisons at the end of a purged log have not all failed.
+/// If a purged log has this many conditional puts, some of them took effect.
 const CONDITIONAL_PUTS: usize = 64;
-/// So many puts of the log are not in an older database by chance.
+/// How many of the first puts of a log are looked for in an older database.
 const LATER_PUTS: usize = 3;
 
 /// Which of two histories is used.

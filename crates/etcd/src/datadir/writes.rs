@@ -6,7 +6,7 @@ use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::proto::rpc::request_op::Request as Operation;
 use crate::proto::rpc::{AlarmAction, PutRequest, RequestOp, TxnRequest};
 
-/// Nested transactions multiply the paths; only so many are listed.
+/// Nested transactions multiply the paths; at most this many are listed.
 const PATHS_MAX: usize = 16;
 
 /// One operation that changes keys.

@@ -16,7 +16,7 @@ use crate::tree::CONFIG;
 pub(super) struct Summary {
     last: Zxid,
     nodes: usize,
-    /// Of paths, data, access lists, stats and sessions.
+    /// Covers paths, data, access lists, stats and sessions.
     checksum: u32,
 }
 

@@ -29,7 +29,7 @@ use phrase::{Phrase, Say, Text, say, text};
 use prost::Message as _;
 use sha2::{Digest as _, Sha256};
 
-use self::read_back::{Expected, Summary};
+use self::read_back::Expected;
 use super::backend::contents::REVISION_END;
 use super::inspect::Contents;
 use super::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
@@ -367,12 +367,11 @@ pub(super) fn write(
     range: Written,
     store: impl PageStore + 'static,
 ) -> Result<Vec<DataFile>, ExportError> {
-    let history = past.as_ref().unwrap_or(&state);
-    let compacted = history.store().compact_revision();
-    let summary = Summary::of(history, compacted, range.last);
+    let expected = Expected::of(&state, past.as_ref().unwrap_or(&state), identity, range);
     let (state, past) = (state.compacted(), past.map(State::compacted));
     let files = files(&state, past.as_ref().unwrap_or(&state), identity, form, range, store)?;
-    Expected { summary, compacted, state: &state, identity, range }.check(&files, form)?;
+    drop((state, past));
+    expected.check(&files, form)?;
     Ok(files)
 }
 

@@ -3,6 +3,7 @@
 //! The writer copies rows of the backend after all compactions. The expected keys come from the index, before the
 //! compactions. Both sides are reduced to checksums, so that values never pile up in memory.
 
+use bytes::Bytes;
 use phrase::{Phrase, Say as _, Text, text};
 
 use super::{ExportAs, ExportError, Identity, Written};
@@ -12,7 +13,7 @@ use crate::mvcc::{Bucket, KeyRange, Revision};
 
 /// What a store contains up to a revision.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Summary {
+struct Summary {
     /// How many keys exist.
     keys: usize,
     /// The checksum of their rows.
@@ -22,8 +23,8 @@ pub(super) struct Summary {
 }
 
 impl Summary {
-    /// `compacted` is the compact revision of the source: a bump raises that of the new files.
-    pub(super) fn of(state: &State, compacted: i64, last: i64) -> Summary {
+    /// `compacted` is the compact revision of the source: a bump raises it in the new files.
+    fn of(state: &State, compacted: i64, last: i64) -> Summary {
         let all = KeyRange::all();
         // The empty row of a bump is no key.
         let keys = state.store().index().range(&all, last).filter(|(key, _)| !key.is_empty());
@@ -44,17 +45,50 @@ impl Summary {
     }
 }
 
-/// What new files must contain.
+/// What new files must contain. It keeps nothing of the state, so that one index is in memory at a time.
 pub(super) struct Expected<'a> {
-    pub(super) summary: Summary,
-    pub(super) compacted: i64,
-    /// Has the leases, alarms, users and roles.
-    pub(super) state: &'a State,
-    pub(super) identity: &'a Identity,
-    pub(super) range: Written,
+    summary: Summary,
+    compacted: i64,
+    /// The rows of [`OTHER_BUCKETS`].
+    others: [Vec<(Bytes, Bytes)>; 5],
+    /// Users whose passwords only the log has. They are hashed when they are written.
+    hashed: Vec<Bytes>,
+    identity: &'a Identity,
+    range: Written,
 }
 
-impl Expected<'_> {
+const OTHER_BUCKETS: [Bucket; 5] =
+    [Bucket::Lease, Bucket::Alarm, Bucket::Auth, Bucket::AuthUsers, Bucket::AuthRoles];
+
+/// The rows of a bucket, without the values of the `hashed` users.
+fn rows(state: &State, bucket: Bucket, hashed: &[Bytes]) -> Vec<(Bytes, Bytes)> {
+    let mut rows = state.store().backend().bucket(bucket);
+    for (name, value) in &mut rows {
+        if bucket == Bucket::AuthUsers && hashed.contains(name) {
+            value.clear();
+        }
+    }
+    rows
+}
+
+impl<'a> Expected<'a> {
+    /// Revisions come from `history`, everything else from `state`.
+    pub(super) fn of(
+        state: &State,
+        history: &State,
+        identity: &'a Identity,
+        range: Written,
+    ) -> Expected<'a> {
+        let compacted = history.store().compact_revision();
+        let hashed: Vec<Bytes> = state.passwords().keys().cloned().collect();
+        let others = OTHER_BUCKETS.map(|bucket| {
+            let is_written = range.has_auth || matches!(bucket, Bucket::Lease | Bucket::Alarm);
+            if is_written { rows(state, bucket, &hashed) } else { Vec::new() }
+        });
+        let summary = Summary::of(history, compacted, range.last);
+        Expected { summary, compacted, others, hashed, identity, range }
+    }
+
     /// Fails if the files cannot be read, or contain anything else.
     pub(super) fn check(&self, files: &[DataFile], form: ExportAs) -> Result<(), ExportError> {
         let unreadable = ExportError::ReadBack;
@@ -76,7 +110,7 @@ impl Expected<'_> {
     }
 
     fn difference(&self, read: &State) -> Option<Text> {
-        let Written { last, bumped, has_auth } = self.range;
+        let Written { last, bumped, .. } = self.range;
         let store = read.store();
         // Entries that were not known to be committed may add to the state.
         let has_tail = read.applied_index() > read.backend_index();
@@ -87,21 +121,8 @@ impl Expected<'_> {
         if Summary::of(read, self.compacted, last) != self.summary {
             return Some(text!("keys or their history differ"));
         }
-        let rows = |state: &State, bucket: Bucket| {
-            let mut rows = state.store().backend().bucket(bucket);
-            // Passwords that only the log had were hashed on the way.
-            let is_hashed =
-                |name: &_| bucket == Bucket::AuthUsers && self.state.passwords().contains_key(name);
-            rows.iter_mut().filter(|(name, _)| is_hashed(name)).for_each(|(_, user)| user.clear());
-            rows
-        };
-        let is_same = |bucket: Bucket| {
-            let is_written = has_auth || matches!(bucket, Bucket::Lease | Bucket::Alarm);
-            rows(read, bucket) == if is_written { rows(self.state, bucket) } else { Vec::new() }
-        };
-        let buckets =
-            [Bucket::Lease, Bucket::Alarm, Bucket::Auth, Bucket::AuthUsers, Bucket::AuthRoles];
-        (!has_tail && !buckets.into_iter().all(is_same))
+        let others = OTHER_BUCKETS.map(|bucket| rows(read, bucket, &self.hashed));
+        (!has_tail && others != self.others)
             .then_some(text!("leases, alarms, users or roles differ"))
     }
 }

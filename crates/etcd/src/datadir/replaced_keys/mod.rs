@@ -87,11 +87,11 @@ pub(super) struct LostPuts {
 pub(super) enum Assumed {
     /// That the comparisons of the transaction held. If not, an earlier transaction made the revision.
     Comparisons,
-    /// That their revision is that of the next compaction in the log.
+    /// That the next compaction in the log names their revision.
     Revision,
 }
 
-/// The puts that a backend lacks, unless the keys were deleted or created anew since. `applied` is its consistent index.
+/// The puts that a backend lacks, unless the keys were deleted or created again since. `applied` is its consistent index.
 pub(super) fn lost(directory: &DataDir, backend: &FileBackend, applied: u64) -> Vec<LostPuts> {
     if scheduled(backend) == 0 {
         return Vec::new();

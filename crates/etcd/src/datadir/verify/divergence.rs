@@ -131,7 +131,7 @@ impl<'a> Parting<'a> {
             usize::from(made.is_some_and(|made| !is_all || !has_another_value(value, made)));
     }
 
-    /// Whether the store is not that of the log: it has other puts in a term that it has surely applied, or in
+    /// Whether the log did not produce the store: it has other puts in a term that it has surely applied, or in
     /// place of the log's last puts. Where it ends with the log, other values alone count as damage.
     pub(super) fn is_other_store(&self) -> bool {
         self.has_foreign_put || self.differing > 1
