@@ -66,7 +66,7 @@ pub(super) fn sessions() -> Vec<Vec<u8>> {
     let part = |kind, record: &[u8]| [&int(kind)[..], &[0], &any, record].concat();
     let parts = [part(13, &[&a[..], &any].concat()), part(5, &set), part(1, &create(3))];
     let multi = [&parts.concat()[..], &any, &[1], &any].concat();
-    let watches = [vec![0; 8], int(1), a.clone(), int(0), int(1), a.clone()].concat();
+    let renewal = [vec![0; 8], int(1), a.clone(), int(0), int(1), a.clone()].concat();
     let sessions = [
         vec![(4, watched.clone()), (12, watched), (15, create(1)), (5, set), (11, Vec::new())],
         vec![(14, multi), (9, a.clone()), (104, a.clone()), (-11, Vec::new())],
@@ -77,7 +77,7 @@ pub(super) fn sessions() -> Vec<Vec<u8>> {
             (2, [&b[..], &any].concat()),
         ],
         vec![
-            (101, watches),
+            (101, renewal),
             (106, [a.clone(), int(1)].concat()),
             (18, [a.clone(), int(3)].concat()),
         ],

@@ -23,8 +23,8 @@ fn edited(seeds: &[Vec<u8>], random: &mut ChaCha8Rng) -> Vec<u8> {
         let other = &seeds[below(seeds.len())];
         let (at, from) = (below(bytes.len()), below(other.len()));
         let new = match below(4) {
-            0 => vec![u8::try_from(below(256)).unwrap()],
-            1 => vec![u8::try_from(below(24)).unwrap()],
+            0 => vec![u8::try_from(below(256)).expect("a byte")],
+            1 => vec![u8::try_from(below(24)).expect("a byte")],
             2 => EDGES[below(EDGES.len())].to_vec(),
             _ => other[from..other.len().min(from + below(40))].to_vec(),
         };
@@ -36,7 +36,7 @@ fn edited(seeds: &[Vec<u8>], random: &mut ChaCha8Rng) -> Vec<u8> {
 }
 
 fn fuzz(target: &str) {
-    let inputs = std::env::var("FUZZ_INPUTS").map(|inputs| inputs.parse().unwrap());
+    let inputs = std::env::var("FUZZ_INPUTS").map(|inputs| inputs.parse().expect("a number"));
     let (seeds, mut random) = (seeds::of(target), ChaCha8Rng::seed_from_u64(1));
     for _ in 0..inputs.unwrap_or(reference::by_tier(2_000, 30_000)) {
         let bytes = edited(&seeds, &mut random);

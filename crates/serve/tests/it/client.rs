@@ -91,7 +91,9 @@ impl Client {
         metadata: &[(&str, &str)],
     ) -> Stream {
         let (say, said) = tokio::sync::mpsc::unbounded_channel();
-        message.into_iter().for_each(|message| say.send(framed(message)).unwrap());
+        if let Some(message) = message {
+            say.send(framed(message)).unwrap();
+        }
         let frames = futures_util::stream::unfold(said, async |mut said| {
             let message = said.recv().await?;
             Some((Ok(Frame::data(message)), said))

@@ -103,9 +103,13 @@ fn leads(at: SocketAddr) -> bool {
 /// Cuts the leader off and compares its answers. `deadline` are the values of `DEADLINE` and `HTTP`.
 fn check(leader: SocketAddr, cut: impl FnOnce(), deadline: (&str, &str)) {
     let mut client = Client::new(leader);
-    assert_eq!(answered(&mut client, "etcdserverpb.Lease/LeaseGrant", b"\x08\x3c\x10\x07").1.0, 0);
+    assert_eq!(
+        answered(&mut client, "etcdserverpb.Lease/LeaseGrant", b"\x08\x3c\x10\x07").1.0,
+        0,
+        "granted"
+    );
     let mut renewals = client.open_with(KEEP_ALIVE, Some(LEASE), HAS_LEADER);
-    assert!(client.next(&mut renewals).is_some());
+    assert!(client.next(&mut renewals).is_some(), "renewed");
     cut();
     renewals.say(LEASE);
     let renewed = client.next(&mut renewals).expect("a leader that does not know yet renews");

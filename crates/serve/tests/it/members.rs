@@ -13,14 +13,14 @@ fn add(cluster: &Cluster, port: u16) {
         if status == "200" {
             return;
         }
-        assert_eq!(lines.next().unwrap()["message"], "etcdserver: unhealthy cluster");
+        assert_eq!(lines.next().unwrap()["message"], "etcdserver: unhealthy cluster", "{status}");
     }
 }
 
 /// Checks that a server takes a write and is listed with its port.
 fn assert_joined(cluster: &Cluster, number: usize) {
     let at = server(cluster, number);
-    assert_eq!(post(at, "kv/put", r#"{"key":"YQ=="}"#).0, "200");
+    assert_eq!(post(at, "kv/put", r#"{"key":"YQ=="}"#).0, "200", "a write at n{number}");
     let members = post(at, "cluster/member/list", "").1.next().unwrap().to_string();
     assert!(members.contains(&format!("http://{at}")), "{members}");
 }

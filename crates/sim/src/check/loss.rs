@@ -102,12 +102,12 @@ impl Found {
     pub(crate) fn entries_lost(&mut self, node: Node, is_lost: &dyn Fn(u64) -> bool) {
         let Some(cause) = self.loss_cause() else { return };
         let all = &self.losses.acknowledged;
-        let lost = || all.iter().filter(|write| is_lost(write.index));
-        let count = lost().count();
+        let missing = || all.iter().filter(|write| is_lost(write.index));
+        let count = missing().count();
         if count == 0 {
             return;
         }
-        let writes: Vec<String> = lost().take(NAMED).map(Acknowledged::name).collect();
+        let writes: Vec<String> = missing().take(NAMED).map(Acknowledged::name).collect();
         let (named, more) = (format!("`{}`", writes.join("`, `")), count - writes.len());
         let list = match more {
             0 => named.into(),

@@ -31,7 +31,7 @@ fn counts(world: &World) -> (u64, u64, u64) {
 
 fn assert_hold(world: &World, promises: &[Promise]) {
     let found = world.checks().found();
-    assert_eq!(found.violations(), []);
+    assert_eq!(found.violations(), [], "no false alarm");
     for promise in promises {
         assert!(matches!(found.state(*promise), State::Holds { .. }), "{}", promise.id());
     }

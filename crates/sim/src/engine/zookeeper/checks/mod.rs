@@ -192,7 +192,7 @@ impl Checks {
                 alone.multi_answered(node, zxid, multi::answered(all, reply), found);
             }
             (Servers::Ensemble(ensemble), _, _, Some(before)) => {
-                ensemble.answered(answered, before, found)
+                ensemble.answered(answered, before, found);
             }
             _ => {}
         }
