@@ -176,7 +176,11 @@ async fn unary(
             // A call without arguments does not read its message.
             queue::read::<()>(message.clone())?;
             let call = Call::new(method, message, context.requires_leader).map_err(refused)?;
-            let reply = ask(client, context.timeout_ns, call).await?;
+            let mut reply = ask(client, context.timeout_ns, call).await?;
+            if let ("Cluster/MemberPromote", Reply::MemberChange(change)) = (method, &mut reply) {
+                // For raft a promotion adds a voter, but its response has only the list of members.
+                change.member = None;
+            }
             joining::announce(client, &reply).await;
             Ok(answer::message(reply, &client.common.addresses))
         }

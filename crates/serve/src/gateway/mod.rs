@@ -89,19 +89,21 @@ async fn read(body: Incoming, route: &Route) -> Result<Messages, Status> {
     Ok(Messages::of(&messages))
 }
 
-/// A call with one request takes the first value of the body, or an empty message if there is none.
+/// A call with one request takes the first value of the body, or an empty message if there is none. A stream ends before its
+/// first malformed value, which is an error only at the beginning.
 pub(crate) fn from_json(body: &[u8], route: &Route) -> Result<Vec<Bytes>, String> {
-    let encode = |value: serde_json::Result<Value>| {
+    let encode = |value: serde_json::Result<Value>| -> Result<Bytes, String> {
         let value = value.map_err(|error| {
             if error.is_eof() { "unexpected EOF".to_owned() } else { error.to_string() }
         })?;
         Ok(json::message(&route.request, &value)?.encode_to_vec().into())
     };
     let mut messages = Deserializer::from_slice(body).into_iter().map(encode);
+    let first: Option<Bytes> = messages.next().transpose()?;
     if route.takes_many() {
-        return messages.collect();
+        return Ok(first.into_iter().chain(messages.map_while(Result::ok)).collect());
     }
-    Ok(vec![messages.next().transpose()?.unwrap_or_default()])
+    Ok(vec![first.unwrap_or_default()])
 }
 
 fn to_json(kind: &MessageDescriptor, message: Bytes) -> Vec<u8> {

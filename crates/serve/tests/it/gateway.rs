@@ -119,6 +119,8 @@ kv/txn {"success":[{"request_range":{"key":"YQ==","sort_target":"mod"}}]}
 watch {"create_request":{"key":"Yg==","filters":["noput"]}}
 lease/keepalive {"ID":"7.0"}
 lease/keepalive {
+lease/keepalive {"ID":7}x
+lease/keepalive {"ID":7} {"ID":true} {"ID":7}
 maintenance/alarm {"action":"get"}
 cluster/member/remove {"ID":-1}
 auth/role/grant {"name":"r","perm":{"permType":"write","key":"YQ=="}}

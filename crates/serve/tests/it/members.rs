@@ -7,11 +7,15 @@ use crate::{enter, server, start};
 
 /// Adds a member as soon as the leader has been in touch with the others for long enough.
 fn add(cluster: &Cluster, port: u16) {
-    let body = format!(r#"{{"peerURLs":["http://127.0.0.1:{port}"]}}"#);
+    add_as(cluster, &format!(r#"{{"peerURLs":["http://127.0.0.1:{port}"]}}"#));
+}
+
+/// Returns the id of the member.
+fn add_as(cluster: &Cluster, body: &str) -> String {
     loop {
-        let (status, mut lines) = post(server(cluster, 1), "cluster/member/add", &body);
+        let (status, mut lines) = post(server(cluster, 1), "cluster/member/add", body);
         if status == "200" {
-            return;
+            return lines.next().unwrap()["member"]["ID"].to_string();
         }
         assert_eq!(lines.next().unwrap()["message"], "etcdserver: unhealthy cluster", "{status}");
     }
@@ -64,4 +68,17 @@ fn a_wiped_machine_replaces_its_removed_member() {
     enter(&cluster, "wipe n3");
     enter(&cluster, "restart n3");
     assert_joined(&cluster, 3);
+}
+
+#[test]
+fn the_response_to_a_promotion_lists_all_members() {
+    let cluster = start("cluster etcd nodes=4 members=3", 50.0, &[]);
+    let id = add_as(&cluster, r#"{"peerURLs":["http://127.0.0.1:2380"],"isLearner":true}"#);
+    enter(&cluster, "restart n4");
+    let promote =
+        || post(server(&cluster, 1), "cluster/member/promote", &format!(r#"{{"ID":{id}}}"#));
+    // A learner is refused until it has caught up.
+    let (_, mut lines) = (0..1000).map(|_| promote()).find(|(status, _)| status == "200").unwrap();
+    assert_eq!(lines.next().unwrap()["members"].as_array().map(Vec::len), Some(4));
+    assert_joined(&cluster, 4);
 }
