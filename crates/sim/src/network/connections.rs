@@ -34,6 +34,8 @@ pub(super) struct Connection {
     segments: usize,
     /// The dial is lost, so there never was a connection.
     is_void: bool,
+    /// It broke, and each end learns that from a reset.
+    is_broken: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -68,7 +70,7 @@ impl Connection {
     fn new(from: Node, to: Node, dial: Message) -> Connection {
         let end = |node, state| End { node, state, free_ns: 0 };
         let ends = [end(from, State::Open), end(to, State::Listening)];
-        Connection { dial, ends, segments: 0, is_void: false }
+        Connection { dial, ends, segments: 0, is_void: false, is_broken: false }
     }
 
     fn end(&mut self, node: Node) -> &mut End {
@@ -85,6 +87,8 @@ impl Connection {
         let (sender, receiver) = (self.end(flight.from).state, self.end(flight.to).state);
         let is_given_up = match flag {
             Flag::Dial => is_silent || flight.is_held() && sender != State::Open,
+            // Nothing else would tell the receiver, whose segments are dropped since the break.
+            Flag::End if self.is_broken && receiver == State::Closed => false,
             _ if sender == State::Forgotten => is_silent || flight.is_held(),
             Flag::Data => is_silent && (sender == State::Closed || receiver == State::Closed),
             Flag::End => false,
@@ -198,7 +202,7 @@ impl Network {
     /// Takes all segments off a connection, which its caller has to end. `None` if there is no such connection.
     pub(crate) fn empty(&mut self, id: u64) -> Option<Vec<(u64, Flight)>> {
         let connection = self.connections.get_mut(&id)?;
-        connection.segments = 0;
+        (connection.segments, connection.is_broken) = (0, true);
         connection.ends.iter_mut().for_each(|end| end.free_ns = 0);
         let own = self.flights().filter(|(_, flight)| segment_of(flight).connection == id);
         let own = own.map(|(number, flight)| (number, flight.clone())).collect();

@@ -147,3 +147,21 @@ fn a_leader_that_cannot_commit_a_reconfiguration_without_an_observer_resigns() {
         assert!(assert_clean(&ground, seed).contains(&Promise::Liveness));
     }
 }
+
+#[test]
+fn seeds_that_once_raised_an_alarm_are_clean() {
+    let (busy, cut) =
+        (include_str!("../grounds/busy.scn"), include_str!("../grounds/client-cut.scn"));
+    for (text, seed, what) in [
+        (busy, 900_987, "a sync fails during a TRUNC"),
+        (
+            busy,
+            2_002_513,
+            "a replaced leader answers `sync` after the next one has committed its proposals",
+        ),
+        (cut, 2_000_455, "a paused leader proposes a write whose client has moved on"),
+    ] {
+        let scenario = Scenario::parse(text).expect("it is a scenario");
+        assert_eq!(hunt::run(&scenario, seed, &[]).violations, [], "{what}");
+    }
+}

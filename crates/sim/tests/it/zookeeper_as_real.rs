@@ -167,3 +167,12 @@ fn a_server_with_the_epoch_of_a_failed_election_is_locked_out_without_an_alarm()
         &["is less than accepted epoch"],
     );
 }
+
+#[test]
+fn a_server_learns_of_a_broken_connection_although_its_peer_loses_power_behind_a_cut() {
+    prints(
+        "nodes=3 seed=520 observers=1 tick=200ms initLimit=5 syncLimit=3 cnxTimeout=1s latency=1ms..20ms sync=1ms..20ms\n\
+         3s loss 5%\n3s cut n1->n3\n3.7s crash n1\n3.7s restart n1\n3.7s heal\n13s end\nexpect no-violation",
+        &["n3 is LOOKING for the leader in round 2"],
+    );
+}

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use ::zookeeper::database::RestoreError;
 use ::zookeeper::request::Reply as Answered;
-use ::zookeeper::server::quorum::{QuorumEvent, Segment, ServerId};
+use ::zookeeper::server::quorum::{PeerView, QuorumEvent, Segment, ServerId};
 use ::zookeeper::server::{
     Cause, ConnectionId, Effects as OwnEffects, Input as OwnInput, Message as Answers, Phase, Said,
     Server as ZooKeeper, ServerEvent,
@@ -267,6 +267,11 @@ impl Server {
         match message {
             Answers::Connected { session, timeout_ms, .. } => {
                 (connection.session, connection.timeout_ms) = (session, timeout_ms);
+                // A paused server numbers a request after its client has left. A real client numbers it when it sends it.
+                let open = self.zookeeper.view().peer().into_iter().flat_map(PeerView::uncommitted);
+                for logged in open.filter(|logged| logged.header.session == session) {
+                    connection.last_xid = connection.last_xid.max(logged.header.cxid);
+                }
                 let client = connection.client.clone();
                 self.owners.insert(session, client);
                 let alive = self.zookeeper.view().database().map(|database| &database.sessions);

@@ -36,8 +36,8 @@ pub(super) struct Known<'a> {
     pub(super) history: &'a History,
     /// What was committed when the client asked.
     pub(super) committed_before: Zxid,
-    /// The epoch in which the server serves.
-    pub(super) epoch: i64,
+    /// Whether a leader is established in a later epoch than the one in which the server serves.
+    pub(super) is_superseded: bool,
 }
 
 impl Answered<'_> {
@@ -51,7 +51,7 @@ impl Answered<'_> {
             }
         };
         let is_sync = matches!((self.ask, self.reply), (Ask::Sync(_), Reply::Answer(_)));
-        let is_old_sync = is_sync && zxid < before && before.epoch() <= known.epoch;
+        let is_old_sync = is_sync && zxid < before && !known.is_superseded;
         if is_old_sync || self.is_transaction() && zxid <= before {
             return self.broken(&say!("but {before} was committed before it was asked"), found);
         }
@@ -193,7 +193,7 @@ mod tests {
     fn found(ask: &Ask, reply: &Reply, zxid: i64) -> Option<String> {
         let (history, found) = (&history(), &mut Found::new());
         let answered = Answered { node: Node(1), request: 7, ask, reply, zxid: Zxid(zxid) };
-        answered.look(Known { history, committed_before: Zxid(2), epoch: 0 }, found);
+        answered.look(Known { history, committed_before: Zxid(2), is_superseded: false }, found);
         assert!(found.looked_at().eq([Promise::Replay]), "it is looked at");
         let detail = &found.violations().first()?.detail;
         Some(detail.split_once(", ")?.1.to_owned())

@@ -381,7 +381,9 @@ impl Ensemble {
         found: &mut Found,
     ) {
         let epoch = self.member(answered.node).serves_in.unwrap_or_default();
-        answered.look(Known { history: &self.history, committed_before, epoch }, found);
+        let is_superseded =
+            self.leaders.last_key_value().is_some_and(|(newest, _)| *newest > epoch);
+        answered.look(Known { history: &self.history, committed_before, is_superseded }, found);
         if answered.is_transaction() || answered.written_path().is_some() {
             self.acknowledged = self.acknowledged.max(answered.zxid);
         }
