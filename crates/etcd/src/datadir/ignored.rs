@@ -25,8 +25,8 @@ pub(super) fn deltas(directory: &DataDir) -> Option<Lost> {
          `etcdbrctl restore` applies them",
         first_of(&paths)
     );
-    let lost = Lost::new(LostKind::Revisions, &paths[0], detail);
-    Some(Lost { revision: Some(newest + 1), last_revision: Some(last), ..lost })
+    let revisions = Lost::new(LostKind::Revisions, &paths[0], detail);
+    Some(Lost { revision: Some(newest + 1), last_revision: Some(last), ..revisions })
 }
 
 /// Names the files, except for deltas that [`deltas`] stands for.

@@ -53,7 +53,9 @@ fn compact(machine: &mut Machine, revision: i64) {
 /// A store whose log is its whole history, and a restored one, with the keys `app` and `cfg/a` to `cfg/c`.
 fn stores() -> [Vec<DataFile>; 2] {
     let mut machine = Machine::boot(&[]);
-    ["app", "cfg/a", "cfg/b", "cfg/c"].into_iter().for_each(|key| machine.put(key, "old"));
+    for key in ["app", "cfg/a", "cfg/b", "cfg/c"] {
+        machine.put(key, "old");
+    }
     let whole = machine.files();
     [restored(&directory(whole.clone())), whole]
 }
@@ -125,12 +127,15 @@ fn the_loss_is_announced_before_the_compaction_and_new_files_keep_the_keys() {
 fn lost_keys_are_damage_and_come_back_from_the_log() {
     let delete = || Operation::DeleteRange(from_cfg());
     let nested = Operation::Txn(txn(vec![put("cfg/b", "new", 0)]));
-    let last = DeleteRange { key: "cfg/c".into(), ..from_cfg() };
+    let from_c = DeleteRange { key: "cfg/c".into(), ..from_cfg() };
     let shapes = [
         replace("new"),
         txn(vec![put("cfg/z", "gone", 0), delete(), put("cfg/a", "new", 0), nested]),
-        txn([replace("new").success, vec![put("cfg/c", "gone", 0), Operation::DeleteRange(last)]]
-            .concat()),
+        txn([
+            replace("new").success,
+            vec![put("cfg/c", "gone", 0), Operation::DeleteRange(from_c)],
+        ]
+        .concat()),
     ];
     for (files, shape) in
         stores().iter().flat_map(|files| shapes.iter().map(move |shape| (files, shape)))

@@ -94,7 +94,7 @@ fn a_restored_database_that_has_served_is_not_merged_at_any_index() {
     for start in starts() {
         // The second prefix is as long as that of the live server's keys.
         for prefix in ["restored", "copy"] {
-            assert_never_merged(&start, &Vec::from_iter(1..14), prefix);
+            assert_never_merged(&start, &(1..14).collect::<Vec<_>>(), prefix);
         }
     }
 }

@@ -135,7 +135,7 @@ impl Left {
                         Some((false, kv)) if kv.key == put.key => {}
                         Some(_) => return None,
                         None if deleted.contains(&put.key) => {
-                            missing.push(created(Revision::new(self.revision, sub), put))
+                            missing.push(created(Revision::new(self.revision, sub), put));
                         }
                         // A later deletion of the same transaction has superseded it.
                         None => {}
@@ -149,7 +149,7 @@ impl Left {
                     loop {
                         match self.rows.get(&sub) {
                             Some((true, kv)) if range.contains(&kv.key) => {
-                                _ = deleted.insert(kv.key.clone())
+                                deleted.insert(kv.key.clone());
                             }
                             None if removed > 0 => removed -= 1,
                             Some(_) | None => break,

@@ -48,7 +48,7 @@ pub(super) fn lost(
         match lost.iter_mut().find(|known| known.index == index) {
             Some(known) => known.rows.push(row),
             None => {
-                lost.push(LostPuts { index, rows: vec![row], assumed: Some(Assumed::Revision) })
+                lost.push(LostPuts { index, rows: vec![row], assumed: Some(Assumed::Revision) });
             }
         }
     }
@@ -60,9 +60,9 @@ fn last_replacements(entries: &mut dyn Iterator<Item = raft::Entry>) -> BTreeMap
     for entry in entries {
         let Some(request) = v3_request(&entry) else { continue };
         if let Some(compaction) = &request.compaction {
-            replacing
-                .values_mut()
-                .for_each(|one| _ = one.compacted.get_or_insert(compaction.revision));
+            for one in replacing.values_mut() {
+                one.compacted.get_or_insert(compaction.revision);
+            }
         }
         let reads_the_past = request.txn.as_ref().is_some_and(crate::apply::reads_the_past);
         let writes = Writes::of(*request);

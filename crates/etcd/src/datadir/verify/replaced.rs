@@ -23,7 +23,7 @@ pub(super) fn check(
     let Ok(file) = directory.backend() else { return };
     let Ok(backend) = FileBackend::new(file.file().clone()) else { return };
     let store = started.map(State::store);
-    let compactions = store.into_iter().flat_map(|store| store.compactions());
+    let compactions = store.into_iter().flat_map(crate::mvcc::Store::compactions);
     let mut due: Vec<i64> = compactions.map(Compaction::revision).collect();
     due.push(replaced_keys::scheduled(&backend));
     let mut at_risk = replaced_keys::at_risk(store.map_or(&backend, |store| store.backend()), from);
