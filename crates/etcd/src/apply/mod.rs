@@ -17,7 +17,7 @@ mod quota;
 mod rows;
 mod txn;
 
-pub(crate) use txn::{leave_out_ranges, reads_the_past};
+pub(crate) use txn::{holds, leave_out_ranges, reads_the_past};
 
 use bytes::Bytes;
 use raft::{ConfChange, ConfChangeType, Entry, EntryId, EntryType};

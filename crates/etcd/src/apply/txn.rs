@@ -198,7 +198,7 @@ fn carry_out<B: Backend>(
 
 /// Whether a compare holds for every key of its range. For a range without keys it is made with
 /// a key that was never written, which has no value to compare.
-fn holds<B: Backend>(store: &Store<B>, compare: &Compare) -> bool {
+pub(crate) fn holds<B: Backend>(store: &Store<B>, compare: &Compare) -> bool {
     let found = kv::current(store, &KeyRange::new(&compare.key, &compare.range_end));
     if found.is_empty() {
         let absent = Row::default();

@@ -1,6 +1,7 @@
 //! Which keys a user may read and write.
 //!
-//! Transactions within transactions are not looked into: 3.4.23 does not either.
+//! Transactions within transactions are not looked into: 3.4.23 does not either. The reader of data directories
+//! adds the checks of later releases (`datadir::users`).
 
 use bytes::Bytes;
 

@@ -38,6 +38,11 @@ impl Listing {
         self.state.uncommitted()
     }
 
+    /// See [`State::permission_warning`].
+    pub fn permission_warning(&self) -> Option<phrase::Phrase> {
+        self.state.permission_warning()
+    }
+
     /// Up to `keys` more keys; `None` after the last one. The count is of all keys that are left.
     pub fn next_page(&mut self, keys: i64) -> Result<Option<RangeReply>, StateError> {
         self.pages.next(&self.state, keys)

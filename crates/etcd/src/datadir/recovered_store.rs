@@ -14,7 +14,7 @@ use super::alignment::join;
 use super::export;
 use super::kind::SNAP_DIRECTORY;
 use super::repair::RepairError;
-use super::replaced_keys::{self, Assumed, LostPuts};
+use super::replaced_keys::{self, LostPuts};
 use super::restored_revisions::{PutRight, put_right};
 use super::salvage::{Loss, salvage, strewn};
 use super::two_histories::Chosen;
@@ -298,21 +298,16 @@ impl Sources<'_> {
     /// Puts back the keys that a compaction has lost.
     fn restore_replaced_keys(&self, base: &mut Base) {
         let mut backend = base.store.backend().clone();
-        for LostPuts { index, rows, assumed } in
-            replaced_keys::lost(self.directory, &backend, base.applied)
-        {
+        let losses = replaced_keys::lost(self.directory, &backend, base.applied);
+        base.not_checked.extend(losses.warning());
+        for LostPuts { index, rows, is_revision_assumed } in losses.certain {
             base.done.push(say!(
                 "{}: {} keys that a compaction had lost are restored from entry {index} of the log",
                 self.path,
                 rows.len()
             ));
-            base.not_checked.extend(assumed.map(|assumed| match assumed {
-                Assumed::Comparisons => say!(
-                    "whether the comparisons of entry {index} held: if not, an earlier transaction had put other values"
-                ),
-                Assumed::Revision => {
-                    say!("the revision of the keys of entry {index}: they get that of the next compaction in the log")
-                }
+            base.not_checked.extend(is_revision_assumed.then(|| {
+                say!("the revision of the keys of entry {index}: they get that of the next compaction in the log")
             }));
             for (revision, kv) in rows {
                 backend.put(Bucket::Key, &revision.to_bytes(), kv.encode_to_vec().into());

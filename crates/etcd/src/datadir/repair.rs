@@ -157,7 +157,7 @@ fn of_own_files(
         Some(gentle) if bump_revision == 0 && is_mended(&gentle.files, release, is_patch_known) => {
             gentle
         }
-        Some(_) | None => rebuilt(&mended, &scan, release, bump_revision, store)?,
+        Some(_) | None => rebuilt(&mended, &scan, release, is_patch_known, bump_revision, store)?,
     };
     let mut repaired = checked(repaired, release)?;
     if verify::is_cut_short(&mended, &scan) {
@@ -390,6 +390,7 @@ fn rebuilt(
     directory: &DataDir,
     scan: &Scan,
     release: Release,
+    is_patch_known: bool,
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
@@ -424,14 +425,14 @@ fn rebuilt(
             let witness = |key: &[u8]| left.get(Bucket::Key, key);
             State::witnessed(base, committed.iter().cloned(), &witness)?
         }
-        None => State::uncompacted(base, committed)?,
+        None => State::as_release(base, committed, is_patch_known.then_some(release))?,
     };
     done.extend(replaced_keys_kept(&state));
     let applied = state.applied_index();
     given_up.extend(lost_entries(&entries, applied, &following));
     let gone = known_of(directory, scan, applied, is_database_foreign);
-    let warnings: Vec<Phrase> =
-        not_checked.into_iter().map(|what| say!("not checked: {what}")).collect();
+    let not_checked = not_checked.into_iter().map(|what| say!("not checked: {what}"));
+    let warnings: Vec<Phrase> = not_checked.chain(state.permission_warning()).collect();
     let lacks_entries = gone.is_some();
     given_up.extend(gone);
     let damaged = scan.damage.iter().filter(|damage| was_record(damage));

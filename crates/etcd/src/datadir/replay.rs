@@ -3,46 +3,112 @@
 //! Whether an entry took effect is not always told by the log. A server that answered a client refused
 //! a transaction which read a revision that was not there, or asked for more than its user may do; one
 //! that only applies an entry leaves out what it reads, and the refusal with it (etcd issue 18667). While
-//! an alarm stands nobody is asked who he is. Where a database is there that applied the same entries,
-//! its revisions tell.
+//! an alarm stands nobody is asked who he is. Newer releases check more permissions in a transaction. Where a
+//! database is there that applied the same entries, its revisions tell.
 
+use std::collections::VecDeque;
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
 
 use super::request::v3_request;
-use super::users::{Passwords, Users};
+use super::users::{Checks, Passwords, Users};
 use crate::apply::{Applier, ApplyError};
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+
+/// At most this many later entries are applied to find out whether an entry took effect.
+const LOOKAHEAD: usize = 256;
+/// The difference between the scores of the two outcomes that decides earlier.
+const DECISIVE: i32 = 4;
 
 /// The value of a revision's row, by its key, in the database that applied the entries.
 pub(super) type Witness<'a> = dyn Fn(&[u8]) -> Option<Bytes> + 'a;
 
-/// Applies an entry as a server does that boots, or, beside a witness, as those did that had clients.
-pub(super) fn apply(
-    log: &mut Applier<FileBackend>,
-    passwords: &mut Passwords,
+/// The entries that are still to be applied.
+pub(super) struct Remaining<'a> {
+    read: VecDeque<raft::Entry>,
+    unread: &'a mut dyn Iterator<Item = raft::Entry>,
+}
+
+impl<'a> Remaining<'a> {
+    pub(super) fn new(unread: &'a mut dyn Iterator<Item = raft::Entry>) -> Self {
+        Remaining { read: VecDeque::new(), unread }
+    }
+
+    pub(super) fn pop(&mut self) -> Option<raft::Entry> {
+        self.read.pop_front().or_else(|| self.unread.next())
+    }
+
+    fn peek(&mut self, place: usize) -> Option<&raft::Entry> {
+        while self.read.len() <= place {
+            self.read.push_back(self.unread.next()?);
+        }
+        self.read.get(place)
+    }
+}
+
+/// Whether an entry takes effect in a server that boots.
+pub(super) fn when_booting(users: &mut Users<'_>, entry: &raft::Entry, checks: Checks) -> bool {
+    users.log.passes_users() || users.let_in(entry, false, checks)
+}
+
+/// Whether an entry took effect in the server whose database is the witness.
+///
+/// Its own row does not show that, since a client that is refused may repeat the write. So both outcomes are continued
+/// with the later entries, and the one whose revisions agree better with the database wins.
+pub(super) fn when_witnessed(
+    users: &mut Users<'_>,
     entry: &raft::Entry,
-    witness: Option<&Witness<'_>>,
+    witness: &Witness<'_>,
+    later: &mut Remaining<'_>,
+) -> bool {
+    let (when_asked, is_certain) = when_asked(users, entry);
+    if is_certain {
+        return when_asked;
+    }
+    let (mut applied, mut refused) = (users.log.clone(), users.log.clone());
+    let mut lead = score(&mut applied, entry, true, witness);
+    if applied.store().revision() == refused.store().revision() {
+        return when_asked;
+    }
+    score(&mut refused, entry, false, witness);
+    for place in 0..LOOKAHEAD {
+        let Some(next) = later.peek(place).filter(|_| lead.abs() < DECISIVE) else { break };
+        lead += continued(&mut applied, next, witness) - continued(&mut refused, next, witness);
+    }
+    if lead == 0 { when_asked } else { lead > 0 }
+}
+
+/// Applies an entry, or only moves past it.
+pub(super) fn apply(
+    users: &mut Users<'_>,
+    entry: &raft::Entry,
+    takes_effect: bool,
 ) -> Result<(), ApplyError> {
-    let passes_users = log.passes_users();
-    let mut users = Users { log, passwords };
-    let when_booting = passes_users || users.let_in(entry, false);
-    let takes_effect = witness.map_or(when_booting, |witness| {
-        let by_users = users.let_in(entry, true);
-        let when_asked = (passes_users || by_users) && !is_refused(users.log, entry);
-        // Servers that were started while an alarm stood ask users all the same.
-        let is_told = when_asked == when_booting && (when_asked == by_users || !passes_users);
-        let seen = || is_witnessed(users.log, entry, witness).unwrap_or(when_asked);
-        if is_told { when_asked } else { seen() }
-    });
     users.take_over(entry);
     if takes_effect {
-        log.apply(entry)?;
+        users.log.apply(entry)?;
     } else {
-        log.apply(&raft::Entry { data: Bytes::new(), ..entry.clone() })?;
+        users.log.apply(&raft::Entry { data: Bytes::new(), ..entry.clone() })?;
     }
     Ok(())
+}
+
+/// Whether an entry takes effect in the newest release if a client waits for it, and whether all servers agree.
+fn when_asked(users: &mut Users<'_>, entry: &raft::Entry) -> (bool, bool) {
+    let (by_users, by_reads) =
+        (users.let_in(entry, true, Checks::All), !is_refused(users.log, entry));
+    // Servers that were started while an alarm stood ask users all the same.
+    let is_certain = (by_users && by_reads) || !when_booting(users, entry, Checks::Outer);
+    ((by_users || users.log.passes_users()) && by_reads, is_certain)
+}
+
+/// The score of a later entry. If that is uncertain too, its own row decides.
+fn continued(log: &mut Applier<FileBackend>, entry: &raft::Entry, witness: &Witness<'_>) -> i32 {
+    let (when_asked, is_certain) =
+        when_asked(&mut Users { log, passwords: &mut Passwords::default() }, entry);
+    let own = if is_certain { 0 } else { score(&mut log.clone(), entry, true, witness) };
+    score(log, entry, if own == 0 { when_asked } else { own > 0 }, witness)
 }
 
 /// Whether a client is refused a transaction because it reads a revision that is not there.
@@ -57,25 +123,28 @@ fn reads_the_past(entry: &raft::Entry) -> bool {
     txn.is_some_and(|txn| crate::apply::reads_the_past(&txn))
 }
 
-/// Whether the database has what the entry writes, or something else in its place; nothing if it has
-/// neither any more.
-fn is_witnessed(
-    log: &Applier<FileBackend>,
+/// Applies an entry. Returns 1 if the database has its first row, -1 if it has another in that place, and otherwise 0.
+fn score(
+    log: &mut Applier<FileBackend>,
     entry: &raft::Entry,
+    takes_effect: bool,
     witness: &Witness<'_>,
-) -> Option<bool> {
-    let mut tried = log.clone();
+) -> i32 {
     let next = Revision::new(log.store().revision() + 1, 0);
-    tried.apply(entry).ok()?;
-    let mut written = None;
-    tried.store().backend().scan(Bucket::Key, &next.to_bytes(), None, &mut |key, value| {
-        written = Some((Bytes::copy_from_slice(key), Bytes::copy_from_slice(value)));
+    let mut users = Users { log, passwords: &mut Passwords::default() };
+    // The replay itself reports an entry that cannot be applied.
+    if apply(&mut users, entry, takes_effect).is_err() {
+        _ = apply(&mut users, entry, false);
+    }
+    let mut score = 0;
+    log.store().backend().scan(Bucket::Key, &next.to_bytes(), None, &mut |key, value| {
+        let forms = [next.to_bytes().to_vec(), next.to_tombstone_bytes().to_vec()];
+        if let Some((form, there)) = forms.iter().find_map(|form| Some((form, witness(form)?))) {
+            score = if form == key && there == value { 1 } else { -1 };
+        }
         ControlFlow::Break(())
     });
-    let (key, value) = written?;
-    let forms = [next.to_bytes().to_vec(), next.to_tombstone_bytes().to_vec()];
-    let there = forms.iter().find_map(|form| Some((form, witness(form)?)))?;
-    Some(*there.0 == key && there.1 == value)
+    score
 }
 
 #[cfg(test)]
@@ -139,6 +208,35 @@ mod tests {
     fn keys(log: Vec<InternalRaftRequest>) -> usize {
         let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
         State::uncompacted(empty, &entries(log)).unwrap().store().index().iter().count()
+    }
+
+    fn in_txn(request: InternalRaftRequest) -> InternalRaftRequest {
+        use rpc::request_op::Request::{RequestPut, RequestTxn};
+        let operation = request.put.map(RequestPut).or(request.txn.map(RequestTxn));
+        let success = vec![rpc::RequestOp { request: operation }];
+        let txn = Some(rpc::TxnRequest { success, ..rpc::TxnRequest::default() });
+        InternalRaftRequest { header: request.header, txn, ..InternalRaftRequest::default() }
+    }
+
+    #[test]
+    fn the_release_or_the_database_decides_which_permissions_a_transaction_needs() {
+        let mut reading = put("bob", "w");
+        reading.put.as_mut().unwrap().prev_kv = true;
+        let mut log = users();
+        log.extend([grant("w", "", PermissionType::Write), enable()]);
+        log.extend([in_txn(in_txn(put("bob", "a"))), in_txn(reading), put("root", "e")]);
+        let log = entries(log);
+        let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        for (release, revision) in [("3.4.23", 4), ("3.5.27", 4), ("3.5.28", 3), ("3.5.30", 2)] {
+            let state = State::as_release(empty(), &log, release.parse().ok()).unwrap();
+            assert_eq!(state.store().revision(), revision, "{release}");
+            let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
+            let again = State::witnessed(empty(), log.iter().cloned(), &witness).unwrap();
+            assert_eq!(again.store().revision(), revision, "the database of {release}");
+        }
+        let unknown = State::uncompacted(empty(), &log).unwrap();
+        assert_eq!(unknown.store().revision(), 2);
+        assert!(unknown.permission_warning().unwrap().contains("a, w"));
     }
 
     #[test]

@@ -12,6 +12,9 @@
 //! Where authentication is on, users and roles decide what an entry does: see [`super::users`] and
 //! [`super::replay`].
 
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
 use phrase::{Phrase, Say, say};
 
 use crate::apply::{Applier, ApplyError};
@@ -21,11 +24,13 @@ use crate::request::{Range, RangeReply, RequestError};
 use super::backend::check_digest;
 use super::inspect::{Contents, whole_log};
 use super::kind::SNAP_DIRECTORY;
-use super::replay::{self, Witness};
+use super::replay::{self, Remaining, Witness};
+use super::request::v3_request;
 use super::summary::End;
 use super::two_histories::Chosen;
-use super::users::Passwords;
-use super::verify::{self, Rule};
+use super::users::{Checks, Passwords, Users};
+use super::verify::{self, Release, Rule};
+use super::writes::{Write, Writes, named};
 use super::{BackendError, BackendFile, DataDir, Kind, Uncommitted};
 
 /// Revisions that a compaction walks at a time.
@@ -46,6 +51,10 @@ pub struct State {
     terms: Vec<(u64, i64)>,
     /// The entries that made revisions, and the last revision of each.
     made: Vec<(u64, i64)>,
+    /// Which permissions are checked where no database shows what an entry did.
+    checks: Checks,
+    /// The keys of such entries that only some releases deny.
+    disputed: BTreeSet<Bytes>,
 }
 
 /// Why a directory's keys are not known.
@@ -143,7 +152,18 @@ impl State {
         store: Store<FileBackend>,
         entries: &[raft::Entry],
     ) -> Result<State, StateError> {
-        State::before_entries(store).replayed(&mut entries.iter().cloned(), None)
+        State::as_release(store, entries, None)
+    }
+
+    /// The same with the permission checks of a release. Without one, what any release denies is left out.
+    pub(super) fn as_release(
+        store: Store<FileBackend>,
+        entries: &[raft::Entry],
+        release: Option<Release>,
+    ) -> Result<State, StateError> {
+        let checks = release.map_or(Checks::All, Checks::of);
+        State { checks, ..State::before_entries(store) }
+            .replayed(&mut entries.iter().cloned(), None)
     }
 
     /// The same as servers did it that had clients, and whose database is the witness.
@@ -158,12 +178,12 @@ impl State {
     /// The same with each compaction done at once, so that the values which it removes do not pile up in memory.
     pub(super) fn witnessed_compacting(
         store: Store<FileBackend>,
-        entries: impl Iterator<Item = raft::Entry>,
+        mut entries: impl Iterator<Item = raft::Entry>,
         witness: &Witness<'_>,
     ) -> Result<State, StateError> {
-        let mut state = State::before_entries(store);
-        for entry in entries {
-            state.apply(&entry, Some(witness))?;
+        let (mut state, mut entries) = (State::before_entries(store), Remaining::new(&mut entries));
+        while let Some(entry) = entries.pop() {
+            state.apply(&entry, Some(witness), &mut entries)?;
             state = state.compacted();
         }
         Ok(state)
@@ -180,6 +200,8 @@ impl State {
             uncommitted: None,
             terms: Vec::new(),
             made: Vec::new(),
+            checks: Checks::All,
+            disputed: BTreeSet::new(),
         }
     }
 
@@ -188,8 +210,9 @@ impl State {
         entries: &mut dyn Iterator<Item = raft::Entry>,
         witness: Option<&Witness<'_>>,
     ) -> Result<State, StateError> {
-        for entry in entries {
-            self.apply(&entry, witness)?;
+        let mut entries = Remaining::new(entries);
+        while let Some(entry) = entries.pop() {
+            self.apply(&entry, witness, &mut entries)?;
         }
         Ok(self)
     }
@@ -198,17 +221,29 @@ impl State {
         &mut self,
         entry: &raft::Entry,
         witness: Option<&Witness<'_>>,
+        later: &mut Remaining<'_>,
     ) -> Result<(), StateError> {
         if self.terms.last().is_none_or(|last| last.0 < entry.term) {
             self.terms.push((entry.term, self.store().revision()));
         }
         let before = self.store().revision();
-        let State { applier: log, passwords, backend_index, .. } = self;
+        let State { applier: log, passwords, backend_index, checks, disputed, .. } = self;
         if entry.index <= *backend_index {
             // Of what the backend has only the members change.
             log.apply(entry)?;
         } else {
-            replay::apply(log, passwords, entry, witness)?;
+            let users = &mut Users { log, passwords };
+            let takes_effect = match witness {
+                Some(witness) => replay::when_witnessed(users, entry, witness, later),
+                None if replay::when_booting(users, entry, Checks::All) => true,
+                None if replay::when_booting(users, entry, Checks::Outer) => {
+                    let writes = v3_request(entry).map(|request| Writes::of(*request));
+                    disputed.extend(writes.iter().flat_map(Writes::all).map(Write::first_key));
+                    replay::when_booting(users, entry, *checks)
+                }
+                None => false,
+            };
+            replay::apply(users, entry, takes_effect)?;
         }
         self.applied_index = self.applied_index.max(entry.index);
         let revision = self.store().revision();
@@ -236,6 +271,18 @@ impl State {
     /// Entries that are left out, and that the cluster may have acknowledged.
     pub fn uncommitted(&self) -> Option<Uncommitted> {
         self.uncommitted
+    }
+
+    /// A warning if the keys depend on the server's patch release, which the files do not show.
+    pub fn permission_warning(&self) -> Option<Phrase> {
+        (!self.disputed.is_empty()).then(|| {
+            say!(
+                "the log has transactions that the database lacks, and whose user lacks a permission. They write to {}. \
+                 etcd since 3.4.44, 3.5.30 and 3.6.11 denies them, and older releases may apply them. `get`, `hashkv` \
+                 and `export` leave them out, and so does `repair` unless `--as` names a release that applies them",
+                named(&Vec::from_iter(&self.disputed))
+            )
+        })
     }
 
     /// What went wrong while the backend was read, if anything did: a file that is read piece by

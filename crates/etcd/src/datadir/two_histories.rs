@@ -24,8 +24,6 @@ use crate::proto::rpc::PutRequest;
 
 /// If a purged log has this many conditional puts, some of them took effect.
 const CONDITIONAL_PUTS: usize = 64;
-/// How many of the first puts of a log are looked for in an older database.
-const LATER_PUTS: usize = 3;
 
 /// Which of two histories is used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,9 +49,9 @@ impl Chosen {
                  For the keys of the log, put its own database back; `quorarium log` prints its entries"
             ),
             Chosen::Both => text!(
-                "the log is applied to a database that has its first puts already. That is right if a client repeated \
-                 them. If the database is a later backup that was copied here, add member/snap/db to the path to read \
-                 it alone"
+                "the database has none of the log's writes, and the files do not show that it is the log's own. The log \
+                 is applied to it, which is right if the server was killed just after these writes. If the database is a \
+                 backup that was copied here, add member/snap/db to the path to read it alone"
             ),
         }
     }
@@ -89,8 +87,8 @@ pub(super) fn choose(directory: &DataDir) -> Option<Chosen> {
     let is_foreign = if chosen == Chosen::Log {
         true
     } else if count == 0 {
-        let mut later = unloaded.load_each(later).filter_map(|entry| with_puts(&entry));
-        return has_later_puts(&backend, &mut later).then_some(Chosen::Both);
+        let has_writes = |entries| unloaded.load_each(entries).any(|entry| is_write(&entry));
+        return (has_writes(later) && !has_writes(applied)).then_some(Chosen::Both);
     } else {
         // The log's last put must be the last row, unless a deletion followed or the put was refused.
         (certain > 0 || (first > 1 && conditional >= CONDITIONAL_PUTS))
@@ -109,24 +107,6 @@ pub(super) fn doubt(directory: &DataDir) -> Option<Phrase> {
 
 fn with_puts(entry: &raft::Entry) -> Option<Writes> {
     Some(Writes::of(*v3_request(entry)?)).filter(|writes| writes.puts().next().is_some())
-}
-
-/// Whether a database that is older than all puts of the log has the first of them already, once and in their order.
-fn has_later_puts(backend: &FileBackend, later: &mut dyn Iterator<Item = Writes>) -> bool {
-    let later: Vec<Writes> = later.take(LATER_PUTS).collect();
-    let mut revisions = vec![Vec::new(); later.len()];
-    backend.each(Bucket::Key, &mut |_, value| {
-        let kv = KeyValue::decode(value).unwrap_or_default();
-        for (writes, found) in later.iter().zip(&mut revisions) {
-            let is_put = writes.puts().any(|put| put.key == kv.key && put.value == kv.value);
-            if is_put && found.len() < 2 && found.last() != Some(&kv.mod_revision) {
-                found.push(kv.mod_revision);
-            }
-        }
-    });
-    let follows =
-        |pair: &[Vec<i64>]| matches!((&pair[0][..], &pair[1][..]), ([one], [next]) if one < next);
-    later.len() == LATER_PUTS && revisions.windows(2).all(follows)
 }
 
 /// The last row of a database.

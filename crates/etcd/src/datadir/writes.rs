@@ -1,6 +1,10 @@
 //! The puts and deletions that a log entry asks for. Which branch of a transaction ran is not in the log.
 
+use bytes::Bytes;
+use phrase::{Phrase, say};
+
 use super::request::v3_request;
+use super::verify::excerpt;
 use crate::mvcc::{Backend as _, Bucket, FileBackend, KeyRange};
 use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::proto::rpc::request_op::Request as Operation;
@@ -8,20 +12,28 @@ use crate::proto::rpc::{AlarmAction, PutRequest, RequestOp, TxnRequest};
 
 /// Nested transactions multiply the paths; at most this many are listed.
 const PATHS_MAX: usize = 16;
+/// A warning names at most this many keys.
+const NAMED_MAX: usize = 20;
 
 /// One operation that changes keys.
 #[derive(Debug, Clone)]
 pub(super) enum Write {
     Put(PutRequest),
-    Delete(KeyRange),
+    /// With the first key of the range.
+    Delete(KeyRange, Bytes),
 }
 
 impl Write {
     pub(super) fn put(&self) -> Option<&PutRequest> {
         match self {
             Write::Put(put) => Some(put),
-            Write::Delete(_) => None,
+            Write::Delete(..) => None,
         }
+    }
+
+    pub(super) fn first_key(&self) -> Bytes {
+        let (Write::Put(PutRequest { key, .. }) | Write::Delete(_, key)) = self;
+        Bytes::copy_from_slice(key)
     }
 }
 
@@ -50,7 +62,7 @@ impl Writes {
             let write = match operation {
                 Operation::RequestPut(put) => Write::Put(put),
                 Operation::RequestDeleteRange(delete) => {
-                    Write::Delete(KeyRange::new(&delete.key, &delete.range_end))
+                    Write::Delete(KeyRange::new(&delete.key, &delete.range_end), delete.key)
                 }
                 Operation::RequestRange(_) => continue,
                 Operation::RequestTxn(txn) => {
@@ -108,7 +120,16 @@ impl Writes {
 
     /// Whether some branch deletes a key.
     pub(super) fn may_delete(&self, key: &[u8]) -> bool {
-        self.all.iter().any(|write| matches!(write, Write::Delete(range) if range.contains(key)))
+        self.all.iter().any(|write| matches!(write, Write::Delete(range, _) if range.contains(key)))
+    }
+}
+
+/// Lists keys for a warning.
+pub(super) fn named(keys: &[&Bytes]) -> Phrase {
+    let first = Phrase::list(keys.iter().take(NAMED_MAX).map(|key| excerpt(key)));
+    match keys.len().saturating_sub(NAMED_MAX) {
+        0 => first,
+        more => say!("{first} and {more} more keys"),
     }
 }
 

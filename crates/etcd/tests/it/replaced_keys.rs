@@ -4,7 +4,7 @@
 use etcd::bugs::{Bug, Bugs};
 use etcd::datadir::{DamageKind, DataDir, DataFile, Export, ExportAs, LostKind};
 use etcd::request::{
-    Compact, Compare, CompareResult, CompareTarget, DeleteRange, LeaseGrant, Operation, Put,
+    Compact, Compare, CompareResult, CompareTarget, DeleteRange, LeaseGrant, Operation, Put, Range,
     Request, Txn,
 };
 
@@ -200,6 +200,85 @@ fn a_compaction_at_a_plain_deletion_is_no_loss() {
         compact(&mut machine, revision);
         let found = directory(machine.files()).verify(None);
         assert!(found.is_clean(), "{found:#?}");
+    }
+}
+
+fn future_read() -> Operation {
+    Operation::Range(Range::all_at(999))
+}
+
+#[test]
+fn a_refused_transaction_brings_no_key_back() {
+    for files in stores() {
+        for refused in [future_read(), put("cfg/c", "new", 9)] {
+            let mut machine = with_bug(&files);
+            let revision =
+                machine.call(Request::DeleteRange(from_cfg())).unwrap().revision().unwrap();
+            let request = txn([replace("new").success, vec![refused]].concat());
+            machine.call(Request::Txn(request)).unwrap_err();
+            machine.call(Request::LeaseGrant(LeaseGrant { ttl: 1000, id: 9 })).unwrap();
+            // Without a later revision a server of 3.4 applies the transaction at its next start.
+            machine.put("app", "old");
+            compact(&mut machine, revision);
+            let healthy = directory(machine.files());
+            let found = healthy.verify(None);
+            assert!(found.is_clean() && found.warnings.is_empty(), "{found:#?}");
+            assert_eq!(repaired_keys(&healthy), ["app=old"]);
+        }
+    }
+}
+
+#[test]
+fn a_refused_transaction_that_is_retried_makes_one_revision() {
+    for (refusals, later) in [(1, 0), (2, 0), (1, 3), (3, 3)] {
+        let mut machine = Machine::boot(&[]);
+        for _ in 0..refusals {
+            machine.call(Request::Txn(txn(vec![put("d", "x", 0), future_read()]))).unwrap_err();
+        }
+        machine.put("d", "x");
+        for number in 0..later {
+            machine.put("e", &number.to_string());
+        }
+        let found = directory(machine.files()).verify(None);
+        assert!(found.is_clean() && found.not_checked.is_empty(), "{found:#?}");
+    }
+}
+
+#[test]
+fn a_transaction_whose_comparison_failed_hides_no_loss() {
+    let delete = Txn { success: vec![Operation::DeleteRange(from_cfg())], ..failing("") };
+    for failed in [delete, failing("never")] {
+        let mut machine = with_bug(&stores()[0]);
+        let revision = commit(&mut machine, replace("new"));
+        commit(&mut machine, failed);
+        compact(&mut machine, revision);
+        assert_eq!(repaired_keys(&directory(machine.files())), REPLACED);
+    }
+}
+
+#[test]
+fn keys_that_may_be_lost_or_deleted_are_named_and_not_restored() {
+    let mut delete = Txn { success: vec![Operation::DeleteRange(from_cfg())], ..failing("") };
+    delete.compares[0].key = "cfg/a".into();
+    for is_compacted_first in [false, true] {
+        let mut machine = with_bug(&stores()[0]);
+        let revision = commit(&mut machine, replace("new"));
+        if is_compacted_first {
+            compact(&mut machine, revision);
+            machine = with_bug(&machine.files());
+        }
+        commit(&mut machine, delete.clone());
+        if is_compacted_first {
+            machine.put("app", "old");
+        } else {
+            compact(&mut machine, revision);
+        }
+        let source = directory(machine.files());
+        let repaired = source.repair(None, 0, Vec::new()).unwrap();
+        for warnings in [source.verify(None).warnings, repaired.warnings] {
+            assert!(warnings.iter().any(|it| it.contains("cfg/a, cfg/b")), "{warnings:?}");
+        }
+        assert_eq!(keys(&directory(repaired.files)), ["app=old"]);
     }
 }
 

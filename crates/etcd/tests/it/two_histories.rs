@@ -52,9 +52,9 @@ fn assert_never_merged(start: &[DataFile], own: &[u32], prefix: &str) {
         let repaired = mixed.repair(None, 0, Vec::new()).unwrap();
         let found = mixed.inspect();
         let (index, last) = (found.consistent_index.unwrap(), found.wal.unwrap().last_index);
-        // A partial log whose puts all come after the database: a client that repeats itself leaves the same files.
+        // A partial log whose puts all come after the database: a server that is killed early leaves the same files.
         if let Some(doubt) =
-            mixed.history_warning().filter(|it| it.contains("if a client repeated"))
+            mixed.history_warning().filter(|it| it.contains("none of the log's writes"))
         {
             assert!(!start.is_empty() && index + LIVE_WRITES <= last, "{case}");
             assert!(
@@ -96,6 +96,24 @@ fn a_restored_database_that_has_served_is_not_merged_at_any_index() {
         for prefix in ["restored", "copy"] {
             assert_never_merged(&start, &(1..14).collect::<Vec<_>>(), prefix);
         }
+    }
+}
+
+#[test]
+fn a_backup_of_a_restored_store_is_not_merged_silently_whatever_it_contains() {
+    let start = &starts()[2];
+    for keys in [&["a"][..], &["n", "n", "a", "n"]] {
+        let mut live = Machine::boot(start);
+        for key in keys {
+            live.put(key, "1");
+        }
+        let saved = restored(&directory(live.files()));
+        live.put("e", "1");
+        let mixed = with_database(&live.files(), &saved);
+        assert!(
+            mixed.verify(None).warnings.contains(&mixed.history_warning().unwrap()),
+            "{keys:?}"
+        );
     }
 }
 

@@ -172,7 +172,9 @@ pub(super) fn export(
     let alone =
         (directory.chosen_history() == Some(Chosen::Database)).then(|| directory.database_alone());
     let (source, applied) = (alone.as_ref().unwrap_or(directory), state.applied_index());
+    let disputed = state.permission_warning();
     let mut exported = export_state(source, state, export, store)?;
+    exported.warnings.extend(disputed);
     let mut found = source.verify(None);
     // Entries that are gone from the log alone are in the state, and so are keys that a server would lose.
     let is_lost = |lost: &&Lost| {

@@ -10,19 +10,23 @@
 //! [`at_risk`] finds such revisions before the compaction, and [`lost`] finds the removed puts in the log afterwards.
 //! The next compaction removes the tombstones too, and then less is known.
 
+mod refusals;
 mod with_tombstones;
 mod without_tombstones;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
+use phrase::{Phrase, say};
 use prost::Message as _;
 
 use super::DataDir;
 use super::alignment::main_of;
 use super::inspect::unloaded_log;
 use super::state::until;
+use super::whole_history;
+use super::writes::named;
 use crate::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 use crate::proto::mvccpb::KeyValue;
@@ -79,30 +83,47 @@ pub(super) struct LostPuts {
     pub(super) index: u64,
     /// The rows as they were.
     pub(super) rows: Vec<(Revision, KeyValue)>,
-    pub(super) assumed: Option<Assumed>,
+    /// Whether their revision is only that of the next compaction in the log.
+    pub(super) is_revision_assumed: bool,
 }
 
-/// What the log does not show of lost puts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Assumed {
-    /// That the comparisons of the transaction held. If not, an earlier transaction made the revision.
-    Comparisons,
-    /// That the next compaction in the log names their revision.
-    Revision,
+/// What the log shows of keys that a compaction has lost.
+#[derive(Debug, Default)]
+pub(super) struct Losses {
+    pub(super) certain: Vec<LostPuts>,
+    /// Keys that were either lost or deleted by a client, each with the newest entry that may have put it.
+    pub(super) undecided: BTreeMap<Bytes, u64>,
+    /// Whether the log is the store's whole history. Its replay then decides about those keys.
+    is_replayed: bool,
+}
+
+impl Losses {
+    /// Names the keys about which the files cannot decide.
+    pub(super) fn warning(&self) -> Option<Phrase> {
+        let index = self.undecided.values().max().filter(|_| !self.is_replayed)?;
+        Some(say!(
+            "whether a compaction has lost these keys (etcd issue 22376) or a client has deleted them: {}. The files do \
+             not show which requests took effect, so `repair` does not restore them. See entry {index} in \
+             `quorarium log`",
+            named(&Vec::from_iter(self.undecided.keys()))
+        ))
+    }
 }
 
 /// The puts that a backend lacks, unless the keys were deleted or created again since. `applied` is its consistent index.
-pub(super) fn lost(directory: &DataDir, backend: &FileBackend, applied: u64) -> Vec<LostPuts> {
+pub(super) fn lost(directory: &DataDir, backend: &FileBackend, applied: u64) -> Losses {
     if scheduled(backend) == 0 {
-        return Vec::new();
+        return Losses::default();
     }
     let (log, unloaded) = unloaded_log(directory);
-    let mut lost = Vec::from_iter(with_tombstones::lost(backend, &log, &unloaded, applied));
+    let mut lost = with_tombstones::lost(backend, &log, &unloaded, applied).unwrap_or_default();
     // Otherwise missing entries may have deleted the keys.
     if log.last().is_some_and(|last| last.index >= applied) {
         let mut earlier = without_tombstones::lost(backend, until(&log, applied), &unloaded);
-        earlier.retain(|one| lost.iter().all(|known| known.index != one.index));
-        lost.extend(earlier);
+        earlier.retain(|one| lost.certain.iter().all(|known| known.index != one.index));
+        lost.certain.extend(earlier);
+        lost.is_replayed = !lost.undecided.is_empty()
+            && whole_history::check(directory, log.first().map(|first| first.index)).is_ok();
     }
     lost
 }

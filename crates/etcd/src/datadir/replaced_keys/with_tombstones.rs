@@ -1,4 +1,7 @@
-//! A loss at the compact revision. Its tombstones are still there, and show which transaction made it.
+//! A loss at the compact revision, whose tombstones are still there.
+//!
+//! The state before that revision is compacted, so the entries cannot be replayed. Instead all entries that may have
+//! written these tombstones are collected. Keys are certainly lost only if all of them leave the same puts missing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -6,57 +9,114 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use prost::Message as _;
 
-use super::{Assumed, LostPuts, created, scheduled};
+use super::refusals::Refusals;
+use super::{Losses, LostPuts, created, scheduled};
+use crate::apply::holds;
 use crate::datadir::request::v3_request;
 use crate::datadir::state::until;
 use crate::datadir::unloaded::Unloaded;
 use crate::datadir::writes::{Write, Writes};
 use crate::mvcc::revision::StoredRevision;
-use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+use crate::mvcc::{Backend as _, Bucket, FileBackend, KeyRange, Revision, Rules, Store};
 use crate::proto::mvccpb::KeyValue;
+use crate::proto::rpc::{Compare, PutRequest};
+
+/// Comparisons are evaluated for at most this many candidates, since each reads the database.
+const EVALUATED_MAX: usize = 16;
 
 pub(super) fn lost(
     backend: &FileBackend,
     log: &[raft::Entry],
     unloaded: &Unloaded,
     applied: u64,
-) -> Option<LostPuts> {
+) -> Option<Losses> {
     let left = Left::of(backend, scheduled(backend))?;
     let compacts = |entry: &raft::Entry| {
         let compaction = v3_request(entry).and_then(|request| request.compaction);
         compaction.is_some_and(|compaction| compaction.revision == left.revision)
     };
-    let before = &log[..log.iter().rposition(compacts)?];
-    let mut lost = left.transaction(backend, &mut unloaded.load_each(before).rev())?;
-    let since = until(log, applied).get(until(log, lost.index).len()..).unwrap_or_default();
-    lost.keep_wanted(backend, left.revision, &mut unloaded.load_each(since));
-    (!lost.rows.is_empty()).then_some(lost)
+    let known = until(log, applied);
+    // The consistent index of 3.4 does not count a compaction.
+    let end = known.iter().rposition(compacts).or_else(|| log.iter().position(compacts))?;
+    let mut refusals = Refusals::of(backend, log)?;
+    let mut later = LaterPuts::of(backend, left.revision);
+    for entry in unloaded.load_each(known.get(end..).unwrap_or_default()) {
+        later.take(&v3_request(&entry).map(|request| Writes::of(*request)).unwrap_or_default());
+    }
+    let before = &mut unloaded.load_each(&log[..end]).rev();
+    let (mut candidates, is_complete) = left.candidates(later, &mut refusals, before);
+    candidates.iter().find(|one| !one.rows.is_empty())?;
+    if candidates.len() <= EVALUATED_MAX {
+        candidates.retain(|one| {
+            let entry = until(log, one.index).last().map(|entry| unloaded.load(entry));
+            entry.is_none_or(|entry| left.may_come_from(backend, &entry, &one.rows))
+        });
+    }
+    let is_certain = is_complete
+        && log.last()?.index >= applied
+        && candidates.windows(2).all(|pair| pair[0].rows == pair[1].rows);
+    candidates.truncate(if is_certain { 1 } else { EVALUATED_MAX });
+    let mut losses = Losses::default();
+    for mut one in candidates {
+        // Until the compaction a deletion of the keys still writes tombstones.
+        let index = one.index;
+        let since = known.iter().skip_while(|entry| entry.index <= index || !compacts(entry));
+        let since = &mut since.map(|entry| unloaded.load(entry));
+        let mut undecided = one.keep_wanted(backend, left.revision, &mut refusals, since);
+        if !is_certain {
+            undecided.extend(one.rows.drain(..).map(|(_, kv)| kv.key));
+        }
+        for key in undecided {
+            losses.undecided.entry(key).or_insert(index);
+        }
+        losses.certain.extend((!one.rows.is_empty()).then_some(one));
+    }
+    Some(losses)
 }
 
 impl LostPuts {
     /// Keeps the rows that later revisions build on, and those of keys that would still exist. A server that has lost
-    /// a key writes no tombstone when a client deletes it or its lease ends.
+    /// a key writes no tombstone when a client deletes it or its lease ends. Returns the keys that may be deleted.
     fn keep_wanted(
         &mut self,
         backend: &FileBackend,
         revision: i64,
+        refusals: &mut Refusals,
         since: &mut dyn Iterator<Item = raft::Entry>,
-    ) {
+    ) -> Vec<Bytes> {
         let mut is_wanted: Vec<Option<bool>> = vec![None; self.rows.len()];
         each_after(backend, revision, &mut |at, later| {
             if let Some(place) = self.rows.iter().position(|(_, kv)| kv.key == later.key) {
                 is_wanted[place].get_or_insert(at.tombstone || later.create_revision == revision);
             }
         });
-        for writes in since.filter_map(|entry| Some(Writes::of(*v3_request(&entry)?))) {
+        let mut may_be_deleted = BTreeSet::new();
+        for entry in since {
+            let Some(writes) = v3_request(&entry).map(|request| Writes::of(*request)) else {
+                continue;
+            };
             for ((_, kv), is_wanted) in self.rows.iter().zip(&mut is_wanted) {
-                *is_wanted = is_wanted.or(writes.may_delete(&kv.key).then_some(false));
+                if is_wanted.is_some() || !writes.may_delete(&kv.key) {
+                    continue;
+                }
+                if refusals.is_certain(&entry, &writes) {
+                    *is_wanted = Some(false);
+                } else {
+                    may_be_deleted.insert(kv.key.clone());
+                }
             }
         }
         let is_alive = |id: i64| id == 0 || backend.get(Bucket::Lease, &id.to_be_bytes()).is_some();
-        let mut is_wanted = is_wanted.into_iter();
-        self.rows
-            .retain(|(_, kv)| is_wanted.next().flatten().unwrap_or_else(|| is_alive(kv.lease)));
+        let (mut is_wanted, mut undecided) = (is_wanted.into_iter(), Vec::new());
+        self.rows.retain(|(_, kv)| match is_wanted.next().flatten() {
+            Some(is_wanted) => is_wanted,
+            None if is_alive(kv.lease) && may_be_deleted.contains(&kv.key) => {
+                undecided.push(kv.key.clone());
+                false
+            }
+            None => is_alive(kv.lease),
+        });
+        undecided
     }
 }
 
@@ -80,44 +140,85 @@ impl Left {
         rows.values().any(|(is_tombstone, _)| *is_tombstone).then_some(Left { revision, rows })
     }
 
-    /// Searches the entries before the compaction, newest first, for the one that made the revision. Nothing if that
-    /// may have been a plain deletion or the end of a lease.
-    fn transaction(
+    /// The entries that may have made the revision, each with the puts that are then missing, and whether no older one
+    /// can have made it. `entries` are those before the compaction, newest first.
+    fn candidates(
         &self,
-        backend: &FileBackend,
+        mut later: LaterPuts,
+        refusals: &mut Refusals,
         entries: &mut dyn Iterator<Item = raft::Entry>,
-    ) -> Option<LostPuts> {
-        let mut later = LaterPuts::of(backend, self.revision);
-        let (mut revoked, mut found) = (Vec::new(), None);
+    ) -> (Vec<LostPuts>, bool) {
+        let candidate = |index, rows| LostPuts { index, rows, is_revision_assumed: false };
+        let (mut found, mut revokes, mut leases) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let (mut oldest_put, mut is_complete, mut is_lease_known) = (None, false, false);
         for entry in entries {
             let Some(request) = v3_request(&entry) else { continue };
-            revoked.extend(request.lease_revoke.map(|revoke| revoke.id));
+            revokes.extend(request.lease_revoke.map(|revoke| (entry.index, revoke.id)));
             let writes = Writes::of(*request);
-            if writes.paths().any(|path| later.take(&path)) {
+            if later.take(&writes) {
                 continue;
             }
-            let mut of_deleted = writes.puts().filter(|put| self.deletes(&put.key)).peekable();
-            let is_related = of_deleted.peek().is_some();
-            if of_deleted.any(|put| revoked.contains(&put.lease)) {
-                return None;
+            let fitting: Vec<_> =
+                writes.paths().filter_map(|path| self.missing_of(&path)).collect();
+            let has_puts = writes.has_plain_puts();
+            // If it took effect and the later revisions lack its put, it made this revision or an older one.
+            let is_older = has_puts && writes.puts().any(|put| later.lacks(put));
+            is_complete = (is_older || !fitting.is_empty()) && refusals.is_certain(&entry, &writes);
+            if is_complete && !has_puts {
+                // The keys were gone after it, so the next entry that puts them had nothing to delete.
+                found.retain(|one: &LostPuts| Some(one.index) != oldest_put);
             }
-            let is_conditional = writes.is_conditional();
-            match writes.paths().find_map(|path| self.missing_of(&path)) {
-                Some(rows) if rows.is_empty() => return None,
-                Some(rows) if found.is_none() => {
-                    let assumed = is_conditional.then_some(Assumed::Comparisons);
-                    found = Some(LostPuts { index: entry.index, rows, assumed });
-                    if !is_conditional {
-                        break;
-                    }
-                }
-                // An entry that made an older revision.
-                _ if is_related && found.is_some() => break,
-                _ if !is_conditional && writes.has_plain_puts() => break,
-                _ => {}
+            is_lease_known = is_complete && !fitting.is_empty();
+            for put in writes.puts().filter(|put| self.deletes(&put.key)) {
+                (oldest_put, is_lease_known) = (Some(entry.index), is_complete);
+                leases.insert(put.lease);
+            }
+            found.extend(fitting.into_iter().map(|rows| candidate(entry.index, rows)));
+            if is_complete {
+                break;
             }
         }
-        found
+        // The end of a lease deletes its keys too.
+        let revoke = revokes.iter().find(|(_, id)| !is_lease_known || leases.contains(id));
+        found.extend(revoke.map(|(index, _)| candidate(*index, Vec::new())));
+        (found, is_complete)
+    }
+
+    /// Whether the comparisons of an entry allow that it made the revision, and lost these rows.
+    fn may_come_from(
+        &self,
+        backend: &FileBackend,
+        entry: &raft::Entry,
+        rows: &[(Revision, KeyValue)],
+    ) -> bool {
+        let Some(mut request) = v3_request(entry) else { return true };
+        let Some(txn) = &mut request.txn else { return true };
+        let compares = std::mem::take(&mut txn.compare);
+        let held: Vec<_> = compares.iter().map(|compare| self.held(backend, compare)).collect();
+        if held.contains(&Some(false)) {
+            txn.success = std::mem::take(&mut txn.failure);
+        } else if held.contains(&None) {
+            return true;
+        }
+        Writes::of(*request).paths().any(|path| self.missing_of(&path).is_some_and(|it| it == rows))
+    }
+
+    /// Whether a comparison held before the revision. Nothing if the revision has changed one of its keys.
+    fn held(&self, backend: &FileBackend, compare: &Compare) -> Option<bool> {
+        let range = KeyRange::new(&compare.key, &compare.range_end);
+        if self.rows.values().any(|(_, kv)| range.contains(&kv.key)) {
+            return None;
+        }
+        let mut compared = FileBackend::default();
+        backend.each(Bucket::Key, &mut |name, value| {
+            let is_compared = |(at, kv): (StoredRevision, KeyValue)| {
+                at.revision.main < self.revision && range.contains(&kv.key)
+            };
+            if row(name, value).is_some_and(is_compared) {
+                compared.put(Bucket::Key, name, Bytes::copy_from_slice(value));
+            }
+        });
+        Some(holds(&Store::restore(compared, Rules::CURRENT).ok()?, compare))
     }
 
     fn deletes(&self, key: &Bytes) -> bool {
@@ -142,7 +243,7 @@ impl Left {
                     }
                     sub += 1;
                 }
-                Write::Delete(range) => {
+                Write::Delete(range, _) => {
                     // The second tombstone of a key is removed together with the put before it.
                     let mut removed =
                         missing.extract_if(.., |(_, kv)| range.contains(&kv.key)).count();
@@ -170,13 +271,23 @@ impl LaterPuts {
     fn of(backend: &FileBackend, revision: i64) -> LaterPuts {
         let mut counts = BTreeMap::new();
         each_after(backend, revision, &mut |at, kv| {
-            *counts.entry(checksum(&kv.key, &kv.value)).or_default() += u64::from(!at.tombstone);
+            if !at.tombstone {
+                *counts.entry(checksum(&kv.key, &kv.value)).or_default() += 1;
+            }
         });
         LaterPuts(counts)
     }
 
-    /// Removes the puts of a path if all of them are there, and returns whether they were.
-    fn take(&mut self, path: &[&Write]) -> bool {
+    fn lacks(&self, put: &PutRequest) -> bool {
+        !self.0.contains_key(&checksum(&put.key, &put.value))
+    }
+
+    /// Removes the puts of one path if all of them are there, and returns whether they were.
+    fn take(&mut self, writes: &Writes) -> bool {
+        writes.paths().any(|path| self.take_path(&path))
+    }
+
+    fn take_path(&mut self, path: &[&Write]) -> bool {
         let puts = path.iter().filter_map(|write| write.put());
         let sums: Vec<u64> = puts.map(|put| checksum(&put.key, &put.value)).collect();
         let is_there = |sum: &u64| self.0.get(sum).is_some_and(|count| *count > 0);

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use prost::Message as _;
 
-use super::{Assumed, LostPuts, created, scheduled};
+use super::{LostPuts, created, scheduled};
 use crate::datadir::request::v3_request;
 use crate::datadir::unloaded::Unloaded;
 use crate::datadir::writes::{Write, Writes, may_have_refused};
@@ -48,7 +48,7 @@ pub(super) fn lost(
         match lost.iter_mut().find(|known| known.index == index) {
             Some(known) => known.rows.push(row),
             None => {
-                lost.push(LostPuts { index, rows: vec![row], assumed: Some(Assumed::Revision) });
+                lost.push(LostPuts { index, rows: vec![row], is_revision_assumed: true });
             }
         }
     }
@@ -70,7 +70,7 @@ fn last_replacements(entries: &mut dyn Iterator<Item = raft::Entry>) -> BTreeMap
         let mut deleted = Vec::new();
         for write in writes.all() {
             match write {
-                Write::Delete(range) => {
+                Write::Delete(range, _) => {
                     replacing.retain(|key, _| !range.contains(key));
                     deleted.push(range);
                 }

@@ -389,8 +389,8 @@ impl Boot {
         }
         (self.hidden, self.deadly) = (hidden, deadly);
         let beyond = revision - store.revision();
-        let state =
-            State::uncompacted(store, committed).and_then(|state| state.of_file(&opened.path));
+        let state = State::as_release(store, committed, Some(release))
+            .and_then(|state| state.of_file(&opened.path));
         self.read = Some(read);
         match state {
             Ok(state) => {

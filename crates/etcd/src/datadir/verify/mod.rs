@@ -38,7 +38,9 @@ use phrase::{Phrase, say, text};
 use super::kind::SNAP_DIRECTORY;
 use super::request::v2_request;
 use super::whole_history::mix_warning;
-use super::{DamageAt, DamageKind, DataDir, Kind, Served, Verification, ignored, two_histories};
+use super::{
+    DamageAt, DamageKind, DataDir, Kind, Served, State, Verification, ignored, two_histories,
+};
 
 pub(super) use advice::is_harmful;
 pub(super) use against_log::{Told, made};
@@ -49,7 +51,7 @@ pub(super) use log_damage::{Flip, Scan, resync, resync_budget, scan};
 use pages::Walked;
 pub(super) use release::Rule;
 pub use release::{Release, UnknownRelease};
-pub(super) use revisions::alarm_warning;
+pub(super) use revisions::{alarm_warning, excerpt};
 
 /// A server's last words.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -156,6 +158,7 @@ fn member(directory: &DataDir, release: Release, loses_replaced_keys: bool) -> V
     found.warnings.extend(membership::warnings(directory, release));
     found.warnings.extend(log_warning(directory));
     found.warnings.extend(two_histories::doubt(directory));
+    found.warnings.extend(boot.state.as_ref().and_then(State::permission_warning));
     found.warnings.extend(learner_warning(&boot));
     if let Some(dies) = boot.died.as_ref().filter(|dies| dies.cause.is_none()) {
         name_death(dies, &mut found.damage);

@@ -95,6 +95,12 @@ rules! {
     LosesReplacedKeys:
         "a compaction loses the keys that were deleted and put again at its revision (issue 22376)",
         [From(34), From(16), All, All];
+    ChecksNestedTxn:
+        "permissions are checked in nested transactions",
+        [From(42), From(28), From(9), All];
+    ChecksPutsInTxn:
+        "a put in a transaction needs permission for the previous value that it returns, and for the keys of its lease",
+        [From(44), From(30), From(11), All];
     LogsByZapAlone:
         "all messages have the form of the newer logger (zap)",
         [Never, All, All, All];

@@ -4,7 +4,7 @@ use files::report::{Advice, DamageAt, DamageKind, Lost, LostKind, Verdict, Verif
 use phrase::{Phrase, say, text};
 
 use super::revisions::excerpt;
-use crate::datadir::replaced_keys::{self, Assumed, LostPuts, Replacement};
+use crate::datadir::replaced_keys::{self, Losses, LostPuts, Replacement};
 use crate::datadir::{DataDir, State};
 use crate::mvcc::{Compaction, FileBackend, Revision};
 
@@ -33,11 +33,13 @@ pub(super) fn check(
         .collect();
     found.warnings.extend(at_risk.iter().rev().take(SHOWN).map(warning));
     let applied = file.consistent_index().unwrap_or(0);
-    let mut lost = replaced_keys::lost(directory, &backend, applied);
-    let is_lost = !doomed.is_empty() || !lost.is_empty();
+    let losses = replaced_keys::lost(directory, &backend, applied);
+    found.warnings.extend(losses.warning().map(|what| say!("not checked: {what}")));
+    let Losses { certain: mut lost, undecided, .. } = losses;
     // A log that is the store's whole history has shown the same rows, with their revisions and without the cause.
     let is_shown = found.damage.iter().any(|known| known.kind == DamageKind::MissingRevision);
-    lost.retain(|one| !is_shown || one.assumed != Some(Assumed::Revision));
+    let is_lost = !doomed.is_empty() || !lost.is_empty() || (is_shown && !undecided.is_empty());
+    lost.retain(|one| !is_shown || !one.is_revision_assumed);
     let damage: Vec<DamageAt> = lost.iter().flat_map(|one| damage(file.path(), one)).collect();
     if found.verdict != Verdict::Refuses && is_lost {
         found.advice = Some(Advice {
@@ -76,11 +78,11 @@ fn warning(Replacement { revision, key, count }: &Replacement) -> Phrase {
     )
 }
 
-fn damage(path: &str, LostPuts { index, rows, assumed }: &LostPuts) -> Vec<DamageAt> {
+fn damage(path: &str, LostPuts { index, rows, is_revision_assumed }: &LostPuts) -> Vec<DamageAt> {
     let mut found = Vec::new();
     for (Revision { main, sub }, kv) in rows {
         let key = excerpt(&kv.key);
-        let revision = (*assumed != Some(Assumed::Revision)).then_some(*main);
+        let revision = (!is_revision_assumed).then_some(*main);
         let record = revision.map_or_else(|| say!("key {key}"), |_| say!("revision {main}_{sub}"));
         let detail =
             say!("entry {index} of the log puts {key}, and a compaction has removed that put");

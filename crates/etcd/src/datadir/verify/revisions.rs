@@ -310,7 +310,7 @@ fn follows(before: &Newest, kv: &KeyValue) -> Option<Phrase> {
 }
 
 /// Bytes for people: as text where they are text.
-pub(super) fn excerpt(bytes: &[u8]) -> String {
+pub(in crate::datadir) fn excerpt(bytes: &[u8]) -> String {
     let shown = &bytes[..bytes.len().min(48)];
     let more = if shown.len() < bytes.len() { "…" } else { "" };
     if !shown.is_empty() && shown.iter().all(|byte| byte.is_ascii_graphic() || *byte == b' ') {

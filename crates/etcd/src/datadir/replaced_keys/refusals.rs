@@ -1,0 +1,62 @@
+//! Whether a server may have refused an entry, judged without the state that the entry met.
+
+use crate::apply::{Applier, reads_the_past};
+use crate::auth::AuthStore;
+use crate::datadir::request::v3_request;
+use crate::datadir::users::{Checks, Passwords, Users};
+use crate::datadir::writes::Writes;
+use crate::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
+use crate::proto::rpc::AlarmAction;
+
+/// What a database and its log show of alarms and authentication.
+pub(super) struct Refusals {
+    /// The users and roles of the database, without its keys.
+    auth: Applier<FileBackend>,
+    /// An alarm may have stood before this entry.
+    alarm_until: u64,
+    /// Authentication was disabled by this entry.
+    auth_until: u64,
+}
+
+impl Refusals {
+    /// The writes of `log` need not be loaded.
+    pub(super) fn of(backend: &FileBackend, log: &[raft::Entry]) -> Option<Refusals> {
+        let mut auth = FileBackend::default();
+        for bucket in [Bucket::Auth, Bucket::AuthUsers, Bucket::AuthRoles] {
+            for (key, value) in backend.bucket(bucket) {
+                auth.put(bucket, &key, value);
+            }
+        }
+        let (mut alarm_until, mut auth_until) = (0, 0);
+        for entry in log {
+            let Some(request) = v3_request(entry) else { continue };
+            if request.alarm.is_some_and(|alarm| alarm.action() == AlarmAction::Deactivate) {
+                alarm_until = entry.index;
+            }
+            if request.auth_disable.is_some() {
+                auth_until = entry.index;
+            }
+        }
+        if !backend.bucket(Bucket::Alarm).is_empty() {
+            alarm_until = u64::MAX;
+        }
+        let auth = Applier::of_log(Store::restore(auth, Rules::CURRENT).ok()?);
+        Some(Refusals { auth, alarm_until, auth_until })
+    }
+
+    /// Whether every server carried out exactly these writes, which are the entry's.
+    pub(super) fn is_certain(&mut self, entry: &raft::Entry, writes: &Writes) -> bool {
+        let Some(request) = v3_request(entry) else { return false };
+        let store = AuthStore(&mut self.auth);
+        // The permissions at that time are known only if they have not changed since.
+        let author = request.header.as_ref().map_or(0, |header| header.auth_revision);
+        let is_known = !store.is_on() || author == store.revision();
+        let mut users = Users { log: &mut self.auth, passwords: &mut Passwords::default() };
+        entry.index > self.alarm_until.max(self.auth_until)
+            && !writes.is_conditional()
+            && (writes.has_plain_puts() || writes.puts().next().is_none())
+            && !request.txn.as_ref().is_some_and(reads_the_past)
+            && is_known
+            && users.let_in(entry, true, Checks::All)
+    }
+}
