@@ -296,6 +296,13 @@ pub(crate) fn warn_of_uncommitted(entries: Option<Uncommitted>) {
     }
 }
 
+/// Prints a warning, if there is one.
+pub(crate) fn warn(warning: Option<impl std::fmt::Display>) {
+    if let Some(warning) = warning {
+        eprintln!("quorarium: {warning}");
+    }
+}
+
 /// Warns where the keys are not the right ones because the log is missing or of another history, or deltas are left out.
 pub(crate) fn warn_of_log(directory: &etcd::datadir::DataDir) {
     for warning in directory.history_warning().into_iter().chain(directory.deltas_warning()) {
