@@ -279,7 +279,8 @@ impl State {
             say!(
                 "the log has transactions that the database lacks, and whose user lacks a permission. They write to {}. \
                  etcd since 3.4.44, 3.5.30 and 3.6.11 denies them, and older releases may apply them. `get`, `hashkv` \
-                 and `export` leave them out, and so does `repair` unless `--as` names a release that applies them",
+                 and `export` leave them out. So does `repair` if it writes a new database, unless `--as` names a release \
+                 that applies them",
                 named(&Vec::from_iter(&self.disputed))
             )
         })
