@@ -98,7 +98,7 @@ pub(super) fn apply(
 fn when_asked(users: &mut Users<'_>, entry: &raft::Entry) -> (bool, bool) {
     let (by_users, by_reads) =
         (users.let_in(entry, true, Checks::All), !is_refused(users.log, entry));
-    // Servers that were started while an alarm stood ask users all the same.
+    // Servers that were started while an alarm stood ask users anyway.
     let is_certain = (by_users && by_reads) || !when_booting(users, entry, Checks::Outer);
     ((by_users || users.log.passes_users()) && by_reads, is_certain)
 }

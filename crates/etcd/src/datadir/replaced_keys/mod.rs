@@ -83,7 +83,7 @@ pub(super) struct LostPuts {
     pub(super) index: u64,
     /// The rows as they were.
     pub(super) rows: Vec<(Revision, KeyValue)>,
-    /// Whether their revision is only that of the next compaction in the log.
+    /// Whether their revision is only taken from the next compaction in the log.
     pub(super) is_revision_assumed: bool,
 }
 

@@ -209,16 +209,16 @@ impl Left {
         if self.rows.values().any(|(_, kv)| range.contains(&kv.key)) {
             return None;
         }
-        let mut compared = FileBackend::default();
+        let mut history = FileBackend::default();
         backend.each(Bucket::Key, &mut |name, value| {
             let is_compared = |(at, kv): (StoredRevision, KeyValue)| {
                 at.revision.main < self.revision && range.contains(&kv.key)
             };
             if row(name, value).is_some_and(is_compared) {
-                compared.put(Bucket::Key, name, Bytes::copy_from_slice(value));
+                history.put(Bucket::Key, name, Bytes::copy_from_slice(value));
             }
         });
-        Some(holds(&Store::restore(compared, Rules::CURRENT).ok()?, compare))
+        Some(holds(&Store::restore(history, Rules::CURRENT).ok()?, compare))
     }
 
     fn deletes(&self, key: &Bytes) -> bool {
