@@ -105,7 +105,7 @@ impl Losses {
             "whether a compaction has lost these keys (etcd issue 22376) or a client has deleted them: {}. The files do \
              not show which requests took effect, so `repair` does not restore them. See entry {index} in \
              `quorarium log`",
-            named(&Vec::from_iter(self.undecided.keys()))
+            named(&self.undecided.keys().collect::<Vec<_>>())
         ))
     }
 }
