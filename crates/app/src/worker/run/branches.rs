@@ -1,0 +1,142 @@
+//! The branches of a run: what the visitor does with them, what the store keeps, and what the page's timeline shows.
+
+use phrase::{Say as _, say, text};
+use sim::timeline::{Beside, MAIN, Mark};
+
+use super::Run;
+use crate::protocol::{Answer, BranchAct, BranchView, Event, Other, Refusal};
+
+/// Characters of a branch's name.
+const BRANCH_NAME_MAX: usize = 60;
+
+/// Changes when there is news for the page's timeline.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Told {
+    on: u32,
+    branches: usize,
+    marks: usize,
+    last_mark: Option<u64>,
+}
+
+impl Run {
+    /// Does something with a branch.
+    pub fn branch_out(&mut self, branch: u32, act: BranchAct) -> Result<Answer, Refusal> {
+        if act == BranchAct::Compare
+            && let Some((event, differences)) = self.timeline.compare(branch)
+        {
+            return Ok(Answer::Differences(event, differences));
+        }
+        let is_done = match act {
+            BranchAct::Open => {
+                let is_there = self.timeline.switch(branch);
+                if is_there {
+                    self.leave_branch();
+                    let (event, _) = self.timeline.branch().reached();
+                    self.travel(None, event);
+                }
+                is_there
+            }
+            BranchAct::Rename(name) => {
+                let name: String = name.trim().chars().take(BRANCH_NAME_MAX).collect();
+                self.told = None;
+                !name.is_empty() && self.timeline.rename(branch, name)
+            }
+            BranchAct::Delete => self.timeline.delete(branch),
+            BranchAct::Compare => false,
+        };
+        let message = || say!("there is no such branch, or it is on the stage");
+        if is_done { Ok(Answer::Done) } else { Err(Refusal::NotPossible { message: message() }) }
+    }
+
+    pub(super) fn leave_branch(&mut self) {
+        let unanswered = self.abandon(text!("the run went on in another branch"));
+        self.unanswered.extend(unanswered);
+        self.at_newest = None;
+    }
+
+    /// Shows another run beside this one from now on, or none.
+    pub fn show_beside(&mut self, other: Option<Other>) -> Result<Answer, Refusal> {
+        let beside = other.map(|other| match other {
+            Other::Branch(id) => {
+                Beside::branch(&self.timeline, id).ok_or(text!("there is no such branch"))
+            }
+            Other::WithoutBugs => Beside::without_bugs(&self.timeline)
+                .ok_or(text!("this run cannot be played again from its beginning")),
+        });
+        let beside =
+            beside.transpose().map_err(|why| Refusal::NotPossible { message: why.say() })?;
+        self.beside = beside.map(Box::new);
+        Ok(Answer::Done)
+    }
+
+    /// The branches beside the run, for the store.
+    pub fn kept_branches(&self) -> Vec<u8> {
+        let on = self.timeline.branch();
+        let others = self.timeline.kept();
+        if others.is_empty() && on.began.is_none() && on.name == MAIN {
+            return Vec::new();
+        }
+        postcard::to_allocvec(&(&on.name, on.began, others)).expect("plain data")
+    }
+
+    /// The console's lines of the branch on the stage and of those beside it, for the store.
+    pub fn kept_lines(&self) -> Vec<u8> {
+        let on = self.branch();
+        let all = self.timeline.branches().iter();
+        let others = all.filter(|one| one.id != on && one.newest().remembers_all());
+        let ids: Vec<u32> = std::iter::once(on).chain(others.map(|one| one.id)).collect();
+        self.journal.encode(&ids)
+    }
+
+    /// Brings back what the store has of them; whether it can be read.
+    pub fn bring_back(&mut self, branches: &[u8]) -> bool {
+        if branches.is_empty() {
+            return true;
+        }
+        let Ok((name, began, others)) = postcard::from_bytes(branches) else { return false };
+        self.timeline.call(name, began);
+        self.timeline.bring_back(others);
+        true
+    }
+
+    /// What the page's timeline shows, if there is news.
+    pub fn timeline_news(&mut self) -> Option<Event> {
+        if !self.has_timeline_news() {
+            return None;
+        }
+        self.told = Some(self.to_tell());
+        let on = self.timeline.branch();
+        let branches = self.timeline.branches().iter().map(|branch| {
+            let (newest, newest_ns) = branch.reached();
+            BranchView {
+                id: branch.id,
+                name: branch.name.clone(),
+                began: branch.began,
+                newest,
+                newest_ns,
+                actions: branch.actions(),
+            }
+        });
+        Some(Event::Timeline { branches: branches.collect(), on: on.id, marks: self.marks() })
+    }
+
+    /// Whether there is.
+    pub fn has_timeline_news(&self) -> bool {
+        self.told != Some(self.to_tell())
+    }
+
+    fn to_tell(&self) -> Told {
+        let on = self.timeline.branch();
+        Told {
+            on: on.id,
+            branches: self.timeline.branches().len(),
+            marks: on.marks().len(),
+            last_mark: on.marks().last().map(|mark| mark.event),
+        }
+    }
+
+    /// What happened in the run, oldest first.
+    pub fn marks(&self) -> Vec<Mark> {
+        self.timeline.branch().marks().iter().map(|mark| Mark::clone(mark)).collect()
+    }
+}

@@ -1,0 +1,118 @@
+//! A run that is being played. Nothing here knows of storage or of a browser.
+//!
+//! | module | job |
+//! |---|---|
+//! | `mode` | whether time runs, and why |
+//! | `playback` | playing and pausing, stops and questions; one turn of the worker |
+//! | `seek` | going to another moment |
+//! | `console` | console lines and actions, and the answers that they wait for |
+//! | `follow` | following a cluster that runs elsewhere |
+//! | `branches` | branches, and the run that is shown beside this one |
+//! | `frame` | what the page is shown, and links |
+
+mod branches;
+mod console;
+mod follow;
+mod frame;
+mod mode;
+mod playback;
+mod seek;
+
+use sim::engine::Engine;
+use sim::timeline::{Beside, Timeline};
+use sim::view::{Query, Viewer};
+use sim::world::{Guess, World};
+
+pub use self::console::{syntax, usages};
+pub use self::frame::{MOMENT_MAX, captioned};
+
+use self::branches::Told;
+use self::console::Ask;
+use self::mode::{Mode, Until};
+use super::journal::Journal;
+use super::live::Live;
+use super::playhead::Playhead;
+use crate::protocol::{Answer, Refusal, RequestId, Speed};
+
+/// An answer on its way to the page.
+pub type Reply = (RequestId, Result<Answer, Refusal>);
+
+/// A timeline of worlds, and where in it the visitor is.
+pub struct Run {
+    /// The console's lines.
+    pub journal: Journal,
+    timeline: Timeline,
+    /// The run that is shown beside this one.
+    beside: Option<Box<Beside>>,
+    /// Set while the run follows a cluster elsewhere.
+    live: Option<Live>,
+    viewer: Viewer,
+    query: Query,
+    playhead: Playhead,
+    mode: Mode,
+    /// How time ran when the visitor left the newest moment.
+    at_newest: Option<Until>,
+    /// How time continues after the open question.
+    after_question: Until,
+    /// What the visitor answered to the scenario's questions, up to the moment that is looked at.
+    guesses: Vec<Guess>,
+    asks: Vec<Ask>,
+    /// To those who asked in a branch that is not on the stage any more.
+    unanswered: Vec<Reply>,
+    /// What the page knows of the timeline.
+    told: Option<Told>,
+    frames: u32,
+}
+
+impl Run {
+    /// A world on the stage.
+    pub fn new(world: World, playing: bool) -> Self {
+        Self {
+            journal: Journal::default(),
+            playhead: Playhead::at(world.now_ns(), Speed::DEFAULT),
+            timeline: Timeline::new(world),
+            beside: None,
+            live: None,
+            viewer: Viewer::new(),
+            query: Query::default(),
+            mode: Mode::of(playing.then_some(Until::Question)),
+            at_newest: None,
+            after_question: Until::Stop,
+            asks: Vec::new(),
+            guesses: Vec::new(),
+            unanswered: Vec::new(),
+            told: None,
+            frames: 0,
+        }
+    }
+
+    /// The newest moment: what a store keeps.
+    pub fn world(&self) -> &World {
+        self.timeline.newest()
+    }
+
+    /// The moment that is looked at.
+    pub fn shown(&self) -> &World {
+        self.timeline.shown()
+    }
+
+    /// Which of the visitor's branches is on the stage.
+    pub fn branch(&self) -> u32 {
+        self.timeline.branch().id
+    }
+
+    /// What its servers run.
+    pub fn engine(&self) -> &'static Engine {
+        self.world().spec().engine.engine()
+    }
+
+    /// The world, for the store that follows its disks.
+    pub fn world_mut(&mut self) -> &mut World {
+        self.timeline.newest_mut()
+    }
+
+    /// The time that the visitor sees.
+    fn clock_ns(&self) -> u64 {
+        self.playhead.now_ns().max(self.shown().now_ns())
+    }
+}
