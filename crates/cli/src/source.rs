@@ -299,7 +299,7 @@ pub(crate) fn warn_of_uncommitted(entries: Option<Uncommitted>) {
 /// Prints a warning, if there is one.
 pub(crate) fn warn(warning: Option<impl std::fmt::Display>) {
     if let Some(warning) = warning {
-        eprintln!("quorarium: {warning}");
+        crate::output::warn(warning);
     }
 }
 
