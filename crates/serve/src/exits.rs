@@ -1,4 +1,4 @@
-//! Reports each server that exits by itself, with the last line of its log.
+//! Reports each server that exits unexpectedly, with the last line of its log.
 
 use sim::World;
 use sim::machine::{Blame, Machine, Power};

@@ -2,7 +2,7 @@
 //!
 //! A ping is a strike if it follows the last one within 5 s (etcd's `--grpc-keepalive-min-time`), or within two hours while
 //! no call is open. Headers or data from the server clear the strikes, and the third strike ends the connection.
-//! The HTTP/2 library answers pings by itself, so this wrapper follows the frames in both directions.
+//! The HTTP/2 library answers pings internally, so this wrapper follows the frames in both directions.
 //! Source: grpc-go, `internal/transport/http2_server.go`, `handlePing`.
 
 use std::collections::BTreeSet;

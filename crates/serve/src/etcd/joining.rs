@@ -18,7 +18,7 @@ pub(super) async fn announce(client: &Client, reply: &Reply) {
     }
 }
 
-/// `names` are those of the members that have started.
+/// `names` lists the members that have started.
 fn next_step(world: &World, names: &[String], urls: &[String]) -> String {
     let free = world.machines().iter().filter(|one| !names.contains(&one.node().to_string()));
     let is_named = |one: &&Machine| urls.contains(&format!("http://{}:2380", one.node()));

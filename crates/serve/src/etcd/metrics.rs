@@ -35,7 +35,7 @@ pub(crate) async fn metrics(client: &Client) -> Response<Frames> {
     http::typed(StatusCode::OK, "text/plain; version=0.0.4; charset=utf-8", lines)
 }
 
-/// Of this process, which runs all servers. As in etcd 3.4, it needs Linux's `/proc`.
+/// The memory of this process, which runs all servers. As in etcd 3.4, it needs Linux's `/proc`.
 fn resident_bytes() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let kib = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;

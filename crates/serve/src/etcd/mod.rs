@@ -137,7 +137,7 @@ impl Context {
 
 /// A method that takes one request and gives one answer.
 enum Unary<'a> {
-    /// Of the servers, without its package.
+    /// A method of the simulated servers, without its package.
     Own(&'a str),
     Lock(lock::Method),
     Election(election::Method),
@@ -208,7 +208,7 @@ fn refused_on_stream(error: CallError) -> Status {
     Status::new(code, message.replacen("error unmarshalling request:", words, 1))
 }
 
-/// Of a message that cannot be decoded; one that ends too early gets the words of Go's decoder.
+/// The status of a message that cannot be decoded. One that ends too early gets the words of Go's decoder.
 fn malformed(error: &prost::DecodeError) -> Status {
     let error = error.to_string();
     let is_short = error.contains("buffer underflow") || error.contains("invalid varint");

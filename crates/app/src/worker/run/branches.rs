@@ -1,4 +1,4 @@
-//! The branches of a run: what the visitor does with them, what the store keeps, and what the page's timeline shows.
+//! The branches of a run: what the user does with them, what the store keeps, and what the page's timeline shows.
 
 use phrase::{Say as _, say, text};
 use sim::timeline::{Beside, MAIN, Mark};
@@ -79,7 +79,7 @@ impl Run {
         postcard::to_allocvec(&(&on.name, on.began, others)).expect("plain data")
     }
 
-    /// The console's lines of the branch on the stage and of those beside it, for the store.
+    /// The console's lines of the branch open and of those beside it, for the store.
     pub fn kept_lines(&self) -> Vec<u8> {
         let on = self.branch();
         let all = self.timeline.branches().iter();

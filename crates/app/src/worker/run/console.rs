@@ -59,7 +59,7 @@ impl Run {
         }
     }
 
-    /// The world's clock shows what the visitor sees: what is done now takes place then.
+    /// The world's clock shows what the user sees: what is done now takes place then.
     fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
         let (now_ns, branch) = (self.playhead.now_ns(), self.branch());
         let said = self.timeline.act(|world| {
@@ -76,7 +76,7 @@ impl Run {
         said
     }
 
-    /// While time stands still, an action takes place all the same, a nanosecond later.
+    /// While time stands still, an action still takes place, a nanosecond later.
     fn carry_out(&mut self, performed: Performed) {
         let recorded = self.world().recorded_count();
         while !self.mode.is_playing()

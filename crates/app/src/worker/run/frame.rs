@@ -13,7 +13,7 @@ use crate::protocol::{
     Answer, Caption, Frame, NodeState, Playback, ROWS_MAX, Refusal, Selection, SessionState, Span,
 };
 
-/// Later moments have no link: replaying so many events would take minutes.
+/// Later moments have no link: replaying that many events would take minutes.
 pub const MOMENT_MAX: u64 = 20_000_000;
 
 impl Run {

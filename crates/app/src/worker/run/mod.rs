@@ -34,10 +34,10 @@ use super::live::Live;
 use super::playhead::Playhead;
 use crate::protocol::{Answer, Refusal, RequestId, Speed};
 
-/// An answer on its way to the page.
+/// An answer for the page.
 pub type Reply = (RequestId, Result<Answer, Refusal>);
 
-/// A timeline of worlds, and where in it the visitor is.
+/// A timeline of worlds, and where in it the user is.
 pub struct Run {
     /// The console's lines.
     pub journal: Journal,
@@ -50,14 +50,14 @@ pub struct Run {
     query: Query,
     playhead: Playhead,
     mode: Mode,
-    /// How time ran when the visitor left the newest moment.
+    /// How time ran when the user left the newest moment.
     at_newest: Option<Until>,
     /// How time continues after the open question.
     after_question: Until,
-    /// What the visitor answered to the scenario's questions, up to the moment that is looked at.
+    /// What the user answered to the scenario's questions, up to the moment that is looked at.
     guesses: Vec<Guess>,
     asks: Vec<Ask>,
-    /// To those who asked in a branch that is not on the stage any more.
+    /// To those who asked in a branch that is not open any more.
     unanswered: Vec<Reply>,
     /// What the page knows of the timeline.
     told: Option<Told>,
@@ -65,7 +65,7 @@ pub struct Run {
 }
 
 impl Run {
-    /// A world on the stage.
+    /// A world open.
     pub fn new(world: World, playing: bool) -> Self {
         Self {
             journal: Journal::default(),
@@ -96,7 +96,7 @@ impl Run {
         self.timeline.shown()
     }
 
-    /// Which of the visitor's branches is on the stage.
+    /// Which of the user's branches is open.
     pub fn branch(&self) -> u32 {
         self.timeline.branch().id
     }
@@ -111,7 +111,7 @@ impl Run {
         self.timeline.newest_mut()
     }
 
-    /// The time that the visitor sees.
+    /// The time that the user sees.
     fn clock_ns(&self) -> u64 {
         self.playhead.now_ns().max(self.shown().now_ns())
     }

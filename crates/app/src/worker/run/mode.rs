@@ -14,7 +14,7 @@ pub(super) enum Mode {
     Seeking(Goal),
 }
 
-/// Where playing pauses by itself.
+/// Where playing pauses automatically.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Until {
     /// Only at a question of the story.
@@ -35,7 +35,7 @@ pub(super) struct Play {
 /// A moment to go to.
 #[derive(Debug, Clone)]
 pub(super) struct Goal {
-    /// Who is told on arrival.
+    /// The request that is answered on arrival.
     pub(super) id: Option<RequestId>,
     pub(super) moment: Wanted,
     /// It ends as soon as the run has more marks than these.
@@ -44,7 +44,7 @@ pub(super) struct Goal {
     pub(super) is_asked: bool,
     /// It ends as soon as this server's loop is not at this step any more.
     pub(super) turn: Option<(Node, Option<u64>)>,
-    /// Set if the visitor has pressed play on the way.
+    /// Set if the user has pressed play on the way.
     pub(super) then: Option<Until>,
 }
 

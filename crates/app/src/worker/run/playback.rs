@@ -13,7 +13,7 @@ const EVENTS_PER_LOOK: u32 = 16;
 /// Events of before the session was opened that one turn plays again.
 const RECALLED_A_TURN: u32 = 64;
 
-/// On the way to a stop, time in which nothing can be seen passes so many times faster.
+/// On the way to a stop, time in which nothing can be seen passes this many times faster.
 const QUIET_PACE: u32 = 10;
 
 impl Run {
@@ -81,7 +81,7 @@ impl Run {
         }
         self.end_turn(finished, stops);
         if self.mode.goal().is_none() {
-            // A visitor who has gone back is asked again.
+            // A user who has gone back is asked again.
             let stops = self.stops();
             self.guesses.retain(|(stop, _)| *stop < stops);
         }

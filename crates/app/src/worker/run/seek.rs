@@ -90,14 +90,14 @@ impl Run {
         self.mode = Mode::of(self.at_newest.take());
     }
 
-    /// Whoever waits for another moment is told that the visitor went elsewhere.
+    /// Refuses the request that waits for another moment.
     fn give_up_goal(&mut self) {
         let id = self.mode.end_seek();
         let message = || say!("another moment was asked for meanwhile");
         self.unanswered.extend(id.map(|id| (id, Err(Refusal::NotPossible { message: message() }))));
     }
 
-    /// Ends the seek if its goal is reached or nothing more is due, and returns the answer for whoever asked.
+    /// Ends the seek if its goal is reached or nothing more is due, and returns the answer to its request.
     pub(super) fn arrive(&mut self, finished: bool) -> Option<Reply> {
         let goal = self.mode.goal().filter(|goal| finished || !self.is_ahead(goal))?;
         if let Some(at_ns) = self.question_before(goal) {

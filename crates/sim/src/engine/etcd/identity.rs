@@ -80,7 +80,7 @@ pub(super) struct Identity {
 }
 
 impl Identity {
-    /// Finds that of the machine's member, as another server knows the members.
+    /// Finds the identity of the machine's member, as another server knows the members.
     fn of_member(site: &Site<'_>, other: &Server) -> Option<Identity> {
         let view = other.etcd().server().view();
         let id = member_at(view.cluster()?, site)?.id;
