@@ -35,14 +35,17 @@ pub(crate) fn read(
     Err(format!("The accepted epoch, {accepted:x} is less than the current epoch, {current:x}"))
 }
 
-/// The number in a file; nothing if there is no such file. Like a server, this takes the first line as it is.
+/// The number in a file; nothing if there is no such file.
 pub(crate) fn number(file: Option<&DataFile>) -> Result<Option<i64>, String> {
-    const SHOWN_BYTES_MAX: u64 = 40;
     let Some(file) = file else { return Ok(None) };
+    number_or_line(file).map(Some).map_err(|line| format!("Found {line} in {}", file.path))
+}
+
+/// The number in a file, or what a server finds instead. Like a server, this takes the first line as it is.
+pub(crate) fn number_or_line(file: &DataFile) -> Result<i64, String> {
+    const SHOWN_BYTES_MAX: u64 = 40;
     let bytes = file.range(0, file.len().min(SHOWN_BYTES_MAX)).unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
-    let line = text.lines().next();
-    let number = line.and_then(|line| line.parse().ok());
-    let found = || format!("Found {} in {}", line.unwrap_or("null"), file.path);
-    number.map(Some).ok_or_else(found)
+    let line = text.lines().next().unwrap_or("null");
+    line.parse().ok().ok_or_else(|| line.to_owned())
 }
