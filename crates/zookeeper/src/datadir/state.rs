@@ -144,9 +144,21 @@ impl DataDir {
         Err(StateError::Earlier { zxid })
     }
 
-    /// Whether the log begins with a first transaction. Only that of a new server does.
+    /// Whether the log begins with the first transaction of a new server.
     pub(super) fn begins_with_the_first(&self) -> bool {
-        self.first_transaction().is_some_and(|first| Zxid::ZERO.is_followed_by(first))
+        self.first_transaction()
+            .is_some_and(|first| Zxid::ZERO.is_followed_by(first) && !self.has_traces_before(first))
+    }
+
+    /// Whether there were transactions before the first one of an epoch: a snapshot is named after one, or the digest
+    /// that was logged with `first` does not fit the empty tree.
+    fn has_traces_before(&self, first: Zxid) -> bool {
+        let mut named = self.database.snapshots.iter().map(|file| file.zxid);
+        let differs = || {
+            let restored = replayed(Restored::default(), &self.written(), Some(first));
+            restored.is_ok_and(|restored| !restored.mismatches.is_empty())
+        };
+        first.epoch() > 0 && (named.any(|zxid| zxid < first && zxid.counter() > 0) || differs())
     }
 
     /// The transaction with which the log begins, if nothing is wrong there.

@@ -431,3 +431,82 @@ fn a_real_server_starts_with_what_repair_writes() {
         assert_eq!(diff(&theirs.tree, &ours.database.tree).collect::<Vec<_>>(), [], "{name}");
     }
 }
+
+/// The directory without the files whose names begin with one of `prefixes`, and with `added` in place of others.
+fn edited(directory: &DataDir, prefixes: &[&str], added: &[(&str, &[u8])]) -> DataDir {
+    let is_kept = |file: &&DataFile| {
+        let name = file.path.rsplit('/').next().unwrap();
+        !prefixes.iter().any(|prefix| name.starts_with(prefix))
+            && added.iter().all(|(path, _)| *path != file.path)
+    };
+    let new = added
+        .iter()
+        .map(|(path, bytes)| DataFile::new((*path).to_owned(), bytes.to_vec(), bytes.len() as u64));
+    DataDir::from_files(directory.files().iter().filter(is_kept).cloned().chain(new)).unwrap()
+}
+
+/// A member whose log begins with the second epoch, as after a restart and a purge.
+fn from_the_second_epoch() -> Option<DataDir> {
+    const FIRST_OF_THE_EPOCH: u64 = 2539;
+    let member = report("members-equal-n1")?;
+    let log = &member.database().logs[1].file;
+    let records = log.range(FIRST_OF_THE_EPOCH, log.len() - FIRST_OF_THE_EPOCH).unwrap();
+    let bytes = [&log.range(0, 16).unwrap()[..], &records[..]].concat();
+    Some(edited(&member, &["log.1"], &[("version-2/log.200000001", &bytes)]))
+}
+
+#[test]
+fn a_log_that_begins_with_a_later_epoch_is_not_the_whole_history() {
+    let Some(member) = from_the_second_epoch() else { return };
+    assert_eq!(member.verify(None).lost, []);
+    for left in [&[][..], &[("version-2/snapshot.10000002b", &b"ZKSN"[..])]] {
+        let directory = edited(&member, &["snapshot."], left);
+        assert!(cure(&directory.verify(None)).contains("copy a snapshot from a backup"));
+        let error = directory.repair(None).unwrap_err().to_string();
+        assert!(error.starts_with("there is no tree to start from"), "{error}");
+        assert!(directory.state_after(None).is_err());
+        assert!(directory.state_at(Zxid(0x2_0000_0002)).is_err());
+    }
+    let whole = edited(&report("members-equal-n1").unwrap(), &["snapshot."], &[]);
+    assert_eq!(nodes(&repair(&whole, "3.8.0").0), nodes(&member));
+}
+
+#[test]
+fn transactions_that_are_missing_at_the_end_of_an_epoch_are_lost() {
+    let Some(member) = from_the_second_epoch() else { return };
+    for deleted in [&["snapshot.2"][..], &["snapshot.1", "snapshot.2"]] {
+        let directory = edited(&member, deleted, &[]);
+        let found = verify(&directory, "3.9.5");
+        let [lost] = &found.lost[..] else { panic!("{found:#?}") };
+        assert!(lost.detail.starts_with("the digest of 0x200000001"), "{lost:?}");
+        assert_eq!(repair(&directory, "3.9.5").1.given_up.len(), 1);
+    }
+}
+
+#[test]
+fn a_member_does_not_start_unless_its_id_is_a_number() {
+    let Some(member) = report("members-equal-n1") else { return };
+    for (content, line) in [("", "null"), ("1 \n", "1 "), ("x\n", "x")] {
+        let directory = edited(&member, &[], &[("myid", content.as_bytes())]);
+        let found = verify(&directory, "3.8.0");
+        assert_eq!(found.verdict, Verdict::Refuses);
+        assert!(found.reason.ends_with(&format!(": serverid {line} is not a number")), "{found:?}");
+        let warnings = directory.repair(None).unwrap().warnings;
+        assert!(warnings[0].starts_with("the first line of myid"), "{warnings:?}");
+    }
+}
+
+#[test]
+fn an_epoch_with_spaces_is_written_again() {
+    let Some(member) = report("members-equal-n1") else { return };
+    let directory = edited(&member, &[], &[("version-2/currentEpoch", b"2 \n")]);
+    let (_, repaired) = repair(&directory, "3.8.0");
+    assert_eq!(&*repaired.done[0], "wrote 2 to currentEpoch again, without spaces");
+}
+
+#[test]
+fn every_log_that_was_never_written_is_to_be_deleted() {
+    let Some(one) = report("empty-newest-log-nothing-can-be-read") else { return };
+    let two = edited(&one, &[], &[("version-2/log.b3", b"")]);
+    assert_eq!(cure(&verify(&two, "3.8.0")), "delete version-2/log.b2, version-2/log.b3");
+}

@@ -29,6 +29,9 @@ impl Attempt {
                 let len = text.len() as u64;
                 self.keep(DataFile::new(path, text, len));
                 self.done.push(match written {
+                    Some(before) if before == epoch => {
+                        say!("wrote {epoch} to {name} again, without spaces")
+                    }
                     Some(before) => say!("wrote {epoch} to {name}, which had {before}"),
                     None => say!("wrote {epoch} to {name}, which had nothing"),
                 });

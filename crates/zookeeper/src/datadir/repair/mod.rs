@@ -146,6 +146,7 @@ impl Attempt {
         let dropped = dropped.map(|one| say!("{}: {}", one.title(), one.detail));
         self.given_up.extend(dropped);
         self.warnings.extend(found.warnings);
+        self.warnings.extend(membership::id_warning(damaged));
         self.warnings.extend(membership::removed(damaged, &restored).map(Removed::warning));
         let Attempt { files, done, given_up, warnings, .. } = self;
         let files = files.into_iter().map(|(path, file)| file.at(path)).collect();

@@ -6,6 +6,7 @@ use phrase::{Phrase, Text, say, text};
 use super::super::state::is_unwritten;
 use super::super::{DataDir, Records, flipped_bits};
 use super::Refusal;
+use super::membership::{NO_ID, WRITE_ID};
 use crate::database::RestoreError;
 use crate::txnlog::{End, EndKind, Entries, FRAME_BYTES};
 
@@ -51,6 +52,7 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
             ),
             say!("`repair` writes epochs that fit the log"),
         ),
+        Refusal::Id(_) => advice(NO_ID, WRITE_ID.into()),
         Refusal::Removed(removed) => Advice { cause: removed.cause(), cure: removed.cure() },
         Refusal::Restore(RestoreError::NoSnapshot) if directory.database.snapshots.is_empty() => {
             without_snapshot(directory)
@@ -188,7 +190,11 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
         return Advice { cause, cure: cure(directory) };
     };
     if is_unwritten(log) {
-        return Advice { cause: never_written(path), cure: say!("delete {path}") };
+        // The next one would stop the server again.
+        let unwritten = directory.database.logs.iter().filter(|log| is_unwritten(log));
+        let paths: Vec<&str> = unwritten.map(|log| log.file.path.as_str()).collect();
+        let (cause, path) = (never_written(path), paths.join(", "));
+        return Advice { cause, cure: say!("delete {path}") };
     }
     let is_long = matches!(kind, EndKind::Length(_))
         && Entries::from(&log.file, *offset).with_length_max(i32::MAX).read().is_ok();

@@ -26,8 +26,23 @@ pub(super) fn find(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
         }
     }
     lost.extend(in_snapshot(directory, restored));
+    if lost.is_empty() {
+        lost.extend(before_epoch(directory, restored));
+    }
     lost.extend(doomed::find(restored));
     lost
+}
+
+/// Transactions at the end of an epoch. An epoch may end anywhere, so only the digests show that they are missing.
+fn before_epoch(directory: &DataDir, restored: &Restored) -> Option<Lost> {
+    let zxid = *restored.mismatches.first().filter(|zxid| restored.snapshot != Some(**zxid))?;
+    (zxid.epoch() > 0 && zxid.counter() == 1).then(|| {
+        let detail = say!(
+            "the digest of {zxid}, the first transaction of its epoch, does not fit the tree: transactions before it \
+             are missing, unless this member has some that were never committed"
+        );
+        Lost::new(LostKind::Transactions, &file_of(directory, zxid), detail)
+    })
 }
 
 /// Intact transactions in a part of a file that a server does not read.

@@ -1,11 +1,28 @@
-//! Whether the ensemble still has this member.
+//! Whether this member has an id, and whether the ensemble still has it.
 
-use phrase::{Phrase, say};
+use phrase::{Phrase, Text, say, text};
 
 use super::super::DataDir;
-use crate::Zxid;
 use crate::database::Restored;
 use crate::tree::CONFIG;
+use crate::{Zxid, epoch_files};
+
+/// What is wrong with a `myid` that a server does not accept.
+pub(super) const NO_ID: Text = text!("the first line of myid is not a number");
+/// What helps. The files do not say which member this is, so `repair` cannot do it.
+pub(super) const WRITE_ID: Text =
+    text!("write the N of this member's line `server.N` in zoo.cfg to myid, without spaces");
+
+/// The first line of `myid` as a server prints it, if it is not a number.
+pub(super) fn invalid_id(directory: &DataDir) -> Option<String> {
+    epoch_files::number_or_line(directory.small_file("myid")?).err()
+}
+
+/// Cause and cure in one line, if `myid` is not a number.
+pub(in super::super) fn id_warning(directory: &DataDir) -> Option<Phrase> {
+    invalid_id(directory)
+        .map(|_| say!("{}. The server refuses to start until you {}", NO_ID, WRITE_ID))
+}
 
 /// A member that a reconfiguration has removed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -39,6 +39,8 @@ enum Refusal {
     Acl(String),
     /// Its epochs contradict each other, or the log.
     Epoch(String),
+    /// Its `myid` has this line instead of a number.
+    Id(String),
     /// The ensemble has removed it.
     Removed(Removed),
 }
@@ -63,6 +65,9 @@ impl Refusal {
                  proposal of {after}"
             ),
             Refusal::Acl(message) | Refusal::Epoch(message) => message.clone(),
+            Refusal::Id(line) => {
+                format!("java.lang.IllegalArgumentException: serverid {line} is not a number")
+            }
             Refusal::Removed(Removed { id, .. }) => {
                 format!("java.lang.RuntimeException: My id {id} not in the peer list")
             }
@@ -76,8 +81,10 @@ impl DataDir {
         let release = release.unwrap_or_else(|| self.written_by());
         let (mut found, restored) = self.examine(release);
         let removed = restored.ok().and_then(|restored| membership::removed(self, &restored));
-        if let Some(removed) = removed {
-            self.refuse(&mut found, &Refusal::Removed(removed));
+        // A server reads `myid` with its configuration, before any other file.
+        let invalid = membership::invalid_id(self).map(Refusal::Id);
+        if let Some(refusal) = invalid.or(removed.map(Refusal::Removed)) {
+            self.refuse(&mut found, &refusal);
         }
         found
     }
