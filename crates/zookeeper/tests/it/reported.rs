@@ -510,3 +510,13 @@ fn every_log_that_was_never_written_is_to_be_deleted() {
     let two = edited(&one, &[], &[("version-2/log.b3", b"")]);
     assert_eq!(cure(&verify(&two, "3.8.0")), "delete version-2/log.b2, version-2/log.b3");
 }
+
+#[test]
+fn a_long_node_is_named_although_a_newer_snapshot_is_damaged() {
+    let Some(large) = report("large-node-in-the-snapshot-empty-tree-not-said") else { return };
+    let cut = large.database().snapshots[1].file.range(0, 5000).unwrap();
+    for deleted in [&[][..], &["snapshot.0"]] {
+        let directory = edited(&large, deleted, &[("version-2/snapshot.9", &cut[..])]);
+        assert!(cure(&verify(&directory, "3.8.0")).contains("-Djute.maxbuffer=2640000"));
+    }
+}

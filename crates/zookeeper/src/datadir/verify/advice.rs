@@ -8,6 +8,7 @@ use super::super::{DataDir, Records, flipped_bits};
 use super::Refusal;
 use super::membership::{NO_ID, WRITE_ID};
 use crate::database::RestoreError;
+use crate::jute::LENGTH_MAX;
 use crate::txnlog::{End, EndKind, Entries, FRAME_BYTES};
 
 /// What helps a member of an ensemble whatever is wrong with its files.
@@ -169,11 +170,12 @@ fn without_snapshot(directory: &DataDir) -> Advice {
     }
 }
 
-/// The newest snapshot is intact, and a server cannot read it.
+/// A server cannot read the newest of the intact snapshots.
 fn long_node(directory: &DataDir) -> Option<Advice> {
-    let newest = directory.database.snapshots.last()?;
-    let snapshot = newest.read(i32::MAX).ok()?;
-    let longest = snapshot.tree.nodes().map(|(_, node)| node.data_len()).max()?;
+    let mut snapshots = directory.database.snapshots.iter().rev();
+    let (newest, snapshot) = snapshots.find_map(|file| Some((file, file.read(i32::MAX).ok()?)))?;
+    let longest = snapshot.tree.nodes().map(|(_, node)| node.data_len()).max();
+    let longest = longest.filter(|longest| Some(*longest) > usize::try_from(LENGTH_MAX).ok())?;
     let path = &newest.file.path;
     Some(Advice {
         cause: say!(
