@@ -6,7 +6,9 @@ use phrase::{Phrase, Text, say, text};
 use super::super::state::is_unwritten;
 use super::super::{DataDir, Records, flipped_bits};
 use super::Refusal;
+use super::membership::{NO_ID, WRITE_ID};
 use crate::database::RestoreError;
+use crate::jute::LENGTH_MAX;
 use crate::txnlog::{End, EndKind, Entries, FRAME_BYTES};
 
 /// What helps a member of an ensemble whatever is wrong with its files.
@@ -51,6 +53,7 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
             ),
             say!("`repair` writes epochs that fit the log"),
         ),
+        Refusal::Id(_) => advice(NO_ID, WRITE_ID.into()),
         Refusal::Removed(removed) => Advice { cause: removed.cause(), cure: removed.cure() },
         Refusal::Restore(RestoreError::NoSnapshot) if directory.database.snapshots.is_empty() => {
             without_snapshot(directory)
@@ -167,11 +170,12 @@ fn without_snapshot(directory: &DataDir) -> Advice {
     }
 }
 
-/// The newest snapshot is intact, and a server cannot read it.
+/// A server cannot read the newest of the intact snapshots.
 fn long_node(directory: &DataDir) -> Option<Advice> {
-    let newest = directory.database.snapshots.last()?;
-    let snapshot = newest.read(i32::MAX).ok()?;
-    let longest = snapshot.tree.nodes().map(|(_, node)| node.data_len()).max()?;
+    let mut snapshots = directory.database.snapshots.iter().rev();
+    let (newest, snapshot) = snapshots.find_map(|file| Some((file, file.read(i32::MAX).ok()?)))?;
+    let longest = snapshot.tree.nodes().map(|(_, node)| node.data_len()).max();
+    let longest = longest.filter(|longest| Some(*longest) > usize::try_from(LENGTH_MAX).ok())?;
     let path = &newest.file.path;
     Some(Advice {
         cause: say!(
@@ -188,7 +192,11 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
         return Advice { cause, cure: cure(directory) };
     };
     if is_unwritten(log) {
-        return Advice { cause: never_written(path), cure: say!("delete {path}") };
+        // The next one would stop the server again.
+        let unwritten = directory.database.logs.iter().filter(|log| is_unwritten(log));
+        let paths: Vec<&str> = unwritten.map(|log| log.file.path.as_str()).collect();
+        let (cause, path) = (never_written(path), paths.join(", "));
+        return Advice { cause, cure: say!("delete {path}") };
     }
     let is_long = matches!(kind, EndKind::Length(_))
         && Entries::from(&log.file, *offset).with_length_max(i32::MAX).read().is_ok();
