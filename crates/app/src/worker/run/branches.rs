@@ -79,7 +79,7 @@ impl Run {
         postcard::to_allocvec(&(&on.name, on.began, others)).expect("plain data")
     }
 
-    /// The console's lines of the branch open and of those beside it, for the store.
+    /// The console's lines of the open branch and of those beside it, for the store.
     pub fn kept_lines(&self) -> Vec<u8> {
         let on = self.branch();
         let all = self.timeline.branches().iter();

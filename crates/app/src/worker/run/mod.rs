@@ -65,7 +65,7 @@ pub struct Run {
 }
 
 impl Run {
-    /// A world open.
+    /// Starts to play a world.
     pub fn new(world: World, playing: bool) -> Self {
         Self {
             journal: Journal::default(),
