@@ -7,6 +7,7 @@
 //! Nothing here knows a file system or a format of a server.
 
 pub mod archive;
+pub mod checksum;
 mod file;
 mod new_files;
 mod paged;

@@ -12,6 +12,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use files::checksum::crc32c;
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 use phrase::Say;
@@ -122,7 +123,7 @@ impl Link {
             return Err(LinkError::TooLarge);
         }
         let mut bytes = compress_to_vec(&plain, 9);
-        bytes.extend(crc32c::crc32c(&bytes).to_le_bytes());
+        bytes.extend(crc32c(&bytes).to_le_bytes());
         let link = format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(&bytes));
         if link.len() > ENCODED_BYTES_MAX {
             return Err(LinkError::TooLong { bytes: link.len() });
@@ -186,7 +187,7 @@ fn inflate(bytes: &[u8]) -> Result<Vec<u8>, LinkError> {
         .checked_sub(CHECKSUM_BYTES)
         .map(|end| bytes.split_at(end))
         .ok_or(LinkError::Checksum)?;
-    if crc32c::crc32c(deflated).to_le_bytes() != checksum {
+    if crc32c(deflated).to_le_bytes() != checksum {
         return Err(LinkError::Checksum);
     }
     decompress_to_vec_with_limit(deflated, INFLATED_BYTES_MAX).map_err(|error| {

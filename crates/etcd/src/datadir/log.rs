@@ -4,6 +4,7 @@
 //! stored, behind a frame that cannot be read, or zeros, where records follow each other again.
 
 use bytes::Bytes;
+use files::checksum::crc32c_append;
 use prost::Message;
 use serde::Serialize;
 
@@ -121,7 +122,7 @@ impl<'a> Log<'a> {
         record.crc = Some(decoded.crc);
         let goes_on = match kind {
             Some(RecordKind::Crc) => self.crc == 0 || self.crc == decoded.crc,
-            _ => crc32c::crc32c_append(self.crc, &data) == decoded.crc,
+            _ => crc32c_append(self.crc, &data) == decoded.crc,
         };
         record.crc_ok = std::mem::take(&mut self.is_behind_gap) || goes_on;
         self.crc = decoded.crc;

@@ -6,6 +6,7 @@
 
 use std::ops::ControlFlow;
 
+use files::checksum::{crc32c, crc32c_append};
 use serde::{Deserialize, Serialize};
 
 use super::store::CONSISTENT_INDEX;
@@ -50,11 +51,11 @@ impl<B: Backend> Store<B> {
     /// Hashes the whole backend but for the consistent index, which differs between members.
     pub fn hash(&self) -> u32 {
         Bucket::ALL.iter().fold(0, |mut hash, &bucket| {
-            hash = crc32c::crc32c_append(hash, bucket.name().as_bytes());
+            hash = crc32c_append(hash, bucket.name().as_bytes());
             self.backend().scan(bucket, &[], None, &mut |key, value| {
                 if bucket != Bucket::Meta || key != CONSISTENT_INDEX {
-                    hash = crc32c::crc32c_append(hash, key);
-                    hash = crc32c::crc32c_append(hash, value);
+                    hash = crc32c_append(hash, key);
+                    hash = crc32c_append(hash, value);
                 }
                 ControlFlow::Continue(())
             });
@@ -88,11 +89,11 @@ pub(super) fn of_history<B: Backend>(
     rules: Rules,
 ) -> u32 {
     let end = (revision + 1).to_be_bytes();
-    let mut hash = crc32c::crc32c(Bucket::Key.name().as_bytes());
+    let mut hash = crc32c(Bucket::Key.name().as_bytes());
     backend.scan(Bucket::Key, &[], Some(&end), &mut |key, value| {
         if is_hashed(key, compact, kept, rules) {
-            hash = crc32c::crc32c_append(hash, key);
-            hash = crc32c::crc32c_append(hash, value);
+            hash = crc32c_append(hash, key);
+            hash = crc32c_append(hash, value);
         }
         ControlFlow::Continue(())
     });

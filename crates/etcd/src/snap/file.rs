@@ -1,6 +1,7 @@
 //! The bytes of a `.snap` file.
 
 use bytes::Bytes;
+use files::checksum::crc32c;
 use prost::Message;
 
 use crate::proto::{raftpb, snappb};
@@ -73,7 +74,7 @@ impl SnapError {
 /// The bytes of the file of a snapshot.
 pub fn encode(snapshot: &raft::Snapshot) -> Vec<u8> {
     let data = Bytes::from(raftpb::Snapshot::from(snapshot).encode_to_vec());
-    snappb::Snapshot { crc: crc32c::crc32c(&data), data: Some(data) }.encode_to_vec()
+    snappb::Snapshot { crc: crc32c(&data), data: Some(data) }.encode_to_vec()
 }
 
 /// Reads the bytes of a file of this path. What is not right with them is an error; so is an empty
@@ -91,7 +92,7 @@ pub fn decode(path: &str, bytes: &Bytes) -> Result<raft::Snapshot, SnapError> {
     if data.is_empty() || wrapper.crc == 0 {
         return Err(SnapError::Empty { file: path.into() });
     }
-    let (offset, computed) = (offset_of(&data, bytes), crc32c::crc32c(&data));
+    let (offset, computed) = (offset_of(&data, bytes), crc32c(&data));
     if computed != wrapper.crc {
         let (file, stored) = (path.into(), wrapper.crc);
         return Err(SnapError::Crc { file, offset, stored, computed });

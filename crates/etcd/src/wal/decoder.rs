@@ -1,6 +1,7 @@
 //! Frames into records, as strict as etcd's own reader.
 
 use bytes::Bytes;
+use files::checksum::crc32c_append;
 use prost::Message;
 
 use super::frame::{self, frame_after, frame_within};
@@ -149,7 +150,7 @@ impl<'a> Decoder<'a> {
         let kind = RecordKind::from_number(kind).filter(|kind| *kind != RecordKind::Crc)?;
         let data = data.map(|data| start + data.start..start + data.end);
         let lent = data.clone().map_or(&[][..], |data| &seen[data]);
-        if crc32c::crc32c_append(self.crc, lent) != crc {
+        if crc32c_append(self.crc, lent) != crc {
             return None;
         }
         let data = data.map(|data| seen.slice(data));
@@ -224,7 +225,7 @@ impl<'a> Decoder<'a> {
 
     fn check_data(&mut self, frame: &Frame, record: &walpb::Record) -> Result<(), WalError> {
         let data = record.data.as_deref().unwrap_or_default();
-        let computed = crc32c::crc32c_append(self.crc, data);
+        let computed = crc32c_append(self.crc, data);
         if computed != record.crc {
             let ((file, offset), stored) = (self.place(), record.crc);
             let error = WalError::RecordCrc { file, offset, stored, computed };

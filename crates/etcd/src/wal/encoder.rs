@@ -1,6 +1,7 @@
 //! Records into frames, with the running checksum.
 
 use bytes::{BufMut, Bytes};
+use files::checksum::crc32c_append;
 use prost::Message;
 use prost::encoding::encode_varint;
 
@@ -74,7 +75,7 @@ impl Encoder {
     }
 
     fn data_record(&mut self, kind: RecordKind, out: &mut Vec<u8>) {
-        self.crc = crc32c::crc32c_append(self.crc, &self.data);
+        self.crc = crc32c_append(self.crc, &self.data);
         self.frame(kind, true, out);
     }
 

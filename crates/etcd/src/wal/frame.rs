@@ -1,6 +1,7 @@
 //! One frame: a header of eight bytes, a record, padding.
 
 use bytes::Bytes;
+use files::checksum::crc32c_append;
 use prost::Message as _;
 
 use super::Segment;
@@ -84,7 +85,7 @@ pub fn frame_after(segment: &Segment, offset: u64, crc: u32) -> Result<Option<Fr
     let long = frame_within(segment, offset, RecordLimit::RestOfFile).ok().flatten();
     let continues = |frame: &Frame| {
         walpb::Record::decode(frame.record.clone()).is_ok_and(|record| {
-            crc32c::crc32c_append(crc, record.data.as_deref().unwrap_or_default()) == record.crc
+            crc32c_append(crc, record.data.as_deref().unwrap_or_default()) == record.crc
         })
     };
     long.filter(continues).map_or(frame, |long| Ok(Some(long)))

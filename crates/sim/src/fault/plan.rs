@@ -10,6 +10,8 @@
 
 use std::ops::Range;
 
+use files::checksum::crc32c;
+
 use super::{DiskMend, Fault};
 use crate::engine::Layout;
 use crate::machine::Survivors;
@@ -125,7 +127,7 @@ impl Draw {
 
     /// Goes on with one of the two streams of a name.
     pub(super) fn take_up(&mut self, name: &str, round: u128) {
-        let consumer = Consumer::Plan(crc32c::crc32c(name.as_bytes()));
+        let consumer = Consumer::Plan(crc32c(name.as_bytes()));
         let position = u128::from(self.ground.from_ns) << 10 | round << 9;
         let position = self.ground.stretch + position;
         self.stream = Stream::at(self.seed, consumer, position);

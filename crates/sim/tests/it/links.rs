@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use files::checksum::crc32c;
 use proptest::prelude::*;
 use sim::link::{ENCODED_BYTES_MAX, Link, LinkError, PREFIX};
 use sim::{Scenario, World};
@@ -37,7 +38,7 @@ fn link() -> Link {
 /// A link around any content, with a right checksum.
 fn link_around(plain: &[u8]) -> String {
     let mut bytes = miniz_oxide::deflate::compress_to_vec(plain, 9);
-    bytes.extend(crc32c::crc32c(&bytes).to_le_bytes());
+    bytes.extend(crc32c(&bytes).to_le_bytes());
     format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(bytes))
 }
 

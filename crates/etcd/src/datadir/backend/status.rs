@@ -1,5 +1,7 @@
 //! What `etcdctl snapshot status` says of a file.
 
+use files::checksum::crc32c_append;
+
 use super::{BackendError, BackendFile, DataFile};
 use crate::mvcc::Bucket;
 
@@ -51,7 +53,7 @@ fn last_revision(file: &BackendFile) -> Result<i64, BackendError> {
 pub(super) fn contents(file: &BackendFile) -> Result<Contents, BackendError> {
     let damage = |problem| file.damage(problem);
     let mut found = Contents { hash: 0, total_keys: 0 };
-    let mut take = |bytes: &[u8]| found.hash = crc32c::crc32c_append(found.hash, bytes);
+    let mut take = |bytes: &[u8]| found.hash = crc32c_append(found.hash, bytes);
     let mut names = file.file().root().cursor();
     while let Some(name) = names.next().map_err(damage)? {
         let Some(bucket) = names.bucket().map_err(damage)? else { continue };

@@ -4,6 +4,7 @@
 //! compactions. Both sides are reduced to checksums, so that values never pile up in memory.
 
 use bytes::Bytes;
+use files::checksum::crc32c_append;
 use phrase::{Phrase, Say as _, Text, text};
 
 use super::{ExportAs, ExportError, Identity, Written};
@@ -32,7 +33,7 @@ impl Summary {
         live.sort_unstable();
         let (mut values, mut history) = (0, 0);
         state.store().backend().each(Bucket::Key, &mut |name, value| {
-            let add = |sum: u32| crc32c::crc32c_append(crc32c::crc32c_append(sum, name), value);
+            let add = |sum: u32| crc32c_append(crc32c_append(sum, name), value);
             if Revision::from_bytes(name).is_some_and(|at| live.binary_search(&at.revision).is_ok())
             {
                 values = add(values);

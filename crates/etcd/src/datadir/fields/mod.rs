@@ -8,6 +8,7 @@ mod page;
 mod record;
 
 use bytes::Bytes;
+use files::checksum::crc32c;
 use files::report::{Field, Piece};
 use phrase::{Say, say};
 
@@ -185,7 +186,7 @@ fn snap(file: &DataFile) -> Piece {
     Messages::new(&mut fields).message("", &SNAP_FILE, &bytes, 0);
     let data = bytes_of(&fields, "data", &bytes);
     if let Some(crc) = fields.iter_mut().find(|field| field.name == "crc") {
-        crc.ok = Some(crc.value == Some(crc32c::crc32c(&data).into()));
+        crc.ok = Some(crc.value == Some(crc32c(&data).into()));
     }
     fill_gaps(&mut fields, 0, file.len());
     let index = fields.iter().find(|field| field.name == "data.metadata.index");

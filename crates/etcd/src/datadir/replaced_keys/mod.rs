@@ -14,10 +14,11 @@ mod refusals;
 mod with_tombstones;
 mod without_tombstones;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
+use ordered::Map;
 use phrase::{Phrase, say};
 use prost::Message as _;
 
@@ -92,7 +93,7 @@ pub(super) struct LostPuts {
 pub(super) struct Losses {
     pub(super) certain: Vec<LostPuts>,
     /// Keys that were either lost or deleted by a client, each with the newest entry that may have put it.
-    pub(super) undecided: BTreeMap<Bytes, u64>,
+    pub(super) undecided: Map<Bytes, u64>,
     /// Whether the log is the store's whole history. Its replay then decides about those keys.
     is_replayed: bool,
 }

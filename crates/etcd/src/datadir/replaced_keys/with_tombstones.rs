@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
+use files::checksum::crc32c;
+use ordered::{Map, Set};
 use prost::Message as _;
 
 use super::refusals::Refusals;
@@ -67,7 +69,7 @@ pub(super) fn lost(
             undecided.extend(one.rows.drain(..).map(|(_, kv)| kv.key));
         }
         for key in undecided {
-            losses.undecided.entry(key).or_insert(index);
+            losses.undecided.get_or_insert_with(key, || index);
         }
         losses.certain.extend((!one.rows.is_empty()).then_some(one));
     }
@@ -124,20 +126,21 @@ impl LostPuts {
 struct Left {
     revision: i64,
     /// By sub revision: whether the row is a tombstone, and its content.
-    rows: BTreeMap<i64, (bool, KeyValue)>,
+    rows: Map<i64, (bool, KeyValue)>,
 }
 
 impl Left {
     /// Nothing if there is no tombstone.
     fn of(backend: &FileBackend, revision: i64) -> Option<Left> {
-        let mut rows = BTreeMap::new();
+        let mut rows = Map::new();
         let [from, to] =
             [revision, revision.checked_add(1)?].map(|main| Revision::new(main, 0).to_bytes());
         backend.scan(Bucket::Key, &from, Some(&to), &mut |name, value| {
             rows.extend(row(name, value).map(|(at, kv)| (at.revision.sub, (at.tombstone, kv))));
             ControlFlow::Continue(())
         });
-        rows.values().any(|(is_tombstone, _)| *is_tombstone).then_some(Left { revision, rows })
+        let has_tombstone = rows.values().any(|(is_tombstone, _)| *is_tombstone);
+        has_tombstone.then_some(Left { revision, rows })
     }
 
     /// The entries that may have made the revision, each with the puts that are then missing, and whether no older one
@@ -149,7 +152,7 @@ impl Left {
         entries: &mut dyn Iterator<Item = raft::Entry>,
     ) -> (Vec<LostPuts>, bool) {
         let candidate = |index, rows| LostPuts { index, rows, is_revision_assumed: false };
-        let (mut found, mut revokes, mut leases) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let (mut found, mut revokes, mut leases) = (Vec::new(), Vec::new(), Set::new());
         let (mut oldest_put, mut is_complete, mut is_lease_known) = (None, false, false);
         for entry in entries {
             let Some(request) = v3_request(&entry) else { continue };
@@ -302,7 +305,7 @@ impl LaterPuts {
 }
 
 fn checksum(key: &[u8], value: &[u8]) -> u64 {
-    u64::from(crc32c::crc32c(key)) << 32 | u64::from(crc32c::crc32c(value))
+    u64::from(crc32c(key)) << 32 | u64::from(crc32c(value))
 }
 
 fn each_after(

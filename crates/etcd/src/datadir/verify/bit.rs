@@ -36,16 +36,18 @@ fn shift(mut register: u32) -> u32 {
 
 #[cfg(test)]
 mod tests {
+    use files::checksum::crc32c_append;
+
     use super::*;
 
     #[test]
     fn the_flipped_bit_is_named() {
         let data: Vec<u8> = (0..=255).collect();
-        let sum = crc32c::crc32c_append(0x1234, &data);
+        let sum = crc32c_append(0x1234, &data);
         for (byte, bit) in [(0, 0), (100, 3), (255, 7)] {
             let mut changed = data.clone();
             changed[byte] ^= 1 << bit;
-            let difference = sum ^ crc32c::crc32c_append(0x1234, &changed);
+            let difference = sum ^ crc32c_append(0x1234, &changed);
             assert_eq!(flipped_bit(&changed, difference), Some((byte as u64, bit)), "{byte}");
         }
         assert_eq!(flipped_bit(&data, 0xdead_beef), None, "no single bit");

@@ -5,6 +5,7 @@
 //! own: two in a row by chance are one in four thousand million.
 
 use bytes::Bytes;
+use files::checksum::crc32c_append;
 use files::report::{DamageAt, DamageKind, Follows};
 use phrase::{Phrase, say, text};
 use prost::Message as _;
@@ -208,7 +209,7 @@ impl Scanner {
         let computed = match (kind, self.crc) {
             (_, None) | (RecordKind::Crc, Some(0)) => record.crc,
             (RecordKind::Crc, Some(crc)) => crc,
-            (_, Some(crc)) => crc32c::crc32c_append(crc, &data),
+            (_, Some(crc)) => crc32c_append(crc, &data),
         };
         if computed == record.crc {
             self.crc = Some(record.crc);
@@ -492,7 +493,7 @@ impl Candidate {
 
     fn is_after(&self, crc: u32) -> bool {
         let data = self.record.data.as_deref().unwrap_or_default();
-        crc32c::crc32c_append(crc, data) == self.record.crc
+        crc32c_append(crc, data) == self.record.crc
     }
 
     fn is_chained(&self, next: Option<&Candidate>) -> bool {

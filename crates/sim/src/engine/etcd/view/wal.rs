@@ -4,6 +4,7 @@
 //! looked at. The rows that are shown are decoded anew for every picture, so a byte that was
 //! flipped shows at once.
 
+use files::checksum::crc32c_append;
 use ordered::Map;
 use phrase::{Phrase, say};
 use std::ops::Range;
@@ -399,7 +400,7 @@ fn is_chained(record: &walpb::Record, chain: u32) -> bool {
     if record.r#type == i64::from(RecordKind::Crc.number()) {
         return chain == 0 || record.crc == chain;
     }
-    crc32c::crc32c_append(chain, record.data.as_deref().unwrap_or_default()) == record.crc
+    crc32c_append(chain, record.data.as_deref().unwrap_or_default()) == record.crc
 }
 
 fn damage(segment: &Segment, offset: u64, error: FrameError) -> DamageView {

@@ -1,0 +1,47 @@
+//! CRC-32C, the checksum of etcd's files and of links.
+//!
+//! Native builds use the processor's instruction. WebAssembly has none, and the tables of a software CRC do not compress,
+//! so there they are computed at the first use instead of being downloaded.
+
+/// The CRC-32C of some bytes.
+pub fn crc32c(bytes: &[u8]) -> u32 {
+    crc32c_append(0, bytes)
+}
+
+/// Continues a CRC-32C with more bytes.
+pub fn crc32c_append(crc: u32, bytes: &[u8]) -> u32 {
+    #[cfg(not(target_arch = "wasm32"))]
+    return crc32c::crc32c_append(crc, bytes);
+    #[cfg(target_arch = "wasm32")]
+    with_computed_tables(crc, bytes)
+}
+
+#[cfg(any(target_arch = "wasm32", test))]
+fn with_computed_tables(previous: u32, bytes: &[u8]) -> u32 {
+    use std::sync::LazyLock;
+
+    use crc::{CRC_32_ISCSI, Crc, Table};
+
+    // Boxed, and from a hidden argument, so that neither the tables nor room for them is in the program's data.
+    static CRC: LazyLock<Box<Crc<u32, Table<16>>>> =
+        LazyLock::new(|| Box::new(Crc::<u32, Table<16>>::new(std::hint::black_box(&CRC_32_ISCSI))));
+    // The library takes the register before its reflection, and a finished CRC is inverted.
+    let mut digest = CRC.digest_with_initial((!previous).reverse_bits());
+    digest.update(bytes);
+    digest.finalize()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_implementations_agree_wherever_the_bytes_are_split() {
+        assert_eq!(crc32c(b"123456789"), 0xe306_9283);
+        let bytes: Vec<u8> = (0..=255).collect();
+        for at in 0..=bytes.len() {
+            let (first, rest) = bytes.split_at(at);
+            assert_eq!(with_computed_tables(with_computed_tables(0, first), rest), crc32c(&bytes));
+        }
+    }
+}
