@@ -13,6 +13,9 @@
 //! The simulator stays as it is: no engine knows of sockets, threads or clocks. Whatever a program sends is an action of
 //! the scenario language, so the recording is the run, and replays event for event.
 
+// Messages go through `terminal::log`, which escapes them and does not panic.
+#![warn(clippy::print_stderr, clippy::print_stdout)]
+
 mod addresses;
 mod authority;
 mod clock;

@@ -34,6 +34,7 @@ pub fn escape(text: &str) -> Cow<'_, str> {
 }
 
 /// Writes one escaped line to standard error. Unlike `eprintln!`, it does not panic if standard error is closed.
+#[expect(clippy::print_stderr, reason = "only in tests")]
 pub fn log(line: impl Display) {
     let line = format!("{}\n", escape(&line.to_string()));
     if cfg!(test) {

@@ -77,7 +77,7 @@ impl Play {
             let Some(steps) = (self.scene.script)(&deed, world) else { return false };
             if let [Step::Decline(why)] = &steps[..] {
                 if self.declined.is_none() {
-                    eprintln!("scene: {why}");
+                    log(format_args!("scene: {why}"));
                     self.declined = Some(why.clone());
                 }
                 return false;
