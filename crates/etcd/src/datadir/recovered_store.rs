@@ -307,7 +307,7 @@ impl Sources<'_> {
                 rows.len()
             ));
             base.not_checked.extend(is_revision_assumed.then(|| {
-                say!("the revision of the keys of entry {index}: they get that of the next compaction in the log")
+                say!("the revision of the keys of entry {index}: they get the revision of the log's next compaction")
             }));
             for (revision, kv) in rows {
                 backend.put(Bucket::Key, &revision.to_bytes(), kv.encode_to_vec().into());

@@ -10,7 +10,7 @@ const DB: &str = "member/snap/db";
 /// The last entries of the live log.
 const LIVE_WRITES: u64 = 10;
 
-/// The files of a server that goes on from `start`, and those of a restore of a backup that it made on the way.
+/// The files of a server that goes on from `start`, and the files restored from one of its backups.
 fn live_and_restored(start: &[DataFile]) -> (Vec<DataFile>, Vec<DataFile>) {
     let mut live = Machine::boot(start);
     (0..3).for_each(|number| live.put(&format!("saved-{number}"), "value"));
@@ -92,7 +92,7 @@ fn a_database_that_was_just_restored_is_not_merged_with_the_log() {
 #[ignore = "long tier: slow"]
 fn a_restored_database_that_has_served_is_not_merged_at_any_index() {
     for start in starts() {
-        // The second prefix is as long as that of the live server's keys.
+        // The second prefix is as long as the live server's prefix.
         for prefix in ["restored", "copy"] {
             assert_never_merged(&start, &(1..14).collect::<Vec<_>>(), prefix);
         }

@@ -187,6 +187,6 @@ fn edge_cases_have_the_answers_of_a_real_server() {
 #[ignore = "long tier: needs a real etcd"]
 fn a_real_server_gives_these_answers() {
     let Some(etcd) = Etcd::start("serve-real-edges") else { return };
-    // Two goroutines of a real stream notice its deadline, and the code is that of the faster one.
+    // Two goroutines of a real stream notice its deadline, and the faster one sets the code.
     check(|case| case(etcd.address).replace("4 context deadline", "2 context deadline"));
 }

@@ -96,8 +96,8 @@ fn is_named_for_logs(folder: &str) -> bool {
     ["log/version-2/", "logs/version-2/"].iter().any(|end| folder.ends_with(end))
 }
 
-/// A folder with logs alone that has newer or more log files than the server's own one: that of a server that was given
-/// a `dataLogDir` later. If it has the same files, or lies inside, only its name distinguishes it from a backup.
+/// A folder with logs alone that has newer or more log files than the server's own one, as when `dataLogDir` was set
+/// later. If it has the same files, or lies inside, only its name distinguishes it from a backup.
 fn newer_log(files: &[DataFile], logs: &Set<String>, own: &str) -> Option<String> {
     let of_logs = |folder: &str| extent(files, FileKind::Log, folder);
     let server = own.strip_suffix(VERSION_2)?;
