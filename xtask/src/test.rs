@@ -4,7 +4,7 @@
 //! A tier has three parts: `native` (libtest and the examples in the documentation), `page` (the built site, end to end)
 //! and `wasm` (determinism and storage in a browser's worker). A part that fails does not stop the next part.
 //! The long tier also checks rustdoc and the instruction counts.
-//! docs/testing.md says what belongs to each tier.
+//! docs/internals/testing.md says what belongs to each tier.
 
 use std::process::{Command, ExitCode};
 

@@ -1,6 +1,6 @@
 //! Checks the download size of a built site.
 //!
-//! Sizes are compressed with gzip, as a web server sends them. docs/performance.md explains the limits.
+//! Sizes are compressed with gzip, as a web server sends them. docs/reference/performance.md explains the limits.
 
 use crate::Failure;
 use flate2::Compression;

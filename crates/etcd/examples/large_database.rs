@@ -1,5 +1,5 @@
 //! Writes a data directory without a log whose database has as many revisions as are asked for:
-//! what the memory and the speed of the command are measured with (docs/performance.md).
+//! what the memory and the speed of the command are measured with (docs/reference/performance.md).
 //!
 //! ```text
 //! cargo run --release -p quorarium-etcd --example large_database -- DIR REVISIONS KEYS VALUE_BYTES

@@ -3,7 +3,7 @@
 //! Everything here is a function of its input. There are no threads, clocks or sockets, and the disk is a
 //! [`disk::Disk`] in memory. Files have etcd's exact bytes: a real server boots from what this crate writes, and the
 //! crate reads what a real server has written. Readers return an error that names the place for any bytes; they
-//! never panic. Rules that differ between releases are listed in `docs/etcd-releases.md`.
+//! never panic. Rules that differ between releases are listed in `docs/reference/compatibility.md`.
 //!
 //! There are two ways in: [`server::Server`], which takes inputs and leaves effects, and [`datadir::DataDir`], which
 //! inspects, verifies, repairs and exports a data directory. The modules in reading order:

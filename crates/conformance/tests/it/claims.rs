@@ -1,5 +1,5 @@
 //! Every claim of upstream's unit tests that applies is proved by a test of its name, and
-//! `docs/raft-claims.md` names those that do not apply and tests that there are.
+//! `docs/internals/raft-claims.md` names those that do not apply and tests that there are.
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
@@ -54,7 +54,7 @@ fn every_claim_that_applies_has_a_test_of_its_name() {
     let Some(file) = reference::data("raft-conformance/unit-claims.md") else { return };
     let text = fs::read_to_string(file).unwrap();
     let tests = tests_below(&workspace().join("crates/raft"));
-    let record = fs::read_to_string(workspace().join("docs/raft-claims.md")).unwrap();
+    let record = fs::read_to_string(workspace().join("docs/internals/raft-claims.md")).unwrap();
     let claims: BTreeSet<&str> = words(&text, is_of_name)
         .filter(|word| word.starts_with("Test") && word.len() > "Test".len())
         .collect();
@@ -70,7 +70,7 @@ fn every_claim_that_applies_has_a_test_of_its_name() {
 
 #[test]
 fn every_test_that_the_record_names_is_there() {
-    let record = fs::read_to_string(workspace().join("docs/raft-claims.md")).unwrap();
+    let record = fs::read_to_string(workspace().join("docs/internals/raft-claims.md")).unwrap();
     let mut tests = tests_below(&workspace().join("crates/raft"));
     tests.append(&mut tests_below(&workspace().join("crates/bench/tests")));
     let quoted = record.split('`').skip(1).step_by(2);

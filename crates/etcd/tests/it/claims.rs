@@ -1,4 +1,4 @@
-//! `docs/etcd-claims.md` names tests for each of its claims, and all of them are there.
+//! `docs/internals/etcd-claims.md` names tests for each of its claims, and all of them are there.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -41,7 +41,7 @@ fn tests() -> BTreeSet<String> {
 
 #[test]
 fn every_claim_names_tests_and_they_are_there() {
-    let record = fs::read_to_string(workspace().join("docs/etcd-claims.md")).unwrap();
+    let record = fs::read_to_string(workspace().join("docs/internals/etcd-claims.md")).unwrap();
     let tests = tests();
     let is_row = |line: &&str| line.starts_with("| ") && *line != "| claim | proved by |";
     let rows: Vec<&str> = record.lines().filter(is_row).collect();

@@ -1,7 +1,7 @@
 //! Engines: the servers that the machines of a world can run, one folder each.
 //!
 //! Everything that only one of them has is in its folder. The table below is the only other place that
-//! knows of it: a new engine is one folder and one row. `docs/engines.md` says what is in the folder.
+//! knows of it: a new engine is one folder and one row. `docs/internals/adding-an-engine.md` says what is in the folder.
 //!
 //! The table makes an enum of each kind of thing that every engine has in its own way, such as commands or
 //! messages. The rest of the world asks such a thing what its contract has (`contract.rs`); an engine's own

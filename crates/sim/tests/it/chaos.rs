@@ -1,6 +1,6 @@
 //! Plans: what they draw, that the cluster survives it, and that a run replays without its plan.
 //!
-//! `SEEDS=1..4000` hunts through other runs than the short portion; see docs/testing.md.
+//! `SEEDS=1..4000` hunts through other runs than the short portion; see docs/internals/testing.md.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,6 @@
 //! An ensemble of ZooKeeper in the world: what its connections promise, what its clients do, and the language for it.
 //!
-//! `SEEDS=1..200` tries connections under other faults than the short portion; see docs/testing.md.
+//! `SEEDS=1..200` tries connections under other faults than the short portion; see docs/internals/testing.md.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
 //! What breaks, and what a client may rely on all the same.
 //!
-//! `SEEDS=1..4000` cuts the power in other runs than the short portion; see docs/testing.md.
+//! `SEEDS=1..4000` cuts the power in other runs than the short portion; see docs/internals/testing.md.
 
 use std::collections::BTreeMap;
 

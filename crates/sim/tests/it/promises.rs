@@ -345,11 +345,11 @@ fn bugs_break_more_promises_than_the_one_that_is_named_for_them() {
 
 #[test]
 fn every_promise_and_every_toggle_has_a_row_in_the_documentation() {
-    let promises = include_str!("../../../../docs/promises.md");
+    let promises = include_str!("../../../../docs/reference/invariants.md");
     for promise in sim::check::PROMISES {
         assert!(promises.contains(&format!("\n| {} |", promise.id())), "{}", promise.id());
     }
-    let hunting = include_str!("../../../../docs/hunting.md");
+    let hunting = include_str!("../../../../docs/guides/simulation-testing.md");
     for toggle in sim::bugs::toggles() {
         assert!(hunting.contains(&format!("\n| `{}` |", toggle.id)), "{}", toggle.id);
     }

@@ -514,7 +514,7 @@ proptest! {
 
 #[test]
 fn every_verb_is_in_the_documentation() {
-    let page = include_str!("../../../../docs/scenario-language.md").replace("\\|", "|");
+    let page = include_str!("../../../../docs/reference/scenario-language.md").replace("\\|", "|");
     for verb in ENGINES.iter().flat_map(|engine| verbs(engine)) {
         assert!(page.contains(&format!("`{}`", verb.usage)), "{}", verb.usage);
     }

@@ -1,6 +1,6 @@
 //! What the page says of a request is what became of it.
 //!
-//! `SEEDS=1..1001` tries other runs than the short portion; see docs/testing.md.
+//! `SEEDS=1..1001` tries other runs than the short portion; see docs/internals/testing.md.
 
 use std::collections::BTreeMap;
 

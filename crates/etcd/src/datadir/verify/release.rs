@@ -1,6 +1,6 @@
 //! Releases of etcd, and what changed between them in how a server reads a directory.
 //!
-//! [`Rule`] is the one table of these changes. docs/etcd-releases.md prints it, and a test compares the two.
+//! [`Rule`] is the one table of these changes. docs/reference/compatibility.md prints it, and a test compares the two.
 
 use std::fmt;
 use std::str::FromStr;
@@ -43,7 +43,7 @@ enum Patches {
 
 use Patches::{All, From, None as Never, Only};
 
-/// Declares the rules, each with its words in docs/etcd-releases.md and the patches of 3.4, 3.5, 3.6 and 3.7 in
+/// Declares the rules, each with its words in docs/reference/compatibility.md and the patches of 3.4, 3.5, 3.6 and 3.7 in
 /// which it holds.
 macro_rules! rules {
     ($($rule:ident: $words:literal, $patches:expr;)*) => {
@@ -343,7 +343,7 @@ mod tests {
 
     #[test]
     fn the_table_of_rules_is_that_of_the_manual() {
-        let manual = include_str!("../../../../../docs/etcd-releases.md");
+        let manual = include_str!("../../../../../docs/reference/compatibility.md");
         let cell = |patches: Patches, minor: usize| match patches {
             All => "yes".to_owned(),
             From(first) => format!("since 3.{minor}.{first}"),
@@ -354,7 +354,7 @@ mod tests {
             let cells =
                 rule.patches().into_iter().zip(4..).map(|(patches, minor)| cell(patches, minor));
             let row = format!("| {words} | {} |", cells.collect::<Vec<_>>().join(" | "));
-            assert!(manual.contains(&row), "docs/etcd-releases.md lacks the row\n{row}");
+            assert!(manual.contains(&row), "docs/reference/compatibility.md lacks the row\n{row}");
         }
     }
 }

@@ -4,7 +4,7 @@
 //! take any time, the power goes at any disk operation with any part of what was not synced. At the
 //! end everything is healed, and every acknowledged write must be found at its own revision.
 //!
-//! `SEEDS=0..2500` runs others than the short portion; see docs/testing.md.
+//! `SEEDS=0..2500` runs others than the short portion; see docs/internals/testing.md.
 
 use std::collections::BTreeMap;
 

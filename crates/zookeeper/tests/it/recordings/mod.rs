@@ -1,5 +1,5 @@
 //! Each recording of a real ensemble is played again by ours: the same messages between the same servers, the same
-//! answers to clients, the same files in the end. `docs/ensemble-recordings.md` lists what may differ.
+//! answers to clients, the same files in the end. `docs/internals/recordings.md` lists what may differ.
 
 mod ensemble;
 mod network;
