@@ -349,9 +349,9 @@ fn every_promise_and_every_toggle_has_a_row_in_the_documentation() {
     for promise in sim::check::PROMISES {
         assert!(promises.contains(&format!("\n| {} |", promise.id())), "{}", promise.id());
     }
-    let hunting = include_str!("../../../../docs/guides/simulation-testing.md");
+    let bugs = include_str!("../../../../docs/reference/injected-bugs.md");
     for toggle in sim::bugs::toggles() {
-        assert!(hunting.contains(&format!("\n| `{}` |", toggle.id)), "{}", toggle.id);
+        assert!(bugs.contains(&format!("\n| `{}` |", toggle.id)), "{}", toggle.id);
     }
 }
 

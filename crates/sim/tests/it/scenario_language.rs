@@ -515,7 +515,11 @@ proptest! {
 #[test]
 fn every_verb_is_in_the_documentation() {
     let page = include_str!("../../../../docs/reference/scenario-language.md").replace("\\|", "|");
+    // The page wraps long lines, and lists each form of a command separately.
+    let page = page.split_whitespace().collect::<Vec<_>>().join(" ");
     for verb in ENGINES.iter().flat_map(|engine| verbs(engine)) {
-        assert!(page.contains(&format!("`{}`", verb.usage)), "{}", verb.usage);
+        for form in verb.usage.split(" · ") {
+            assert!(page.contains(&format!("`{form}`")), "{form}");
+        }
     }
 }
