@@ -68,75 +68,73 @@ macro_rules! rules {
 
 rules! {
     ReadsAllMarks:
-        "the whole log is read for marks of snapshots before the start, so that damage anywhere stops it",
+        "startup scans the whole WAL for snapshot records, so any damage is fatal",
         [From(8), All, All, All];
     ReadsUsers:
-        "users and their roles are read at the start, so that damaged ones stop it",
+        "damaged users or roles prevent startup",
         [From(21), From(5), All, All];
     ChecksPages:
-        "bbolt 1.3.7 or later: looks for the second meta page, checks page numbers and the order of keys. Older \
-         ones start with keys out of order and do not find what follows them",
+        "bbolt 1.3.7 or later searches for the second meta page, and checks page IDs and key order",
         [From(24), From(8), All, All];
     LongRecords:
-        "a record of the log may have 10 MiB and more, if it fits into the rest of its file",
+        "a WAL record may be 10 MiB or larger",
         [Never, From(5), All, All];
     LongRecordIsTorn:
-        "a record that does not fit into the rest of its file is torn, and cut off; before, it stops the start",
+        "a WAL record that overruns its file is truncated instead of being fatal",
         [Never, From(7), All, All];
     ScheduledIsFloor:
-        "the scheduled compaction is the lowest revision after a restart",
+        "a restart keeps the revision at or above the scheduled compaction",
         [From(32), From(14), All, All];
     HashesCompactRevision:
-        "`endpoint hashkv --rev` answers for the compact revision",
+        "`endpoint hashkv --rev` accepts the compact revision",
         [From(27), From(10), All, All];
     KeepsTombstone:
-        "a tombstone at the compact revision is kept",
+        "compaction keeps a tombstone at the compact revision",
         [From(34), From(16), All, All];
     LosesReplacedKeys:
-        "a compaction loses the keys that were deleted and put again at its revision (issue 22376)",
+        "compaction loses keys deleted and put again at the compact revision (#22376)",
         [From(34), From(16), All, All];
     ChecksNestedTxn:
         "permissions are checked in nested transactions",
         [From(42), From(28), From(9), All];
     ChecksPutsInTxn:
-        "a put in a transaction needs permission for the previous value that it returns, and for the keys of its lease",
+        "a transaction's put needs permission for the returned previous value and its lease's keys",
         [From(44), From(30), From(11), All];
     LogsByZapAlone:
-        "all messages have the form of the newer logger (zap)",
+        "all messages use the zap log format",
         [Never, All, All, All];
     ClusterRequests:
-        "the log may set a member's attributes and the cluster's version in the form of 3.6; older servers panic \
-         (`not implemented`) if the database does not have such an entry yet",
+        "3.6-style member attribute and cluster version entries apply without a `not implemented` panic",
         [Never, All, All, All];
     MembersInDatabase:
-        "members and the cluster's version are read from the database; otherwise from the `.snap` file",
+        "members and cluster version come from the database, not the `.snap` file",
         [Never, Only(0), All, All];
     PanicsOnRemoval:
-        "a removal that the log has after the snapshot, and the database too, stops the start (issue 13466)",
+        "replaying a member removal that the database already has prevents startup (#13466)",
         [Never, Only(0), Never, Never];
     PublishesToDatabase:
-        "a server answers clients only once the log has passed the entries that the database has",
+        "clients are served only after the WAL passes the consistent index",
         [Never, Never, All, All];
     KeepsLearners:
-        "a learner stays one in the list of members when its peer URL is changed (issue 21694)",
+        "a learner is still listed as a learner after a peer URL update (#21694)",
         [Never, From(31), From(12), All];
     RefusesApi2:
-        "keys of API 2 in a snapshot stop the start",
+        "v2 keys in a snapshot prevent startup",
         [Never, Never, All, Never];
     RefusesApi2InLog:
-        "entries of API 2 in the log stop the start, unless they name a member or the cluster's version",
+        "v2 WAL entries prevent startup, except for members and the cluster version",
         [Never, Never, All, Never];
     ChecksStorageVersion:
-        "a storage version that is newer than the server stops the start",
+        "a newer storage version prevents startup",
         [Never, Never, All, All];
     LimitsLearners:
-        "more than one learner in the list of members stops the start",
+        "more than one learner prevents startup",
         [Never, Never, All, All];
     CorrectsLearners:
-        "a learner in the database that is a voter in the `.snap` file is listed as a voter",
+        "a learner in the database is listed as a voter if the `.snap` file has it as a voter",
         [Never, Never, All, Never];
     StartsWithoutSnapFiles:
-        "`.snap` files are not read: the last mark in the log is the snapshot, and the database names raft's voters",
+        "`.snap` files are ignored: the snapshot comes from the WAL, the voters from the database",
         [Never, Never, Never, All];
 }
 
