@@ -1,5 +1,5 @@
-# Publishes the page: builds the static site of main and deploys it to GitHub Pages. In the
-# repository's settings, the source of Pages must be "GitHub Actions".
+# Builds the site from main and deploys it to GitHub Pages. In the repository settings, the Pages source must be
+# "GitHub Actions".
 name: Pages
 
 on:

@@ -1,5 +1,5 @@
-# Creates the release of a pushed tag vVERSION: the site as an archive, and the command with the page
-# built in for Linux, macOS and Windows.
+# Creates a release for a pushed vVERSION tag. It attaches the site archive, and the CLI with the web app built in for
+# Linux, macOS and Windows.
 name: Release
 
 on:
@@ -47,7 +47,7 @@ jobs:
     strategy:
       matrix:
         include:
-          # Built on Debian 12, the command also runs on systems whose C library is older than the runner's.
+          # Building on Debian 12 lets the CLI run on systems with an older C library than the runner's.
           - { system: linux-x86_64, runner: ubuntu-latest, container: "debian:12" }
           - { system: linux-arm64, runner: ubuntu-24.04-arm, container: "debian:12" }
           - { system: macos-arm64, runner: macos-latest }
@@ -72,12 +72,12 @@ jobs:
           name: site
           path: target/dist
       - run: rustup toolchain install
-      - name: Build the command with the page inside
+      - name: Build the CLI with the web app built in
         run: |
           export QUORARIUM_SITE="$GITHUB_WORKSPACE/target/dist/$SITE"
           cargo build --release --locked --package quorarium
           target/release/quorarium --help
-      - name: Pack it
+      - name: Create the archive
         run: |
           mkdir "$NAME"
           cp README.md LICENSE "$NAME"

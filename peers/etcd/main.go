@@ -1,10 +1,9 @@
-// etcd's own code as a contender of `cargo xtask bench etcd`: its log, its store and bbolt, with the
-// keys, values and batches of our cases. Nothing is synced; its files lie in memory where the system
-// has a place for that.
+// Benchmarks real etcd's WAL, MVCC store and bbolt for `cargo xtask bench etcd`, with the same keys,
+// values and batches as crates/bench. Nothing is synced, and files go to a RAM disk if there is one.
 //
 //	quorarium-peer-etcd [--filter WORD] [--budget-ms N]
 //
-// An operation takes the processor time of all threads, the collector's too.
+// Times are the CPU time of all threads, including the garbage collector.
 package main
 
 import (
@@ -71,15 +70,14 @@ func check(err error) {
 	}
 }
 
-// spent gives the processor time of this process in nanoseconds.
+// spent returns the CPU time of this process in nanoseconds.
 func spent() float64 {
 	var usage syscall.Rusage
 	check(syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
 	return float64(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// blocks measures blocks of so many operations and prints a line as crates/bench does; prepare is not
-// measured.
+// blocks times repeated calls of run and prints a result line in the format of crates/bench. prepare is not timed.
 func blocks(name string, operations int, prepare, run func()) {
 	begin := time.Now()
 	for time.Since(begin) < 30*time.Millisecond {
@@ -105,7 +103,7 @@ func blocks(name string, operations int, prepare, run func()) {
 		name, times[len(times)/2]/each, times[0]/each, allocations/float64(all), all)
 }
 
-// A file's place, anew.
+// place returns the path for a file, after deleting anything that is there.
 func place(name string) string {
 	path := filepath.Join(folder, name)
 	check(os.RemoveAll(path))
@@ -173,7 +171,7 @@ type noIndex struct{}
 
 func (noIndex) ConsistentIndex() uint64 { return 0 }
 
-// A store whose batches nobody else closes.
+// store is an MVCC store that commits its batch only on request.
 type store struct {
 	mvcc.WriteView
 	mvcc.ReadView
@@ -199,7 +197,7 @@ const (
 
 var value = bytes.Repeat([]byte("v"), 100)
 
-// Keys spread over the key space, as random keys are.
+// keys returns keys that are spread evenly over the key space.
 func keys() [][]byte {
 	made := make([][]byte, keyCount)
 	for i := range made {
@@ -214,7 +212,7 @@ func putAll(in store, keys [][]byte) {
 	}
 }
 
-// Puts into the open batch, and the same with the commit of each thousand.
+// put measures puts, with and without a commit after every thousand.
 func put(name string, isUpdate bool) {
 	for _, name := range []string{name, name + "/committed"} {
 		if !isAsked(name) {
@@ -261,7 +259,7 @@ func ranges() {
 	on := newBackend()
 	in, all := open(on), keys()
 	putAll(in, all)
-	// Every read copies the buffer of the last batch; it is gone after a second commit.
+	// Every read copies the last batch's buffer. A second commit empties that buffer.
 	in.commit()
 	in.commit()
 	sort.Slice(all, func(i, j int) bool { return bytes.Compare(all[i], all[j]) < 0 })
@@ -290,7 +288,7 @@ func ranges() {
 	check(on.Close())
 }
 
-// 10,000 keys with ten revisions each; an operation is one revision.
+// restore loads 10,000 keys with ten revisions each. One revision counts as one operation.
 func restore() {
 	const name = "mvcc/restore"
 	if !isAsked(name) {
@@ -307,7 +305,7 @@ func restore() {
 	check(on.Close())
 }
 
-// Commits of sorted keys into a database of up to twenty such batches, by bbolt alone.
+// commit measures plain bbolt commits of sorted keys, in a database of up to twenty batches.
 func commit(count int) {
 	name := fmt.Sprintf("bolt/commit/%d-keys", count)
 	if !isAsked(name) {

@@ -1,5 +1,5 @@
-// ZooKeeper's own code, measured as `quorarium-bench measure zookeeper` measures ours: the same tree, restored from a
-// snapshot and from a log. Prints the same lines. The files lie on the host's disk and are in its cache.
+// Benchmarks how fast real ZooKeeper restores a tree from a snapshot and from a log. The tree and the output format
+// match `quorarium-bench measure zookeeper`. The files are on the host's disk, in the page cache.
 
 import java.io.File;
 import java.lang.management.ManagementFactory;
@@ -44,7 +44,7 @@ public final class Restore {
         System.exit(0);
     }
 
-    /** The node of a number: a thousand children below each of the first ones. */
+    /** Returns the path of a numbered node. The first PARENTS nodes each have a thousand children. */
     private static String path(int number) {
         return number < PARENTS ? "/p" + number : "/p" + number % PARENTS + "/node-" + number;
     }

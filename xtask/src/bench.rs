@@ -1,13 +1,10 @@
-//! `cargo xtask bench AREA`: builds what measures and what it is compared with, and lets
-//! `crates/bench` do the rest.
+//! `cargo xtask bench AREA`: builds the benchmarks and the peer implementations, then runs `crates/bench`.
 //!
-//! `--check-instructions` instead holds the number of instructions of the main cases against the
-//! committed ones ([`crate::instructions`]).
+//! `--wasm` also runs our cases as WebAssembly under Node, optimized for speed. `--wasm-page` optimizes them for size,
+//! like the web app. Other options, such as `--json`, `--filter WORD`, `--repetitions N` and `--budget-ms N`, are
+//! passed on unchanged.
 //!
-//! `--wasm` adds our own cases in wasm under Node, built for speed as everything else that is
-//! compared, `--wasm-page` the same built as what a visitor downloads: for size. `--json` prints
-//! one document; `--filter WORD`, `--repetitions N` and `--budget-ms N` go on to the report as they
-//! are.
+//! `--check-instructions` compares instruction counts with the committed values instead ([`crate::instructions`]).
 
 use std::process::ExitCode;
 
@@ -16,14 +13,13 @@ use crate::test::SITE_UNDER_TEST;
 use crate::tools::Tool;
 use crate::{Failure, instructions, peers, process, tools};
 
-/// What can be measured: features of the measuring crate.
+/// The benchmark areas. Each is a Cargo feature of `crates/bench`.
 const AREAS: &[&str] = &["raft", "etcd", "sim", "zookeeper"];
 
-/// The program that measures.
+/// The benchmark binary.
 pub(crate) const PROGRAM: &str = "target/release/quorarium-bench";
 
-/// What builds this area of the measuring crate alone: what another area turns on would be measured
-/// with it.
+/// Returns the Cargo arguments that build only this area. Features enabled by other areas would distort the results.
 pub(crate) fn only(area: &str) -> [&str; 5] {
     ["--package", "quorarium-bench", "--no-default-features", "--features", area]
 }
@@ -33,19 +29,19 @@ pub(crate) fn build(area: &str) -> Result<(), Failure> {
     process::run("cargo", &[&["build", "--quiet", "--release"], &only(area)[..]].concat())
 }
 
-/// Builds and measures.
+/// Builds and runs the benchmarks that the arguments select.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     if arguments.first().is_some_and(|first| first.ends_with("-instructions")) {
         return instructions::run(arguments);
     }
     let Some((area, options)) = arguments.split_first() else {
-        return Err("bench takes an area: raft, etcd, sim, zookeeper or page".into());
+        return Err("missing benchmark area: expected raft, etcd, sim, zookeeper or page".into());
     };
     if area == "page" {
         return page(options);
     }
     if !AREAS.contains(&area.as_str()) {
-        return Err(format!("`{area}` has no benches: there are {}, page", AREAS.join(", ")).into());
+        return Err(format!("unknown area `{area}`: expected {} or page", AREAS.join(", ")).into());
     }
     build(area)?;
     let mut words = vec!["report".to_owned(), area.clone()];
@@ -71,20 +67,20 @@ fn page(options: &[String]) -> Result<ExitCode, Failure> {
     process::exit_code_of("node", &words)
 }
 
-/// A way of building our cases for Node.
+/// The settings for a WebAssembly build of the benchmarks.
 pub(crate) struct WasmBuild {
     profile: &'static str,
-    /// The level of `wasm-opt`.
+    /// The optimization level for `wasm-opt`.
     level: &'static str,
 }
 
-/// For comparisons.
+/// Optimizes for speed, like the native builds.
 pub(crate) const FOR_SPEED: WasmBuild = WasmBuild { profile: "release", level: "-O3" };
 
-/// As `www/etcd-worker.html` has the worker built.
+/// Optimizes for size, like the worker in `www/etcd-worker.html`.
 const AS_THE_PAGE: WasmBuild = WasmBuild { profile: "page", level: "-O1" };
 
-/// Builds our cases for Node; gives the folder.
+/// Builds the benchmarks for Node, and returns the output folder.
 pub(crate) fn build_wasm(area: &str, build: &WasmBuild) -> Result<String, Failure> {
     let WasmBuild { profile, level } = build;
     tools::ensure(&[Tool::WasmTarget, Tool::WasmBindgen, Tool::WasmOpt, Tool::Node])?;

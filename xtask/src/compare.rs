@@ -3,13 +3,13 @@
 
 use crate::{Failure, bench, process};
 
-/// Ends with a sentence of how many were the same, or with the first seed that was not.
+/// Prints the number of matching seeds, or fails with the first seed that differs.
 pub(crate) fn run(arguments: &[String]) -> Result<(), Failure> {
     let seeds = match arguments {
         [seeds] => seeds.split_once(".."),
         _ => None,
     };
-    let (from, to) = seeds.ok_or("compare takes the seeds from A up to but without B: A..B")?;
+    let (from, to) = seeds.ok_or("usage: cargo xtask compare A..B (B is excluded)")?;
     bench::build("sim")?;
     let folder = bench::build_wasm("sim", &bench::FOR_SPEED)?;
     let natively = || fingerprints(bench::PROGRAM, &["fingerprints", from, to]);
@@ -17,14 +17,22 @@ pub(crate) fn run(arguments: &[String]) -> Result<(), Failure> {
     let wasm = ["crates/bench/fingerprints.mjs", folder.as_str(), from, to];
     for (how, lines) in [("again", natively()?), ("in wasm", fingerprints("node", &wasm)?)] {
         if lines.len() != first.len() {
-            return Err(format!("{} runs natively, {} {how}", first.len(), lines.len()).into());
+            return Err(format!(
+                "run counts differ: {} natively, {} {how}",
+                first.len(),
+                lines.len()
+            )
+            .into());
         }
         let differs = first.iter().zip(&lines).find(|(one, other)| one != other);
         if let Some((one, other)) = differs {
-            return Err(format!("seed, events, fingerprint: {one} natively, {other} {how}").into());
+            return Err(format!(
+                "runs differ (seed, events, fingerprint): {one} natively, {other} {how}"
+            )
+            .into());
         }
     }
-    println!("{} seeds: two native runs and one in wasm are the same", first.len());
+    println!("{} seeds: two native runs and one wasm run match", first.len());
     Ok(())
 }
 

@@ -1,12 +1,11 @@
-//! `cargo xtask dist`: what people can have without this checkout.
+//! `cargo xtask dist`: builds the distributable files.
 //!
 //! - `dist/`: the static site, for any web server and any path;
-//! - `target/dist/quorarium-VERSION-site.tar.gz`: the same as an archive, in a folder `quorarium`;
-//! - `target/dist/quorarium`: the command with the page in it (`quorarium lab`), one file;
-//! - `target/dist/share/`: its manual page and completions, laid out as under `/usr/local/share`.
+//! - `target/dist/quorarium-VERSION-site.tar.gz`: the site as an archive, in a folder named `quorarium`;
+//! - `target/dist/quorarium`: the CLI with the web app built in (`quorarium lab`);
+//! - `target/dist/share/`: the man page and shell completions, laid out for `/usr/local/share`.
 //!
-//! `dist site` stops before the command. With `--url ADDRESS` links to the site, pasted into a chat or a post, get a
-//! card with a picture: whoever draws it wants the picture's whole address.
+//! `dist site` skips the CLI. `--url ADDRESS` enables link previews, which need an absolute URL for the image.
 
 use std::env::consts::EXE_SUFFIX;
 use std::path::{Path, PathBuf};
@@ -21,7 +20,7 @@ use crate::{Failure, tools, weight};
 const SITE: &str = "dist";
 const FOLDER: &str = "target/dist";
 
-/// Builds all of it, or the site alone.
+/// Builds everything, or only the site.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     let (arguments, address) = match arguments {
         [before @ .., flag, address] if flag == "--url" => (before, Some(address.as_str())),
@@ -31,9 +30,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
         [] => true,
         [only] if only == "site" => false,
         _ => {
-            return Err(
-                "dist takes `site`, or nothing for the command too, and --url ADDRESS".into()
-            );
+            return Err("usage: cargo xtask dist [site] [--url ADDRESS]".into());
         }
     };
     let address = address.map(site_address).transpose()?;
@@ -57,28 +54,30 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     std::fs::create_dir_all(FOLDER)?;
     let name = format!("{FOLDER}/quorarium-{}-site.tar.gz", env!("CARGO_PKG_VERSION"));
     let archive = pack(Path::new(SITE), Path::new(&name))?;
-    println!("{name}: the same as an archive");
+    println!("{name}: the site as an archive");
     if with_command {
         let program = build_command(&archive)?;
-        println!("{}: the command with the page in it (`quorarium lab`)", program.display());
+        println!("{}: the CLI with the web app built in", program.display());
         write_shared_files(&program)?;
-        println!("{FOLDER}/share/: its manual page and completions");
+        println!("{FOLDER}/share/: the man page and shell completions");
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// The site's address with its last slash.
+/// Validates the site's URL, and returns it with a trailing slash.
 fn site_address(text: &str) -> Result<String, Failure> {
     let host = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
     let is_address =
         |host: &str| !host.is_empty() && !host.contains(|sign| " \"<>?#".contains(sign));
     if !host.is_some_and(is_address) {
-        return Err(format!("{text}: wants an address such as https://lab.example/").into());
+        return Err(
+            format!("invalid URL {text:?}: expected a URL such as https://lab.example/").into()
+        );
     }
     Ok(format!("{}/", text.trim_end_matches('/')))
 }
 
-/// The page whose card names its picture by the whole address.
+/// Returns the HTML with absolute URLs in its link preview tags.
 fn with_address(page: &str, address: &str, document: &str) -> Result<String, Failure> {
     const PICTURE: &str = r#"<meta property="og:image" content=""#;
     let (before, after) = page.split_once(PICTURE).ok_or("index.html has no og:image")?;
@@ -86,10 +85,10 @@ fn with_address(page: &str, address: &str, document: &str) -> Result<String, Fai
     Ok(format!("{before}{own}{PICTURE}{address}{after}"))
 }
 
-/// The page with a link to the project.
+/// Returns the HTML with the project's URL filled in.
 pub(crate) fn with_project(page: &str, address: &str) -> Result<String, Failure> {
     const PROJECT: &str = r#"<meta name="project" content=""#;
-    let (before, after) = page.split_once(PROJECT).ok_or("index.html names no project")?;
+    let (before, after) = page.split_once(PROJECT).ok_or("index.html has no `project` meta tag")?;
     Ok(format!("{before}{PROJECT}{}{after}", site_address(address)?))
 }
 
@@ -103,13 +102,13 @@ pub(crate) fn pack(site: &Path, path: &Path) -> Result<PathBuf, Failure> {
     Ok(path.canonicalize()?)
 }
 
-/// Builds the command with the site in it (crates/cli/build.rs).
+/// Builds the CLI with the site embedded (crates/cli/build.rs).
 fn build_command(site: &Path) -> Result<PathBuf, Failure> {
     let mut cargo = Command::new("cargo");
     cargo.args(["build", "--release", "--package", "quorarium"]);
     cargo.env("QUORARIUM_SITE", site);
     if !cargo.status()?.success() {
-        return Err("the command does not build".into());
+        return Err("failed to build the CLI".into());
     }
     let program = format!("quorarium{EXE_SUFFIX}");
     let there = Path::new(FOLDER).join(&program);
@@ -117,7 +116,7 @@ fn build_command(site: &Path) -> Result<PathBuf, Failure> {
     Ok(there)
 }
 
-/// Lets the command generate its manual page and completions.
+/// Runs the CLI to generate its man page and completions.
 fn write_shared_files(program: &Path) -> Result<(), Failure> {
     for (folder, name, arguments) in [
         ("man/man1", "quorarium.1", "man"),

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use crate::{site, tools};
 
-/// The published library is also tested without `bugs`, xtask is built before anything else, and the others have no
-/// tests.
+/// Packages that need not reuse the workspace build. The raft crate is also tested without `bugs`, xtask is built
+/// first, and the other two have no tests.
 const BUILT_APART: [&str; 4] =
     ["quorarium-raft", "xtask", "quorarium-phrase-macros", "quorarium-workspace-hack"];
 

@@ -1,4 +1,4 @@
-//! `cargo xtask install`: installs the CLI with the optimised web app built in, so that `quorarium lab` works without a
+//! `cargo xtask install`: installs the CLI with the optimized web app built in, so that `quorarium lab` works without a
 //! checkout.
 
 use std::path::Path;

@@ -1,11 +1,11 @@
-//! `cargo xtask bench --check-instructions`: how many instructions the main cases take, against
-//! the numbers in `crates/bench/instructions.txt`.
+//! `cargo xtask bench --check-instructions`: compares the instruction counts of the main benchmarks with
+//! `crates/bench/instructions.txt`.
 //!
-//! Time says little on a machine that does other things; the number of instructions of one build is
-//! the same on each run. gungraun counts them (`crates/bench/benches/instructions.rs`).
+//! Timings are noisy on a busy machine, but a build's instruction count is the same on every run. gungraun does the
+//! counting (`crates/bench/benches/instructions.rs`).
 //!
-//! The numbers belong to the pinned compiler on `x86_64` Linux; the C library's share of them (copying
-//! and allocating) may differ a little between systems, which the tolerance takes up.
+//! The counts are for the pinned compiler on `x86_64` Linux. The tolerance absorbs small differences between C
+//! libraries.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -15,15 +15,19 @@ use crate::tools::Tool;
 use crate::{Failure, bench, process, tools};
 
 const NUMBERS: &str = "crates/bench/instructions.txt";
-/// Percent by which a case may grow until someone must say by recording it that it may.
+/// The growth, in percent, above which the check fails.
 const TOLERANCE: f64 = 5.0;
 
-/// Counts, and compares or records.
+/// Counts instructions, then checks or records the counts.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     let record = match arguments {
         [only] if only == "--check-instructions" => false,
         [only] if only == "--record-instructions" => true,
-        _ => return Err("it is --check-instructions or --record-instructions, and alone".into()),
+        _ => {
+            return Err(
+                "usage: cargo xtask bench --check-instructions|--record-instructions".into()
+            );
+        }
     };
     if process::output_of("valgrind", &["--version"]).is_none() || !cfg!(target_arch = "x86_64") {
         return skipped("valgrind on x86_64");
@@ -31,7 +35,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     let counts = count()?;
     if record {
         std::fs::write(NUMBERS, lines(&counts))?;
-        println!("{NUMBERS} was written; commit it with the change that it belongs to");
+        println!("wrote {NUMBERS}; commit it with your change");
         return Ok(ExitCode::SUCCESS);
     }
     let complaints = compare(&counts, &read(&std::fs::read_to_string(NUMBERS)?)?);
@@ -39,13 +43,13 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
         return Ok(ExitCode::SUCCESS);
     }
     Err(format!(
-        "{}\nIf that is wanted: cargo xtask bench --record-instructions",
+        "{}\nTo accept these counts, run: cargo xtask bench --record-instructions",
         complaints.join("\n")
     )
     .into())
 }
 
-/// Where data must not be missing, neither must this.
+/// Skips the check, or fails if `QUORARIUM_REQUIRE_SHARED=1`.
 fn skipped(missing: &str) -> Result<ExitCode, Failure> {
     if std::env::var("QUORARIUM_REQUIRE_SHARED").is_ok_and(|value| value == "1") {
         return Err(format!("missing and required: {missing}").into());
@@ -54,7 +58,7 @@ fn skipped(missing: &str) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Instructions of every case, by its name.
+/// Returns the instruction count of each case, by name.
 fn count() -> Result<BTreeMap<String, f64>, Failure> {
     tools::ensure(&[Tool::Gungraun])?;
     let output = Command::new("cargo")
@@ -64,38 +68,40 @@ fn count() -> Result<BTreeMap<String, f64>, Failure> {
         .stderr(Stdio::inherit())
         .output()?;
     if !output.status.success() {
-        return Err(format!("counting failed ({})", output.status).into());
+        return Err(format!("counting instructions failed ({})", output.status).into());
     }
     String::from_utf8(output.stdout)?.lines().map(summary).collect()
 }
 
-/// One case, as gungraun tells it.
+/// Parses one line of gungraun's JSON output into a case name and a count.
 fn summary(line: &str) -> Result<(String, f64), Failure> {
     let summary: serde_json::Value = serde_json::from_str(line)?;
     let counted = &summary["profiles"][0]["data"]["total"]["metrics"]["Ir"]["values"];
-    // Beside the count of the run before, where there was one.
+    // After an earlier run, gungraun reports the new and the old count under `both`.
     let now = counted["new"].as_f64().or_else(|| counted["both"][0].as_f64());
     match (summary["id"].as_str(), now) {
         (Some(case), Some(now)) => Ok((case.to_owned(), now)),
-        _ => Err(format!("a summary without a case or its instructions: {line}").into()),
+        _ => {
+            Err(format!("gungraun's summary has no case name or instruction count: {line}").into())
+        }
     }
 }
 
-/// What is wrong, case by case.
+/// Returns a message for each case that regressed, is new or was removed.
 fn compare(counts: &BTreeMap<String, f64>, committed: &BTreeMap<String, f64>) -> Vec<String> {
     let gone = committed.keys().filter(|case| !counts.contains_key(*case));
-    let gone = gone.map(|case| format!("{case}: {NUMBERS} has a number for it, and it is gone"));
+    let gone = gone.map(|case| format!("{case}: listed in {NUMBERS}, but no longer exists"));
     counts.iter().filter_map(|(case, now)| judge(case, *now, committed)).chain(gone).collect()
 }
 
 fn judge(case: &str, now: f64, committed: &BTreeMap<String, f64>) -> Option<String> {
     let Some(before) = committed.get(case) else {
-        return Some(format!("{case}: {now}, and {NUMBERS} has no number for it"));
+        return Some(format!("{case}: {now} instructions, but not listed in {NUMBERS}"));
     };
     let percent = (now / before - 1.0) * 100.0;
     println!("{case}: {now} instructions, {before} committed ({percent:+.1} %)");
     if percent < -TOLERANCE {
-        println!("  faster: record it, so that it stays so");
+        println!("  improved: run --record-instructions to keep the gain");
     }
     (percent > TOLERANCE).then(|| format!("{case}: {percent:+.1} % instructions"))
 }
@@ -116,7 +122,7 @@ fn read(text: &str) -> Result<BTreeMap<String, f64>, Failure> {
         Some((case.to_owned(), count.parse().ok()?))
     };
     let lines = text.lines().filter(|line| !line.starts_with('#'));
-    let wrong = |line| format!("{NUMBERS}: `{line}` is not a case and its number");
+    let wrong = |line| format!("{NUMBERS}: invalid line `{line}`: expected `CASE COUNT`");
     lines.map(|line| number(line).ok_or_else(|| wrong(line).into())).collect()
 }
 

@@ -1,8 +1,7 @@
-//! The workspace's commands, run as `cargo xtask COMMAND`.
+//! Development commands, run as `cargo xtask COMMAND`.
 //!
-//! Each command first makes sure that the tools it needs are there ([`tools`]), then runs them.
-//! Nothing here knows what the crates do: it only starts programs, passes their output on and
-//! counts what they report.
+//! Each command installs any missing tools ([`tools`]) and then runs them. This crate does not depend on the other
+//! workspace crates.
 
 mod bench;
 mod compare;
@@ -27,29 +26,29 @@ mod words;
 
 use std::process::ExitCode;
 
-/// What went wrong, in a sentence for the person at the terminal.
+/// An error message for the terminal.
 type Failure = Box<dyn std::error::Error>;
 
 const USAGE: &str = "\
 usage: cargo xtask COMMAND
 
-  serve [TRUNK ARGS]   serve the web app on http://127.0.0.1:8080; --release serves the optimised build
-  test [--long] [PART] run the short tier of tests, or with --long every test. PART is native, wasm or
-                       page; `page WORD…` runs the browser cases whose claim contains a WORD
-  install [CARGO ARGS] install the CLI with the web app built in
-  setup [--long]       install the tools that `serve` and that tier of tests use
-  lint                 check the formatting, scripts and workflows, and run clippy
-  fmt [--check]        format every Rust file, or say which are not
-  dist [site]          build the static site into dist/ and as an archive, and the command with the
-                       page in it
-  words [TAG]          bring the files of the languages in step with the English texts, or begin one
-  conformance DIR      run upstream's raft cases that DIR holds
-  bench AREA           measure raft, etcd or sim beside its peers, or the page: [--json] [--wasm]
-                       [--wasm-page] [--filter WORD] [--repetitions N]
-  bench --check-instructions
-                       hold the main cases' instructions against the committed numbers;
-                       --record-instructions writes those anew
-  compare A..B         run these seeds of chaos.scn twice natively and once in wasm: are they the same?
+  serve [TRUNK ARGS]    serve the web app on http://127.0.0.1:8080; --release serves the optimized build
+  test [--long] [PART]  run the short test tier, or every test with --long. PART is native, wasm or page;
+                        `page WORD…` runs the browser tests whose name contains a WORD
+  install [CARGO ARGS]  install the CLI with the web app built in
+  setup [--long]        install the tools for `serve` and for the short or long test tier
+  lint                  check formatting, scripts and workflows, and run clippy
+  fmt [--check]         format every Rust file; --check only reports differences
+  dist [site] [--url ADDRESS]
+                        build the site into dist/, and its archive and the CLI into target/dist/;
+                        `site` skips the CLI, and --url enables link previews
+  words [TAG]           update the translation files; a new TAG such as de-DE adds a language
+  conformance DIR       run upstream's data-driven raft cases from DIR
+  bench AREA [--json] [--wasm] [--wasm-page] [--filter WORD] [--repetitions N]
+                        run the benchmarks for raft, etcd, sim, zookeeper or page
+  bench --check-instructions | --record-instructions
+                        compare instruction counts with the committed values, or update those values
+  compare A..B          check that seeds A to B-1 of chaos.scn give equal runs natively and in wasm
 ";
 
 fn main() -> ExitCode {
@@ -84,11 +83,11 @@ fn run() -> Result<ExitCode, Failure> {
             print!("{USAGE}");
             Ok(ExitCode::SUCCESS)
         }
-        unknown => Err(format!("there is no command `{unknown}`\n\n{USAGE}").into()),
+        unknown => Err(format!("unknown command `{unknown}`\n\n{USAGE}").into()),
     }
 }
 
-/// Installs the tools of a tier of tests, which include those of `serve`.
+/// Installs the tools for a test tier, which include the tools for `serve`.
 fn setup(arguments: &[String]) -> Result<ExitCode, Failure> {
     let is_long = match arguments {
         [] => false,
@@ -99,10 +98,10 @@ fn setup(arguments: &[String]) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Hands the folder to the runner of `crates/conformance`, whose verdict is its exit code.
+/// Runs `crates/conformance` on a folder of cases, and returns its exit code.
 fn conformance(arguments: &[String]) -> Result<ExitCode, Failure> {
     let [folder] = arguments else {
-        return Err("conformance takes the folder that holds the cases".into());
+        return Err("usage: cargo xtask conformance DIR".into());
     };
     let runner =
         ["run", "--quiet", "--release", "--package", "quorarium-conformance", "--", folder];

@@ -1,7 +1,7 @@
-//! Gives each file of the built site a name that contains a hash of its content.
+//! Adds a content hash to each file name in the built site.
 //!
-//! Browsers cache files by name. If a name kept its content only until the next release, an old worker could be loaded
-//! by a new page. Trunk hashes most names, but not those of workers and copied files.
+//! Browsers cache files by name, so without a hash a new page could load an old worker. Trunk hashes most names, but
+//! not the names of workers and copied files.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -10,12 +10,12 @@ use std::path::Path;
 use crate::Failure;
 
 pub(crate) const DOCUMENT: &str = "index.html";
-/// All scenarios, one after the other, for the gallery.
+/// All gallery scenarios, concatenated.
 pub(crate) const SCENARIOS: &str = "scenarios.txt";
-/// All of www/css.
+/// All style sheets in www/css, concatenated.
 pub(crate) const STYLES: &str = "styles.css";
-/// What Trunk leaves without a hash, and in which files each name is mentioned. Whoever is mentioned
-/// comes first: a name changes what mentions it.
+/// The files that Trunk does not hash, each with the files that refer to it. A file must precede its referrers, because
+/// renaming it changes their content.
 const FILES: [(&str, &[&str]); 16] = [
     ("worker_bg.wasm", &["worker.js"]),
     ("worker.js", &["worker_loader.js"]),
@@ -35,7 +35,7 @@ const FILES: [(&str, &[&str]); 16] = [
     ("card.png", &[DOCUMENT]),
 ];
 
-/// Drops indentation and lines of comment from the scripts that Trunk does not guard by a digest.
+/// Strips indentation and comment lines from the scripts that have no integrity hash.
 pub(crate) fn shorten_scripts(folder: &Path) -> Result<(), Failure> {
     let scripts = FILES.iter().map(|(name, _)| folder.join(name));
     for script in scripts.filter(|file| file.extension().is_some_and(|kind| kind == "js")) {
@@ -68,13 +68,13 @@ pub(crate) fn name_by_content(folder: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Trunk's hashes are of up to 16 digits.
+/// Returns whether a name contains a hash. Trunk's hashes have up to 16 hex digits.
 fn has_hash(name: &str) -> bool {
     let is_hash = |part: &str| part.len() > 11 && part.bytes().all(|byte| byte.is_ascii_hexdigit());
     name.split(['-', '_', '.']).any(is_hash)
 }
 
-/// `worker.js` as `worker-0123456789abcdef.js`.
+/// Turns `worker.js` into `worker-0123456789abcdef.js`.
 pub(crate) fn hashed(name: &str, content: &[u8]) -> String {
     let mut hasher = DefaultHasher::new();
     content.hash(&mut hasher);

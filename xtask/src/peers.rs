@@ -1,5 +1,4 @@
-//! The other implementations that ours is measured beside, each below `peers/`: what builds them, and
-//! what the report must hear of them.
+//! Builds the peer implementations in `peers/` that the benchmarks compare with.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -14,7 +13,7 @@ struct Variant {
     options: &'static str,
 }
 
-/// A workspace of its own, so that only a comparison compiles it.
+/// A separate workspace, so that only benchmarks compile it.
 const RAFT_RS: &str = "peers/raft-rs/Cargo.toml";
 const RAFT_RS_VARIANTS: [Variant; 3] = [
     Variant { name: "raft-rs, prost", feature: "prost-codec", options: "" },
@@ -26,7 +25,7 @@ const RAFT_RS_VARIANTS: [Variant; 3] = [
     },
 ];
 
-/// Builds everyone who can be compared with in an area; gives what the report must hear of them.
+/// Builds the peers of an area, and returns their `--peer` arguments for the benchmark binary.
 pub(crate) fn build(area: &str) -> Result<Vec<String>, Failure> {
     let mut words = Vec::new();
     if area == "raft" {
@@ -35,7 +34,7 @@ pub(crate) fn build(area: &str) -> Result<Vec<String>, Failure> {
     if area == "etcd" {
         match etcd_itself() {
             Ok(program) => words.extend(["--peer", "etcd 3.4", &program, ""].map(str::to_owned)),
-            Err(failure) => eprintln!("etcd's own code is not measured: {failure}"),
+            Err(failure) => eprintln!("skipping the real etcd benchmark: {failure}"),
         }
     }
     if area == "zookeeper" {
@@ -43,13 +42,13 @@ pub(crate) fn build(area: &str) -> Result<Vec<String>, Failure> {
             Ok(classes) => {
                 words.extend(["--peer", "ZooKeeper 3.8", "java", &classes].map(str::to_owned));
             }
-            Err(failure) => eprintln!("ZooKeeper's own code is not measured: {failure}"),
+            Err(failure) => eprintln!("skipping the real ZooKeeper benchmark: {failure}"),
         }
     }
     Ok(words)
 }
 
-/// Builds what measures ZooKeeper's own code, with the libraries that Debian packs; gives the options of `java`.
+/// Builds the ZooKeeper benchmark against Debian's libraries, and returns the options for `java`.
 fn zookeeper_itself() -> Result<String, Failure> {
     const CLASSES: &str = "target/peers/zookeeper";
     const PATH: &str = "target/peers/zookeeper:/usr/share/java/*";
@@ -58,11 +57,10 @@ fn zookeeper_itself() -> Result<String, Failure> {
         .args(["-cp", PATH, "-d", CLASSES, "peers/zookeeper/Restore.java"])
         .status()?;
     let options = format!("-Xmx2g -Dorg.slf4j.simpleLogger.defaultLogLevel=off -cp {PATH} Restore");
-    if status.success() { Ok(options) } else { Err("it does not build".into()) }
+    if status.success() { Ok(options) } else { Err("the build failed".into()) }
 }
 
-/// Builds what measures etcd's own code, from the sources that Debian packs. Elsewhere it is missing
-/// from the report.
+/// Builds the etcd benchmark from Debian's source package, and returns the binary's path.
 fn etcd_itself() -> Result<String, Failure> {
     const PROGRAM: &str = "target/peers/etcd/quorarium-peer-etcd";
     tools::ensure(&[Tool::EtcdSource])?;
@@ -70,10 +68,10 @@ fn etcd_itself() -> Result<String, Failure> {
         .args(["build", "-o", PROGRAM, "peers/etcd/main.go"])
         .envs([("GO111MODULE", "off"), ("GOPATH", tools::GO_PATH), ("GOFLAGS", "")])
         .status()?;
-    if status.success() { Ok(PROGRAM.to_owned()) } else { Err("it does not build".into()) }
+    if status.success() { Ok(PROGRAM.to_owned()) } else { Err("the build failed".into()) }
 }
 
-/// Builds every variant of raft-rs; returns what the report must hear of them.
+/// Builds every variant of raft-rs, and returns their `--peer` arguments.
 fn raft_rs() -> Result<Vec<String>, Failure> {
     let protoc = protoc()?;
     let mut words = Vec::new();
@@ -86,7 +84,7 @@ fn raft_rs() -> Result<Vec<String>, Failure> {
             .env("PROTOC", &protoc)
             .status()?;
         if !status.success() {
-            return Err(format!("{} does not build ({status})", variant.name).into());
+            return Err(format!("failed to build {} ({status})", variant.name).into());
         }
         let program = target.join("release/quorarium-peer-raft-rs").to_string_lossy().into_owned();
         words.extend(["--peer", variant.name, &program, variant.options].map(str::to_owned));
@@ -94,8 +92,7 @@ fn raft_rs() -> Result<Vec<String>, Failure> {
     Ok(words)
 }
 
-/// The protobuf compiler that raft-rs's build asks for: the one that `PROTOC` names, else the
-/// one that its own build dependency brings along.
+/// Returns the protobuf compiler for building raft-rs: `PROTOC` if set, otherwise the copy bundled with protobuf-build.
 fn protoc() -> Result<String, Failure> {
     if let Ok(named) = std::env::var("PROTOC") {
         return Ok(named);
@@ -110,18 +107,18 @@ fn protoc() -> Result<String, Failure> {
     match found.filter(|path| path.is_file()) {
         Some(path) => Ok(path.to_string_lossy().into_owned()),
         None => Err(format!(
-            "building raft-rs needs protoc, and there is no {file} beside protobuf-build: \
-             install protoc and name it in PROTOC"
+            "building raft-rs needs protoc, but protobuf-build does not include {file}: \
+             install protoc and set PROTOC to its path"
         )
         .into()),
     }
 }
 
-/// The system's name in the names of the bundled compilers.
+/// Returns the operating system's name as it appears in the bundled compilers' file names.
 fn bundled_system() -> Result<&'static str, Failure> {
     match std::env::consts::OS {
         "linux" => Ok("linux"),
         "macos" => Ok("osx"),
-        other => Err(format!("no protoc is bundled for {other}: name one in PROTOC").into()),
+        other => Err(format!("no protoc is bundled for {other}: install it and set PROTOC").into()),
     }
 }

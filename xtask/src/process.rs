@@ -1,10 +1,10 @@
-//! Starting programs: pass their output through, or read it while it passes.
+//! Runs child processes, and forwards or captures their output.
 
 use crate::Failure;
 use std::io::{BufRead, BufReader};
 use std::process::{Command, ExitCode, Stdio};
 
-/// Runs a program to its end with our own input and output; an exit code other than 0 is a failure.
+/// Runs a program with inherited standard streams. A nonzero exit code is an error.
 pub(crate) fn run(program: &str, arguments: &[&str]) -> Result<(), Failure> {
     let status =
         Command::new(program).args(arguments).status().map_err(|e| cannot_start(program, &e))?;
@@ -15,7 +15,7 @@ pub(crate) fn run(program: &str, arguments: &[&str]) -> Result<(), Failure> {
     }
 }
 
-/// Runs a program to its end and gives its exit code on.
+/// Runs a program, and returns its exit code.
 pub(crate) fn exit_code_of(program: &str, arguments: &[&str]) -> Result<ExitCode, Failure> {
     let status =
         Command::new(program).args(arguments).status().map_err(|e| cannot_start(program, &e))?;
@@ -23,14 +23,14 @@ pub(crate) fn exit_code_of(program: &str, arguments: &[&str]) -> Result<ExitCode
     Ok(ExitCode::from(code))
 }
 
-/// What a program prints on standard output, or `None` when it is not there or fails.
+/// Returns a program's trimmed standard output, or `None` if the program is missing or fails.
 pub(crate) fn output_of(program: &str, arguments: &[&str]) -> Option<String> {
     let output = Command::new(program).args(arguments).stderr(Stdio::null()).output().ok()?;
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-/// Runs a command, and passes each line of both of its streams to `see` as it comes.
-/// Returns whether it exited with 0.
+/// Runs a command, and passes each line of stdout and stderr to `see` as it arrives. Returns whether the command
+/// succeeded.
 pub(crate) fn watch(command: &mut Command, mut see: impl FnMut(&str)) -> Result<bool, Failure> {
     let program = command.get_program().to_string_lossy().into_owned();
     let mut child = command

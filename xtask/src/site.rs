@@ -1,5 +1,5 @@
-//! Building the static site. Trunk does the build, and then calls `cargo xtask finish-site` (`[[hooks]]` in Trunk.toml)
-//! to add the first worker, the gallery, the style sheet and the languages.
+//! Builds the static site. Trunk does the build, and then calls `cargo xtask finish-site` (`[[hooks]]` in Trunk.toml)
+//! to add the first worker, the gallery, the style sheet and the translations.
 
 use std::env;
 use std::fs;
@@ -12,17 +12,17 @@ use crate::{Failure, process, words};
 
 /// The target of everything that runs in a browser.
 pub(crate) const TARGET: &str = "wasm32-unknown-unknown";
-/// The document from which Trunk builds the worker that has only etcd.
+/// The HTML file from which Trunk builds the etcd-only worker.
 const ETCD_WORKER: &str = "www/etcd-worker.html";
-/// What Trunk writes for a worker, after the worker's name.
+/// The suffixes of the files that Trunk writes for each worker.
 const WORKER_FILES: [&str; 3] = ["_bg.wasm", ".js", "_loader.js"];
 
 /// One of the two builds of the web app.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Build {
-    /// For development and the short tier: hardly optimised, with one worker for both engines.
+    /// For development and the short tier: lightly optimized, with one worker for both engines.
     Quick,
-    /// What is published: optimised for size, with download limits.
+    /// For publishing: optimized for size, and subject to download limits.
     Release,
 }
 
@@ -48,7 +48,7 @@ impl Build {
         if self == Build::Quick {
             return process::run("trunk", &["build", "--dist", folder]);
         }
-        // Trunk would link the programs one after the other, each for about a minute on one core.
+        // Cargo links the binaries in parallel. Trunk would link them one at a time.
         let programs = ["--bin", "page", "--bin", "zookeeper", "--bin", "reader"];
         let build = [
             "build",
@@ -114,8 +114,7 @@ fn reuse_full_worker(folder: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Joins the style sheets in the order of their layers, without comments and indentation: that halves
-/// their compressed size.
+/// Concatenates the style sheets in layer order. Stripping comments and indentation halves their compressed size.
 fn styles() -> Result<String, Failure> {
     let tokens = fs::read_to_string("www/css/tokens.css")?;
     let layers = tokens.split_once("@layer ").and_then(|(_, rest)| rest.split_once(';'));

@@ -1,18 +1,18 @@
-//! Counting tests from the output of their runners.
+//! Counts test results in the output of the test runners.
 //!
 //! ```text
-//! test result: ok. 3 passed; 0 failed; 1 ignored; …      libtest, and the runner of wasm-bindgen
+//! test result: ok. 3 passed; 0 failed; 1 ignored; …      libtest and wasm-bindgen-test-runner
 //! result: 3 passed; 0 failed; 1 skipped; 2 ignored       tests/e2e/run.mjs
 //! SKIPPED: TEST needs WHAT                               a test that lacks reference data or a real server
 //! ```
 //!
-//! libtest cannot skip a test that has started, and counts it as passed. So the tests that printed `SKIPPED:` are
-//! subtracted. An ignored test belongs to the long tier.
+//! libtest cannot skip a running test and counts it as passed, so tests that print `SKIPPED:` are subtracted. Ignored
+//! tests belong to the long tier.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// How many missing things the summary names.
+/// The maximum number of missing prerequisites that the summary lists.
 const NAMED_MAX: usize = 4;
 
 /// The counts so far.
@@ -27,7 +27,7 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Counts a line of output. Returns whether to print it: skips are summarised at the end instead.
+    /// Counts a line of output, and returns whether to print it. Skips appear only in the summary.
     pub(crate) fn see(&mut self, line: &str) -> bool {
         let line = line.trim();
         if let Some((test, what)) =
@@ -45,12 +45,12 @@ impl Tally {
         true
     }
 
-    /// Counts a step that is one test as a whole.
+    /// Counts a whole step as one passed test.
     pub(crate) fn step_passed(&mut self) {
         self.ended += 1;
     }
 
-    /// Counts a step that did not build or that died as one failure.
+    /// Counts a step that crashed or failed to build as one failure.
     pub(crate) fn step_died(&mut self) {
         self.failed += 1;
     }
@@ -86,7 +86,11 @@ impl fmt::Display for Tally {
         if skipped == 0 {
             return write!(f, "{ended} passed, {failed} failed");
         }
-        writeln!(f, "Tests were skipped for lack of {}: see docs/internals/testing.md.", self.missing())?;
+        writeln!(
+            f,
+            "Tests were skipped for lack of {}: see docs/internals/testing.md.",
+            self.missing()
+        )?;
         write!(f, "{} passed, {failed} failed, {skipped} skipped", ended.saturating_sub(skipped))
     }
 }
@@ -130,14 +134,16 @@ mod tests {
              SKIPPED: a page that needs nothing opens needs reference data\n\
              result: 2 passed; 0 failed; 1 skipped; 0 ignored\n",
         );
-        let why = "Tests were skipped for lack of etcd, reference data: see docs/internals/testing.md.";
+        let why =
+            "Tests were skipped for lack of etcd, reference data: see docs/internals/testing.md.";
         assert_eq!(lines[2..], [why, "5 passed, 0 failed, 3 skipped"]);
     }
 
     #[test]
     fn many_missing_files_take_one_short_line() {
         let skips = ["a", "b", "c", "d", "e", "f"].map(|file| format!("SKIPPED: t needs {file}\n"));
-        let why = "Tests were skipped for lack of a, b, c, d and 2 more: see docs/internals/testing.md.";
+        let why =
+            "Tests were skipped for lack of a, b, c, d and 2 more: see docs/internals/testing.md.";
         assert_eq!(printed(&skips.concat())[0], why);
     }
 }

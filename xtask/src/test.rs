@@ -1,10 +1,9 @@
-//! `cargo xtask test [--long] [PART [WORD…]]`: runs a tier of tests, and ends with the time of each step and the line
+//! `cargo xtask test [--long] [PART [WORD…]]`: runs a test tier, then prints each step's duration and
 //! `N passed, N failed`.
 //!
-//! A tier has three parts: `native` (libtest and the examples in the documentation), `page` (the built site, end to end)
-//! and `wasm` (determinism and storage in a browser's worker). A part that fails does not stop the next part.
-//! The long tier also checks rustdoc and the instruction counts.
-//! docs/internals/testing.md says what belongs to each tier.
+//! A tier has three parts: `native` (libtest and doc tests), `page` (end-to-end tests of the built site) and `wasm`
+//! (determinism and storage in a web worker). A failed part does not stop the run. The long tier also checks rustdoc
+//! and the instruction counts. See docs/internals/testing.md.
 
 use std::process::{Command, ExitCode};
 
@@ -26,16 +25,16 @@ enum Part {
     Native,
     Page,
     Wasm,
-    /// rustdoc and the instruction counts. Only the whole long tier has this part.
+    /// rustdoc and the instruction counts. Runs only in the full long tier.
     Checks,
 }
 
-/// What the command line asks for.
+/// The tests that the command line selects.
 #[derive(Debug, PartialEq, Eq)]
 struct Plan {
     is_long: bool,
     parts: Vec<Part>,
-    /// If there are any, only the browser cases whose claim contains one of them run.
+    /// If not empty, only browser tests whose name contains one of these words run.
     words: Vec<String>,
 }
 
@@ -46,7 +45,7 @@ struct Report {
     times: Times,
 }
 
-/// Runs what the arguments ask for.
+/// Runs the tests that the arguments select.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     let plan = Plan::parse(arguments)?;
     let mut report = Report::default();
@@ -96,7 +95,7 @@ impl Plan {
 
     fn tools(&self) -> Vec<Tool> {
         let of_part = |part: &Part| match (part, self.is_long) {
-            // The instruction counts install their runner, but only where valgrind can use it.
+            // The instruction check installs its own runner, and only if valgrind is available.
             (Part::Native, false) | (Part::Checks, _) => Vec::new(),
             (Part::Native, true) => vec![Tool::Etcd, Tool::ZooKeeper, Tool::Kazoo],
             (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmBindgen, Tool::Chromium],
@@ -121,20 +120,20 @@ fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     cargo.env("QUORARIUM_TIER", if plan.is_long { "long" } else { "short" });
     let mut options = GENERATORS.to_vec();
     if cfg!(unix) {
-        // libtest's times are unstable. Only the tests may see the variable: it would make Cargo build again.
+        // `--report-time` is unstable. Set the variable only for the test binaries, or Cargo would rebuild.
         cargo.args(["--config", "target.'cfg(unix)'.runner = ['env', 'RUSTC_BOOTSTRAP=1']"]);
         options.extend(["-Z", "unstable-options", "--report-time"]);
     }
     options.extend(plan.is_long.then_some("--include-ignored"));
     report.step("native tests", cargo.args(test).args(["--tests", "--"]).args(options))?;
-    // `--doc` ignores `doctest = false`, and would build the web app's library natively for no example.
+    // `--doc` ignores `doctest = false`, and would build the web app natively although it has no doc tests.
     let examples = ["--doc", "--exclude=quorarium-app"];
     report.step("documentation examples", Command::new("cargo").args(test).args(examples))?;
     Ok(())
 }
 
 fn page(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
-    // Some cases compare the web app with the CLI. The native part has built it, if that part ran.
+    // Some tests compare the web app with the CLI, which the native part has already built if it ran.
     let mut cli = Command::new("cargo");
     cli.args(["build", "--package", "quorarium"]);
     if !plan.parts.contains(&Part::Native) && !report.step("build the CLI", &mut cli)? {
@@ -194,8 +193,8 @@ impl Report {
         false
     }
 
-    /// Runs one step, and returns whether it succeeded. A step that exits with an error without reporting a failed test
-    /// did not build or died: that counts as one failure.
+    /// Runs one step, and returns whether it succeeded. A step that fails without reporting a failed test, such as a
+    /// build error or a crash, counts as one failure.
     fn step(&mut self, name: &str, command: &mut Command) -> Result<bool, Failure> {
         let Report { tally, times } = self;
         let failed_before = tally.failed;

@@ -1,12 +1,12 @@
-//! Where a run's time went: a table of its steps, and its slowest tests.
+//! Records the duration of each step and of the slowest tests.
 
 use std::fmt;
 use std::time::{Duration, Instant};
 
-/// How many tests the table names.
+/// The number of slow tests to list.
 const SLOWEST: usize = 10;
 
-/// What was measured so far.
+/// The durations recorded so far.
 #[derive(Default, Debug)]
 pub(crate) struct Times {
     steps: Vec<(String, Duration)>,
@@ -14,7 +14,7 @@ pub(crate) struct Times {
 }
 
 impl Times {
-    /// Does a step of the run, and notes how long it took.
+    /// Runs a step, and records its duration.
     pub(crate) fn step<T>(&mut self, name: &str, work: impl FnOnce(&mut Times) -> T) -> T {
         println!("\n== {name}");
         let began = Instant::now();
@@ -23,8 +23,8 @@ impl Times {
         result
     }
 
-    /// Takes a printed line into account that says how long a test took: `test NAME ... ok <1.234s>`
-    /// of libtest, or `ok NAME (1.2 s)` of ours.
+    /// Records a test's duration from a line of output: `test NAME ... ok <1.234s>` from libtest, or `ok NAME (1.2 s)`
+    /// from the browser tests.
     pub(crate) fn see(&mut self, line: &str) {
         let line = line.trim();
         let of_libtest = line.strip_prefix("test ").and_then(|rest| rest.strip_suffix("s>"));

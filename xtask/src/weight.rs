@@ -1,6 +1,6 @@
 //! Checks the download size of a built site.
 //!
-//! Sizes are compressed with gzip, as a web server sends them. docs/reference/performance.md explains the limits.
+//! Sizes are measured after gzip compression, as a web server would send the files. See docs/reference/performance.md.
 
 use crate::Failure;
 use flate2::Compression;
@@ -22,7 +22,7 @@ pub(crate) fn check(folder: &str) -> Result<(), Failure> {
     let files = weigh(Path::new(folder))?;
     let size_of = |program: &str| {
         let found = files.iter().find(|(name, _)| is_program(name) && name.starts_with(program));
-        found.map(|(_, bytes)| *bytes).ok_or_else(|| format!("there is no {program} in {folder}"))
+        found.map(|(_, bytes)| *bytes).ok_or_else(|| format!("no {program} binary in {folder}"))
     };
     let (page, worker) = (size_of("page")?, size_of("worker")?);
     let rest: u64 = files.iter().filter(|(name, _)| is_asset(name)).map(|(_, bytes)| bytes).sum();
@@ -35,7 +35,7 @@ pub(crate) fn check(folder: &str) -> Result<(), Failure> {
     }
     let mut over = Vec::new();
     for (what, bytes, limit) in limited {
-        println!("{what}: {} KB compressed, at most {limit}", bytes.div_ceil(KB));
+        println!("{what}: {} KB compressed, limit {limit} KB", bytes.div_ceil(KB));
         if bytes > limit * KB {
             over.push(format!("{what} is above {limit} KB: {bytes} bytes"));
         }
@@ -51,7 +51,7 @@ fn is_asset(name: &str) -> bool {
         && !later.iter().any(|one| name.starts_with(one))
 }
 
-/// The files of a built site with their compressed sizes.
+/// Returns the files of a built site with their compressed sizes.
 fn weigh(folder: &Path) -> Result<Vec<(String, u64)>, Failure> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(folder)? {
@@ -89,7 +89,7 @@ mod tests {
         verdict
     }
 
-    /// All programs, with a page of that weight.
+    /// Returns a site with every program, where the page has the given size.
     fn site(page: usize) -> [(&'static str, usize); 4] {
         let others = ["worker_bg.wasm", "zookeeper_bg.wasm", "reader_bg.wasm"];
         let [worker, zookeeper, reader] = others.map(|name| (name, 9_000));

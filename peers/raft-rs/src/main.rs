@@ -1,12 +1,14 @@
-//! raft-rs 0.7 as a contender of `cargo xtask bench raft`, driven as its documentation and its
-//! example `five_mem_node` drive it: storage in memory, persist, send, `advance`, apply.
+//! Benchmarks raft-rs 0.7 for `cargo xtask bench raft`.
+//!
+//! The driver follows raft-rs's documentation and its `five_mem_node` example, with in-memory storage: persist, send,
+//! `advance`, apply.
 //!
 //! ```text
 //! quorarium-peer-raft-rs [--batch] [--filter WORD] [--budget-ms N]
 //! ```
 //!
-//! `--batch` switches on what raft-rs has for sending fewer messages than etcd would and still
-//! committing in the same round: `batch_append`.
+//! `--batch` enables raft-rs's `batch_append`, which sends fewer messages than etcd and still commits in the same
+//! round.
 
 #[path = "../../../crates/bench/src/shared/mod.rs"]
 mod shared;
@@ -37,7 +39,7 @@ fn main() {
 struct Member {
     node: RawNode<MemStorage>,
     applied: u64,
-    /// Whether it has heard anything since it last had no work.
+    /// Whether the node has received input since it was last idle.
     is_awake: bool,
 }
 
@@ -57,7 +59,7 @@ fn entry(payload: &[u8]) -> Entry {
 }
 
 impl Member {
-    /// Carries out all that the node wants done.
+    /// Processes all of the node's pending work.
     fn work(&mut self, wire: &mut Vec<Message>) {
         let node = &mut self.node;
         while node.has_ready() {
@@ -84,7 +86,7 @@ impl Member {
 }
 
 impl Group {
-    /// The node, which has work from now on.
+    /// Marks a node as having work, and returns it.
     fn wake(&mut self, id: u64) -> &mut RawNode<MemStorage> {
         let member = &mut self.members[slot(id)];
         member.is_awake = true;
@@ -181,7 +183,7 @@ impl Cluster for Group {
     }
 }
 
-/// raft-rs's storage in memory.
+/// The in-memory storage of raft-rs.
 struct MemoryLog(MemStorage);
 
 impl Log for MemoryLog {

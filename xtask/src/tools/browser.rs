@@ -1,24 +1,24 @@
-//! The browsers of the tests.
+//! Finds the browsers that the tests use.
 
 use std::path::PathBuf;
 
 use super::{named_by, on_path};
 use crate::Failure;
 
-/// How a Chromium with its driver comes where no Debian package brings them.
+/// The commands that install Chromium and its driver on systems without apt.
 pub(super) const BY_HAND: &str = "\
 npx --yes @puppeteer/browsers install chrome@stable
     npx --yes @puppeteer/browsers install chromedriver@stable
-    export CHROMIUM=… CHROMEDRIVER=…    # the two paths that these print";
+    export CHROMIUM=… CHROMEDRIVER=…    # the paths that the two commands print";
 
-/// A Chromium and the driver that speaks to it.
+/// The paths of Chromium and its driver.
 pub(crate) struct Browser {
     pub(crate) program: PathBuf,
     pub(crate) driver: PathBuf,
 }
 
 impl Browser {
-    /// The first pair on PATH; `CHROMIUM` and `CHROMEDRIVER` name others.
+    /// Uses `CHROMIUM` and `CHROMEDRIVER` if they are set, and otherwise searches PATH.
     pub(super) fn find() -> Option<Browser> {
         let program = named_by("CHROMIUM").or_else(|| {
             ["chromium", "chromium-browser", "google-chrome"].into_iter().find_map(on_path)
@@ -33,7 +33,7 @@ impl Browser {
     }
 }
 
-/// The first Firefox on PATH; `FIREFOX` names another.
+/// Returns `FIREFOX` if it is set, and otherwise searches PATH.
 pub(crate) fn firefox() -> Option<PathBuf> {
     named_by("FIREFOX").or_else(|| ["firefox-esr", "firefox"].into_iter().find_map(on_path))
 }

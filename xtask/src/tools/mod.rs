@@ -1,12 +1,8 @@
-//! The programs that the commands need: are they there, in the pinned version, and if not, how
-//! they come.
+//! Checks that the required tools are installed in their pinned versions, and installs missing tools.
 //!
-//! When nothing is missing, a check costs milliseconds: it looks at files and asks small programs
-//! for their version. What can be installed without asking (into cargo's own folder, into
-//! `node_modules`, or as root through the system's packages) is installed, after a list that says
-//! what it is and about how long it takes on two cores. Prebuilt programs are preferred
-//! ([`release`]): only what cannot be downloaded is compiled. Anything else stops with the exact
-//! command for the person to run.
+//! Tools go into Cargo's bin folder or `node_modules`. System packages are installed only when running as root.
+//! Prebuilt binaries are preferred over compiling ([`release`]). If a tool cannot be installed, the error includes the
+//! command to run.
 
 mod browser;
 mod release;
@@ -18,29 +14,29 @@ pub(crate) use browser::{Browser, firefox};
 
 use crate::{Failure, process};
 
-/// As Cargo.toml and Trunk.toml pin it.
+/// Must match Cargo.toml and Trunk.toml.
 const WASM_BINDGEN: &str = "0.2.130";
-/// As crates/bench/Cargo.toml pins it.
+/// Must match crates/bench/Cargo.toml.
 const GUNGRAUN: &str = "0.20.1";
 const TRUNK: &str = "0.21.14";
-/// Releases that will do.
+/// The version prefix of acceptable Trunk releases.
 const TRUNK_LINE: &str = "trunk 0.21.";
-/// As Trunk.toml pins it.
+/// Must match Trunk.toml.
 const BINARYEN: &str = "132";
-/// Debian's packages with Go and etcd's source.
+/// The Debian packages for Go and etcd's source.
 const ETCD_SOURCE: &[&str] = &["golang-go", "golang-etcd-server-dev"];
-/// Where they put it.
+/// Where Debian installs Go sources.
 pub(crate) const GO_PATH: &str = "/usr/share/gocode";
-/// What Debian's package with ZooKeeper contains.
+/// A file from Debian's ZooKeeper package.
 const ZOOKEEPER: &str = "/usr/share/java/zookeeper.jar";
-/// The same of kazoo.
+/// A folder from Debian's kazoo package.
 const KAZOO: &str = "/usr/lib/python3/dist-packages/kazoo";
-/// The oldest Node.js that the end-to-end tests run with: that of Debian 12.
+/// The oldest supported Node.js, which is the version in Debian 12.
 const NODE_MAJOR_MIN: u32 = 18;
-/// npm is a script; on Windows its name must be said whole.
+/// On Windows, npm is a script and needs its file extension.
 pub(crate) const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 
-/// One thing that a command needs on the machine.
+/// An external tool that a command needs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Tool {
     WasmTarget,
@@ -59,7 +55,7 @@ pub(crate) enum Tool {
     Gungraun,
 }
 
-/// Installs what is missing of `tools`, in order, after saying what that will be.
+/// Lists the missing tools, then installs them in order.
 pub(crate) fn ensure(tools: &[Tool]) -> Result<(), Failure> {
     let is_first = |(at, tool): &(usize, &Tool)| !tools[..*at].contains(tool);
     let tools: Vec<Tool> =
@@ -68,11 +64,11 @@ pub(crate) fn ensure(tools: &[Tool]) -> Result<(), Failure> {
     if missing.is_empty() {
         return Ok(());
     }
-    println!("xtask: to be installed, one after the other:");
+    println!("xtask: these tools are missing and will be installed:");
     for tool in missing {
         println!("  {} ({})", tool.name(), tool.duration());
     }
-    // One tool may bring what another one needs: npm comes with Node.js.
+    // Check each tool again, because an earlier installation can change the result: Node.js includes npm.
     for tool in tools.iter().filter(|tool| !tool.is_there()) {
         println!("xtask: installing {}", tool.name());
         tool.install().map_err(|failure| {
@@ -84,7 +80,7 @@ pub(crate) fn ensure(tools: &[Tool]) -> Result<(), Failure> {
         })?;
         if !tool.is_there() {
             return Err(format!(
-                "{} was installed but is not found on PATH (what cargo and npm install goes to {})",
+                "{} was installed but is not on PATH: add {} to PATH",
                 tool.name(),
                 cargo_bin().display()
             )
@@ -102,19 +98,19 @@ impl Tool {
             Tool::Trunk => format!("Trunk {TRUNK}"),
             Tool::Node => format!("Node.js {NODE_MAJOR_MIN} or later"),
             Tool::WasmOpt => format!("wasm-opt {BINARYEN}"),
-            Tool::NpmPackages => "the set of npm packages for the end-to-end tests".to_owned(),
+            Tool::NpmPackages => "npm packages for the browser tests".to_owned(),
             Tool::Chromium => "Chromium with its driver".to_owned(),
             Tool::Firefox => "Firefox".to_owned(),
-            Tool::ChineseFont => "a font for the screens in Chinese".to_owned(),
-            Tool::Etcd => "etcd with etcdctl, which the acceptance tests boot".to_owned(),
-            Tool::ZooKeeper => "ZooKeeper with Java, which our server is compared with".to_owned(),
-            Tool::Kazoo => "kazoo, the Python client that `serve` is tested with".to_owned(),
-            Tool::EtcdSource => "Go with etcd's source, which is measured beside ours".to_owned(),
-            Tool::Gungraun => format!("gungraun-runner {GUNGRAUN}, which counts instructions"),
+            Tool::ChineseFont => "a Chinese font".to_owned(),
+            Tool::Etcd => "etcd and etcdctl".to_owned(),
+            Tool::ZooKeeper => "ZooKeeper and Java".to_owned(),
+            Tool::Kazoo => "kazoo, a Python client for ZooKeeper".to_owned(),
+            Tool::EtcdSource => "Go and etcd's source".to_owned(),
+            Tool::Gungraun => format!("gungraun-runner {GUNGRAUN}"),
         }
     }
 
-    /// About how long the installation takes.
+    /// Returns the approximate installation time on two cores.
     fn duration(self) -> &'static str {
         match self {
             Tool::WasmTarget | Tool::NpmPackages | Tool::WasmOpt | Tool::Kazoo => "seconds",
@@ -152,7 +148,7 @@ impl Tool {
             Tool::Node => process::output_of("node", &["--version"])
                 .and_then(|version| version.trim_start_matches('v').split('.').next()?.parse().ok())
                 .is_some_and(|major: u32| major >= NODE_MAJOR_MIN && on_path(NPM).is_some()),
-            // Without npm, Trunk fetches its own.
+            // Without npm, Trunk downloads wasm-opt itself.
             Tool::WasmOpt => {
                 on_path(NPM).is_none()
                     || process::output_of("wasm-opt", &["--version"]).is_some_and(|version| {
@@ -164,7 +160,7 @@ impl Tool {
                 wanted.is_some() && wanted == std::fs::read(INSTALLED_LOCK_FILE).ok()
             }
             Tool::Chromium => Browser::find().is_some(),
-            // Where the packages cannot be had, the tests that need them say so and pass.
+            // Without apt these tools are optional, and the tests that need them are skipped.
             Tool::Firefox => on_path("apt-get").is_none() || firefox().is_some(),
             Tool::ChineseFont => {
                 on_path("apt-get").is_none()
@@ -243,11 +239,11 @@ impl Tool {
         {
             return Ok(());
         }
-        // Without TLS Trunk cannot download tools, but then neither could we.
+        // Without TLS, Trunk cannot download tools, but our own download has already failed or is disabled.
         cargo_install(&["trunk", "--version", TRUNK, "--locked", "--no-default-features"], &[])
     }
 
-    /// Tries the release that the tool's project publishes.
+    /// Tries to install the tool's official prebuilt release, and returns whether that worked.
     fn is_downloaded(self, url: Option<String>, programs: &[&str]) -> bool {
         url.filter(|_| release::may_download()).is_some_and(|url| {
             self.works_from("its release", release::install(&url, programs, &cargo_bin()))
@@ -258,14 +254,14 @@ impl Tool {
     fn works_from(self, source: &str, installed: Result<(), Failure>) -> bool {
         let problem = match installed {
             Ok(()) if self.is_there() => return true,
-            Ok(()) => "it does not run here".to_owned(),
+            Ok(()) => "the binary does not run on this system".to_owned(),
             Err(failure) => failure.to_string(),
         };
-        println!("xtask: cannot take {} from {source}: {problem}", self.name());
+        println!("xtask: cannot install {} from {source}: {problem}", self.name());
         false
     }
 
-    /// What a person types when we cannot do it.
+    /// Returns the command for installing the tool manually.
     fn by_hand(self) -> String {
         match self {
             Tool::WasmTarget => "rustup target add wasm32-unknown-unknown".to_owned(),
@@ -322,7 +318,7 @@ const LOCK_FILE: &str = "package-lock.json";
 /// A copy of the lock file that `node_modules` was made from.
 const INSTALLED_LOCK_FILE: &str = "node_modules/.installed-package-lock.json";
 
-/// Compiles a tool with only the `optimised` crates optimised. That takes a fraction of the time of a release build.
+/// Compiles a tool, optimizing only the `optimised` crates. That is much faster than a full release build.
 fn cargo_install(arguments: &[&str], optimised: &[&str]) -> Result<(), Failure> {
     let all = ["opt-level=0", "lto=\"off\"", "codegen-units=16"].map(str::to_owned);
     let some = optimised.iter().map(|package| format!("package.{package}.opt-level=1"));
@@ -336,7 +332,7 @@ fn cargo_install(arguments: &[&str], optimised: &[&str]) -> Result<(), Failure> 
 
 fn install_packages(packages: &[&str]) -> Result<(), Failure> {
     if on_path("apt-get").is_none() {
-        return Err("only Debian's packages can be installed from here".into());
+        return Err("installing a system package needs apt-get".into());
     }
     if process::output_of("id", &["-u"]).as_deref() != Some("0") {
         return Err("installing a system package needs root".into());
@@ -345,7 +341,7 @@ fn install_packages(packages: &[&str]) -> Result<(), Failure> {
     process::run("apt-get", &[&["install", "-q", "-y"], packages].concat())
 }
 
-/// The folder of the workspace: the parent of this crate's own.
+/// Returns the workspace root, which is this crate's parent folder.
 pub(crate) fn workspace_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().map_or_else(PathBuf::new, Path::to_path_buf)
 }

@@ -1,8 +1,7 @@
-//! Prebuilt programs, which install in seconds where compiling takes minutes: the release that a project publishes, or
-//! conda-forge's package if a conda client is on PATH.
+//! Installs prebuilt tools from their official releases, or from conda-forge if a conda client is on PATH.
 //!
-//! After any failure (no network, no release for this machine) the caller tries its next source.
-//! `QUORARIUM_TOOLS=registries` leaves out the releases, and `QUORARIUM_TOOLS=compile` leaves out conda-forge too.
+//! After any failure, the caller tries its next source. `QUORARIUM_TOOLS=registries` skips the official releases, and
+//! `QUORARIUM_TOOLS=compile` also skips conda-forge.
 
 use std::env::consts::{ARCH, EXE_SUFFIX, OS};
 use std::path::Path;
@@ -10,7 +9,7 @@ use std::path::Path;
 use super::on_path;
 use crate::{Failure, process};
 
-/// Where Trunk's release for this machine is.
+/// Returns the URL of Trunk's release for this platform.
 pub(super) fn trunk(version: &str) -> Option<String> {
     let (target, archive) = match (ARCH, OS) {
         ("x86_64" | "aarch64", "linux") => ("unknown-linux-gnu", "tar.gz"),
@@ -22,7 +21,7 @@ pub(super) fn trunk(version: &str) -> Option<String> {
     Some(format!("{releases}/v{version}/trunk-{ARCH}-{target}.{archive}"))
 }
 
-/// Where wasm-bindgen's release for this machine is.
+/// Returns the URL of wasm-bindgen's release for this platform.
 pub(super) fn wasm_bindgen(version: &str) -> Option<String> {
     let target = match (ARCH, OS) {
         ("x86_64", "linux") => "unknown-linux-musl",
@@ -50,7 +49,7 @@ pub(super) fn conda() -> Option<&'static str> {
     clients.into_iter().find(|client| on_path(client).is_some()).filter(|_| wanted() != "compile")
 }
 
-/// Downloads an archive and puts these programs of it into a folder.
+/// Downloads an archive, and copies the named programs from it into a folder.
 pub(super) fn install(url: &str, programs: &[&str], into: &Path) -> Result<(), Failure> {
     fetch(programs, into, |folder| unpack(url, folder))
 }
@@ -63,7 +62,7 @@ pub(super) fn from_conda(
     into: &Path,
 ) -> Result<(), Failure> {
     fetch(&[program], into, |folder| {
-        // The client wants to create the folder itself.
+        // The conda client must create the folder itself.
         std::fs::remove_dir(folder)?;
         let (prefix, package) = (folder.to_string_lossy(), format!("{program}={version}"));
         let create = ["create", "--yes", "--quiet", "--override-channels", "--channel=conda-forge"];
@@ -71,7 +70,7 @@ pub(super) fn from_conda(
     })
 }
 
-/// Lets `fill` fill a temporary folder, and copies programs out of it.
+/// Calls `fill` on a temporary folder, then copies the programs out of it.
 fn fetch(
     programs: &[&str],
     into: &Path,
@@ -99,7 +98,7 @@ fn unpack(url: &str, folder: &Path) -> Result<(), Failure> {
     process::run("tar", &["-xf", &archive, "-C", &folder])
 }
 
-/// Copies a program from a folder or from a folder directly in it.
+/// Copies a program from a folder or one of its direct subfolders.
 fn take(folder: &Path, program: &str, into: &Path) -> Result<(), Failure> {
     let below = std::fs::read_dir(folder)?.filter_map(Result::ok).map(|entry| entry.path());
     let found = below.chain([folder.to_path_buf()]).map(|place| place.join(program));

@@ -1,4 +1,4 @@
-//! Collects the English texts: patterns in the crates, and what the document, the gallery and the table of sources say.
+//! Collects the English messages from the crates, index.html, the gallery and www/sources.txt.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -8,27 +8,27 @@ use proc_macro2::{TokenStream, TokenTree};
 use super::{pattern, read, stories};
 use crate::{Failure, tools};
 
-/// Context of the texts of index.html.
+/// The gettext context of the messages in index.html.
 pub(super) const DOCUMENT: &str = "document";
 
 /// A text to translate.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Message {
-    /// The first file that has it.
+    /// The first file that contains the message.
     pub(super) file: String,
     pub(super) context: String,
-    /// With placeholders such as `{node}` and `{0}`; a brace of the text is doubled.
+    /// The text, with placeholders such as `{node}` and `{0}`. Literal braces are doubled.
     pub(super) text: String,
 }
 
 impl Message {
-    /// Makes one without placeholders.
+    /// Creates a message without placeholders.
     pub(super) fn fixed(file: &str, context: &str, text: &str) -> Message {
         Message { file: file.to_owned(), context: context.to_owned(), text: pattern::doubled(text) }
     }
 }
 
-/// Returns the message whose translation stands on the button that leads to a language.
+/// Returns the message that labels the language button.
 pub(super) fn own_name() -> Message {
     Message::fixed("index.html", "the name of this language, in two or three letters", "EN")
 }
@@ -58,7 +58,7 @@ pub(super) fn messages() -> Result<Vec<Message>, Failure> {
     Ok(all)
 }
 
-/// Returns the texts of the document: its title, its card, and what is read before the page begins.
+/// Returns the texts in index.html: the title, the link preview, and the paragraphs shown before the app starts.
 pub(super) fn in_document(page: &str) -> impl Iterator<Item = &str> {
     const METAS: [&str; 4] = ["\"description\"", "og:title", "og:description", "og:image:alt"];
     page.lines().filter_map(|line| {
@@ -89,7 +89,7 @@ fn in_code(code: TokenStream, file: &str, all: &mut Vec<Message>) {
     }
 }
 
-/// Reads `"context" => "format"` or `"format"`. A format of placeholders and blanks has nothing to translate.
+/// Parses `"context" => "format"` or `"format"`. Skips a format that has only placeholders and whitespace.
 fn message(arguments: TokenStream, file: &str, is_fixed: bool) -> Option<Message> {
     let tokens: Vec<TokenTree> = arguments.into_iter().take(4).collect();
     let string = |at: usize| {
@@ -106,7 +106,7 @@ fn message(arguments: TokenStream, file: &str, is_fixed: bool) -> Option<Message
     })
 }
 
-/// Lists the files of a kind below a folder, in the order of their paths.
+/// Recursively lists the files with an extension, sorted by path.
 pub(super) fn files_in(folder: &Path, extension: &str) -> Result<Vec<PathBuf>, Failure> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(folder)? {

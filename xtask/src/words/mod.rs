@@ -1,8 +1,8 @@
-//! `cargo xtask words [TAG]`: keeps the files of the languages in step with the English texts, and begins a new one.
+//! `cargo xtask words [TAG]`: updates the translation files from the English messages, or adds a language.
 //!
-//! A language is one gettext file in [`FOLDER`]. Its messages are the patterns of all crates and the texts of the site
-//! ([`english`]). A story of the gallery may have its translation in its own file instead ([`stories`]). [`site`] makes
-//! of both what a browser loads.
+//! Each language is one gettext file in [`FOLDER`]. [`english`] collects the messages. A gallery story may keep its
+//! translation in its own file instead ([`stories`]). [`site`] compiles both sources into the files that a browser
+//! loads.
 
 mod english;
 mod pattern;
@@ -32,18 +32,18 @@ struct Language {
     /// Language and region: `zh-CN`.
     tag: String,
     file: Catalog,
-    /// What the stories' own files have, by their English sentences.
+    /// The translations from the story files, keyed by English sentence.
     stories: BTreeMap<String, String>,
 }
 
-/// Rewrites the file of every language, and says what it lacks.
+/// Rewrites every language's file, and reports missing or invalid translations.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
     let mut languages = languages()?;
     match arguments {
         [] => {}
         [tag] if languages.iter().any(|language| language.tag == *tag) => {}
         [tag] if stories::is_tag(tag) => languages.push(Language::new(tag)?),
-        _ => return Err("words takes nothing, or a language with its region, such as de-DE".into()),
+        _ => return Err("usage: cargo xtask words [TAG], with a TAG such as de-DE".into()),
     }
     let (messages, mut is_whole) = (english::messages()?, true);
     for language in languages {
@@ -54,7 +54,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode, Failure> {
             println!("{problem}");
         }
         println!(
-            "{}: {} texts, {} to translate or mend",
+            "{}: {} messages, {} to translate or fix",
             path.display(),
             messages.len(),
             problems.len()
@@ -80,7 +80,7 @@ fn languages() -> Result<Vec<Language>, Failure> {
         let tag = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         if !stories::is_tag(&tag) {
             return Err(format!(
-                "{}: name it after language and region, such as de-DE.po",
+                "{}: invalid file name: expected language and region, such as de-DE.po",
                 path.display()
             )
             .into());
@@ -121,7 +121,7 @@ impl Language {
         self.in_story(message).or_else(in_file).filter(|text| !text.is_empty())
     }
 
-    /// Makes the file that has today's messages, and no others, with all that was written for them.
+    /// Returns a catalog with exactly the current messages, keeping their translations, flags and comments.
     fn merged(&self, messages: &[Message]) -> Catalog {
         let mut merged = Catalog::new(self.file.metadata.clone());
         merged.preheader.clone_from(&self.file.preheader);
@@ -144,17 +144,18 @@ impl Language {
         merged
     }
 
-    /// Gives each pattern's translation as the page takes it, and what is wrong with the other messages.
+    /// Returns the valid translations in the web app's format, and an error for each remaining message.
     fn compiled(&self, messages: &[Message]) -> (BTreeMap<String, String>, Vec<String>) {
         let (mut rows, mut problems) = (BTreeMap::new(), Vec::new());
         for message in messages {
-            let translation = self.translation(message).ok_or_else(|| "it is missing".to_owned());
+            let translation =
+                self.translation(message).ok_or_else(|| "missing translation".to_owned());
             let problem = translation
                 .and_then(|translation| pattern::compile(message, translation))
                 .and_then(|(key, row)| {
                     let is_same = *rows.entry(key).or_insert_with(|| row.clone()) == row;
                     is_same.then_some(()).ok_or_else(|| {
-                        "the same pattern is translated otherwise before; give one a context"
+                        "conflicts with another translation of this pattern; add a context"
                             .to_owned()
                     })
                 });
@@ -183,7 +184,7 @@ mod tests {
             assert_eq!(
                 language.file.count(),
                 wanted,
-                "run `cargo xtask words`: {} has texts that are gone",
+                "run `cargo xtask words`: {} has unused messages",
                 language.tag
             );
         }
@@ -204,7 +205,7 @@ mod tests {
     fn a_new_language_lacks_every_text_and_its_one_file_has_them_all() {
         let (messages, language) = (english::messages().unwrap(), Language::new("de-DE").unwrap());
         let (rows, problems) = language.compiled(&messages);
-        assert!(rows.is_empty() && problems[0].ends_with("it is missing"), "{}", problems[0]);
+        assert!(rows.is_empty() && problems[0].ends_with("missing translation"), "{}", problems[0]);
         assert_eq!([problems.len(), language.merged(&messages).count()], [messages.len(); 2]);
     }
 }

@@ -1,4 +1,4 @@
-//! Placeholders: as the code has them, as translators see them, and as the page takes them (`phrase::form`).
+//! Converts placeholders between Rust format strings, `.po` files and the web app's format (`phrase::form`).
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use super::stories;
 
 const HOLE: char = '\u{1a}';
 const CONTEXT_END: char = '\u{4}';
-/// Some texts are put into markup as they are, so a translation may have these only where English has them.
+/// Some texts are inserted into HTML unescaped, so a translation may use these characters only if the English does.
 const MARKUP: [char; 3] = ['<', '"', '&'];
 
 enum Part<'a> {
@@ -34,12 +34,12 @@ fn parts(mut rest: &str) -> Vec<Part<'_>> {
     parts
 }
 
-/// Writes text so that its braces are no placeholders.
+/// Escapes literal braces.
 pub(super) fn doubled(text: &str) -> String {
     text.replace('{', "{{").replace('}', "}}")
 }
 
-/// Writes a format for translators: each placeholder has a name or a number, and nothing else.
+/// Converts a format string for translators: every placeholder gets a name or number, and loses its format spec.
 pub(super) fn named(format: &str) -> String {
     let mut numbers = 0..;
     let write = |part| match part {
@@ -50,17 +50,18 @@ pub(super) fn named(format: &str) -> String {
     parts(format).into_iter().map(write).collect()
 }
 
-/// Returns whether there is more than placeholders and blanks.
+/// Returns whether the text contains anything besides placeholders and whitespace.
 pub(super) fn has_text(text: &str) -> bool {
     parts(text).iter().any(|part| matches!(part, Part::Text(text) if !text.trim().is_empty()))
 }
 
-/// Returns whether there is a placeholder. A doubled brace is none.
+/// Returns whether the text contains a placeholder. Doubled braces do not count.
 pub(super) fn has_placeholder(text: &str) -> bool {
     parts(text).iter().any(|part| matches!(part, Part::Placeholder(_)))
 }
 
-/// Returns the pattern by which the page looks a message up, and its translation with a letter after each hole.
+/// Returns a message's lookup key and its compiled translation, in which a letter after each `HOLE` selects the
+/// argument.
 pub(super) fn compile(message: &Message, translation: &str) -> Result<(String, String), String> {
     let mut key = if message.context.is_empty() {
         String::new()
@@ -85,8 +86,9 @@ pub(super) fn compile(message: &Message, translation: &str) -> Result<(String, S
             Part::Text(text) => row.push_str(text),
             Part::Placeholder(name) => {
                 let at = holes.iter().position(|(_, one)| *one == name);
-                let at =
-                    at.ok_or_else(|| format!("English lacks {{{name}}}, or has it less often"))?;
+                let at = at.ok_or_else(|| {
+                    format!("the translation uses {{{name}}} more often than the English")
+                })?;
                 row.extend([HOLE, holes.remove(at).0]);
                 lacking.remove(name);
             }
@@ -104,18 +106,18 @@ fn same_apart_from_language(message: &Message, translation: &str) -> Result<(), 
             && !message.text.contains(*sign)
     };
     if let Some(sign) = translation.chars().find(is_new) {
-        return Err(format!("the translation has {sign:?}, which English has not"));
+        return Err(format!("the translation contains {sign:?}, but the English does not"));
     }
     if translation.matches('`').count() % 2 != message.text.matches('`').count() % 2 {
-        return Err("a backtick of the translation has no partner".to_owned());
+        return Err("the translation has an unmatched backtick".to_owned());
     }
     if message.context == stories::CONTEXT && numbers(&message.text) != numbers(translation) {
-        return Err("the translation has other servers or numbers".to_owned());
+        return Err("the translation has different server names or numbers".to_owned());
     }
     Ok(())
 }
 
-/// Returns what a story's sentence states of its run: `n2`, `9`, `0x1f`.
+/// Returns the words that contain a digit, such as `n2`, `9` and `0x1f`.
 fn numbers(sentence: &str) -> BTreeSet<&str> {
     let words = sentence.split(|sign: char| !sign.is_ascii_alphanumeric());
     words.filter(|word| word.contains(|sign: char| sign.is_ascii_digit())).collect()
@@ -144,11 +146,11 @@ mod tests {
     fn a_translation_that_says_something_else_is_refused() {
         for (context, text, translation, why) in [
             ("", "{node} leads", "当选", "lacks {node}"),
-            ("", "leads", "{node} 当选", "English lacks {node}"),
-            ("", "{node} leads", "{node} {node}", "less often"),
+            ("", "leads", "{node} 当选", "uses {node} more often"),
+            ("", "{node} leads", "{node} {node}", "more often"),
             ("", "bold", "<b>", "'<'"),
             ("", "`ents`", "`ents", "backtick"),
-            ("story", "n2 has entry 9.", "n3 有条目 9。", "other servers or numbers"),
+            ("story", "n2 has entry 9.", "n3 有条目 9。", "different server names"),
         ] {
             let refusal = compiled(context, text, translation).unwrap_err();
             assert!(refusal.contains(why), "{refusal}");

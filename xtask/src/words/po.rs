@@ -1,18 +1,18 @@
-//! Reads a gettext file as any editor saves it.
+//! Parses gettext files regardless of which editor saved them.
 //!
-//! polib reads only the layout that it writes, and panics at some others, such as a bare `#` in the first line. So the
-//! text is brought into that layout first.
+//! polib reads only the layout that it writes, and panics on some others, such as a bare `#` in the first line. This
+//! module normalizes the text first.
 
 use polib::catalog::Catalog;
 use polib::po_file;
 
-/// An error names the line, where that is known.
+/// Parses a `.po` file. An error includes the line number if it is known.
 pub(super) fn parse(text: &str) -> Result<Catalog, String> {
     po_file::parse_from_reader(normalised(text)?.as_bytes()).map_err(|error| error.to_string())
 }
 
 fn normalised(text: &str) -> Result<String, String> {
-    // The keyword that a line with only a string continues.
+    // `field` is the current keyword, which a line with only a string continues.
     let (mut lines, mut field) = (Vec::new(), "");
     for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim)) {
         if line.is_empty() {

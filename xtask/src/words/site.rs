@@ -1,5 +1,7 @@
-//! What a site has for each language besides English: `words-TAG.txt` for the page, and `TAG.html`, the document with
-//! its title and card in that language. Whoever draws the card of a link runs no script, hence a document of its own.
+//! Writes each language's site files: `words-TAG.txt` with the translations, and `TAG.html` with a translated title and
+//! link preview.
+//!
+//! Link preview crawlers do not run scripts, so each language needs its own HTML file.
 
 use std::fs;
 use std::path::Path;
@@ -9,10 +11,10 @@ use super::{Language, languages};
 use crate::names::hashed;
 use crate::{Failure, tools};
 
-/// How index.html lists its own language.
+/// The language list in the unprocessed index.html.
 const LISTED: &str = r#"<meta name="languages" content="en=EN">"#;
 
-/// Adds the languages to a site whose index.html is complete otherwise.
+/// Adds the languages to a site. index.html must otherwise be final.
 pub(crate) fn add_languages(folder: &Path) -> Result<(), Failure> {
     let (messages, languages) = (english::messages()?, languages()?);
     let (mut listed, mut files) = (vec!["en=EN".to_owned()], Vec::new());
@@ -40,12 +42,12 @@ pub(crate) fn add_languages(folder: &Path) -> Result<(), Failure> {
     Ok(fs::write(folder.join("index.html"), page)?)
 }
 
-/// Writes what `phrase::Catalog` reads. A language that is being written has English for what it lacks.
+/// Returns the catalog in the format of `phrase::Catalog`. Untranslated messages fall back to English.
 fn words(language: &Language, messages: &[Message]) -> String {
     let (rows, problems) = language.compiled(messages);
     if !problems.is_empty() {
         eprintln!(
-            "{}: {} texts stay in English; see `cargo xtask words`",
+            "{}: {} messages are not translated; see `cargo xtask words`",
             language.tag,
             problems.len()
         );
@@ -60,7 +62,7 @@ fn document(page: &str, language: &Language, folder: &Path) -> Result<String, Fa
         let translation = language.translation(&Message::fixed("", DOCUMENT, text));
         document = document.replacen(text, translation.unwrap_or(text), 1);
     }
-    // Without a picture of its own, a language has the English one.
+    // A language without its own preview image uses the English image.
     if let Ok(picture) = fs::read(tools::workspace_root().join(format!("www/card.{tag}.png"))) {
         const PICTURE: &str = r#"<meta property="og:image" content=""#;
         let file = hashed(&format!("card-{tag}.png"), &picture);

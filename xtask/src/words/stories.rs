@@ -1,7 +1,7 @@
-//! The texts of the gallery, and the translations that stand beside them.
+//! Extracts the gallery's texts and their inline translations.
 //!
-//! A comment `# zh-CN: …` translates what stands before it: title and description, a sentence, or a question and its
-//! answers, with ` | ` between them. The site's file of scenarios does not have these comments.
+//! A `# zh-CN: …` comment translates the preceding text: a title and description, a sentence, or a question and its
+//! answers. ` | ` separates the parts. These comments are stripped from the site's scenario file.
 
 use std::collections::BTreeMap;
 
@@ -9,19 +9,19 @@ use super::english::Message;
 use super::{pattern, read};
 use crate::Failure;
 
-/// As the page looks these texts up.
+/// The gettext context of story texts.
 pub(super) const CONTEXT: &str = "story";
-/// Which scenarios the site has, and in which order.
+/// The ordered list of gallery scenarios.
 const GALLERY: &str = "www/gallery.txt";
 
-/// Texts that stand together, and their translations: number of the line, tag, and what follows it.
+/// A group of texts and their translations. Each translation has a line number, a language tag and a text.
 #[derive(Default)]
 struct Passage {
     texts: Vec<String>,
     translations: Vec<(usize, String, String)>,
 }
 
-/// Returns whether a word is a language with its region, as `sim::scenario` has it.
+/// Returns whether a word is a language tag such as `zh-CN`. The rule must match `sim::scenario`.
 pub(super) fn is_tag(word: &str) -> bool {
     matches!(word.as_bytes(), [b'a'..=b'z', b'a'..=b'z', b'-', b'A'..=b'Z', b'A'..=b'Z'])
 }
@@ -30,7 +30,7 @@ fn translation(line: &str) -> Option<(&str, &str)> {
     line.strip_prefix("# ")?.split_once(": ").filter(|(tag, _)| is_tag(tag))
 }
 
-/// Writes the site's file: the groups, each after `== NAME`, and in them the scenarios, each after `=== NAME MINUTES`.
+/// Returns the site's scenario file. `== NAME` starts a group, and `=== NAME MINUTES` starts a scenario.
 pub(crate) fn gallery() -> Result<String, Failure> {
     let mut all = String::new();
     for line in read(GALLERY)?.lines().filter(|line| !line.starts_with('#')) {
@@ -107,7 +107,7 @@ pub(super) fn messages() -> Result<Vec<Message>, Failure> {
     Ok(passages()?.into_iter().flat_map(of).collect())
 }
 
-/// Returns the translations that the scenarios have in a language, by their English texts.
+/// Returns a language's inline translations, keyed by English text.
 pub(super) fn translations(tag: &str) -> Result<BTreeMap<String, String>, Failure> {
     let mut all = BTreeMap::new();
     for (file, Passage { texts, translations }) in passages()? {
@@ -115,7 +115,7 @@ pub(super) fn translations(tag: &str) -> Result<BTreeMap<String, String>, Failur
             let parts: Vec<&str> = translation.splitn(texts.len(), " | ").collect();
             if parts.len() < texts.len() {
                 return Err(format!(
-                    "{file}:{line}: {} parts are needed, with ` | ` between them",
+                    "{file}:{line}: expected {} parts separated by ` | `",
                     texts.len()
                 )
                 .into());
@@ -127,7 +127,7 @@ pub(super) fn translations(tag: &str) -> Result<BTreeMap<String, String>, Failur
                     .is_some_and(|other| other != part)
                 {
                     return Err(format!(
-                        "{file}:{line}: {text:?} is translated otherwise in another place"
+                        "{file}:{line}: {text:?} has a different translation elsewhere"
                     )
                     .into());
                 }
