@@ -1,5 +1,6 @@
 // A visitor's own session: elect, put, get, crash, recover; the page's API.
 
+import { readFile } from "node:fs/promises";
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
 
 /** Runs a test with a visitor to whom the page is new. */
@@ -228,6 +229,11 @@ export const session = [
       visit(place, async (visitor) => {
         const version = await visitor.page.evaluate(() => window.quorarium.version);
         check(/^\d+\.\d+\.\d+$/.test(version), `version ${version}`);
+        const reference = await readFile(new URL("../../docs/reference/javascript-api.md", import.meta.url), "utf8");
+        const table = reference.split("\n## ").find((section) => section.startsWith("Members"));
+        const documented = [...table.matchAll(/^\| `(\w+)/gm)].map(([, name]) => name);
+        const members = await visitor.page.evaluate(() => Object.keys(window.quorarium));
+        same(documented.sort(), members.sort(), "the members in javascript-api.md");
         await visitor.leader();
         const state = await visitor.state();
         same([typeof state.event, typeof state.virtual_ns], ["bigint", "bigint"], "64-bit integers");
