@@ -1,9 +1,9 @@
-// Starts the page. A file of its own rather than Trunk's inline script, so that a strict
-// Content-Security-Policy fits. Until `init` returns, the visitor reads the text of the document.
+// Starts the web app. This file replaces Trunk's inline script, which a strict Content-Security-Policy would block. The
+// document's static text is visible until `init` returns.
 const root = document.documentElement;
 const meta = (name) => document.querySelector(`meta[name=${name}]`)?.content;
 
-// The language that the visitor chose, or else the first one of the browser that the site has.
+// Returns the user's saved language, or else the first browser language that the site supports.
 function language() {
   const tags = meta("languages").split(",").map((one) => one.split("=")[0]);
   const wanted = [...navigator.languages];

@@ -1,5 +1,4 @@
-// Before the first paint, so that nothing flashes: the theme that the visitor chose last time.
-// The page changes it later by the same attribute.
+// Applies the saved theme before the first paint, to avoid a flash. The UI later changes the same attribute.
 try {
   const theme = localStorage.getItem("quorarium-theme");
   if (theme === "light" || theme === "dark") document.documentElement.dataset.theme = theme;

@@ -1,6 +1,7 @@
-// node tests/bench/page.mjs DIST_DIR [--json] [--filter WORD]: what the built page costs in a headless
-// Chromium. Work is the main thread's processor time as Chromium's own trace has it, so that a busy
-// machine, or one without a GPU, measures the page and not itself; times of opening are the clock's.
+// node tests/bench/page.mjs DIST_DIR [--json] [--filter WORD]: benchmarks the built web app in headless Chromium.
+//
+// Work is measured as main thread CPU time from Chromium's trace, so a busy machine or a missing GPU does not distort
+// it. Opening times are wall-clock times.
 
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -33,7 +34,7 @@ async function visit(address, work) {
   }
 }
 
-/** Opening a directory: by the API, and by the button until its contents stand on the screen. */
+/** Measures opening a directory, through the API and through the button until its contents are visible. */
 async function opening(address) {
   if (!existsSync(SEGMENT)) return [{ case: "open/64MB-segment", skipped: `${SEGMENT} is missing` }];
   const bytes = await readFile(SEGMENT);

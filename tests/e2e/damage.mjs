@@ -1,5 +1,5 @@
-// Damage in the browser's storage: one page is one server's affair, a head is everybody's; full or
-// missing storage is said in words.
+// Tests corrupt browser storage. A corrupt page affects one server, a corrupt head affects the whole session, and full
+// or missing storage is reported to the user.
 
 import { Profile, Visitor, bystander, check, inDatabase, inWindow, same } from "./harness.mjs";
 import { visit } from "./session.mjs";

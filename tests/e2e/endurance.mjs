@@ -1,6 +1,7 @@
-// node tests/e2e/endurance.mjs DIST_DIR [MINUTES [SCENARIO SPEED]]: a visitor who lets a load of 200 writes a
-// second run at ×10, or a scenario at another speed, on every tab of a server in turn. A line a minute: memory of the
-// page's process, and its long tasks; at the end how long a reload takes until the page is ready.
+// node tests/e2e/endurance.mjs DIST_DIR [MINUTES [SCENARIO SPEED]]: a soak test of the web app.
+//
+// It runs 200 writes a second at ×10, or the given scenario and speed, while cycling through a server's tabs. Every
+// minute it prints the renderer's memory and long tasks. At the end it prints how long a reload takes.
 
 import { resolve } from "node:path";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// An ensemble of ZooKeeper: from the choice in the cluster menu to a new leader, in its own words.
+// Tests a ZooKeeper ensemble from the cluster menu to a leader change, including its ZooKeeper-specific labels.
 
 import { check, moment, same, until } from "./harness.mjs";
 import { accessible, fits, onEveryScreen, picture } from "./looks.mjs";

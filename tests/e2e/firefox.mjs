@@ -1,5 +1,5 @@
-// The main journeys once more in Firefox, whose storage, locks, workers and back/forward cache are its
-// own. Puppeteer drives it, since Playwright needs a Firefox that it has patched.
+// Repeats the main user journeys in Firefox, which has its own storage, locks, workers and back/forward cache. Uses
+// Puppeteer, because Playwright needs a patched Firefox.
 
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -13,7 +13,7 @@ import { needs } from "./reference.mjs";
 const FIREFOX = process.env.FIREFOX ?? "/usr/bin/firefox-esr";
 const ARCHIVE = fileURLToPath(new URL("./fixtures/n1.tar.gz", import.meta.url));
 
-/** A visitor with Firefox, who uses what the page shows. */
+/** A Firefox user who interacts through the UI. */
 class Guest extends Visitor {
   /** Waits for the page's API, also while another page is still leaving. */
   ready() {
@@ -27,7 +27,7 @@ class Guest extends Visitor {
     await this.page.locator(`[data-drawer=${name}][aria-expanded=true]`).wait();
   }
 
-  /** Types a line into the console, as people do; gives what stands below it. */
+  /** Types a line into the console and returns its output. */
   async type(line) {
     await this.drawer("console");
     const before = await this.page.$$eval(".exchange", (all) => all.length);
@@ -66,7 +66,7 @@ export async function inFirefox(claims, work) {
   if (claims.length === 0) return;
   // Each case then reports that it is skipped.
   if (!existsSync(FIREFOX)) return work(claims);
-  // Root's Firefox wants a home that is root's, which that of a container need not be.
+  // When run as root, Firefox needs a home directory owned by root, which a container may not have.
   const home = await mkdtemp(join(tmpdir(), "quorarium-firefox-"));
   const env = { ...process.env, HOME: home };
   browser = puppeteer.launch({

@@ -1,5 +1,4 @@
-// What the end-to-end tests stand on: a static server, a browser with a profile that lasts, and a
-// visitor who uses the page as people do.
+// The end-to-end test harness: a static server, a browser with an optional persistent profile, and a simulated user.
 
 import { createServer } from "node:http";
 import { mkdtemp, readFile, readdir, rm } from "node:fs/promises";
@@ -201,7 +200,7 @@ export async function until(what, condition) {
   }
 }
 
-/** A visitor on a page. */
+/** A simulated user of the web app. */
 export class Visitor {
   /** Opens the page and waits for its API. A first visit shows Welcome until the first call of the API. */
   static async arrive(context, address) {
@@ -297,7 +296,7 @@ export class Visitor {
     await ((await tab.count()) > 0 ? tab.click() : this.choose("internals", name));
   }
 
-  /** Types a line into the console, as people do; gives what stands below it. */
+  /** Types a line into the console and returns its output. */
   async type(line) {
     await this.drawer("console");
     const exchanges = this.page.locator(".transcript .exchange");

@@ -1,5 +1,4 @@
-// A session beyond one browser and one release: saved as a file and opened again, deleted under the
-// page, stored by a newer page than this one.
+// Tests a session that is saved to a file and reopened, deleted while open, or stored by a newer release.
 
 import { readFile } from "node:fs/promises";
 import { Visitor, bystander, inWindow, same, until } from "./harness.mjs";

@@ -1,4 +1,4 @@
-// The page in Chinese: who gets it, what follows the switch, and that no English sentence is left on any screen.
+// Tests the Chinese UI: language detection, switching, and that no screen has untranslated English sentences.
 
 import { Visitor, check, inWindow, moment, same, until } from "./harness.mjs";
 import { accessible, everySize, fromTopBar, onEveryScreen, picture } from "./looks.mjs";

@@ -1,4 +1,4 @@
-// Links: the same run at the same moment in another browser; broken ones leave the session alone.
+// Tests that a link restores the same run and time in another browser, and that an invalid link changes no session.
 
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
 import { visit } from "./session.mjs";

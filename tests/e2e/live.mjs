@@ -1,4 +1,4 @@
-// `quorarium lab --clients`: the page shows the cluster that a program talks to, and breaks it.
+// Tests `quorarium lab --clients`: the web app shows the cluster of an external client and injects faults into it.
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,6 +1,6 @@
-// What a person should look at: screenshots of the main states in screenshots/, and what a machine
-// can say of them: no violation of accessibility rules, nothing cut or covered, the prompt in reach. The
-// last holds on every size of screen, whatever the number of servers.
+// Saves screenshots of the main states to screenshots/ for manual review, and checks them automatically for
+// accessibility violations, clipped or covered elements, and a reachable prompt. The prompt must be reachable for every
+// screen size and number of servers.
 
 import { mkdir } from "node:fs/promises";
 import { AxeBuilder } from "@axe-core/playwright";

@@ -1,10 +1,10 @@
-// Messages on the stage: picked up, held, doubled, lost, by pointer and by key.
+// Tests selecting, holding, duplicating and dropping messages in the cluster view, with pointer and keyboard.
 
 import { check, moment, same, until } from "./harness.mjs";
 import { accessible, picture, onEveryScreen } from "./looks.mjs";
 import { visit } from "./session.mjs";
 
-/** A run that stands while an append is on its way. */
+/** Opens a run that is paused while an append is in flight. */
 async function underWay(visitor) {
   await visitor.leader();
   await visitor.call("pause");

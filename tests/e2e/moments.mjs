@@ -1,4 +1,4 @@
-// Any moment of a run, branches, scenarios: gone to by pointer, by key and by name.
+// Tests seeking, branches and scenarios, with pointer, keyboard and search.
 
 import { check, same, until } from "./harness.mjs";
 import { accessible, picture, onEveryScreen } from "./looks.mjs";

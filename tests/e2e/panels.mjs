@@ -1,4 +1,4 @@
-// What a new visitor tries first on the panels: each does what it promises, and none shows what is not so.
+// Tests what a new user tries first in the panels: each control works, and no panel shows false information.
 
 import { check, same, until } from "./harness.mjs";
 import { visit } from "./session.mjs";

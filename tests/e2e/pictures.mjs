@@ -1,4 +1,4 @@
-// Storage at work, as pictures: each of them in use, on any screen, and walked back and forth.
+// Tests the storage panels: their interactions, their layout on any screen, and stepping back and forth.
 
 import { check, same, until } from "./harness.mjs";
 import { accessible, fromTopBar, picture, onEveryScreen } from "./looks.mjs";

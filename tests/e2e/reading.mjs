@@ -1,5 +1,5 @@
-// A data directory on the page: what our own simulator wrote opens there, beside a cluster that
-// goes on. The CLI must say the same of it.
+// Tests that a directory written by the simulator opens while the cluster keeps running, and that the CLI's report
+// agrees with the web app's.
 
 import { execFileSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -29,7 +29,7 @@ export function importBytes(page, name, bytes) {
 const texts = (json) => json.replaceAll(/([:[,]\s*)(-?\d+)(?=\s*[,}\]])/g, '$1"$2"');
 const asTexts = (value) => JSON.parse(texts(JSON.stringify(value)));
 
-/** What the page gives the visitor at a press of that button. */
+/** Clicks a button and returns the downloaded file. */
 async function saved(page, name) {
   const button = page.getByRole("button", { name });
   await button.waitFor();

@@ -1,4 +1,4 @@
-// What an earlier release stored in a user's browser, or shared as a link, opens whole. The samples are reference data.
+// Tests that sessions and links from earlier releases still open completely. The samples are reference data.
 
 import { execFileSync } from "node:child_process";
 import { readFile, readdir } from "node:fs/promises";

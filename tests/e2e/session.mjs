@@ -1,9 +1,9 @@
-// A visitor's own session: elect, put, get, crash, recover; the page's API.
+// Tests a user's own session (elect, put, get, crash, recover) and the JavaScript API.
 
 import { readFile } from "node:fs/promises";
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
 
-/** Runs a test with a visitor to whom the page is new. */
+/** Runs a test as a first-time user. */
 export function visit({ address }, test, options) {
   return inWindow(async (context) => {
     const visitor = await Visitor.arrive(context, address);

@@ -1,4 +1,4 @@
-// A run is sent on, into places where a link alone is not enough; and a bad end is asked for its reasons.
+// Tests the Share formats other than a plain link, and the searches that explain a failure.
 
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
 import { chooseByKeys } from "./keeping.mjs";
@@ -15,7 +15,7 @@ cluster etcd nodes=3 seed=1
 6s      end
 `;
 
-/** After a leader's end one of two follows, by chance: here the other one. */
+/** After the leader crashes, either follower can win. In this scenario the other one does. */
 const OTHER = `# Who follows
 cluster etcd nodes=3 seed=2 latency=10ms
 3s      crash n1

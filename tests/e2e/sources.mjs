@@ -1,5 +1,5 @@
-// The ways in: sample disks, all logs side by side, a write that is walked to its source, the loop, a MemoryStorage,
-// two runs beside each other, and a link with its sender's words. Time stands still unless a claim is about it.
+// Tests the learning aids: sample directories, the Logs panel, the write path with source links, the Ready loop, the
+// MemoryStorage playground, side-by-side runs and captioned links. Runs are paused unless a case tests playback.
 
 import { readFile } from "node:fs/promises";
 import { Visitor, check, same, until } from "./harness.mjs";

@@ -1,5 +1,5 @@
-// Whatever was shown as acknowledged survives: tabs and browsers are killed at random moments under
-// load, and every acknowledged put must be there at the next visit.
+// Tests that acknowledged writes survive. Tabs and browsers are killed at random times under load, and every
+// acknowledged put must be present on the next visit.
 
 import { Dice, Profile, Visitor, bystander, check, inDatabase, moment, until } from "./harness.mjs";
 

@@ -1,4 +1,4 @@
-// Two tabs: one writer a session.
+// Tests that a session has only one writer when two tabs are open.
 
 import { Visitor, same } from "./harness.mjs";
 import { openSession, session } from "./keeping.mjs";

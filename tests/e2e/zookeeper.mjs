@@ -1,4 +1,4 @@
-// The second engine: chosen in the cluster menu, with a program of its own that nobody else loads.
+// Tests ZooKeeper in the web app, and that its worker is downloaded only when the user selects it.
 
 import { Visitor, check, inWindow, moment, same, until } from "./harness.mjs";
 import { accessible, fits, picture, onEveryScreen } from "./looks.mjs";

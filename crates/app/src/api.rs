@@ -1,27 +1,8 @@
-//! `window.quorarium`: the page's API, for embedding pages and tests.
+//! `window.quorarium`, the web app's JavaScript API for embedding pages and tests.
 //!
-//! | call | resolves to |
-//! |---|---|
-//! | `version` | a string, not a call |
-//! | `load(scenario)` | nothing, when the run stands there, paused; takes the name of a scenario of the gallery, a text or a link, and a saved session, which goes on |
-//! | `scenarios()` | the gallery: `[{name, title, says, minutes}]` |
-//! | `save()` | the whole session as a `Blob`, for `load` |
-//! | `run(line)` | `{ok, output, error?}`, when the cluster answered; lets a paused world run that far |
-//! | `play(speed?)` | nothing; speed as a number or `"1/10"` |
-//! | `pause()` | nothing |
-//! | `step(n?)` | nothing, when `n` events (1) have happened |
-//! | `seek(event)` | nothing, when the page shows that moment, an earlier one or a later one |
-//! | `marks()` | what happened in the run: `[{event, virtual_ns, kind, text}]` |
-//! | `state()` | `{event, virtual_ns, playing, leader, nodes: [{name, role, term, commit, applied, up}]}` |
-//! | `trail()` | the console's last request, or `null`: `{line, request, outcome, stages: [{stage, passed, event, node?, index?, term?, revision?}]}`; `outcome` is `acknowledged`, `failed`, `unknown` (nobody can tell yet), `committed` (unanswered, and it took effect), `overwritten` (unanswered, and it never will) or `null` |
-//! | `fingerprint()` | 16 hexadecimal digits |
-//! | `link()` | `#s1=…` |
-//! | `importFile(file)` | what `quorarium inspect --json` prints of that `File`; it is open on the page from then on |
-//! | `flushed()` | nothing, when everything shown as acknowledged is in IndexedDB |
-//! | `reset()` | nothing, when a fresh session runs in place of the one on the stage, which is deleted; no other session is |
-//!
-//! Every call returns a promise; one that is refused rejects with an `Error` that says why, but
-//! `run` resolves with `ok: false`. 64-bit integers are `BigInt`.
+//! `docs/reference/javascript-api.md` documents every member, and `tests/e2e/session.mjs` checks that the list is
+//! complete. Every method returns a promise, which rejects with an `Error` on failure. The exception is `run`, which
+//! resolves with `ok: false` if its command fails. 64-bit integers are `BigInt` values.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -42,16 +23,16 @@ use crate::page::model::trail::{Passed, stages};
 use crate::protocol::{Answer, Command, ConsoleAnswer, NodeState, Refusal, SessionState, Speed};
 use crate::store::file::UNPACKED_BYTES_MAX;
 
-/// The inspection of an imported file, or why there is none.
+/// Resolves to the inspection report of an imported file, or to an error message.
 pub type Imported = Pin<Box<dyn Future<Output = Result<JsValue, String>>>>;
 
-/// The object `quorarium`, while its calls are added.
+/// The `quorarium` object under construction.
 struct Api {
     object: Object,
     on_call: Rc<dyn Fn()>,
 }
 
-/// Puts `quorarium` on the window. `on_call` runs before every call, and `import` opens a file.
+/// Defines `window.quorarium`. `on_call` runs before every method call, and `import` opens a file.
 pub fn install(
     bridge: &Bridge,
     on_call: Rc<dyn Fn()>,
@@ -145,7 +126,7 @@ pub fn install(
     Reflect::set(&js_sys::global(), &"quorarium".into(), &api.object).map(|_| ())
 }
 
-/// The text of a scenario of the gallery, if that is what a word names.
+/// Returns the text of the gallery scenario named `word`, or `None` if `word` does not look like a name.
 async fn scenario_named(word: &str) -> Result<Option<String>, JsValue> {
     let is_name =
         !word.is_empty() && word.bytes().all(|one| one.is_ascii_alphanumeric() || one == b'-');
@@ -158,7 +139,7 @@ async fn scenario_named(word: &str) -> Result<Option<String>, JsValue> {
     Ok(Some(found.text))
 }
 
-/// One call of at most one argument. It lives as long as the page.
+/// Adds a method that takes at most one argument. The closure is never freed.
 fn call<Reply>(
     api: &Api,
     bridge: &Bridge,
@@ -172,7 +153,7 @@ where
     offer(api, name, Box::new(move |argument| Box::pin(answer(bridge.clone(), argument))))
 }
 
-/// What a call comes to, whatever it is: a promise for each kind would be code for each kind.
+/// The result of any method. Boxing avoids generating promise code for each future type.
 type Coming = Pin<Box<dyn Future<Output = Result<JsValue, JsValue>>>>;
 
 fn offer(api: &Api, name: &str, answer: Box<dyn Fn(JsValue) -> Coming>) -> Result<(), JsValue> {
@@ -184,7 +165,7 @@ fn offer(api: &Api, name: &str, answer: Box<dyn Fn(JsValue) -> Coming>) -> Resul
     Reflect::set(&api.object, &name.into(), &function.into_js_value()).map(|_| ())
 }
 
-/// All bytes of a file, or why not; a larger one is not read at all.
+/// Reads a whole file. Rejects a file larger than `bytes_max` without reading it.
 #[expect(clippy::cast_precision_loss, reason = "limits are far below 2^53")]
 pub(crate) async fn content(file: &Blob, bytes_max: usize) -> Result<Vec<u8>, Phrase> {
     if file.size() > bytes_max as f64 {
@@ -195,7 +176,7 @@ pub(crate) async fn content(file: &Blob, bytes_max: usize) -> Result<Vec<u8>, Ph
     Ok(Uint8Array::new(&buffer).to_vec())
 }
 
-/// Resolves when the worker has taken everything that was said before.
+/// Resolves when the worker has processed all earlier commands.
 async fn taken(bridge: &Bridge) -> Result<JsValue, JsValue> {
     bridge.request(|id| Command::State { id }).await.map_err(refused)?;
     Ok(JsValue::UNDEFINED)
@@ -246,7 +227,7 @@ fn plain_scenario(scenario: &Scenario) -> Result<JsValue, JsValue> {
     Ok(scenario.into())
 }
 
-/// With 64-bit integers as `BigInt` and nothing as `null`.
+/// Converts the state, with 64-bit integers as `BigInt` and `None` as `null`.
 fn plain_state(state: &SessionState) -> Result<JsValue, JsValue> {
     let nodes = state.nodes.iter().map(plain_node).collect::<Result<Array, _>>()?;
     let state = plain(&[
@@ -325,9 +306,9 @@ fn wanted(what: &str) -> JsValue {
     Error::new(&format!("expected {what}")).into()
 }
 
-/// A count as a number or a `BigInt`.
+/// Parses a non-negative integer from a number or a `BigInt`.
 fn whole(value: &JsValue) -> Result<u64, JsValue> {
-    // `BigInt(1.5)` throws, and so does `BigInt` of anything that is no number.
+    // `BigInt()` throws for fractions such as 1.5 and for non-numbers.
     let exact = value.as_f64().map(|_| BigInt::new(value)).transpose();
     let exact = exact.ok().flatten().map_or_else(|| value.clone(), JsValue::from);
     u64::try_from(exact).map_err(|_| wanted("a whole number from 0 on"))

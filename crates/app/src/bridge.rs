@@ -1,13 +1,12 @@
-//! The page's end of the wire to the worker.
+//! The UI's connection to the simulation worker.
 //!
-//! [`Bridge::start`] spawns the worker; whatever it says comes to one handler as a [`Word`].
-//! Commands that are sent before the worker listens wait in order. A session whose servers are not part of that
-//! worker comes from a second program, which [takes over](Event::HandOver) then: nobody else notices. [`Bridge::request`] is for
-//! callers that want their reply as a future: such replies do not come to the handler.
+//! [`Bridge::start`] spawns the worker and passes each of its messages to one handler as a [`Word`]. Commands sent
+//! before the worker is ready are queued in order. [`Bridge::request`] returns the reply as a future, bypassing the
+//! handler. If a session needs an engine that the first worker lacks, a second worker [takes over](Event::HandOver),
+//! transparently to callers.
 //!
-//! Pictures are whole, so of those that come between two animation frames only the newest is read
-//! and handed on, when the screen is about to be drawn. Order stays: what the worker says after a
-//! picture is handed on after it.
+//! Each frame is a complete view, so only the newest frame is decoded and delivered at each animation frame. Order is
+//! preserved: a message sent after a frame is delivered after that frame.
 
 mod line;
 mod program;
@@ -33,9 +32,8 @@ use web_sys::{ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use crate::protocol::{Answer, Command, Event, Frame, Refusal, RequestId};
 
-/// Starts one of the programs beside the page, `worker` or `reader`. Its file's name carries a hash of
-/// what is in it, so that a page never meets another build's: the document has the name. It finds `part` as
-/// its own name.
+/// Spawns a web worker, such as `worker` or `reader`. The document holds the script's file name, which contains a
+/// content hash so that builds are never mixed. `part` becomes the worker's name.
 pub fn spawn(program: &str, part: &str) -> Result<Worker, JsValue> {
     if let Some(worker) = started_early().filter(|_| program == FIRST) {
         return worker.call0(&JsValue::NULL).map(JsCast::unchecked_into);
@@ -51,24 +49,24 @@ pub fn spawn(program: &str, part: &str) -> Result<Worker, JsValue> {
     Worker::new_with_options(&file, &options)
 }
 
-/// Returns the function with which www/start.js hands over the first worker.
+/// Returns the function through which www/start.js provides the worker that it has already started.
 fn started_early() -> Option<Function> {
     Reflect::get(&js_sys::global(), &"takeWorker".into()).ok()?.dyn_into().ok()
 }
 
-/// What the worker says.
+/// A message from the worker.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Word {
-    /// Control.
+    /// A control message.
     Event(Event),
-    /// A picture.
+    /// A view of the world.
     Frame(Box<Frame<View>>),
 }
 
-/// An answer on its way. One type for all of them, since each would be code of its own.
+/// A pending reply. Boxing avoids generating code for each future type.
 pub type Coming = Pin<Box<dyn Future<Output = Result<Answer, Refusal>>>>;
 
-/// A handle; clones speak to the same worker.
+/// A handle to the worker. Clones share the connection.
 #[derive(Clone)]
 pub struct Bridge {
     inner: Rc<Inner>,
@@ -82,9 +80,9 @@ impl PartialEq for Bridge {
 
 struct Inner {
     handler: Box<dyn Fn(Word)>,
-    /// The program that has the session.
+    /// The worker that owns the session.
     line: RefCell<Option<Rc<Line>>>,
-    /// One that is about to have it.
+    /// The worker that is about to take over.
     next: RefCell<Option<Next>>,
     stopped: Cell<bool>,
     next_id: Cell<RequestId>,
@@ -92,35 +90,35 @@ struct Inner {
     newest: RefCell<Newest>,
 }
 
-/// Another program, until it has opened a session of its own.
+/// A second worker that has not opened its session yet.
 struct Next {
     line: Rc<Line>,
-    /// There is no session before: everything is for this one already.
+    /// True if there is no previous session, so all commands already go to this worker.
     is_awaited: bool,
-    /// The command that it was started for, if that is answered.
+    /// The request that caused the handover, if it expects a reply.
     asked: Option<RequestId>,
 }
 
-/// The newest picture that nobody has seen yet.
+/// The newest frame that has not been delivered yet.
 #[derive(Default)]
 struct Newest {
     picture: Option<ArrayBuffer>,
-    /// When it will be shown.
+    /// The animation frame callback that will deliver it.
     frame: Option<AnimationFrame>,
 }
 
-/// Which line something comes from.
+/// Identifies the worker that sent a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Speaker {
-    /// The first one.
+    /// The initial worker.
     First,
-    /// The one that takes over from it.
+    /// The worker that takes over.
     Next,
 }
 
-/// The program that the page starts with.
+/// The worker that starts with the page.
 const FIRST: &str = "worker";
-/// The program that has what the first one was built without.
+/// The worker that includes the features left out of the first worker.
 const NEXT: &str = "zookeeper";
 
 impl Bridge {
@@ -146,19 +144,19 @@ impl Bridge {
         Ok(Self { inner })
     }
 
-    /// Says something.
+    /// Sends a command that has no reply.
     pub fn send(&self, command: Command) {
         self.inner.send(command);
     }
 
-    /// Says something that is answered; the reply comes to the handler under the id given here.
+    /// Sends a request and returns its ID. The handler receives the reply.
     pub fn ask(&self, command: impl FnOnce(RequestId) -> Command) -> RequestId {
         let id = self.inner.take_id();
         self.inner.send(command(id));
         id
     }
 
-    /// Says something that is answered; the reply is the future's.
+    /// Sends a request and returns the reply as a future.
     pub fn request(&self, command: impl FnOnce(RequestId) -> Command) -> Coming {
         let id = self.inner.take_id();
         self.reply_to(id, command(id))
@@ -195,7 +193,7 @@ impl Inner {
         }
     }
 
-    /// Starts a program that hears these commands first.
+    /// Starts a worker and queues these commands for it.
     fn call(
         self: &Rc<Self>,
         program: &str,
@@ -212,7 +210,7 @@ impl Inner {
         })
     }
 
-    /// Whether it comes from the program that has the session.
+    /// Returns whether the sender is the worker that owns the session.
     fn is_from_session(&self, from: Speaker) -> bool {
         from == Speaker::First || self.next.borrow().is_none()
     }
@@ -229,7 +227,7 @@ impl Inner {
         }
     }
 
-    /// Takes what is the bridge's own affair; hands on what is the page's.
+    /// Handles events meant for the bridge, and forwards the rest to the UI.
     fn take(self: &Rc<Self>, from: Speaker, event: Event) {
         match event {
             Event::Ready { .. } => {
@@ -241,7 +239,7 @@ impl Inner {
             }
             Event::HandOver { commands, leaves } => self.hand_over(commands, leaves),
             Event::Reply { id, result } => {
-                // Refused before it had a session: the one before goes on.
+                // The new worker failed to open a session, so the previous worker continues.
                 if !self.is_from_session(from) && !self.is_awaited() {
                     self.next.take();
                 }
@@ -262,7 +260,7 @@ impl Inner {
         }
     }
 
-    /// The next program has a session: nobody answers any more what only the one before was asked.
+    /// Switches to the next worker. Requests that only the previous worker received will get no reply.
     fn take_over(&self) {
         let Some(Next { line, is_awaited, asked }) = self.next.take() else { return };
         *self.line.borrow_mut() = Some(line);
@@ -286,13 +284,13 @@ impl Inner {
 
     fn reply(&self, id: RequestId, result: Result<Answer, Refusal>) {
         match self.replies.borrow_mut().remove(&id) {
-            // Whoever asked may have gone.
+            // The caller may have dropped the future.
             Some(tell) => drop(tell.send(result)),
             None => self.tell(Event::Reply { id, result }),
         }
     }
 
-    /// Another program goes on with commands.
+    /// Starts the next worker with the commands to hand over.
     fn hand_over(self: &Rc<Self>, commands: Vec<Command>, leaves: bool) {
         if self.is_awaited() {
             return commands.into_iter().for_each(|command| self.send(command));
@@ -309,7 +307,7 @@ impl Inner {
         }
     }
 
-    /// A program cannot go on, or could not be loaded.
+    /// Handles a worker that crashed or failed to load.
     fn failed(&self, from: Speaker, message: Phrase) {
         let asked = self.next.borrow().as_ref().and_then(|next| next.line.asked());
         match asked.filter(|_| !self.is_from_session(from) && !self.is_awaited()) {
@@ -322,14 +320,14 @@ impl Inner {
         }
     }
 
-    /// Nobody will answer any more.
+    /// Abandons all pending requests.
     fn stop(&self, event: Event) {
         self.stopped.set(true);
         self.replies.take();
         self.tell(event);
     }
 
-    /// Keeps a picture instead of the one before until the screen is drawn.
+    /// Holds a frame until the next repaint, replacing any undelivered frame.
     fn keep(self: &Rc<Self>, picture: ArrayBuffer) {
         let mut newest = self.newest.borrow_mut();
         newest.picture = Some(picture);
@@ -342,7 +340,7 @@ impl Inner {
         });
     }
 
-    /// Hands the kept picture on.
+    /// Delivers the held frame.
     fn show(&self) {
         let picture = self.newest.borrow_mut().picture.take();
         if let Some(frame) = picture.as_ref().and_then(draw) {
@@ -351,7 +349,7 @@ impl Inner {
     }
 }
 
-/// What a worker's error says. A file that could not be loaded comes as an event without a message.
+/// Returns the message of a worker error. A script that failed to load produces an event without a message.
 pub fn why(event: &ErrorEvent) -> Phrase {
     let message = Reflect::get(event, &"message".into()).ok().and_then(|text| text.as_string());
     message.filter(|message| !message.is_empty()).map_or_else(
@@ -376,13 +374,13 @@ fn complain(error: &dyn std::fmt::Display) {
     web_sys::console::error_1(&error.to_string().into());
 }
 
-/// A control message: a `Uint8Array` of the value's postcard form, in memory of its own.
+/// Encodes a control message with postcard into a `Uint8Array` that owns its buffer.
 pub fn pack(value: &impl Serialize) -> JsValue {
     let bytes = postcard::to_allocvec(value).expect("plain data has a postcard form");
     Uint8Array::from(&bytes[..]).into()
 }
 
-/// Reads what [`pack`] made; nothing when it is of another build.
+/// Decodes the output of [`pack`]. Returns `None` for a message from another build.
 pub fn unpack<T: DeserializeOwned>(data: &JsValue) -> Option<T> {
     postcard::from_bytes(&data.dyn_ref::<Uint8Array>()?.to_vec()).ok()
 }

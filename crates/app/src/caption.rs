@@ -1,28 +1,29 @@
-//! What the sender of a link adds to it. It travels in the link's field `view`, a line for each part, which releases
-//! that do not know it pass over.
+//! The title, note and view settings that a sender attaches to a link.
+//!
+//! They are stored in the link's `view` field, one per line. Releases that do not support the field ignore it.
 
 use serde::{Deserialize, Serialize};
 
-/// What the sender of a link adds to it.
+/// The sender's additions to a link.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caption {
     /// A name for the run.
     pub title: String,
-    /// What to look at.
+    /// A note for the recipient.
     pub sentence: String,
-    /// Whether the run plays from its beginning instead of standing at the link's moment.
+    /// Whether the run plays from the start instead of opening paused at the link's time.
     pub plays: bool,
     /// Layout, server, tab and drawer, as `page::model::screen` writes them.
     pub screen: String,
 }
 
 impl Caption {
-    /// Most characters of a title.
+    /// Maximum title length in characters.
     pub const TITLE_MAX: usize = 80;
-    /// Most characters of a sentence.
+    /// Maximum note length in characters.
     pub const SENTENCE_MAX: usize = 280;
 
-    /// Writes the field.
+    /// Encodes the link's `view` field.
     pub fn encode(&self) -> String {
         let (title, sentence) =
             (line(&self.title, Self::TITLE_MAX), line(&self.sentence, Self::SENTENCE_MAX));
@@ -31,7 +32,7 @@ impl Caption {
         format!("title {title}\nsays {sentence}\nscreen {screen}\n{plays}")
     }
 
-    /// Reads the field, whatever it contains.
+    /// Decodes the link's `view` field. Accepts any input.
     pub fn decode(view: &str) -> Caption {
         let part = |name: &str| view.lines().find_map(|line| line.strip_prefix(name));
         Caption {

@@ -1,38 +1,38 @@
-//! The page, the worker that owns the simulated world, and the reader of data directories.
+//! The web app: the UI, the simulation worker and the data directory reader.
 //!
-//! Four programs are built from this crate, each its own WebAssembly file:
+//! The crate builds four WebAssembly programs:
 //!
 //! ```text
 //! page ─┬ postcard ──→ worker      the world, its clock, and the redo log in IndexedDB
-//!       ├ postcard ──→ zookeeper   takes over from it when a session needs that engine; searches runs
-//!       └ postcard ──→ reader      one data directory that was dropped on the page; nothing is written
+//!       ├ postcard ──→ zookeeper   replaces `worker` when a session needs ZooKeeper; runs searches
+//!       └ postcard ──→ reader      reads one data directory and never modifies it
 //! ```
 //!
-//! `worker` and `zookeeper` are the same but for the feature `zookeeper`: a first visit does not pay for the second
+//! `worker` and `zookeeper` differ only in the `zookeeper` feature, so a first visit does not download the second
 //! engine.
 //!
-//! The page never waits for the world: it sends a [`protocol::Command`] and draws the newest picture that has
-//! arrived. A reply or a picture that shows something as acknowledged leaves the worker only when IndexedDB has
-//! it, so that closing the tab loses nothing that was shown.
+//! The UI never blocks on the simulation. It sends a [`protocol::Command`] and renders the newest frame it has
+//! received. The worker withholds any reply or frame that acknowledges a write until that write is in IndexedDB, so
+//! closing the tab loses nothing that the user has seen.
 //!
-//! There is no consensus, storage or scenario logic here: `sim` and `etcd` have that. What decides something is
-//! plain data in, plain data out and is tested without a browser; only thin shells around it touch the DOM,
-//! timers, messages and IndexedDB.
+//! Consensus, storage and scenario logic belong in `sim` and the engine crates. In this crate, decisions are made by
+//! functions over plain data, which are tested without a browser. Only thin shells use the DOM, timers, messages and
+//! IndexedDB.
 //!
-//! The modules in reading order:
+//! The modules, in reading order:
 //!
 //! | module | contents |
 //! |---|---|
-//! | [`protocol`] | what page and worker send to each other |
-//! | [`worker`] | plays the world and keeps it: the session, virtual time, what goes into the store and when |
+//! | [`protocol`] | messages between the UI and the worker |
+//! | [`worker`] | runs the simulation, paces virtual time and decides what to store |
 //! | [`store`] | a session in IndexedDB, as a redo log with checkpoints |
-//! | [`bridge`] | the page's end of the connection to the worker |
-//! | [`page`] | the screen: state, components, console, keyboard |
-//! | [`search`] | when a bad end became inevitable, and the fewest steps to it |
-//! | [`reader`] | data directories and snapshot files, in a worker of their own |
+//! | [`bridge`] | the UI's connection to the worker |
+//! | [`page`] | the UI: state, components, console, keyboard |
+//! | [`search`] | finds when a failure became inevitable, and shrinks the scenario |
+//! | [`reader`] | reads data directories and snapshot files in a separate worker |
 //! | [`api`] | `window.quorarium`, for embedding pages and tests |
 //!
-//! The way of a write through all of them is in `ARCHITECTURE.md`.
+//! `ARCHITECTURE.md` follows a write through these modules.
 
 pub mod api;
 pub mod bridge;

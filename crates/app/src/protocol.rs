@@ -1,18 +1,18 @@
-//! What the page and the worker say to each other.
+//! The messages between the UI and the simulation worker.
 //!
-//! A [`Command`] goes from the page to the worker, an [`Event`] comes back; both cross as a
-//! `Uint8Array` of their postcard form. A [`Frame`], the picture of the world that panels draw, is
-//! bulk: it crosses as one transferred `ArrayBuffer` that holds its postcard form, and an
-//! `ArrayBuffer` is never anything else.
+//! The UI sends a [`Command`] and the worker sends an [`Event`], each as a postcard-encoded `Uint8Array`. A [`Frame`],
+//! the view of the world that panels render, is large, so it is sent as a transferred `ArrayBuffer`. No other message
+//! is an `ArrayBuffer`.
 //!
-//! There are two programs that can be this worker. The page begins with the one that has etcd alone;
-//! [`Event::HandOver`] brings the other one.
+//! The UI starts with the etcd-only worker. [`Event::HandOver`] switches to the worker that has both engines.
 //!
-//! Order: the worker says [`Event::Ready`] once it listens; only then may the page speak, and its
-//! first words are [`Command::Tab`] and [`Command::Hello`]. A command with an `id` is answered by exactly one
-//! [`Event::Reply`] of the same id, in any order; a command without one shows in the next frame.
-//! What a reply or a frame shows as acknowledged is in IndexedDB already, or
-//! [`StorageStatus`] said before that the session lives in memory.
+//! The ordering rules are:
+//!
+//! - The UI sends nothing before [`Event::Ready`]. Its first commands are [`Command::Tab`] and [`Command::Hello`].
+//! - A command with an `id` gets exactly one [`Event::Reply`] with that ID. Replies can arrive in any order.
+//! - The effect of a command without an `id` appears in the next frame.
+//! - Any write that a reply or frame shows as acknowledged is already in IndexedDB, unless [`StorageStatus`] has
+//!   reported that the session is in memory.
 
 use files::report::Piece;
 use phrase::{Phrase, Say, say};
@@ -25,284 +25,284 @@ use thiserror::Error;
 pub use crate::caption::Caption;
 use crate::store::sessions::Entry;
 
-/// Ties a [`Command`] to its [`Event::Reply`]; chosen by the page.
+/// Matches a [`Command`] to its [`Event::Reply`]. The UI chooses it.
 pub type RequestId = u32;
 
-/// The page speaks.
+/// A message from the UI to the worker.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
-    /// What the page is.
+    /// Describes the browser tab.
     Tab {
-        /// The stored session that it had on its stage last, and returns to.
+        /// The stored session that this tab last had open.
         session: Option<u32>,
-        /// It is a part of another page: nothing is stored, and what is stored is not looked at.
+        /// Whether the web app is embedded. If so, storage is neither read nor written.
         is_embedded: bool,
     },
-    /// Opens the first session. `link` is `location.hash` when it is not empty: a link opens paused, in memory,
-    /// beside the stored session; a broken one is refused and the stored session opens.
+    /// Opens the first session. A link opens paused and in memory, leaving the stored session untouched. An invalid
+    /// link is rejected, and the stored session opens instead.
     Hello {
-        /// `#s1=…`, or nothing.
+        /// `location.hash` (`#s1=…`), unless it is empty.
         link: Option<String>,
     },
-    /// A console line: a client command (`put greeting hello`) or a laboratory command
-    /// (`crash n1`). Answered by [`Answer::Console`] when the cluster answered. One that does not drive
-    /// was typed by the visitor: it is among the lines of [`Event::Console`], with its answer.
+    /// Executes a console line: a client command (`put greeting hello`) or a simulator command (`crash n1`). The reply
+    /// is [`Answer::Console`], sent once the cluster responds. Without `drive`, the line counts as typed by the user
+    /// and appears in [`Event::Console`] with its response.
     Console {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
         /// The server that a client command goes to when its line names none.
         at: Option<Node>,
         /// One line of the scenario language, without a time.
         line: String,
-        /// When the world is paused: let time run until the answer is there, then pause again.
-        /// Otherwise the answer waits for the visitor to play or step.
+        /// If the run is paused, whether to advance it until the response arrives. Otherwise the response waits until
+        /// the user plays or steps.
         drive: bool,
     },
-    /// The same as a console line, for buttons: answered as soon as the action is recorded.
+    /// Executes a command for a button. The reply is sent as soon as the action is recorded.
     Perform {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
         /// One line of the scenario language, without a time: `crash n1`, `partition n1 | n2 n3`.
         line: String,
     },
-    /// Lets time run, at the given speed or the last one.
+    /// Resumes the run at the given speed, or at the previous speed.
     Play {
-        /// Virtual time for real time.
+        /// The ratio of virtual time to real time.
         speed: Option<Speed>,
     },
-    /// The same up to the next stop of the scenario's story. Quiet time passes quickly.
+    /// Plays to the story's next stop, fast-forwarding through idle periods.
     PlayToStop,
     /// Goes to a step of the story, and pauses there.
     GoToStep {
         /// Counted from 1.
         number: u32,
-        /// Whether the way from the step before is played, within five seconds.
+        /// Whether to play from the previous step, within five seconds, instead of jumping.
         is_animated: bool,
     },
-    /// Answers the question at which time stands, and lets it go on.
+    /// Answers the story's current question and resumes the run.
     Predict {
-        /// The answer's place; nothing if the visitor skips the question.
+        /// The answer's index, or `None` if the user skips the question.
         answer: Option<usize>,
     },
-    /// Stops time.
+    /// Pauses the run.
     Pause,
     /// Pauses and runs this many events.
     Step {
-        /// Ties the reply, given when the events have happened.
+        /// Identifies the reply, which is sent once the events have executed.
         id: RequestId,
         /// Events, at most [`STEP_EVENTS_MAX`] at a time.
         count: u32,
     },
-    /// Goes to an event, back or on, and pauses there.
+    /// Seeks backward or forward to an event, and pauses there.
     Seek {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// The moment.
+        /// The event number.
         event: u64,
     },
-    /// Goes to a time that has been, and pauses there; a later one of these takes its place.
+    /// Seeks to a past time and pauses there. A later `SeekTime` supersedes this one.
     SeekTime {
         /// Virtual time.
         at_ns: u64,
     },
-    /// Goes to the next moment that fits: a time, `event 788`, `revision 12`, `index 40`, or words of what happened.
+    /// Seeks to the next match for a time, `event 788`, `revision 12`, `index 40`, or text from an event.
     Find {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// What is known of it.
+        /// The query.
         text: String,
     },
-    /// Goes on to the next mark of the timeline, or runs until there is one, and pauses there.
+    /// Seeks to the next timeline marker, running until one occurs if necessary, and pauses there.
     NextMark,
-    /// Goes back to the newest moment.
+    /// Returns to the latest event.
     Newest,
-    /// Does something with a branch of the run.
+    /// Applies an operation to a branch.
     Branch {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// Its own number, as in [`Event::Timeline`].
+        /// The branch's ID, as in [`Event::Timeline`].
         branch: u32,
-        /// What.
+        /// The operation.
         act: BranchAct,
     },
     /// Asks for [`Answer::Marks`].
     Marks {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
-    /// What the panels look at; the next frame carries it.
+    /// Selects the data that the following frames contain.
     Select(Selection),
-    /// Asks for [`Answer::Link`]: this run at this moment.
+    /// Asks for [`Answer::Link`] to the current point in this run.
     Link {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
-    /// Asks for [`Answer::Link`]: the same with what the sender has on the screen.
+    /// Asks for [`Answer::Link`], including the sender's layout and selection.
     Share {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
         /// See [`Caption::screen`].
         screen: String,
     },
-    /// Asks for [`Answer::Link`]: the same link with words of its sender.
+    /// Asks for [`Answer::Link`], adding a caption to an existing link.
     Caption {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
         /// `#s1=…`
         link: String,
         /// What the sender adds.
         caption: Caption,
     },
-    /// Asks for [`Answer::Record`]: the log record of the request whose way is shown.
+    /// Asks for [`Answer::Record`]: the log record of the traced request.
     Record {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
-    /// Plays a cluster along that runs elsewhere; answered by [`Answer::Followed`].
+    /// Mirrors a cluster that runs in `quorarium lab --clients`. The reply is [`Answer::Followed`].
     Follow {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// Its next actions, as a scenario whose `end` is the time up to which there are no others.
+        /// The cluster's next actions, as a scenario. It is complete up to the time of its `end` line.
         piece: String,
-        /// Whether the run on the stage begins to follow; otherwise it must do so already.
+        /// Whether this command starts following. If not, the run must already be following.
         begins: bool,
     },
-    /// That cluster is gone: the run goes on by itself.
+    /// Stops following, because the cluster is gone. The run continues independently.
     Unfollow,
-    /// Gives the answer of that cluster to a line.
+    /// Delivers the followed cluster's response to a forwarded command.
     Forwarded(RequestId, Result<String, String>),
-    /// Shows another run beside this one from now on, or none.
+    /// Shows a second run beside the current run, or hides it.
     Beside {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// Which.
+        /// The second run.
         other: Option<Other>,
     },
-    /// Goes on until a turn of this server's loop begins or ends, and pauses there.
+    /// Runs until an iteration of this server's `Ready` loop begins or ends, and pauses there.
     NextTurn(Node),
-    /// Starts another run, paused at its beginning (a scenario) or its moment (a link), in memory:
-    /// the stored session stays as it is.
+    /// Opens a run in memory, leaving the stored session untouched. A scenario is paused at its start, and a link at
+    /// its point in time.
     Load {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// Scenario text, or a link with or without what stands before its `#`.
+        /// Scenario text, a link, or a link's fragment.
         text: String,
     },
-    /// Forgets the session on the stage and starts a fresh one, playing. Of a run in memory nothing is stored, so the
-    /// fresh session begins beside the stored ones.
+    /// Deletes the current session and starts a new session, playing. If the current run is in memory, no stored
+    /// session is deleted.
     Reset {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
-    /// Starts a fresh session, playing, beside those that are stored.
+    /// Starts a new session, playing, and keeps the stored sessions.
     Begin {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// The name of a [welcome](crate::worker::welcome), or the cluster's whole line; that of a first visit without
-        /// either.
+        /// The name of a [preset](crate::worker::welcome) or a whole `cluster` line. `None` selects the default
+        /// cluster.
         cluster: Option<String>,
     },
     /// Asks for [`Answer::Text`].
     Text {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
     /// Answered when everything shown as acknowledged is in IndexedDB.
     Flushed {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
-    /// Asks for [`Answer::Disk`]: what a server has on its disk at this moment.
+    /// Asks for [`Answer::Disk`]: the current contents of a server's disk.
     Disk {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// Which server.
+        /// The server whose disk is read.
         node: Node,
     },
     /// Asks for [`Answer::State`].
     State {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
     /// Asks for [`Answer::Trail`].
     Trail {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
     /// Asks for [`Answer::Fingerprint`].
     Fingerprint {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
     /// Asks for [`Answer::Sessions`].
     Sessions {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
-    /// Does something with a stored session.
+    /// Applies an operation to a stored session.
     Stored {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// Its number.
+        /// The session's number in this browser.
         session: u32,
-        /// What.
+        /// The operation.
         act: SessionAct,
     },
-    /// Leaves a link's or a loaded run and opens the stored session again.
+    /// Closes a run opened from a link or a scenario, and reopens the stored session.
     Return {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
-    /// Asks for [`Answer::File`]: the session as it is.
+    /// Asks for [`Answer::File`] with the current session.
     Save {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
-    /// Opens such a file, in memory: the stored session stays as it is.
+    /// Opens a saved session file in memory, leaving the stored session untouched.
     OpenFile {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
-        /// All of it.
+        /// The file's contents.
         file: Vec<u8>,
-        /// Set if its disks are data directories that were opened: then it opens paused.
+        /// Set if the disks come from opened data directories. The run then starts paused.
         boots: Option<Booted>,
     },
-    /// Stores a session that is in memory from now on, beside those that are stored.
+    /// Turns the in-memory session into a new stored session.
     Keep {
-        /// Ties the reply.
+        /// Identifies the reply.
         id: RequestId,
     },
-    /// Goes on without IndexedDB after [`StorageStatus`] named the reason.
+    /// Continues without IndexedDB, after [`StorageStatus`] has reported a problem.
     ContinueInMemory,
-    /// Takes the session from the tab that holds it; that tab goes on in memory and says so.
+    /// Takes the session from the tab that holds it. That tab continues in memory and shows a notice.
     TakeOver,
 }
 
-/// A run to show beside the one on the stage.
+/// A run to show beside the current run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Other {
     /// The branch with this number.
     Branch(u32),
-    /// The same run without its known bugs.
+    /// The current run without its injected bugs.
     WithoutBugs,
 }
 
-/// Most events that one [`Command::Step`] runs.
+/// Maximum number of events in one [`Command::Step`].
 pub const STEP_EVENTS_MAX: u32 = 100_000;
 
-/// Virtual time for real time, as a fraction: `1/10` is ten times slower than life.
+/// The ratio of virtual time to real time: `1/10` is ten times slower than real time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Speed {
-    /// Virtual nanoseconds …
+    /// The numerator, in virtual time.
     pub num: u32,
-    /// … for this many real ones; never 0.
+    /// The denominator, in real time. Never 0.
     pub den: u32,
 }
 
 impl Speed {
     /// Slow enough to see messages travel.
     pub const DEFAULT: Self = Self { num: 1, den: 10 };
-    /// What the page offers, slowest first.
+    /// The preset speeds, slowest first.
     pub const LADDER: [Self; 7] = [
         Self { num: 1, den: 1000 },
         Self { num: 1, den: 100 },
@@ -328,7 +328,7 @@ impl std::fmt::Display for Speed {
     }
 }
 
-/// A text that is no speed.
+/// The error for text that is not a valid speed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error("a speed between ×1/1000000 and ×1000000: 0.1, 1/10 or ×1/10")]
 pub struct SpeedError;
@@ -364,10 +364,10 @@ fn number(text: &str) -> Result<u32, SpeedError> {
     text.parse().map_err(|_| SpeedError)
 }
 
-/// Which server the panels show, and which part of its long lists.
+/// The server and the list windows that frames should contain.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Selection {
-    /// A server by name (`n1`); none: frames carry the cluster alone.
+    /// A server name, such as `n1`. With `None`, frames contain only the cluster summary.
     pub node: Option<String>,
     /// Whether the logs of all servers are shown.
     pub has_logs: bool,
@@ -375,69 +375,68 @@ pub struct Selection {
     pub has_loop: bool,
     /// Rows of the WAL list.
     pub wal: Window,
-    /// The record whose bytes are shown, as segment and offset; the newest when there is none.
+    /// The record whose bytes are shown, as segment and offset. `None` selects the newest.
     pub record: Option<(u64, u64)>,
     /// Entries of the raft strip.
     pub log: Window,
-    /// The entry whose details are shown, by index; the newest when there is none.
+    /// The index of the entry whose details are shown. `None` selects the newest.
     pub entry: Option<u64>,
     /// Keys, in key order.
     pub keys: Window,
-    /// Steps of the server's last start.
+    /// Steps of the server's last startup.
     pub steps: Window,
-    /// The step that is looked at, by number; the last one when there is none.
+    /// The selected startup step. `None` selects the last.
     pub step: Option<u64>,
-    /// The revision at which a compaction is considered.
+    /// The revision of the compaction being previewed.
     pub cut: Option<i64>,
-    /// The last revision of their history that is shown; the newest when there is none.
+    /// The last revision shown in the key history. `None` selects the newest.
     pub until: Option<i64>,
 }
 
-/// Most rows of a list that one frame carries.
+/// Maximum number of rows per list in one frame.
 pub const ROWS_MAX: u32 = 2_000;
 
-/// A command of the scenario language, as far as completion must know it: the page itself has
-/// neither the language's parser nor its tables.
+/// A scenario command's syntax, for completion. The UI does not include the scenario parser.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Usage {
-    /// The word that it begins with.
+    /// The command's first word.
     pub name: String,
     /// Its grammar, on one line.
     pub usage: String,
 }
 
-/// What can be done with a branch.
+/// An operation on a branch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BranchAct {
-    /// Goes to its newest moment.
+    /// Switches to the branch, at its latest event.
     Open,
-    /// Gives it another name.
+    /// Renames the branch.
     Rename(String),
-    /// Forgets it, if it is not on the stage.
+    /// Deletes the branch, unless it is the current branch.
     Delete,
-    /// Asks for [`Answer::Differences`] between the moment on the stage and the same one there.
+    /// Asks for [`Answer::Differences`] between the current state and the branch at the same point in time.
     Compare,
 }
 
-/// What can be done with a stored session.
+/// An operation on a stored session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SessionAct {
-    /// Opens it in place of the one on the stage, which stays stored. If it cannot be opened, the stage stays as it is.
+    /// Opens the session. The current session remains stored, and remains open if this fails.
     Open,
-    /// The same with one that another tab has: that tab goes on in memory and says so.
+    /// Opens a session that another tab holds. That tab continues in memory and shows a notice.
     TakeOver,
-    /// Gives it another name.
+    /// Renames the branch.
     Rename(String),
     /// Asks for [`Answer::File`]: the session as it is stored.
     Save,
-    /// Deletes it. If it is on the stage, the one that was used last before it is opened.
+    /// Deletes the session. If it is the current session, the most recently used session opens.
     Delete,
 }
 
 /// A session of this browser.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredSession {
-    /// What is known of it.
+    /// The query.
     pub entry: Entry,
     /// Where it is open.
     pub place: Place,
@@ -446,7 +445,7 @@ pub struct StoredSession {
 /// Where a stored session is open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Place {
-    /// On this page's stage.
+    /// In this tab.
     Here,
     /// In another tab.
     OtherTab,
@@ -454,123 +453,123 @@ pub enum Place {
     Closed,
 }
 
-/// A branch in a few words.
+/// A summary of a branch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BranchView {
-    /// Its own number.
+    /// The branch's ID.
     pub id: u32,
-    /// What the visitor calls it.
+    /// The branch's name, which the user can change.
     pub name: String,
-    /// The event after which it left another one.
+    /// The event after which it diverged from its parent.
     pub began: Option<u64>,
-    /// Its newest event …
+    /// The number of the latest event.
     pub newest: u64,
-    /// … and its time.
+    /// The virtual time of the latest event.
     pub newest_ns: u64,
-    /// Actions that it consists of.
+    /// The number of recorded actions.
     pub actions: usize,
 }
 
-/// The worker speaks.
+/// A message from the worker to the UI.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Event {
-    /// The worker listens.
+    /// The worker is ready for commands.
     Ready {
         /// The package's version.
         version: String,
     },
-    /// What the servers of the next session run; said before anything of that session.
+    /// The next session's engine. Sent before any other event of that session.
     Engine {
         /// As a scenario names it: `etcd`.
         name: String,
-        /// Whether they are an ensemble of ZooKeeper.
+        /// Whether the servers form a ZooKeeper ensemble.
         is_ensemble: bool,
-        /// The release whose rules they follow, where there is a choice.
+        /// The simulated release, if the engine has several.
         version: Option<String>,
-        /// What can be typed at the prompt.
+        /// The syntax of the available commands.
         verbs: Vec<Usage>,
     },
-    /// What these commands open has servers that are not part of this program: the page starts the one that has
-    /// them, and gives it the commands.
+    /// This worker lacks the engine that these commands need. The UI must start the other worker and resend them there.
     HandOver {
-        /// In their order.
+        /// The commands, in order.
         commands: Vec<Command>,
-        /// There is no session here, so whatever comes later goes there too. Otherwise this one goes on until the
-        /// other one has opened its own.
+        /// True if this worker has no session, so later commands also go to the other worker. Otherwise this worker
+        /// continues until the other has opened its session.
         leaves: bool,
     },
-    /// A session is on the stage; frames of it follow.
+    /// A session has opened. Its frames follow.
     Opened(Opening),
-    /// The page's stored session from now on, for [`Command::Tab`] after a reload.
+    /// The tab's stored session from now on, for [`Command::Tab`] after a reload.
     Home(u32),
     /// The answer to a command.
     Reply {
-        /// The command's own.
+        /// The command's ID.
         id: RequestId,
-        /// What came of it.
+        /// The command's result.
         result: Result<Answer, Refusal>,
     },
-    /// What the timeline shows; said when it changes.
+    /// The timeline's data. Sent when it changes.
     Timeline {
         /// In the order in which they began.
         branches: Vec<BranchView>,
-        /// The one on the stage.
+        /// The current branch.
         on: u32,
-        /// What happened in it, oldest first.
+        /// The current branch's markers, oldest first.
         marks: Vec<Mark>,
     },
-    /// The console's lines up to the moment on the stage, oldest first; sent when they change, and before a reply to
-    /// one of them.
+    /// The console transcript up to the current event, oldest first. Sent when it changes, and before the reply to a
+    /// console line.
     Console(Vec<ConsoleLine>),
-    /// Where the session is kept; said when it changes, and about once a second while it grows.
+    /// The storage status. Sent when it changes, and about once a second while the session grows.
     Storage(StorageStatus),
-    /// The worker met a bug of ours and stopped for good.
+    /// The worker panicked and will not recover.
     Panicked {
-        /// What the panic said.
+        /// The panic message.
         message: Phrase,
-        /// Replays the run, when one could be prepared.
+        /// A link that reproduces the panic, if one could be created.
         link: Option<String>,
     },
 }
 
-/// What is said of servers that boot from data directories.
+/// A description of servers booted from data directories.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Booted {
-    /// Who they are, and what was not known.
+    /// Identifies the servers, and states what had to be assumed.
     pub said: Phrase,
-    /// Whether they are no majority of their cluster.
+    /// Whether they are too few for a quorum of their cluster.
     pub is_short: bool,
 }
 
-/// How the session on the stage began.
+/// How the current session was opened.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Opening {
     /// A first visit, or after a reset.
     Fresh,
     /// From IndexedDB: every server boots from its own disk.
     Recovered(Recovery),
-    /// From a link, paused at its moment, in memory.
+    /// From a link, in memory, paused at the link's point in time.
     Link {
-        /// The run's fingerprint at the moment differs from the sharer's: another engine made it.
+        /// Whether the fingerprint differs from the sender's, which means that another simulator version created the
+        /// link.
         differs: bool,
         /// What its sender added.
         caption: Caption,
     },
     /// From a scenario, paused at its beginning, in memory.
     Scenario,
-    /// As the copy of a cluster that serves programs.
+    /// As a mirror of a cluster that serves external clients.
     Live,
     /// From a file, in memory: every server boots from its own disk.
     File(Recovery),
-    /// The same from data directories, paused.
+    /// From data directories, in memory and paused.
     Directories(Booted),
-    /// The link in the address is broken; another [`Opening`] follows.
+    /// The link in the URL is invalid. Another [`Opening`] follows.
     LinkRefused {
-        /// Says where and why.
+        /// The error and its position.
         message: Phrase,
     },
-    /// Nothing yet: IndexedDB would not open, [`StorageStatus`] says why, and the visitor chooses
-    /// between [`Command::ContinueInMemory`], [`Command::TakeOver`] and [`Command::Begin`].
+    /// No session is open because IndexedDB failed to open; [`StorageStatus`] has the reason. The user chooses among
+    /// [`Command::ContinueInMemory`], [`Command::TakeOver`] and [`Command::Begin`].
     Waiting,
 }
 
@@ -579,18 +578,18 @@ pub enum Opening {
 pub struct Recovery {
     /// Servers that boot.
     pub servers: u32,
-    /// The moment of the last slice.
+    /// The event number of the last write batch.
     pub event: u64,
-    /// Virtual time of the last slice, nanoseconds.
+    /// The virtual time of the last write batch, in nanoseconds.
     pub now_ns: u64,
     /// Disk pages read.
     pub pages: u32,
-    /// What was damaged, in words: store, key, and the server that will notice.
+    /// A description of each damaged item: its object store, its key, and the server affected.
     pub damaged: Vec<Phrase>,
     /// Whether the recorded actions were complete; without them there is no link.
     pub actions_complete: bool,
-    /// An earlier release stored it in another form: its servers and their disks go on, but no
-    /// loads, watches, faults and clocks.
+    /// Whether an earlier release stored the session in another format. Servers and disks are restored, but loads,
+    /// watches, faults and clocks are not.
     pub is_taken_over: bool,
 }
 
@@ -599,52 +598,50 @@ pub struct Recovery {
 pub enum StorageStatus {
     /// In IndexedDB.
     Persistent {
-        /// Slices completed so far.
+        /// Write batches completed so far.
         slices: u64,
-        /// Slices begun and not completed.
+        /// Write batches in progress.
         in_flight: u32,
-        /// Virtual time of the last completed slice, nanoseconds.
+        /// The virtual time of the last completed write batch, in nanoseconds.
         saved_ns: u64,
         /// The world waits because the store cannot keep up.
         stalled: bool,
     },
-    /// In memory alone.
+    /// Only in memory.
     InMemory {
-        /// Why.
+        /// Why the session is not stored.
         why: MemoryReason,
     },
     /// Another tab has the session.
     HeldByOtherTab,
-    /// IndexedDB is full: time stands still until the visitor makes room and plays on, or goes on
-    /// in memory.
+    /// IndexedDB is full. The run is paused until the user frees space and resumes, or continues in memory.
     Full {
-        /// What the browser said.
+        /// The browser's error message.
         message: Phrase,
     },
-    /// There is no IndexedDB here, or it would not open.
+    /// IndexedDB is unavailable or failed to open.
     Missing {
-        /// What the browser said.
+        /// The browser's error message.
         message: Phrase,
     },
-    /// IndexedDB took the session and does not any more: time stands still until the visitor plays on, or
-    /// goes on in memory.
+    /// IndexedDB has started to reject writes. The run is paused until the user resumes or continues in memory.
     Failing {
-        /// What the browser said.
+        /// The browser's error message.
         message: Phrase,
     },
     /// The stored session cannot be opened; names the object store and the key.
     Damaged {
-        /// In words.
+        /// The error message.
         message: Phrase,
     },
-    /// A later release stored the session: nothing of it was touched.
+    /// A later release stored the session. It was left untouched.
     Newer {
-        /// In words.
+        /// The error message.
         message: Phrase,
     },
 }
 
-/// In a few words, for refusals.
+/// A short form for error messages.
 impl Say for StorageStatus {
     fn say(&self) -> Phrase {
         match self {
@@ -660,77 +657,77 @@ impl Say for StorageStatus {
     }
 }
 
-/// Why a session is in memory alone.
+/// Why a session is only in memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MemoryReason {
-    /// It is a link's or a loaded scenario's run; the stored session waits untouched.
+    /// The run comes from a link or a scenario. The stored session is untouched.
     Visiting,
-    /// The visitor said so after IndexedDB failed.
+    /// The user chose this after IndexedDB failed.
     Chosen,
     /// Another tab took the session over.
     TakenOver,
-    /// What was stored was deleted meanwhile.
+    /// The stored session was deleted while it was open.
     Deleted,
 }
 
-/// The good end of a command.
+/// The result of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
-    /// It happened.
+    /// Success, without data.
     Done,
-    /// What the cluster or the laboratory said to a console line.
+    /// The response to a console line.
     Console(ConsoleAnswer),
     /// `#s1=…`
     Link(String),
-    /// The number of actions that are known of the followed cluster, and the lines to send to it.
+    /// The number of actions received from the followed cluster, and the commands to send to it.
     Followed(usize, Vec<(RequestId, String)>),
     /// A record of a log, if it is still on the disk.
     Record(Option<Box<Piece>>),
-    /// The session in short.
+    /// A summary of the session.
     State(Box<SessionState>),
-    /// The way of the console's last request.
+    /// The trace of the console's last request.
     Trail(Option<Box<Trail>>),
     /// 16 hexadecimal digits, as the command line prints it.
     Fingerprint(String),
     /// The session as a file.
     File(Vec<u8>),
-    /// Each file's path, its length, and its bytes; those that are missing at its end are zero.
+    /// Each file's path, length and bytes. Trailing zeros are omitted from the bytes.
     Disk(Vec<(String, u64, Vec<u8>)>),
-    /// What happened in the run, oldest first.
+    /// The run's timeline markers, oldest first.
     Marks(Vec<Mark>),
     /// The run as a scenario.
     Text(String),
-    /// All stored sessions, the one that was used last first.
+    /// All stored sessions, most recently used first.
     Sessions(Vec<StoredSession>),
-    /// What differs, and the event there.
+    /// The corresponding event in the other branch, and the differences.
     Differences(u64, Vec<Difference>),
 }
 
 /// A line that was typed into the console. Sessions are stored with these: see `worker::journal`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConsoleLine {
-    /// The command's own.
+    /// The command's ID.
     pub id: RequestId,
-    /// The prompt that it was typed at.
+    /// The server selected at the prompt.
     pub at: Option<Node>,
     /// As typed.
     pub line: String,
-    /// Virtual time at which it took place, nanoseconds.
+    /// The virtual time at which the line was executed, in nanoseconds.
     pub at_ns: u64,
     /// `None` while the cluster has not answered.
     pub answer: Option<ConsoleAnswer>,
 }
 
-/// What a console line gave.
+/// The response to a console line.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConsoleAnswer {
-    /// Whether it was done.
+    /// Whether the command succeeded.
     pub ok: bool,
     /// As etcdctl would print it; may have several lines.
     pub output: Phrase,
-    /// Why not, when not `ok`.
+    /// The error message, if not `ok`.
     pub error: Option<Phrase>,
-    /// The server that was asked.
+    /// The server that received the request.
     pub node: Option<Node>,
     /// Virtual time from the line to its answer, nanoseconds.
     pub took_ns: u64,
@@ -739,13 +736,13 @@ pub struct ConsoleAnswer {
 /// `window.quorarium.state()`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionState {
-    /// The moment.
+    /// The event number.
     pub event: u64,
     /// Virtual time, nanoseconds.
     pub virtual_ns: u64,
-    /// Whether time runs.
+    /// Whether the run is playing.
     pub playing: bool,
-    /// The name of the leader of the highest term, when there is one that is up.
+    /// The running leader with the highest term, if any.
     pub leader: Option<String>,
     /// In name order.
     pub nodes: Vec<NodeState>,
@@ -766,14 +763,14 @@ pub struct NodeState {
     pub applied: u64,
     /// Whether the process runs.
     pub up: bool,
-    /// The message that it died with, when it stopped by itself.
+    /// The exit message, if the server exited with an error.
     pub fatal: Option<String>,
 }
 
-/// Why a command was not done. The session is as it was.
+/// Why a command was rejected. The session is unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Say, Serialize, Deserialize)]
 pub enum Refusal {
-    /// A line that the scenario language does not know.
+    /// A scenario syntax error.
     #[say("line {line}, column {column}: {message}")]
     Syntax {
         /// From 1.
@@ -783,28 +780,28 @@ pub enum Refusal {
         /// What was expected.
         message: Phrase,
     },
-    /// A link that does not decode; names the place.
+    /// A link that cannot be decoded.
     #[say("{message}")]
     Link {
-        /// In words.
+        /// The error message.
         message: Phrase,
     },
-    /// Known, and not possible in this session or at this moment.
+    /// A valid command that is not possible in the current state.
     #[say("{message}")]
     NotPossible {
-        /// In words.
+        /// The error message.
         message: Phrase,
     },
-    /// IndexedDB refused.
+    /// An IndexedDB error.
     #[say("{message}")]
     Storage {
-        /// In words.
+        /// The error message.
         message: Phrase,
     },
 }
 
 impl Refusal {
-    /// In words, below the only line that it can be about.
+    /// Formats the error for display below its console line.
     pub fn in_console(&self) -> Phrase {
         match self {
             Refusal::Syntax { line: 1, column: 1, message } => message.clone(),
@@ -817,56 +814,56 @@ impl Refusal {
     }
 }
 
-/// How time runs while a frame was taken.
+/// The playback state at the time of a frame.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Playback {
-    /// Whether time runs.
+    /// Whether the run is playing.
     pub playing: bool,
-    /// How fast.
+    /// The selected speed.
     pub speed: Speed,
     /// Playing, but waiting for the store to catch up.
     pub stalled: bool,
-    /// Playing, but the world cannot keep this speed.
+    /// Playing, but the simulation cannot keep up with this speed.
     pub behind: bool,
-    /// Not playing, but on the way to this event.
+    /// Paused, but seeking to this event.
     pub replaying_to: Option<u64>,
-    /// What there is to look at.
+    /// The run's range.
     pub span: Span,
 }
 
-/// The moments of a run.
+/// The range of a run that the user can seek in.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Span {
-    /// The first time that one can go back to.
+    /// The earliest reachable virtual time.
     pub first_ns: u64,
-    /// The newest one …
+    /// The number of the latest event.
     pub newest: u64,
-    /// … and its time.
+    /// The virtual time of the latest event.
     pub newest_ns: u64,
-    /// Whether the picture was taken on the way to another moment.
+    /// Whether the frame was taken during a seek.
     pub is_passing: bool,
-    /// Whether the picture is of an earlier moment.
+    /// Whether the frame shows a point before the latest event.
     pub is_earlier: bool,
 }
 
-/// One picture of the world. `View` is [`sim`]'s plain view of the cluster.
+/// One view of the world. `View` is [`sim`]'s plain-data view of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frame<View> {
-    /// Counts up by one a frame.
+    /// Increases by one with each frame.
     pub number: u32,
-    /// How time runs.
+    /// The playback state.
     pub playback: Playback,
     /// Everything that panels draw.
     pub view: View,
 }
 
-/// A frame that does not decode: page and worker are not of the same build.
+/// A frame that cannot be decoded, which means that the UI and the worker come from different builds.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("the worker's frame is not of this build: {0}")]
 pub struct FrameError(postcard::Error);
 
 impl<View: Serialize> Frame<View> {
-    /// The bytes that cross.
+    /// Encodes the frame with postcard.
     pub fn encode(&self) -> Result<Vec<u8>, FrameError> {
         postcard::to_allocvec(self).map_err(FrameError)
     }

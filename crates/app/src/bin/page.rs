@@ -1,4 +1,4 @@
-//! The page: a Yew application over plain data that the worker sends.
+//! Entry point of the UI, a Yew application that renders the data sent by the worker.
 
 fn main() {
     app::page::start();

@@ -1,4 +1,4 @@
-//! The reader's worker: a data directory that was dropped on the page.
+//! Entry point of the reader worker, which parses a data directory that the user opened.
 
 fn main() {
     #[cfg(target_arch = "wasm32")]

@@ -1,4 +1,4 @@
-//! The worker: owns the world and its backing store.
+//! Entry point of the simulation worker, which owns the world and its storage.
 
 fn main() {
     #[cfg(target_arch = "wasm32")]

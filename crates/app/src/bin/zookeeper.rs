@@ -1,5 +1,7 @@
-//! The worker with ZooKeeper's servers beside etcd's: a page starts it when a session needs them. As it has all that
-//! there is, it also searches: see `app::search`.
+//! Entry point of the simulation worker that includes both etcd and ZooKeeper.
+//!
+//! The UI starts it when a session needs ZooKeeper. It also runs searches (see `app::search`), since it has every
+//! engine.
 
 fn main() {
     #[cfg(target_arch = "wasm32")]

@@ -1,4 +1,4 @@
-//! A program beside the page that can have the session, and what waits for it.
+//! A simulation worker and the queue of commands waiting for it to become ready.
 
 use std::cell::{Cell, RefCell};
 
@@ -7,7 +7,7 @@ use wasm_bindgen::prelude::*;
 use super::program::{Heard, Program};
 use crate::protocol::{Command, RequestId};
 
-/// See the module. It ends with its line.
+/// A connection to a worker. Dropping it terminates the worker.
 pub(super) struct Line {
     program: Program,
     listens: Cell<bool>,
@@ -15,7 +15,7 @@ pub(super) struct Line {
 }
 
 impl Line {
-    /// Starts a program, which hears these commands as soon as it listens.
+    /// Starts a worker and queues these commands for it.
     pub(super) fn start(
         program: &str,
         commands: Vec<Command>,
@@ -25,7 +25,7 @@ impl Line {
         Ok(Line { program, listens: Cell::new(false), waiting: RefCell::new(commands) })
     }
 
-    /// Says something, at once or in its turn.
+    /// Sends a command, or queues it if the worker is not ready.
     pub(super) fn send(&self, command: Command) {
         if self.listens.get() {
             self.program.say(&command);
@@ -34,7 +34,7 @@ impl Line {
         }
     }
 
-    /// The program listens.
+    /// Marks the worker as ready and sends the queued commands.
     pub(super) fn open(&self) {
         self.listens.set(true);
         for command in self.waiting.take() {
@@ -42,7 +42,7 @@ impl Line {
         }
     }
 
-    /// What waits to be opened and would be answered.
+    /// Returns the queued requests that expect a reply.
     pub(super) fn asked(&self) -> Option<RequestId> {
         self.waiting.borrow().iter().find_map(|command| {
             let (Command::Load { id, .. }

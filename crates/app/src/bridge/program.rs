@@ -1,19 +1,18 @@
-//! A program beside the page, which ends with its handle.
+//! A web worker that is terminated when its handle is dropped.
 
 use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, MessageEvent, Worker};
 
 use super::{pack, spawn};
 
-/// What comes from a program.
+/// An event from a web worker.
 pub enum Heard {
-    /// Something that it says.
     Message(MessageEvent),
-    /// It failed, or could not be loaded.
+    /// The worker crashed or failed to load.
     Error(ErrorEvent),
 }
 
-/// See the module.
+/// Owns a web worker and its event listeners.
 pub struct Program {
     worker: Worker,
     _message: Closure<dyn FnMut(MessageEvent)>,
@@ -29,7 +28,7 @@ impl Drop for Program {
 }
 
 impl Program {
-    /// Starts it. `part` is what it is to do, where a program can do several things.
+    /// Starts the worker. `part` selects its role if the script has several.
     pub fn start(
         program: &str,
         part: &str,
@@ -44,7 +43,7 @@ impl Program {
         Ok(Program { worker, _message: message, _error: error })
     }
 
-    /// Says something to it.
+    /// Posts a message to the worker.
     pub fn say(&self, word: &impl serde::Serialize) {
         if let Err(error) = self.worker.post_message(&pack(word)) {
             web_sys::console::error_2(&"the worker could not be reached:".into(), &error);

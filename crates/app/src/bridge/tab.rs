@@ -1,5 +1,7 @@
-//! Which stored session this tab had, for as long as the tab lives: a reload comes back to it, whatever other tabs opened
-//! since. A browser that refuses the storage of site data opens the session that was used last.
+//! Remembers which stored session this tab has open.
+//!
+//! A reload returns to that session, even if other tabs have opened different sessions. If the browser blocks site
+//! data, the most recently used session opens instead.
 
 use web_sys::Storage;
 
@@ -9,14 +11,14 @@ fn storage() -> Option<Storage> {
     web_sys::window()?.session_storage().ok()?
 }
 
-/// The number of the session.
+/// Returns the number of this tab's session.
 pub(super) fn session() -> Option<u32> {
     storage()?.get_item(SESSION_KEY).ok()??.parse().ok()
 }
 
-/// Remembers it.
+/// Stores the session number for the lifetime of the tab.
 pub(super) fn remember(session: u32) {
     let kept = storage().map(|storage| storage.set_item(SESSION_KEY, &session.to_string()));
-    // See the module.
+    // If storage is blocked, a reload opens the most recently used session.
     drop(kept);
 }

@@ -1,4 +1,4 @@
-//! The whole page: the reducer, the worker's handle, and the hooks that connect both to the browser.
+//! The root component: the reducer, the worker handle, and the hooks that connect them to the browser.
 
 use std::rc::Rc;
 
@@ -17,10 +17,9 @@ use crate::page::panels::stage::motion::SharedMotion;
 use crate::page::panels::{cards, layouts};
 use crate::page::words::EngineText;
 
-/// What the page begins with.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    /// Why it is not in the user's language.
+    /// Why the user's language could not be loaded.
     pub(crate) refusal: Option<Phrase>,
 }
 
@@ -106,7 +105,7 @@ fn use_worker(page: &UseReducerHandle<Page>, motion: &SharedMotion) -> Actions {
     (*actions).clone()
 }
 
-/// Asks the worker for what the panels show, whenever that changes, and for each run: it may be in another worker.
+/// Sends the panel selection to the worker when it changes, and for each new run, since that may use another worker.
 #[hook]
 fn use_selection(page: &Page, actions: &Actions) {
     let actions = actions.clone();

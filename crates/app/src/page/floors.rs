@@ -1,10 +1,10 @@
-//! Holds the rules of the four floors: a file uses its own floor and those below, and an engine is named in few places.
+//! Tests the UI's layering: a file may use only its own layer and lower layers, and few files may name an engine.
 
 use std::path::{Path, PathBuf};
 
-/// Floors from the ground up.
+/// The layers, lowest first.
 const FLOORS: [&str; 4] = ["model", "words", "actions", "panels"];
-/// Crates that need a browser, with the lowest floor that may use them.
+/// Crates that need a browser, each with the lowest layer that may use it.
 const BROWSER: [(&str, &str); 5] = [
     ("yew::", "actions"),
     ("web_sys::", "actions"),
@@ -20,7 +20,7 @@ fn no_file_uses_a_floor_above_its_own() {
             let path = format!("crate::page::{above}");
             assert!(!text.contains(&path), "{file} uses {path}, which is a floor above");
         }
-        // Such a group, or a path through the parents, would hide the floor.
+        // Grouped imports and `super` paths would hide the layer from this test.
         assert!(!text.contains("crate::page::{"), "{file}: write one `use` for each floor");
         assert!(!text.contains("super::super::"), "{file}: begin the path with `crate::page`");
     }
@@ -47,7 +47,7 @@ fn every_component_follows_the_language() {
     }
 }
 
-/// Names of the source that stand in a panel as they are.
+/// Upstream identifiers that panels may show untranslated.
 const NAMES: [&str; 6] = ["key", "value", "create", "mod", "version", "crc "];
 
 #[test]
@@ -64,7 +64,7 @@ fn no_panel_has_a_text_of_its_own() {
     }
 }
 
-/// Where an engine may be named. What wrote an opened directory is a matter of that directory.
+/// Paths that may name an engine. The Directory layout is included because a directory belongs to one engine.
 const OF_ENGINES: [&str; 9] = [
     "model/engine/",
     "words/engine.rs",
@@ -94,7 +94,7 @@ fn height(floor: &str) -> usize {
     FLOORS.iter().position(|one| *one == floor).expect("a floor")
 }
 
-/// Gives every source file of the page with its floor.
+/// Returns every UI source file with its layer.
 fn sources() -> Vec<(String, String, String)> {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/page");
     let source = |file: PathBuf| {

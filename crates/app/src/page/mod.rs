@@ -1,20 +1,22 @@
-//! The page: one screen with fixed places, on four floors.
+//! The web app's UI, organized in four layers under `app`.
 //!
 //! ```text
-//! app      puts it together
-//! panels   draw the model; a folder for each large place on the screen
-//! actions  do things: send commands, use the browser, change the page
-//! words    are every text, as functions of the model
-//! model    is what the page knows: plain data, and one function that changes it
+//! app      the root component
+//! panels   render the model; one folder for each major area of the screen
+//! actions  side effects: send commands, call the browser, dispatch events
+//! words    all UI text, as functions of the model
+//! model    the UI state: plain data and one reducer
 //! ```
 //!
-//! A file uses its own floor and those below; `floors` tests that. `model` and `words` need no browser, so that their
-//! tests run natively. A picture of the world arrives as a `PageEvent`, `model::page::Page::after` takes it over,
-//! and panels compare two pointers to see that they have nothing to draw. A click runs an action: a row of
-//! `actions::table` if it has a key or a fixed button. Most actions are a line of the scenario language for the
-//! worker: there is no consensus, storage or scenario logic here.
+//! A file may use only its own layer and lower layers, which `floors` tests. `model` and `words` need no browser, so
+//! their tests run natively.
 //!
-//! What only one engine has is in `model::engine`, `words::engine` and its folder in `panels::server`.
+//! A frame from the worker arrives as a `PageEvent`, and `model::page::Page::after` applies it. Panels skip rendering
+//! when their data is pointer-equal to the previous frame's. A click runs an action, which is defined in
+//! `actions::table` if it has a shortcut or a fixed button. Most actions send a scenario command to the worker. The UI
+//! contains no consensus, storage or scenario logic.
+//!
+//! Engine-specific code is in `model::engine`, `words::engine` and the engine's folder in `panels::server`.
 
 pub(crate) mod actions;
 mod app;
@@ -24,7 +26,7 @@ pub(crate) mod model;
 mod panels;
 mod words;
 
-/// Mounts the page in place of the text of `index.html`, once the visitor's language is there.
+/// Loads the user's language, then mounts the UI in place of the static content of `index.html`.
 pub fn start() {
     console_error_panic_hook::set_once();
     let document = web_sys::window().and_then(|window| window.document());

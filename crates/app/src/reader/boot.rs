@@ -1,8 +1,8 @@
-//! "Boot as a cluster": directories become the disks of a simulated cluster.
+//! Implements "Boot as a cluster", which turns data directories into the disks of a simulated cluster.
 //!
-//! Each directory is copied to a disk of its own. The disks go to the world as a [saved session](crate::store::file)
-//! of which nothing else is known, like one that an earlier release stored: the servers boot from them. Their
-//! files name the members; everything else is as in any simulated cluster, and the page says so.
+//! Each directory is copied to its own disk. The disks are passed to the simulation worker as a [saved
+//! session](crate::store::file) with no other state, like a session from an earlier release, and the servers boot from
+//! them. Membership comes from the files. All other settings are the simulator's defaults, which the UI points out.
 
 use disk::{Disk, PAGE_BYTES};
 use etcd::datadir::{DataDir, DataDirError, DataFile, ExportAs, Inspection, Kind, MemberSummary};
@@ -33,18 +33,18 @@ const DEFAULTS: Text = text!(
 const ALONE: Text = text!(
     "This server boots from your files, alone, with the defaults of ZooKeeper 3.8. The clients of its sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file."
 );
-/// Where a simulated ZooKeeper has its files. This program is built without that engine, so it cannot ask.
+/// The simulated ZooKeeper's data directory. It is duplicated here because the reader is built without that engine.
 const ZOOKEEPER_DIR: &str = "/var/lib/zookeeper/version-2";
 
 /// A directory and what is known of its member.
 struct Member {
     directory: DataDir,
     inspection: Inspection,
-    /// It was made from a snapshot.
+    /// Whether the directory was restored from a snapshot.
     is_restored: bool,
 }
 
-/// A session in which the directories among these files, or a snapshot, are the disks of servers; or why there is none.
+/// Builds a session whose disks are the data directories, or the snapshot, among these files.
 pub fn boot(files: &[DataFile]) -> Told {
     let is_etcd =
         matches!(DataDir::from_files(files.to_vec()), Ok(_) | Err(DataDirError::Several { .. }));
@@ -57,7 +57,7 @@ pub fn boot(files: &[DataFile]) -> Told {
     session.map_or_else(Told::Refused, |session| Told::Bootable(Box::new(session)))
 }
 
-/// The same for a directory of ZooKeeper: snapshots and log lie in one folder, wherever they came from.
+/// Builds a session from a ZooKeeper directory. Snapshots and logs are merged into one folder.
 pub fn boot_zookeeper(directory: &zookeeper::datadir::DataDir) -> Told {
     let said = Booted { said: ALONE.into(), is_short: false };
     let file = disk_of(&ensemble::database(directory), ZOOKEEPER_DIR)
@@ -102,7 +102,7 @@ fn directories(files: &[DataFile]) -> Result<Vec<DataDir>, Phrase> {
     roots.iter().map(directory).collect()
 }
 
-/// They must be different members of one cluster, as far as their logs say who they are.
+/// Checks that the directories are distinct members of one cluster, as far as their logs identify them.
 fn check(members: &[Member]) -> Result<(), Phrase> {
     let ids = |member: &Member| (member.inspection.cluster_id, member.inspection.member_id);
     for (place, member) in members.iter().enumerate() {
@@ -123,7 +123,7 @@ fn check(members: &[Member]) -> Result<(), Phrase> {
 }
 
 impl Member {
-    /// A snapshot is restored first, as by `etcdctl snapshot restore`.
+    /// Reads a directory. A snapshot is restored first, as with `etcdctl snapshot restore`.
     fn of(directory: DataDir) -> Result<Member, Phrase> {
         let is_restored = directory.kind() != Kind::Etcd;
         let directory = if is_restored {
@@ -136,7 +136,7 @@ impl Member {
         Ok(Member { inspection: directory.inspect(), directory, is_restored })
     }
 
-    /// As the cluster lists it.
+    /// Returns this member's entry in the member list.
     fn own(&self) -> Option<&MemberSummary> {
         let id = self.inspection.member_id?;
         self.inspection.members.iter().flatten().find(|member| member.id == id)
@@ -147,7 +147,7 @@ impl Member {
     }
 }
 
-/// Members with a vote, by the directory that knows most of them.
+/// Returns the voters according to the directory that lists the most.
 fn voters(members: &[Member]) -> usize {
     let voters = |member: &Member| {
         member.inspection.members.iter().flatten().filter(|one| !one.is_learner).count()
@@ -155,7 +155,7 @@ fn voters(members: &[Member]) -> usize {
     members.iter().map(voters).max().unwrap_or(0)
 }
 
-/// Whether there can be no majority, since directories are missing.
+/// Returns whether too many directories are missing for a quorum.
 fn is_short(members: &[Member]) -> bool {
     members.len() <= voters(members) / 2
 }
@@ -186,7 +186,7 @@ fn said(members: &[Member]) -> Phrase {
     Phrase::sentences(sentences.into_iter().flatten())
 }
 
-/// The cluster's line. Of the flags, only the size of segments can be seen: the newest one has it from the beginning.
+/// Builds the `cluster` line. Only the segment size can be inferred, from the preallocated newest segment.
 fn cluster(members: &[Member]) -> String {
     let newest = |member: &Member| {
         let name = member.directory.segments().last()?.name.to_string();
@@ -200,7 +200,7 @@ fn cluster(members: &[Member]) -> String {
     }
 }
 
-/// The files on a disk, where a server looks for them. Holes stay holes.
+/// Copies the files to a simulated disk at the server's paths, keeping sparse files sparse.
 fn disk_of(files: &[DataFile], folder: &str) -> Result<Disk, Phrase> {
     let mut disk = Disk::new(DISK_BYTES);
     for file in files {

@@ -1,4 +1,4 @@
-//! Directories that servers wrote, booted again on the stage.
+//! Tests that data directories boot as simulated clusters.
 #![expect(clippy::wildcard_enum_match_arm, reason = "a test says which answer it wants")]
 
 use std::path::PathBuf;
@@ -151,8 +151,7 @@ fn directories_that_do_not_belong_together_are_refused() {
     );
 }
 
-/// Directories that real servers wrote, or that were damaged then: those that `verify` says a server refuses stop the
-/// server on the stage, and no other does.
+/// Simulated servers must fail to start on exactly those real directories, intact or damaged, that `verify` rejects.
 #[test]
 fn servers_on_the_stage_boot_what_real_ones_boot() {
     let Some(folder) = reference::data("corpus/etcd") else { return };

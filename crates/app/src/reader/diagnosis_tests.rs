@@ -1,4 +1,4 @@
-//! The verdict in one sentence: on the samples, on flipped bits throughout a record, and on real directories.
+//! Tests the one-sentence verdict on the samples, on flipped bits throughout a record, and on real directories.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! A directory that is open, whichever server wrote it.
+//! An open data directory of either engine.
 
 use etcd::datadir::{DataDir, Kind};
 use files::DataFile;
@@ -13,30 +13,29 @@ use super::protocol::{Description, Question, Rewrite, Told};
 use super::rewrite::Rewritten;
 use super::zookeeper::Zookeeper;
 
-/// A directory that is open.
 #[derive(Debug)]
 pub enum Directory {
-    /// A directory of etcd, or a file of one.
+    /// An etcd data directory, snapshot or database file.
     Etcd(Box<Opened>),
-    /// A directory of ZooKeeper.
+    /// A ZooKeeper data directory.
     Zookeeper(Box<Zookeeper>),
 }
 
 impl Directory {
-    /// An archive, a snapshot file, or the files of a folder; of these what lies in `folder`, or all.
+    /// Opens an archive, a snapshot file or a folder's files. If `folder` is given, only files under it are used.
     pub fn open(name: &str, files: Vec<Dropped>, folder: &str) -> Result<Directory, OpenError> {
         let files = dropped::files(name, files)?.into_iter();
         Directory::of(name, files.filter_map(|file| file.below(folder)).collect())
     }
 
-    /// The same of files that can be read already.
+    /// Opens files that are already unpacked.
     pub fn of(name: &str, mut files: Vec<DataFile>) -> Result<Directory, OpenError> {
         let error = match DataDir::from_files(files.clone()) {
             Ok(directory) => return Ok(Directory::Etcd(Box::new(Opened::of(name, directory)))),
             Err(error) => error,
         };
         let name = name.to_owned();
-        // `snapshot.db` is a usual name for one of etcd, and for ZooKeeper the snapshot of transaction 0xdb.
+        // `snapshot.db` is a common etcd file name, but ZooKeeper would read it as the snapshot of zxid 0xdb.
         files.retain(|file| !etcd::datadir::is_backup(file));
         match zookeeper::datadir::DataDir::from_files(files) {
             Ok(directory) => Ok(Directory::Zookeeper(Box::new(Zookeeper::of(name, directory)))),
@@ -45,7 +44,7 @@ impl Directory {
         }
     }
 
-    /// What the page needs to know first.
+    /// Returns the summary that the UI shows first.
     pub fn description(&self) -> Description {
         match self {
             Directory::Etcd(opened) => opened.description(),
@@ -53,7 +52,7 @@ impl Directory {
         }
     }
 
-    /// Makes new files; refuses in words.
+    /// Repairs or exports the directory, or returns an error message.
     pub fn rewrite(&self, rewrite: &Rewrite) -> Result<Rewritten, Phrase> {
         match self {
             Directory::Etcd(opened) => opened.rewrite(rewrite),

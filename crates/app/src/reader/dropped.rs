@@ -1,7 +1,7 @@
-//! What was dropped: files that are read where they lie, piece by piece.
+//! Reads the user's files in place, piece by piece.
 //!
-//! A database need not fit memory; an archive is unpacked while it is read, so that only what it
-//! holds is kept, with the limits of `files::archive`.
+//! A database does not need to fit in memory. Archives are unpacked as a stream within the limits of `files::archive`,
+//! and only their contents are kept.
 
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
@@ -9,23 +9,21 @@ use etcd::bolt::{PIECE_BYTES, PageSource, Paged};
 use etcd::datadir::DataFile;
 use files::archive::{ArchiveError, Collector};
 
-/// One file of what was dropped.
+/// One file of the user's selection.
 pub struct Dropped {
-    /// Its name, with the folders that were dropped with it.
+    /// The path within the selection.
     pub path: String,
-    /// Where its bytes are.
+    /// The source of the file's bytes.
     pub source: Box<dyn PageSource>,
 }
 
 impl Dropped {
-    /// A file whose bytes are had from a source.
     pub fn new(path: impl Into<String>, source: impl PageSource + 'static) -> Dropped {
         Dropped { path: path.into(), source: Box::new(source) }
     }
 }
 
-/// The files of a folder, those in archives, or the one file that it is. What several archives hold
-/// lies in a folder for each.
+/// Returns the files of a folder, the contents of archives, or a single file. Several archives get one folder each.
 pub(super) fn files(name: &str, dropped: Vec<Dropped>) -> Result<Vec<DataFile>, ArchiveError> {
     let (mut collector, mut databases) = (Collector::new(name), Vec::new());
     let is_alone = dropped.len() == 1;
@@ -33,7 +31,7 @@ pub(super) fn files(name: &str, dropped: Vec<Dropped>) -> Result<Vec<DataFile>, 
     let mut streams: Vec<(String, Stream)> = dropped.into_iter().map(stream).collect();
     let mut is_archive =
         |(_, stream): &mut (_, Stream)| files::archive::is_archive(stream).unwrap_or(false);
-    // An archive among other files is one of a directory's own.
+    // An archive among other files is treated as an ordinary file of the directory.
     let are_archives = streams.iter_mut().all(&mut is_archive);
     for (path, stream) in streams {
         if are_archives {
@@ -55,7 +53,7 @@ pub(super) fn files(name: &str, dropped: Vec<Dropped>) -> Result<Vec<DataFile>, 
     Ok(databases)
 }
 
-/// A source that is read in order.
+/// Reads a source sequentially.
 struct Stream {
     source: Box<dyn PageSource>,
     at: u64,

@@ -1,8 +1,8 @@
-//! The directories of a ZooKeeper ensemble, as the servers of a simulated one.
+//! Turns the data directories of a ZooKeeper ensemble into the servers of a simulated ensemble.
 //!
-//! Who is a member, and who of them votes, is taken from `/zookeeper/config` of the directory that has come furthest.
-//! Simulated servers are numbered from 1 with the observers last, so members keep their order and not their ids.
-//! Snapshots, logs and epochs are copied; `myid` and configuration files are not.
+//! Members and voters come from `/zookeeper/config` in the most advanced directory. Simulated servers are numbered from
+//! 1 with observers last, so members keep their order but not their IDs. Snapshots, logs and epochs are copied; `myid`
+//! and configuration files are not.
 
 use files::DataFile;
 use phrase::{Phrase, Say, Text, say, text};
@@ -12,18 +12,18 @@ use zookeeper::datadir::{DataDir, Inspection};
 use zookeeper::server::quorum::{Members, ServerId};
 use zookeeper::tree::CONFIG;
 
-/// As many as a simulated ensemble has. This program is built without that engine, so it cannot ask.
+/// The simulator's maximum ensemble size. It is duplicated here because the reader is built without that engine.
 pub(super) const SERVERS_MAX: usize = 25;
 const EPOCHS: [&str; 3] = ["acceptedEpoch", "currentEpoch", "currentEpoch.tmp"];
 const LAST_WORDS: Text = text!(
     "They have the defaults of ZooKeeper 3.8, and a fixed list of members with addresses of their own. The clients of their sessions are not here, so these expire, and their ephemeral nodes go. To share this run, save it as a file."
 );
 
-/// See the module's head.
+/// The members of an ensemble, matched to their data directories.
 pub(super) struct Ensemble {
     /// In the order of the simulated servers.
     seats: Vec<Seat>,
-    /// Those that have a directory and are no members.
+    /// Servers that have a directory but are not members.
     unlisted: Vec<ServerId>,
 }
 
@@ -33,7 +33,7 @@ struct Seat {
     directory: Option<DataDir>,
 }
 
-/// A directory that names its server.
+/// A directory with a known server ID.
 struct Found {
     id: ServerId,
     folder: String,
@@ -42,7 +42,7 @@ struct Found {
 }
 
 impl Ensemble {
-    /// From files among which each of these folders is a data directory; or why they cannot boot together.
+    /// Matches these folders to members, or returns why they cannot boot together.
     pub(super) fn of(files: &[DataFile], folders: &[String]) -> Result<Ensemble, Phrase> {
         let found = directories(files, folders)?;
         let list = list(&found);
@@ -63,7 +63,8 @@ impl Ensemble {
         ensemble.check().map(|()| ensemble)
     }
 
-    /// Empty servers that are a majority could elect one of their own, and the others would give up their trees.
+    /// Rejects a majority of empty servers: they could elect an empty leader, and the other servers would discard their
+    /// data.
     fn check(&self) -> Result<(), Phrase> {
         let servers = self.seats.len();
         if servers > SERVERS_MAX {
@@ -80,7 +81,7 @@ impl Ensemble {
         Ok(())
     }
 
-    /// The cluster's line.
+    /// Builds the `cluster` line.
     pub(super) fn cluster(&self) -> String {
         let observers = self.seats.iter().filter(|seat| seat.is_observer).count();
         format!("cluster zookeeper nodes={} observers={observers} seed=1", self.seats.len())
@@ -102,7 +103,7 @@ impl Ensemble {
             .map(move |seat| seat.directory.as_ref().map(with_epochs).unwrap_or_default())
     }
 
-    /// Who is who, for the visitor.
+    /// Tells the user which simulated server corresponds to which member.
     pub(super) fn said(&self) -> Phrase {
         let who = |(place, seat): (usize, &Seat)| {
             let (server, id) = (Node::at(place), seat.id);
@@ -127,7 +128,7 @@ impl Ensemble {
     }
 }
 
-/// The snapshots and logs of a directory by their names alone, wherever they came from.
+/// Returns a directory's snapshots and logs by file name, without their folders.
 pub(super) fn database(directory: &DataDir) -> Vec<DataFile> {
     let files = directory.database();
     let snapshots = files.snapshots.iter().map(|one| &one.file);
@@ -138,7 +139,7 @@ fn by_name(file: &DataFile) -> DataFile {
     file.at(split(&file.path).1.to_owned())
 }
 
-/// Folder and name.
+/// Splits a path into its folder and file name.
 fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
@@ -186,7 +187,7 @@ impl Found {
     }
 }
 
-/// The list of the server that would win an election; an empty one if its tree has none, as before 3.5.
+/// Returns the member list of the server that would win an election. It is empty if the tree has none, as before 3.5.
 fn list(found: &[Found]) -> Members {
     let restorable = found.iter().filter(|one| one.inspection.restored_zxid.is_some());
     let best =
@@ -194,7 +195,7 @@ fn list(found: &[Found]) -> Members {
     let read = |best: &Found| {
         let tree = best.directory.state().ok()?.database.tree;
         let text = str::from_utf8(tree.node(CONFIG)?.data.as_deref()?).ok()?;
-        // Simulated quorums are majorities.
+        // The simulator supports only majority quorums.
         let is_known = |line: &&str| line.starts_with("server.") || line.starts_with("version=");
         text.lines().filter(is_known).collect::<Vec<_>>().join("\n").parse().ok()
     };

@@ -1,4 +1,4 @@
-//! The directories of ZooKeeper's ensembles, booted again on the stage.
+//! Tests that the data directories of a ZooKeeper ensemble boot as a simulated ensemble.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! A file of the browser, read where it lies. A worker may wait for bytes.
+//! Reads a browser `File` in place. The reads are synchronous, which browsers allow in a worker.
 
 use std::cell::RefCell;
 
@@ -8,24 +8,23 @@ use wasm_bindgen::prelude::*;
 use web_sys::{File, FileReaderSync};
 
 thread_local! {
-    /// The open files. They cannot leave their thread, so what reads them holds a number.
+    /// The open files. A `File` cannot leave its thread, so readers refer to it by index.
     static FILES: RefCell<Vec<File>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Bytes that are read at a time while a file is read in order: each read costs as much as copying
-/// this many.
+/// The read-ahead size for sequential reads. One read costs about as much as copying this many bytes.
 const AHEAD_BYTES: u64 = 1 << 20;
 
 const SHORTER: &str = "the file has become shorter";
 
-/// One of them.
+/// A handle to an open file.
 pub(super) struct BrowserFile {
     number: usize,
     len: u64,
-    /// What was read ahead, and where it begins.
+    /// The read-ahead buffer.
     block: Vec<u8>,
     block_at: u64,
-    /// Where a file that is read in order goes on.
+    /// The offset at which a sequential read would continue.
     next: u64,
 }
 
@@ -40,7 +39,7 @@ impl BrowserFile {
         BrowserFile { number, len, block: Vec::new(), block_at: 0, next: 0 }
     }
 
-    /// Copies bytes that were read ahead; whether they were.
+    /// Copies a range from the read-ahead buffer. Returns false if the buffer does not cover it.
     fn copy_held(&self, offset: u64, into: &mut [u8]) -> bool {
         let start = offset.checked_sub(self.block_at).and_then(|at| usize::try_from(at).ok());
         let held = start.and_then(|start| self.block.get(start..start.checked_add(into.len())?));
@@ -87,7 +86,7 @@ impl PageSource for BrowserFile {
     }
 }
 
-/// Exact up to 2^53, which no file reaches.
+/// Converts an offset to `f64`, which is exact up to 2^53.
 fn number(offset: u64) -> f64 {
     let [high, low] = [offset >> 32, offset & 0xffff_ffff].map(u32::try_from);
     let [high, low] = [high, low].map(|half| f64::from(half.expect("half of the bits")));

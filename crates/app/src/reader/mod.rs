@@ -1,26 +1,27 @@
-//! The reader: a data directory or a snapshot file that was dropped on the page, in a worker of its
-//! own. It is spawned by the first file and ends when the directory is closed, so the worker of the
-//! world neither grows by it nor waits for it.
+//! The reader, which parses a data directory or snapshot file that the user opened.
 //!
-//! | module | is |
+//! It runs in its own worker, from the first file until the directory is closed, so it neither enlarges nor blocks the
+//! simulation worker.
+//!
+//! | module | contents |
 //! |---|---|
-//! | [`protocol`] | the messages between page and reader |
-//! | [`dropped`] | the files, read where they lie |
-//! | [`directory`] | a directory that is open, whichever server wrote it |
-//! | [`opened`] | one of etcd: every question the page asks of it |
-//! | [`zookeeper`] | the same of ZooKeeper |
-//! | [`records`] | where the records of its log lie |
-//! | [`pieces`] | other files, piece by piece |
-//! | [`boot`] | what was opened, as servers on the stage |
-//! | `ensemble` | which of several directories of ZooKeeper becomes which server |
-//! | [`rewrite`] | repair and export: new files, and what is not in them |
-//! | `diagnosis` | the verdict in one sentence, and the damage in the log and in its bytes |
+//! | [`protocol`] | messages between the UI and the reader |
+//! | [`dropped`] | the user's files, read in place |
+//! | [`directory`] | an open directory of either engine |
+//! | [`opened`] | queries on an etcd directory |
+//! | [`zookeeper`] | queries on a ZooKeeper directory |
+//! | [`records`] | the index of log records |
+//! | [`pieces`] | non-log files, piece by piece |
+//! | [`boot`] | turns directories into simulated servers |
+//! | `ensemble` | maps ZooKeeper directories to simulated servers |
+//! | [`rewrite`] | repair and export |
+//! | `diagnosis` | the one-sentence verdict and the damage diagrams |
 //! | [`session`] | the open directory, its last verdict, and the switch to a repaired copy |
-//! | `shell`, `file` | messages, and bytes of files (browser) |
+//! | `shell`, `file` | messaging and file access (browser only) |
 //!
-//! Everything but the shell is plain data in, plain data out. Long lists leave as windows, bytes as
-//! pieces of at most 4 KiB; only a new file leaves whole, as one that the browser keeps. Nothing here writes to what was
-//! opened, and no bytes make it panic.
+//! Everything except the shell works on plain data. Long lists are returned in windows, and bytes in pieces of at most
+//! 4 KiB. Only a repaired or exported file is returned whole, as a browser `File`. The reader never modifies its input,
+//! and no input may make it panic.
 
 pub mod boot;
 mod diagnosis;

@@ -1,4 +1,4 @@
-//! A directory that is open.
+//! Answers queries on an open etcd data directory.
 
 use etcd::datadir::{
     DataDir, DataDirError, FieldsError, Inspection, Kind, Release, State, UnknownRelease,
@@ -22,32 +22,32 @@ use super::rewrite::{Rewritten, export_etcd, repair_etcd};
 /// Rejects the questions that [`Session`](super::session::Session) handles.
 pub(super) const FOR_SESSION: Text = Text::of("not a question for a directory");
 
-/// Why files are not opened.
+/// Why the files could not be opened.
 #[derive(Debug, Say, thiserror::Error)]
 pub enum OpenError {
-    /// They cannot be read.
+    /// The files or the archive cannot be read.
     #[say("{0}")]
     Archive(#[from] ArchiveError),
-    /// They are no data directory, or several.
+    /// The files contain no data directory, or several.
     #[say("{name}: {error}")]
     DataDir {
-        /// What was dropped.
+        /// The name of the selection.
         name: String,
-        /// What is wrong with it.
+        /// The underlying error.
         error: DataDirError,
     },
-    /// They are several directories of ZooKeeper.
+    /// The files contain several ZooKeeper directories.
     #[say("{name}: several data directories: {}", folders.join(", "))]
     Several {
-        /// What was dropped.
+        /// The name of the selection.
         name: String,
-        /// Their folders.
+        /// The directories' folders.
         folders: Vec<String>,
     },
 }
 
 impl OpenError {
-    /// The answer to the page.
+    /// Converts the error into a reply.
     pub fn told(self) -> Told {
         let why = self.say();
         match self {
@@ -63,16 +63,16 @@ impl OpenError {
     }
 }
 
-/// The state that can be read.
+/// The readable part of the directory's state.
 #[derive(Debug)]
 struct Readable {
     state: State,
-    /// Why it is that of the database alone.
+    /// Why the log could not be read, if the state comes only from the database.
     without_log: Option<Phrase>,
 }
 
 impl Readable {
-    /// What a server would serve; where it cannot read the log, what its database has.
+    /// Reads the state that a server would serve, or only the database if the log is unreadable.
     fn of(directory: &DataDir) -> Result<Readable, Phrase> {
         let why = match directory.state() {
             Ok(state) => return Ok(Readable { state, without_log: None }),
@@ -86,20 +86,20 @@ impl Readable {
     }
 }
 
-/// Facts of a topic that the page shows.
+/// Maximum number of facts shown per topic.
 const FACTS_MAX: usize = 200;
 
-/// What a directory contains, as far as the page shows it.
+/// Truncates the overview to what the UI shows.
 pub(super) fn shortened(overview: Overview) -> Overview {
     overview.shortened(FACTS_MAX, text!("see `quorarium inspect --json`"))
 }
 
-/// A store that has the revision that was asked for.
+/// A store that contains the requested revision.
 struct Shown<'a> {
     state: &'a State,
-    /// Why it is that of the database alone.
+    /// Why the log could not be read, if the state comes only from the database.
     without_log: Option<&'a Phrase>,
-    /// The last revision that can be asked for.
+    /// The latest available revision.
     last: i64,
 }
 
@@ -115,7 +115,7 @@ fn release_of(text: &str) -> Result<Option<Release>, Phrase> {
     known.transpose().map_err(|error: UnknownRelease| error.say())
 }
 
-/// A directory that is open. Keys are read on first use.
+/// An open etcd directory. Keys are read on first use.
 #[derive(Debug)]
 pub struct Opened {
     name: String,
@@ -123,9 +123,9 @@ pub struct Opened {
     pub(super) records: RecordIndex,
     inspection: Inspection,
     state: Option<Result<Readable, Phrase>>,
-    /// The state that had the compacted revision which was asked for last.
+    /// The cached state for the most recently requested compacted revision.
     past: Option<State>,
-    /// The file whose pieces were asked for last.
+    /// The cached file whose pieces were most recently requested.
     open_file: Option<OpenFile>,
 }
 
@@ -138,12 +138,12 @@ impl Opened {
         Opened { name, directory, records, inspection, state, past, open_file }
     }
 
-    /// What `quorarium inspect` says.
+    /// Returns the report of `quorarium inspect`.
     pub fn inspection(&self) -> &Inspection {
         &self.inspection
     }
 
-    /// What the page needs to know first.
+    /// Returns the summary that the UI shows first.
     pub fn description(&self) -> Description {
         Description {
             name: self.name.clone(),
@@ -203,7 +203,7 @@ impl Opened {
         }
     }
 
-    /// A file to look into; the last one is kept.
+    /// Opens a file for inspection. The last file is cached.
     fn open(&mut self, path: &str) -> Result<&mut OpenFile, FieldsError> {
         let known = self.open_file.take().filter(|known| known.file.path == path);
         let known = if let Some(known) = known {
@@ -230,7 +230,7 @@ impl Opened {
         Records { first, rows, total, segments, directory: Some(beside) }
     }
 
-    /// The store that has a revision. Refuses those that are gone or not there yet, and directories without
+    /// Returns a store that contains a revision. Fails for unavailable or future revisions, and for directories without
     /// keys.
     fn store_at(&mut self, revision: i64) -> Result<Shown<'_>, Phrase> {
         let directory = &self.directory;

@@ -1,4 +1,4 @@
-//! The pictures of an open directory, against those of the running server that wrote it.
+//! Tests that an open directory's views match those of the running server that wrote it.
 
 use etcd::datadir::{DataDir, DataFile};
 use sim::engine::etcd::DATA_DIR;

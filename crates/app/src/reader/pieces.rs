@@ -1,5 +1,4 @@
-//! Files other than the log, piece by piece: pages of a database with the key-value pairs on them, and the
-//! message of a `.snap` file.
+//! Splits non-log files into pieces: database pages with their key-value pairs, and the message of a `.snap` file.
 
 use etcd::datadir::{DataDir, DataFile, Kind, PageKind, PageRole, Piece, PieceIndex};
 use sim::view::{PageUse, PagesView};
@@ -7,7 +6,7 @@ use sim::view::{PageUse, PagesView};
 use super::protocol::{PIECE_BYTES, PageMap, Pieces, ROWS_MAX};
 use super::records::piece_of;
 
-/// Files that have pieces, databases first; those with a damaged beginning too.
+/// Lists the files that have pieces, databases first. Includes files with a damaged header.
 pub(super) fn files(directory: &DataDir) -> Vec<String> {
     let is_shown = |file: &&DataFile| {
         let name = file.path.rsplit('/').next().unwrap_or(&file.path);
@@ -20,7 +19,7 @@ pub(super) fn files(directory: &DataDir) -> Vec<String> {
     paths
 }
 
-/// A file that is looked into, and the part of its pieces that was drawn last.
+/// A file under inspection, with its most recently drawn window.
 #[derive(Debug)]
 pub(super) struct OpenFile {
     pub(super) file: DataFile,
@@ -58,12 +57,12 @@ impl OpenFile {
     }
 }
 
-/// Pages that are drawn of a database, at most: their headers are read for it.
+/// Maximum number of pages in the page map. Drawing a page requires reading its header.
 const PAGES_DRAWN: u64 = 8_192;
-/// Cells of the picture; a larger part has several pages in one.
+/// Number of cells in the page map. For a larger range, each cell covers several pages.
 const CELLS: u64 = 168;
 
-/// A part of a database as a picture.
+/// Builds the page map for part of a database.
 fn map(index: &PieceIndex, part: u64) -> Option<PageMap> {
     let first = part * PAGES_DRAWN;
     let last = index.len().min(first + PAGES_DRAWN);
@@ -78,7 +77,7 @@ fn map(index: &PieceIndex, part: u64) -> Option<PageMap> {
         counts[is_for as usize] += role.pages;
         for cell in at / per_cell..(at + role.pages).div_ceil(per_cell) {
             let place = usize::try_from(cell).ok()?;
-            // A cell is what its first page in use is, and leads to its first page.
+            // A cell takes the type of its first used page, and links to its first page.
             let begun = if cell * per_cell >= at { *number } else { cells[place].1 };
             cells[place] = (is_for.min(cells[place].0), begun);
             if role.is_damaged && damaged.last() != Some(&place) {

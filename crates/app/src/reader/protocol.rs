@@ -1,11 +1,12 @@
-//! The messages between page and reader.
+//! The messages between the UI and the reader.
 //!
-//! The page opens with an array `["open", name, [[path, file], …]]` of `File`s, whose bytes the
-//! reader reads when it needs them, and goes on with [`Question`]s, by postcard in a `Uint8Array`.
-//! The reader answers every message in order with one [`Told`], by postcard in a transferred
-//! `ArrayBuffer`; the answer to an opening is an array of that buffer and the inspection as a plain
-//! object (64-bit integers as `BigInt`), which is what `quorarium inspect --json` prints. With a new
-//! file comes the `File` itself in the same way.
+//! The UI first sends the array `["open", name, [[path, file], …], folder]`. The reader reads the `File`s on demand.
+//! The UI then sends each [`Question`] as a postcard-encoded `Uint8Array`.
+//!
+//! The reader answers every message in order with one [`Told`], postcard-encoded in a transferred `ArrayBuffer`. The
+//! answer to `open` is an array of that buffer and the inspection report, a plain object equal to the output of
+//! `quorarium inspect --json` with 64-bit integers as `BigInt`. A repaired or exported `File` is attached in the same
+//! way.
 
 use files::report::{Fact, Note, Overview, Piece};
 use phrase::Phrase;
@@ -14,173 +15,172 @@ use sim::view::{DirectoryView, KeyView, PagesView, SegmentView, StoreView, WalRo
 
 use crate::protocol::Booted;
 
-/// Rows that one answer holds at most.
+/// Maximum number of rows in one answer.
 pub const ROWS_MAX: u32 = 1_000;
-/// Bytes that one answer shows at most.
+/// Maximum number of file bytes in one answer.
 pub const PIECE_BYTES: u32 = 4_096;
 
-/// What the page asks of an open directory.
+/// A query on the open directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Question {
-    /// A window of the log's records, in the order of the files.
+    /// A window of log records, in file order.
     Records {
-        /// Number of the first one, from 0.
+        /// The first row, counted from 0.
         first: u64,
-        /// How many; at most [`ROWS_MAX`].
+        /// The number of rows, at most [`ROWS_MAX`].
         rows: u32,
     },
     /// One record with its bytes.
     Record {
-        /// Its number.
+        /// The record's position in the log, counted from 0.
         number: u64,
     },
-    /// The number of the first entry or snapshot mark with that raft index or a higher one.
+    /// Finds the first entry or snapshot record at or after a raft index.
     Index {
         /// The raft index.
         index: u64,
     },
-    /// The number of the record that has a byte of the log.
+    /// Finds the record that contains a byte of the log.
     At {
-        /// Sequence number of its segment.
+        /// The segment's sequence number.
         segment: u64,
-        /// Offset in that.
+        /// The byte offset in the segment.
         offset: u64,
     },
     /// A window of keys.
     Keys {
-        /// As of this revision; 0 for the last one.
+        /// The revision to read at, or 0 for the latest.
         revision: i64,
-        /// What they begin with.
+        /// Only keys with this prefix are listed.
         prefix: String,
-        /// The first one, from 0, in key order.
+        /// The first row in key order, counted from 0.
         first: u32,
-        /// How many; at most [`ROWS_MAX`].
+        /// The number of rows, at most [`ROWS_MAX`].
         rows: u32,
-        /// What their revisions are drawn for.
+        /// The settings of the revision chart.
         past: Past,
     },
-    /// One of those keys with its whole values.
+    /// One key with its full values.
     Key {
-        /// As of this revision; 0 for the last one.
+        /// The revision to read at, or 0 for the latest.
         revision: i64,
-        /// What they begin with.
+        /// Only keys with this prefix are listed.
         prefix: String,
-        /// Its number among them, from 0, in key order.
+        /// The key's position in key order, counted from 0.
         number: u32,
     },
-    /// A window of the nodes of ZooKeeper: a node and everything below it, in the order of paths.
+    /// A window of a ZooKeeper subtree, in path order.
     Nodes {
-        /// After this transaction; 0 for the last one.
+        /// The zxid to read at, or 0 for the latest.
         at: u64,
-        /// The path of the node.
+        /// The path of the subtree's root.
         below: String,
-        /// The first one, from 0.
+        /// The first row, counted from 0.
         first: u32,
-        /// How many; at most [`ROWS_MAX`].
+        /// The number of rows, at most [`ROWS_MAX`].
         rows: u32,
     },
-    /// All directories that were opened, as servers on the stage.
+    /// Builds a simulated cluster from all opened directories.
     Boot,
-    /// What a server makes of it and what is wrong.
+    /// Verifies the directory.
     Verify {
-        /// The release of the server, such as `3.4.23`; empty for the one that wrote the files.
+        /// The server release, such as `3.4.23`. Empty means the release that wrote the files.
         release: String,
     },
-    /// The picture of a finding of the last verdict.
+    /// The diagram of one finding of the last verdict.
     Picture {
-        /// Its position among the damaged places.
+        /// The finding's index in the damage list.
         finding: usize,
     },
-    /// New files. A repaired copy replaces the open directory.
+    /// Repairs or exports the directory. A repaired copy replaces the open directory.
     Make(Rewrite),
-    /// A window of the pieces of a file that is no log: pages of a database, the message of a
-    /// `.snap` file.
+    /// A window of a non-log file's pieces: database pages, or the message of a `.snap` file.
     Pieces {
         /// Path in the directory.
         file: String,
-        /// Number of the first one, from 0.
+        /// The first row, counted from 0.
         first: u64,
-        /// How many; at most [`ROWS_MAX`].
+        /// The number of rows, at most [`ROWS_MAX`].
         rows: u32,
     },
     /// One piece with its first [`PIECE_BYTES`] and their fields.
     Piece {
         /// Path in the directory.
         file: String,
-        /// Its number.
+        /// The record's position in the log, counted from 0.
         number: u64,
     },
 }
 
-/// New files that can be made of those that are open.
+/// A way to derive new files from the open directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Rewrite {
-    /// Such that a server of a release accepts them.
+    /// A copy that a server of the given release accepts.
     Repair {
         /// The release, as in [`Question::Verify`].
         release: String,
     },
-    /// The state alone, for a server of its own.
+    /// Only the state, for a new single-member cluster.
     Export(Wanted),
 }
 
-/// What is exported.
+/// Export options.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wanted {
-    /// Whether it is a file as of `etcdctl snapshot save` (etcd), not a member's data directory.
+    /// For etcd, whether to write a file like `etcdctl snapshot save` does, instead of a data directory.
     pub is_snapshot: bool,
-    /// The last revision or transaction that goes in; 0 for the last one that there is.
+    /// The last revision or transaction to include, or 0 for the latest.
     pub until: u64,
-    /// By how much the revision of etcd is raised, with everything up to it marked as compacted; 0 for not.
+    /// For etcd, the amount to add to the revision, marking all earlier revisions as compacted. 0 disables this.
     pub bump_revision: u64,
 }
 
-/// What the reader says.
+/// A reply from the reader.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Told {
-    /// It is open.
+    /// The directory is open.
     Opened(Box<Description>),
-    /// They are several directories.
+    /// The files contain several directories.
     Several {
-        /// The same in words.
+        /// The message for the user.
         why: Phrase,
-        /// Where they are.
+        /// The directories' folders.
         folders: Vec<String>,
     },
-    /// The files cannot be opened, or the question has no answer: why, in words.
+    /// Opening or the query failed, for this reason.
     Refused(Phrase),
     /// A window of records.
     Records(Records),
     /// A record with its bytes.
     Record {
-        /// Its number.
+        /// The record's position in the log, counted from 0.
         number: u64,
-        /// The record.
+        /// The record's row, including bytes and fields.
         row: Box<WalRow>,
     },
     /// A record's number, if there is one.
     Found(Option<u64>),
     /// A window of keys.
     Keys(Keys),
-    /// A key with its whole values.
+    /// A key with its full values.
     Key(Box<KeyView>),
     /// A window of nodes.
     Nodes(Nodes),
     /// The verdict.
     Verified(Box<Diagnosis>),
-    /// The picture of a finding.
+    /// The diagram of a finding.
     Picture(Vec<Cell>),
-    /// A new file that was asked for; after a repair, also the copy.
+    /// The requested file and, after a repair, the description of the copy.
     Written(Box<Written>, Option<Box<Repaired>>),
-    /// A session for the stage.
+    /// A session for the simulation worker.
     Bootable(Box<Bootable>),
     /// A window of a file's pieces.
     Pieces(Pieces),
     /// A piece with its first bytes.
     Piece {
-        /// Its number.
+        /// The record's position in the log, counted from 0.
         number: u64,
-        /// The piece.
+        /// The piece, including bytes and fields.
         piece: Box<Piece>,
     },
 }
@@ -188,9 +188,9 @@ pub enum Told {
 /// A new file, repaired or exported.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Written {
-    /// Its name.
+    /// The suggested download name.
     pub name: String,
-    /// Its length.
+    /// The file size in bytes.
     pub bytes: u64,
     /// What was done, and what is lost.
     pub notes: Vec<Note>,
@@ -199,13 +199,13 @@ pub struct Written {
 /// Servers that boot from the directories.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bootable {
-    /// A saved session.
+    /// A saved session file.
     pub file: Vec<u8>,
-    /// What there is to say of it.
+    /// The description for the user.
     pub said: Booted,
 }
 
-/// The servers whose directories are read.
+/// The kind of server that wrote a directory.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Server {
     /// etcd.
@@ -215,18 +215,18 @@ pub enum Server {
     Zookeeper,
 }
 
-/// A directory that was opened.
+/// The summary of an open directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Description {
     /// Name of the file or folder.
     pub name: String,
-    /// Whose it is.
+    /// The kind of server that wrote it.
     pub server: Server,
-    /// Records of the log; `None` where there is no log.
+    /// The number of log records, or `None` if there is no log.
     pub records: Option<u64>,
     /// Files other than the log whose bytes can be looked at field by field.
     pub files: Vec<String>,
-    /// What it contains.
+    /// A summary of the contents.
     pub overview: Overview,
 }
 
@@ -235,44 +235,43 @@ pub struct Description {
 pub struct Records {
     /// Number of the first row.
     pub first: u64,
-    /// The rows.
+    /// The records in the window.
     pub rows: Vec<WalRow>,
-    /// How many records there are.
+    /// The number of records in the log.
     pub total: u64,
-    /// The segments that the rows lie in, and some around them.
+    /// The segments that contain the rows, and their neighbors.
     pub segments: Vec<SegmentView>,
-    /// What lies next to them in a directory of etcd.
+    /// For etcd, the related files in the directory.
     pub directory: Option<DirectoryView>,
 }
 
-/// A window of the pieces of a file. They have neither bytes nor fields.
+/// A window of a file's pieces, without bytes or fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pieces {
     /// Path in the directory.
     pub file: String,
-    /// Number of the first one.
+    /// The first row, counted from 0.
     pub first: u64,
-    /// The pieces.
+    /// The pieces in the window.
     pub rows: Vec<Piece>,
-    /// How many the file has.
+    /// The number of pieces in the file.
     pub total: u64,
-    /// What the pages around them are for, if the file is a database.
+    /// The map of the surrounding pages, if the file is a database.
     pub map: Option<PageMap>,
 }
 
-/// Pages of a database as a picture.
+/// A map of database pages.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PageMap {
-    /// Their uses.
+    /// The use of each page.
     pub view: PagesView,
     /// Cells with a damaged page.
     pub damaged: Vec<usize>,
-    /// Whether the file has others.
+    /// Whether the map covers only part of the file.
     pub is_part: bool,
 }
 
-/// The row that stands for all where the keyboard walks through the page: the chosen one, or the
-/// first of those that are shown.
+/// Returns the list's tab stop: the selected row, or else the first visible row.
 pub fn stop(first: u64, rows: usize, chosen: Option<u64>) -> u64 {
     chosen.filter(|chosen| (first..first + rows as u64).contains(chosen)).unwrap_or(first)
 }
@@ -292,8 +291,7 @@ pub struct Diagnosis {
     pub needs_repair: bool,
     /// Whether a server starts, without any finding or warning.
     pub is_fine: bool,
-    /// The main damage in the log and in its bytes, or the place where it was repaired. A directory without damage has
-    /// only the end of its log.
+    /// The diagrams of the main damage, or of the repaired place. For an undamaged directory, only the end of the log.
     pub picture: Vec<Cell>,
     /// The list of findings, if there are any.
     pub findings: Option<Cell>,
@@ -325,7 +323,7 @@ pub enum Link {
     Finding(usize),
 }
 
-/// A repaired copy, which is now open in place of the original.
+/// A repaired copy, which has replaced the source directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Repaired {
     /// What the copy contains.
@@ -334,68 +332,68 @@ pub struct Repaired {
     pub diagnosis: Diagnosis,
 }
 
-/// Which revisions of keys are drawn, and what for.
+/// The settings of the revision chart.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Past {
-    /// A compaction is considered at this revision; the one that was done when there is none.
+    /// The revision of the previewed compaction. `None` shows the last actual compaction.
     pub cut: Option<i64>,
-    /// The last revision that is drawn; the newest when there is none.
+    /// The last revision in the chart. `None` selects the newest.
     pub until: Option<i64>,
 }
 
 /// A window of keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Keys {
-    /// Number of the first one.
+    /// The first row, counted from 0.
     pub first: u32,
-    /// As of this revision; 0 for the last one.
+    /// The revision to read at, or 0 for the latest.
     pub revision: i64,
-    /// What they begin with.
+    /// Only keys with this prefix are listed.
     pub prefix: String,
-    /// Why they are those of the database alone, where the log cannot be read.
+    /// Why the log could not be read, if the keys come only from the database.
     pub without_log: Option<Phrase>,
-    /// The keys; those of the last revision with their history.
+    /// The keys. At the latest revision, they include their history.
     pub store: StoreView,
-    /// What it is drawn for.
+    /// The chart settings that were requested.
     pub past: Past,
-    /// The last revision that can be asked for.
+    /// The latest available revision.
     pub last_revision: i64,
 }
 
 /// A window of ZooKeeper's nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Nodes {
-    /// Number of the first one.
+    /// The first row, counted from 0.
     pub first: u32,
-    /// How many there are.
+    /// The number of nodes in the subtree.
     pub total: u64,
-    /// The transaction that was asked for; 0 for the last one.
+    /// The requested zxid, or 0 for the latest.
     pub at: u64,
-    /// The node that they are below.
+    /// The path of the subtree's root.
     pub below: String,
-    /// The transaction after which they are shown.
+    /// The zxid of the state shown.
     pub zxid: String,
     /// The last transaction.
     pub last_zxid: String,
-    /// The nodes.
+    /// The nodes in the window.
     pub rows: Vec<NodeRow>,
 }
 
-/// A node of ZooKeeper.
+/// A ZooKeeper node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeRow {
-    /// Its path.
+    /// The absolute path.
     pub path: String,
-    /// Its data: text in quotes, or the first bytes.
+    /// The data, as quoted text or as its first bytes.
     pub data: String,
-    /// How often its data were set.
+    /// The number of times the data was set.
     pub version: i32,
-    /// How many children it has.
+    /// The number of children.
     pub children: i32,
-    /// The transaction that set its data.
+    /// The zxid that last set the data.
     pub modified: String,
-    /// Whether it is ephemeral, a container or has a time to live, in words.
+    /// A label for ephemeral, container and TTL nodes.
     pub note: Phrase,
-    /// All that is known of it, by the names of zkCli.
+    /// The full stat, with zkCli's field names.
     pub stat: Vec<Fact>,
 }

@@ -1,8 +1,8 @@
-//! Where the records of a log lie: found in one walk, 64 bytes a record, so that any window of a
-//! long log is read where it is needed.
+//! An index of a log's records, which gives random access to any window of a long log.
 //!
-//! The walk is that of `quorarium log`: after a wrong checksum it continues with the stored one, and after bytes
-//! that are no record where records follow each other again. The bytes between are a row too.
+//! The index is built in one scan and takes 64 bytes per record. The scan matches `quorarium log`: after a checksum
+//! mismatch it continues with the stored checksum, and after undecodable bytes it resumes where valid records follow
+//! each other again. The skipped bytes form a row too.
 
 use std::ops::Range;
 
@@ -24,28 +24,28 @@ pub struct RecordIndex {
     places: Vec<Place>,
     /// End of what was read, by segment.
     ends: Vec<u64>,
-    /// Records that name a snapshot: the number of the segment, the record's offset, and the snapshot.
+    /// Snapshot records, each as segment number, offset and snapshot name.
     marks: Vec<(u32, u64, SnapName)>,
 }
 
-/// Segments that are drawn, at least as many as have rows in a window.
+/// Number of segments drawn, which is at least as many as a window can span.
 const SEGMENTS_DRAWN: usize = 8;
 
 #[derive(Debug, Clone, Copy)]
 struct Place {
     segment: u32,
-    /// The checksum over the records before it; `None` after a gap, where it is unknown.
+    /// The CRC of the preceding records, or `None` after a gap.
     chain: Option<u32>,
     offset: u64,
     length: u64,
-    /// No record, and why.
+    /// Set if these bytes are not a valid record.
     gap: Option<Gap>,
     /// Raft index of an entry or a snapshot mark.
     index: Option<u64>,
     kind: TickKind,
 }
 
-/// What lies where a record belongs.
+/// Why bytes in a record's position are not a record.
 #[derive(Debug, Clone, Copy)]
 enum Gap {
     Frame(FrameError),
@@ -53,7 +53,7 @@ enum Gap {
 }
 
 impl RecordIndex {
-    /// Walks over all segments.
+    /// Scans all segments.
     pub fn of(directory: &DataDir) -> RecordIndex {
         let mut found = RecordIndex::default();
         let mut chain = Some(0);
@@ -105,17 +105,17 @@ impl RecordIndex {
         }
     }
 
-    /// How many there are.
+    /// Returns the number of records.
     pub fn len(&self) -> u64 {
         self.places.len() as u64
     }
 
-    /// Whether there is none.
+    /// Returns whether the log has no records.
     pub fn is_empty(&self) -> bool {
         self.places.is_empty()
     }
 
-    /// The numbers of a window, cut to what is there.
+    /// Returns a window's record numbers, clamped to the log.
     pub fn window(&self, first: u64, rows: u32) -> Range<u64> {
         let first = first.min(self.len());
         first..first.saturating_add(u64::from(rows.min(ROWS_MAX))).min(self.len())
@@ -128,7 +128,7 @@ impl RecordIndex {
         self.holding(directory.segments().iter().position(named)?, offset)
     }
 
-    /// The same by the sequence number of the segment.
+    /// Finds the record that contains a byte, given the segment's sequence number.
     pub fn in_segment(&self, directory: &DataDir, sequence: u64, offset: u64) -> Option<u64> {
         let is_it = |segment: &Segment| segment.name.sequence == sequence;
         self.holding(directory.segments().iter().position(is_it)?, offset)
@@ -149,7 +149,7 @@ impl RecordIndex {
         self.places.iter().position(is_it).map(|number| number as u64)
     }
 
-    /// One record; `None` after the last one.
+    /// Returns a record, or `None` past the end.
     pub fn row(&self, directory: &DataDir, number: u64) -> Option<WalRow> {
         let place = self.places.get(usize::try_from(number).ok()?)?;
         let segment = directory.segments().get(usize::try_from(place.segment).ok()?)?;
@@ -162,7 +162,7 @@ impl RecordIndex {
         Some(WalRow { crc_ok: row.crc_ok || place.chain.is_none(), ..row })
     }
 
-    /// The same with the fields of its bytes.
+    /// Returns a record with its decoded fields.
     pub fn row_with_fields(&self, directory: &DataDir, number: u64) -> Option<WalRow> {
         let mut row = self.row(directory, number)?;
         let place = self.places.get(usize::try_from(number).ok()?)?;
@@ -173,12 +173,12 @@ impl RecordIndex {
         Some(row)
     }
 
-    /// The segments that are drawn with a window of records: those that have them, and some around.
+    /// Returns the segments that contain a window of records, and their neighbors.
     pub fn segments(&self, directory: &DataDir, window: &Range<u64>) -> Vec<SegmentView> {
         self.drawn(window).map(|at| self.segment(&directory.segments()[at], at)).collect()
     }
 
-    /// What lies next to these segments: the snapshots that they name, and the file that becomes the next one.
+    /// Returns the snapshots that these segments refer to, and the preallocated next segment.
     pub fn beside(&self, directory: &DataDir, window: &Range<u64>) -> DirectoryView {
         let drawn = self.drawn(window);
         let has_file = |name: &SnapName| {
@@ -214,7 +214,7 @@ impl RecordIndex {
         start..(start + SEGMENTS_DRAWN).max(last + 1).min(self.ends.len())
     }
 
-    /// A segment as the page shows it, with some of its records.
+    /// Builds a segment's view, with some of its records.
     fn segment(&self, segment: &Segment, at: usize) -> SegmentView {
         let used_bytes = self.ends[at];
         let before = |place: &Place, number: usize| (place.segment as usize) < number;
@@ -244,7 +244,7 @@ fn raft_index(record: &walpb::Record) -> Option<u64> {
     }
 }
 
-/// What is no record, with its first bytes.
+/// Builds the row for a gap, with its first bytes.
 fn no_record(segment: &Segment, place: &Place, gap: Gap) -> WalRow {
     let bytes = piece(segment, place.offset, place.length.min(PIECE_BYTES.into())).to_vec();
     let summary = match gap {
@@ -265,7 +265,7 @@ fn piece(segment: &Segment, offset: u64, wanted: u64) -> Bytes {
     segment.range(offset, usize::try_from(wanted).expect("a frame or less"))
 }
 
-/// Bytes of any file.
+/// Reads bytes of any file.
 pub(super) fn piece_of(file: &DataFile, offset: u64) -> Vec<u8> {
     let wanted = file.len().saturating_sub(offset).min(PIECE_BYTES.into());
     file.range(offset, wanted).unwrap_or_default().to_vec()

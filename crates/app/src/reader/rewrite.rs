@@ -1,7 +1,7 @@
-//! Repair and export: new files made of those that are open, and what is in the old ones alone.
+//! Repairs and exports the open directory, and lists the data that the result omits.
 //!
-//! The work is that of `quorarium repair` and `quorarium export`, and so are the words. What they write to a folder is
-//! one file here, since a page can give no other: an archive of that folder, or the snapshot file itself.
+//! The logic and the messages are those of `quorarium repair` and `quorarium export`. A web page can only download a
+//! single file, so an output folder becomes an archive. A snapshot file is downloaded as is.
 
 use std::io::{self, Write};
 
@@ -14,20 +14,20 @@ use zookeeper::Zxid;
 use super::protocol::{ROWS_MAX, Wanted};
 use super::scratch::{BYTES_MAX, Scratch};
 
-/// New files, not yet written.
+/// The result of a repair or an export, before it is written.
 #[derive(Debug)]
 pub struct Rewritten {
-    /// Name of the file that they become.
+    /// The name of the output file.
     pub name: String,
     /// What was done, and what is lost.
     pub notes: Vec<Note>,
     pub(super) files: Vec<DataFile>,
-    /// The folder in the archive; `None` of a snapshot file.
+    /// The folder in the archive, or `None` for a snapshot file.
     pub(super) folder: Option<String>,
 }
 
 impl Rewritten {
-    /// New files of the directory `name`. Of a long list of losses the first ones are listed.
+    /// Builds the result for the directory `name`. A long list of losses is truncated.
     fn new(name: &str, suffix: &str, mut new: NewFiles) -> Rewritten {
         let left = new.given_up.len().saturating_sub(ROWS_MAX as usize);
         if left > 0 {
@@ -54,7 +54,7 @@ impl Rewritten {
     }
 }
 
-/// The name of a file or folder without what says its kind.
+/// Returns a file or folder name without its extension.
 fn stem(name: &str) -> &str {
     let name = name.trim_end_matches('/').rsplit('/').next().unwrap_or(name);
     let ends = [".tar.gz", ".tgz", ".tar", ".zip", ".db", ".snap", ".snapshot", ".etcd"];
@@ -64,7 +64,7 @@ fn stem(name: &str) -> &str {
         .unwrap_or(name)
 }
 
-/// A directory that servers of a release accept.
+/// Repairs an etcd directory for a release.
 pub(super) fn repair_etcd(
     name: &str,
     directory: &etcd::datadir::DataDir,
@@ -75,7 +75,7 @@ pub(super) fn repair_etcd(
     Ok(Rewritten::new(name, "repaired", repaired.into()))
 }
 
-/// The same of ZooKeeper.
+/// Repairs a ZooKeeper directory.
 pub(super) fn repair_zookeeper(
     name: &str,
     directory: &zookeeper::datadir::DataDir,
@@ -85,7 +85,7 @@ pub(super) fn repair_zookeeper(
     Ok(Rewritten::new(name, "repaired", repaired.into()))
 }
 
-/// The state in new files.
+/// Exports an etcd directory's state.
 pub(super) fn export_etcd(
     name: &str,
     directory: &etcd::datadir::DataDir,
@@ -100,7 +100,7 @@ pub(super) fn export_etcd(
     Ok(Rewritten::new(name, "exported", exported.into()))
 }
 
-/// The same of ZooKeeper.
+/// Repairs a ZooKeeper directory.
 pub(super) fn export_zookeeper(
     name: &str,
     directory: &zookeeper::datadir::DataDir,

@@ -1,4 +1,4 @@
-//! New files that are made of opened ones, opened again.
+//! Tests that repaired and exported files open again.
 #![expect(clippy::wildcard_enum_match_arm, reason = "a test says which answer it wants")]
 
 use std::fs;
@@ -19,7 +19,7 @@ pub(super) fn repaired(directory: &Directory) -> Result<Rewritten, Phrase> {
     directory.rewrite(&Rewrite::Repair { release: String::new() })
 }
 
-/// The new file, opened as a visitor opens it who has saved it.
+/// Opens the new file as a user would after downloading it.
 pub(super) fn reopened(made: &Rewritten) -> Directory {
     let mut bytes = Vec::new();
     made.write(1_600_000_000, &mut bytes).expect("in memory");

@@ -1,5 +1,4 @@
-//! The sample directories that come with the page, `www/samples.tgz`: how they are made, and that each is what its
-//! button says.
+//! Generates the sample directories in `www/samples.tgz`, and tests that each matches its button's label.
 
 use files::report::{NoteKind, Verdict};
 use sim::scenario::{Node, SECOND_NS};
@@ -68,7 +67,7 @@ fn the_samples_are_written() {
     std::fs::write(SAMPLES, archive(&files)).expect("the repository can be written");
 }
 
-/// Of the last record, which begins at `last`, one sector reaches the disk, or none.
+/// Applies a sample's damage. For a torn tail, at most one sector of the last record (at `last`) reaches the disk.
 fn damage(state: &str, log: &mut Vec<u8>, last: usize) {
     log.truncate(if state == "torn" { (last + 16).next_multiple_of(512) } else { last });
     if state == "flipped" {

@@ -1,12 +1,12 @@
-//! Room for a new database: in memory, piece by piece, up to a limit that the error names.
+//! An in-memory file for building a new database. It grows in chunks, up to a limit that its error message states.
 
 use files::{PageSource, PageStore};
 use phrase::{Phrase, say};
 
-/// Bytes of a piece.
+/// The chunk size.
 const PIECE_BYTES: u64 = 1 << 20;
 
-/// Bytes of a new database: the tab also has an index of all keys in its memory.
+/// Maximum database size. The tab also needs memory for an index of all keys.
 pub(super) const BYTES_MAX: u64 = 1 << 30;
 
 /// A file in memory that grows without being copied.
@@ -22,7 +22,7 @@ impl Scratch {
     }
 }
 
-/// The parts of a range, piece by piece: its number, and the places in it.
+/// Splits a range into chunks, each with its number and the positions within it.
 fn parts(offset: u64, bytes: usize) -> impl Iterator<Item = (usize, std::ops::Range<usize>)> {
     let number = |at: u64| usize::try_from(at).expect("less than the limit");
     let end = offset + bytes as u64;

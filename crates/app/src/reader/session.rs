@@ -1,7 +1,7 @@
-//! What the reader has open: the files, the directory among them, and its last verdict.
+//! The reader's state: the files, the open directory and its last verdict.
 //!
-//! A repair replaces the directory with the repaired copy, so that only one of them is in memory. Every later question,
-//! including a boot, is about the copy. To return to the original, the page opens it again.
+//! A repair replaces the directory with the repaired copy, so that only one of them is in memory. Every later query,
+//! including a boot, applies to the copy. To return to the source directory, the UI opens it again.
 
 use std::io;
 

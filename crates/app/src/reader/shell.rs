@@ -1,4 +1,4 @@
-//! The reader in its browser: messages in, answers out.
+//! The reader's browser glue, which receives messages and posts replies.
 
 use std::cell::RefCell;
 use std::io::{self, Write};
@@ -32,7 +32,7 @@ pub fn start() {
     let _ = scope.post_message(&"ready".into());
 }
 
-/// Gives a new file to the browser, which keeps it outside of this program's memory.
+/// Moves a new file into a browser `File`, outside WebAssembly memory.
 fn written(made: &Rewritten) -> io::Result<(u64, File)> {
     let mut sink = Sink::default();
     made.write(now(), &mut sink)?;
@@ -51,7 +51,7 @@ fn now() -> u64 {
     (js_sys::Date::now() / 1000.0) as u64
 }
 
-/// Bytes on their way to the browser.
+/// Collects output bytes for the browser.
 #[derive(Default)]
 struct Sink {
     buffer: Vec<u8>,
@@ -98,7 +98,7 @@ fn hear(scope: &DedicatedWorkerGlobalScope, opened: &mut Session, data: &JsValue
     post(scope, &told, file.as_ref());
 }
 
-/// `["open", name, [[path, file], …], folder]`.
+/// Handles `["open", name, [[path, file], …], folder]`.
 fn open(opened: &mut Session, message: &Array) -> (Told, JsValue) {
     let name = message.get(1).as_string().unwrap_or_default();
     let files = Array::from(&message.get(2));
@@ -125,7 +125,7 @@ fn dropped(pair: &Array) -> Dropped {
     Dropped::new(pair.get(0).as_string().unwrap_or_default(), BrowserFile::new(file))
 }
 
-/// Posts an answer, and what belongs to it but cannot be bytes.
+/// Posts an answer, with any attachment that cannot be encoded as bytes.
 fn post(scope: &DedicatedWorkerGlobalScope, told: &Told, beside: Option<&JsValue>) {
     let bytes = postcard::to_allocvec(told).expect("plain data");
     let buffer = Uint8Array::from(&bytes[..]).buffer();
@@ -138,7 +138,7 @@ fn post(scope: &DedicatedWorkerGlobalScope, told: &Told, beside: Option<&JsValue
     let _ = scope.post_message_with_transfer(&message, &transferred);
 }
 
-/// With 64-bit integers as `BigInt` and nothing as `null`.
+/// Converts a value to JavaScript, with 64-bit integers as `BigInt` and `None` as `null`.
 fn plain_object(value: &impl Serialize) -> JsValue {
     let serializer = Serializer::new()
         .serialize_large_number_types_as_bigints(true)

@@ -1,4 +1,4 @@
-//! What the page may ask of an open directory, against directories that simulated servers wrote.
+//! Tests the reader's queries on directories written by simulated servers.
 #![expect(clippy::wildcard_enum_match_arm, reason = "a test says which answer it wants")]
 
 use etcd::datadir::{DataDir, ExportAs};

@@ -1,4 +1,4 @@
-//! A directory of ZooKeeper that is open: its log, its tree at any transaction, and what is wrong.
+//! Answers queries on an open ZooKeeper data directory: its log, its tree at any transaction, and its damage.
 
 use files::report::{Findings, Piece, fact};
 use phrase::{Phrase, Say, say, text};
@@ -17,25 +17,25 @@ use super::protocol::{
 };
 use super::rewrite::{Rewritten, export_zookeeper, repair_zookeeper};
 
-/// Where a record lies.
+/// A record's location.
 #[derive(Debug, Clone, Copy)]
 struct Place {
-    /// Its file, counted from 0.
+    /// The log file's index.
     log: usize,
     offset: u64,
     zxid: Option<Zxid>,
 }
 
-/// A directory that is open. The tree is restored when it is first asked for.
+/// An open ZooKeeper directory. The tree is restored on first use.
 #[derive(Debug)]
 pub struct Zookeeper {
     name: String,
     pub(super) directory: DataDir,
     inspection: Inspection,
     places: Vec<Place>,
-    /// The last state.
+    /// The latest state.
     last: Option<Result<Restored, Phrase>>,
-    /// The older state that was asked for last.
+    /// The most recently requested older state.
     older: Option<Restored>,
 }
 
@@ -53,7 +53,7 @@ impl Zookeeper {
         Zookeeper { name, directory, inspection, places, last: None, older: None }
     }
 
-    /// What `quorarium inspect` says.
+    /// Returns the report of `quorarium inspect`.
     pub fn inspection(&self) -> &Inspection {
         &self.inspection
     }
@@ -136,7 +136,7 @@ impl Zookeeper {
         })
     }
 
-    /// A record; with its bytes and their fields if it is looked at.
+    /// Returns a record's row, optionally with its bytes and fields.
     pub(super) fn row(&self, number: u64, is_whole: bool) -> Option<WalRow> {
         let record = self.record(number)?;
         let fields = if is_whole { record.fields() } else { Vec::new() };
@@ -159,7 +159,7 @@ impl Zookeeper {
         })
     }
 
-    /// The state after a transaction, 0 for the last one.
+    /// Returns the state after a transaction, or the latest state for 0.
     fn state(&mut self, at: u64) -> Result<&Restored, Phrase> {
         if at == 0 {
             let directory = &self.directory;

@@ -1,7 +1,7 @@
-//! What a run that ended badly can be asked: when did that become inevitable, and what is the shortest way to it?
+//! Searches alternative runs to find when a failure became inevitable, or the shortest scenario that causes it.
 //!
-//! Both play many runs, for seconds or minutes, and so they have a program of their own. It hears one [`Search`],
-//! says a [`Finding`] whenever there is news, and ends when the page ends it: what was found last stays good.
+//! Both searches can take minutes, so they run in their own worker. The worker receives one [`Search`] and sends a
+//! [`Finding`] whenever it makes progress. The UI can terminate it at any time, and the last finding remains valid.
 
 #[cfg(target_arch = "wasm32")]
 mod shell;
@@ -14,49 +14,49 @@ use sim::shrink::Shrink;
 #[cfg(target_arch = "wasm32")]
 pub use shell::{is_wanted, start};
 
-/// The program that searches: the one that has every engine.
+/// The worker script to use, which is the one with every engine.
 pub const PROGRAM: &str = "zookeeper";
-/// As what the page starts it.
+/// The worker name that selects the search role.
 pub const PART: &str = "search";
-/// Runs after which the search for the fewest steps ends.
+/// Maximum number of runs when shrinking.
 const RUNS_MAX: u32 = 2_000;
-/// Runs between two findings without news.
+/// Runs between progress reports when there is no new result.
 const RUNS_PER_FINDING: u32 = 16;
 
-/// What is searched.
+/// A search request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Search {
     /// The run as a scenario.
     pub text: String,
-    /// What it came to.
+    /// The failure that the run ended in.
     pub fate: Fate,
-    /// What somebody wants to know of that.
+    /// The kind of search.
     pub question: Question,
 }
 
-/// See [`Search`].
+/// The kind of a [`Search`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Question {
-    /// From which moment on did nearly every future end like this?
+    /// Finds the point from which nearly every alternative run ends in the same failure.
     Cause,
-    /// What are the fewest steps that break the same promise?
+    /// Finds the fewest steps that violate the same invariant.
     Fewest,
 }
 
-/// What is known so far.
+/// A search's results so far.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// Runs that were played.
+    /// Number of runs executed.
     pub runs: u32,
     /// Whether the search is over.
     pub is_done: bool,
-    /// By [`Question::Cause`]: moments by event.
+    /// For [`Question::Cause`]: the sampled points, in event order.
     pub moments: Vec<Moment>,
-    /// By [`Question::Fewest`]: the scenario.
+    /// For [`Question::Fewest`]: the shortest scenario so far.
     pub scenario: Option<String>,
 }
 
-/// Searches to the end. Only the end is said if the scenario does not come to this.
+/// Runs a search to completion. If the scenario does not reproduce the failure, reports only that the search is done.
 pub fn search(search: &Search, say: &mut dyn FnMut(Finding)) {
     let scenario = Scenario::parse(&search.text).ok();
     match (search.question, scenario) {

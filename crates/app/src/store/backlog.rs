@@ -1,15 +1,14 @@
-//! What is not in IndexedDB yet, and which slice comes next.
+//! Tracks the changes that are not yet in IndexedDB, and builds the next write batch ("slice").
 //!
-//! The writer tells what changed ([`Backlog::changed`], [`Backlog::recorded`]), asks for the next
-//! slice ([`Backlog::begin`]) and reports how its transaction ended ([`Backlog::completed`],
-//! [`Backlog::failed`]). Slices complete in the order in which they began, because each
-//! transaction checks that the slice before it is there; when one fails, those behind it fail too,
-//! and all that they held is due again.
+//! The writer reports changes ([`Backlog::changed`], [`Backlog::recorded`]), requests the next slice
+//! ([`Backlog::begin`]) and reports the result of its transaction ([`Backlog::completed`], [`Backlog::failed`]). Slices
+//! complete in order, because each transaction checks that the previous slice is stored. When a slice fails, all later
+//! slices fail too, and their contents become pending again.
 //!
 //! Invariants:
-//! - a page is due, in flight, or in the store as the world had it when its slice began;
-//! - `since_checkpoint` holds every page and disk that a completed redo slice has written since the
-//!   last completed checkpoint;
+//! - a page is pending, in flight, or stored as it was when its slice began;
+//! - `since_checkpoint` holds every page and disk that a completed redo slice has written since the last completed
+//!   checkpoint;
 //! - `lists` is exactly the set of keys in `pages`.
 
 use ordered::Set;
@@ -18,22 +17,22 @@ use std::collections::VecDeque;
 use super::layout::{Address, Note, RECORD_BYTES_MAX};
 use super::slice::{Head, Kind, PageList, Slice};
 
-/// Transactions under way at a time.
+/// Maximum number of concurrent transactions.
 pub const IN_FLIGHT_MAX: usize = 2;
 
-/// Redo slices between checkpoints …
+/// Maximum number of redo slices between checkpoints.
 pub const SLICES_PER_CHECKPOINT: u32 = 64;
 
-/// … and pages that may change between them.
+/// Maximum number of changed pages between checkpoints.
 pub const PAGES_PER_CHECKPOINT: usize = 512;
 
-/// Bytes of a piece of the actions.
+/// The size of one piece of the recorded actions.
 pub const PIECE_BYTES: usize = 32 * 1024;
 const _: () = assert!(PIECE_BYTES < RECORD_BYTES_MAX, "a piece fits a record");
 
-/// The world as a slice sees it.
+/// The parts of the world that a slice reads.
 pub trait Source {
-    /// Everything but disks; `actions_bytes` is filled in by the backlog.
+    /// Returns all state except the disks. The backlog fills in `actions_bytes`.
     fn head(&self) -> Head;
     /// A disk's metadata.
     fn metadata(&self, node: u32) -> Vec<u8>;
@@ -44,9 +43,9 @@ pub trait Source {
 /// Pages and disks whose metadata changed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// Pages.
+    /// Pages whose contents changed.
     pub pages: Set<Address>,
-    /// Disks.
+    /// Disks whose metadata changed.
     pub metadata: Set<u32>,
 }
 
@@ -71,14 +70,14 @@ struct InFlight {
     notes: Vec<Note>,
 }
 
-/// A note as it is now, and whether a slice must still take it.
+/// A note's current value, and whether it still has to be written.
 #[derive(Debug, Default)]
 struct Noted {
     bytes: Vec<u8>,
     is_due: bool,
 }
 
-/// See the module.
+/// The changes that are pending or in flight.
 #[derive(Debug)]
 pub struct Backlog {
     completed: u64,
@@ -98,8 +97,8 @@ pub struct Backlog {
 }
 
 impl Backlog {
-    /// For a new session whose first slice replaces whatever is stored. `number` is that of the
-    /// last slice in the store, 0 when there is none.
+    /// Creates the backlog of a new session, whose first slice replaces anything stored. `number` is the last stored
+    /// slice, or 0 if there is none.
     pub fn fresh(number: u64, nodes: u32) -> Self {
         Self {
             completed: number,
@@ -118,8 +117,8 @@ impl Backlog {
         }
     }
 
-    /// For a session that was read from the store. `loose` is what its redo slices held, `lists`
-    /// what `pages` holds, `actions` and the notes (`stored`) are as they are there.
+    /// Creates the backlog of a session read from the store. `loose` is the content of its redo slices, and `lists` is
+    /// the content of `pages`. `actions` and the notes (`stored`) are as stored.
     pub fn resumed(
         number: u64,
         loose: Changes,
@@ -144,25 +143,25 @@ impl Backlog {
         }
     }
 
-    /// Notes pages and disks that changed.
+    /// Records changed pages and disks.
     pub fn changed(&mut self, changes: Changes) {
         self.touched |= !changes.is_empty();
         self.due.add(changes);
     }
 
-    /// Notes that the head alone moved on: time passed, messages travelled.
+    /// Records that only the head changed, for example because time passed.
     pub fn moved(&mut self) {
         self.touched = true;
     }
 
-    /// Notes a recorded action, one line of canonical text.
+    /// Records an action, as one line of canonical text.
     pub fn recorded(&mut self, line: &str) {
         self.actions.extend(line.as_bytes());
         self.actions.push(b'\n');
         self.touched = true;
     }
 
-    /// Takes a note in place of the last one of its kind.
+    /// Replaces the note of this kind.
     pub fn note(&mut self, note: Note, bytes: Vec<u8>) {
         let noted = &mut self.notes[note as usize];
         if noted.bytes != bytes {
@@ -171,12 +170,12 @@ impl Backlog {
         }
     }
 
-    /// The last note of a kind.
+    /// Returns the current note of this kind.
     pub fn noted(&self, note: Note) -> &[u8] {
         &self.notes[note as usize].bytes
     }
 
-    /// Whether there is something that no slice holds.
+    /// Returns whether any change is not yet in a slice.
     pub fn is_due(&self) -> bool {
         self.touched
     }
@@ -186,12 +185,12 @@ impl Backlog {
         self.in_flight.len() < IN_FLIGHT_MAX
     }
 
-    /// Slices under way.
+    /// Returns the number of slices in flight.
     pub fn in_flight(&self) -> u32 {
         u32::try_from(self.in_flight.len()).expect("at most a few")
     }
 
-    /// Pages that wait for a slice.
+    /// Returns the number of pending pages.
     pub fn pages_due(&self) -> usize {
         self.due.pages.len()
     }
@@ -206,7 +205,7 @@ impl Backlog {
         self.begun + 1
     }
 
-    /// The next slice: everything due, as the world is now.
+    /// Builds the next slice from all pending changes and the current world.
     pub fn begin(&mut self, source: &impl Source) -> Slice {
         assert!(self.has_room(), "{} slices are in flight", self.in_flight.len());
         let kind = self.next_kind();
@@ -256,7 +255,7 @@ impl Backlog {
         }
     }
 
-    /// What a checkpoint writes: all that no checkpoint has, and every disk's metadata.
+    /// Returns a checkpoint's content: all changes since the last checkpoint, and every disk's metadata.
     fn covered(&self, changes: &Changes) -> Changes {
         let mut all = self.since_checkpoint.clone();
         for slice in &self.in_flight {
@@ -284,7 +283,7 @@ impl Backlog {
         lists
     }
 
-    /// Pieces of the actions that no slice holds in full.
+    /// Returns the action pieces that no slice contains in full.
     fn pieces(&self, kind: Kind) -> Vec<(u32, Vec<u8>)> {
         let from = if kind == Kind::Fresh { 0 } else { self.actions_begun };
         if from == self.actions.len() {
@@ -297,7 +296,7 @@ impl Backlog {
             .collect()
     }
 
-    /// The transaction of the oldest slice in flight completed.
+    /// Records that the oldest slice in flight completed.
     pub fn completed(&mut self, number: u64) {
         let slice = self.in_flight.pop_front().expect("a slice that completes was in flight");
         assert_eq!(slice.number, number, "slices complete in order");
@@ -314,8 +313,8 @@ impl Backlog {
         }
     }
 
-    /// The transaction of a slice aborted: it and all behind it are due again. Reports of those
-    /// behind it need not come.
+    /// Records that a slice aborted. It and all later slices become pending again; the later failures need not be
+    /// reported.
     pub fn failed(&mut self) {
         for slice in std::mem::take(&mut self.in_flight) {
             self.due.add(slice.changes);

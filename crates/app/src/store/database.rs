@@ -1,13 +1,13 @@
-//! The transactions themselves.
+//! Runs the IndexedDB transactions.
 //!
-//! web-sys rather than `indexed_db_futures`: there `Transaction::commit` consumes the transaction,
-//! and when the commit itself fails, as it does on a full disk, the reason stands nowhere but in
-//! the transaction's `error`; a full store could not be told from any other abort.
+//! A slice issues all its requests at once. The first request reads the writer record, and its result arrives while the
+//! puts are in flight. The transaction then commits if the epoch and the last slice are as expected, and aborts
+//! otherwise. Only the `complete` event counts as success. Values are copied, because storing a view would clone all of
+//! WebAssembly memory.
 //!
-//! A slice's requests are all made in one go, and its first one reads the writer's record. Its
-//! answer comes while the puts are on their way: the transaction is committed there and then when
-//! epoch and last slice are as expected, and aborted otherwise. Only the `complete` event counts.
-//! Values are copies: a view of wasm memory would clone all of it.
+//! This module uses web-sys instead of `indexed_db_futures`, whose `Transaction::commit` consumes the transaction. When
+//! a commit fails, as on a full disk, only the transaction's `error` has the reason, so a full store would look like
+//! any other abort.
 
 use std::cell::RefCell;
 use std::future::Future;
@@ -29,13 +29,13 @@ use super::request::{Ended, answer, hear, listen, missing, refused, tell_once, t
 use super::slice::{Slice, Write};
 use super::stored::{Records, Writer};
 
-/// Whether `complete` waits for the medium.
+/// Whether `complete` waits for the data to reach the physical disk.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Durability {
-    /// Survives the death of tab and browser.
+    /// Survives a crash of the tab or the browser.
     #[default]
     Relaxed,
-    /// Survives a power cut of the visitor's machine too.
+    /// Also survives a power failure of the user's machine.
     Strict,
 }
 
@@ -48,15 +48,15 @@ impl Durability {
     }
 }
 
-/// An open connection. It lets go by itself when another one wants to change the schema or to
-/// delete the database; transactions fail from then on.
+/// An open connection. It closes automatically when another connection upgrades or deletes the database, and later
+/// transactions fail.
 pub struct Database {
     connection: IdbDatabase,
     durability: Durability,
 }
 
 impl Database {
-    /// Opens the database, and creates it when it is not there.
+    /// Opens the database, creating it if necessary.
     pub async fn open(name: &str, durability: Durability) -> Result<Self, StoreError> {
         let request = factory()?.open_with_u32(name, u32::from(SCHEMA)).map_err(missing)?;
         let (tell, opened) = teller();
@@ -88,8 +88,8 @@ impl Database {
         Ok(Self { connection, durability })
     }
 
-    /// Becomes the writer: reads everything and raises the epoch, in one transaction. When `open`
-    /// can make nothing of what is there, nothing is written.
+    /// Becomes the writer by reading all records and incrementing the epoch in one transaction. Writes nothing if
+    /// `open` rejects the records.
     pub async fn claim<Opened, Refused: From<StoreError>>(
         &self,
         open: impl FnOnce(&Records) -> Result<Opened, Refused>,
@@ -108,13 +108,13 @@ impl Database {
         Ok((writer, opened))
     }
 
-    /// Everything, without becoming the writer.
+    /// Reads all records without becoming the writer.
     pub async fn read(&self) -> Result<Records, StoreError> {
         let transaction = self.transaction("readonly", self.durability)?;
         read_all(&transaction).await
     }
 
-    /// Changes one record, or makes it; no other transaction comes between.
+    /// Atomically updates or creates one record.
     pub async fn change(
         &self,
         key: Key,
@@ -128,8 +128,7 @@ impl Database {
         ended.wait().await
     }
 
-    /// Starts the transaction of a slice; all its requests are made before this returns. The
-    /// future tells how it ended.
+    /// Starts a slice's transaction and issues all its requests before returning. The future resolves to the result.
     pub fn begin(
         &self,
         epoch: u64,
@@ -157,7 +156,7 @@ impl Database {
                 put(&store(&transaction, Store::Meta)?, Key::Writer, &seal(&writer.encode()))
             });
         if let Err(error) = made {
-            // Half a slice must not commit by itself.
+            // Prevent the browser from auto-committing a partial slice.
             let _ = transaction.abort();
             return Err(error);
         }
@@ -212,13 +211,13 @@ fn create_stores(request: &IdbOpenDbRequest) {
     };
     for store in Store::ALL {
         if !connection.object_store_names().contains(store.name()) {
-            // When it fails, the upgrade aborts and the open request reports it.
+            // On failure, the upgrade aborts and the open request reports the error.
             let _ = connection.create_object_store(store.name());
         }
     }
 }
 
-/// The first request of a slice's transaction: is the writer's record as expected?
+/// The first request of a slice's transaction, which checks the writer record.
 struct Check {
     verdict: Rc<RefCell<Option<StoreError>>>,
     _answered: Closure<dyn FnMut()>,
@@ -262,7 +261,7 @@ fn judge(request: &IdbRequest, expected: Writer) -> Result<(), StoreError> {
 
 #[expect(deprecated, reason = "web-sys marks it so because of its age; the standard does not")]
 fn commit(transaction: &IdbTransaction) {
-    // Without `commit` the transaction commits by itself a little later.
+    // If `commit` fails, the transaction auto-commits slightly later.
     let _ = transaction.commit();
 }
 

@@ -1,63 +1,63 @@
-//! How the store fails, as far as a visitor can do something about it.
+//! Storage errors, classified by what the user can do about them.
 
 use phrase::{Phrase, Say};
 use thiserror::Error;
 
 use super::record::Damage;
 
-/// See the module.
+/// An error from IndexedDB or from the stored records.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
 pub enum StoreError {
-    /// No IndexedDB here, or it would not open.
+    /// IndexedDB is unavailable or failed to open.
     #[say("IndexedDB would not open: {message}")]
     Missing {
-        /// What the browser said.
+        /// The browser's error message.
         message: Phrase,
     },
     /// A later release changed the database.
     #[say("a newer version of Quorarium saved the cluster: {message}")]
     Newer {
-        /// What the browser said.
+        /// The browser's error message.
         message: Phrase,
     },
-    /// Another connection does not let go of the database.
+    /// Another connection is blocking the database.
     #[say("IndexedDB is blocked by another tab")]
     Blocked,
-    /// The browser closed the connection, as some do with a page in the background.
+    /// The browser closed the connection, as some browsers do for background tabs.
     #[say("the browser closed IndexedDB")]
     Closed,
-    /// Somebody deleted the session, or the browser did.
+    /// The user or the browser deleted the session.
     #[say("the saved cluster was deleted")]
     Deleted,
-    /// No room.
+    /// The storage quota is exhausted.
     #[say("IndexedDB is full: {message}")]
     Full {
-        /// What the browser said.
+        /// The browser's error message.
         message: Phrase,
     },
-    /// Another writer opened the session: nothing of this slice was written.
+    /// Another writer opened the session. The slice was not written.
     #[say("another tab writes this cluster now (its epoch is {theirs}, ours is {ours})")]
     Lost {
-        /// Of this writer.
+        /// This writer's epoch.
         ours: u64,
-        /// Found in the store.
+        /// The stored epoch.
         theirs: u64,
     },
-    /// The slice before this one is not in the store: nothing of this slice was written.
+    /// The previous slice is not stored. The slice was not written.
     #[say("slice {expected} should be the last one in IndexedDB, but {found} is")]
     OutOfOrder {
-        /// The slice before this one.
+        /// The number of the previous slice.
         expected: u64,
-        /// The last one in the store.
+        /// The number of the last stored slice.
         found: u64,
     },
-    /// The transaction aborted for a reason of the browser's.
+    /// The browser aborted the transaction for another reason.
     #[say("IndexedDB aborted: {message}")]
     Aborted {
-        /// What the browser said.
+        /// The browser's error message.
         message: Phrase,
     },
-    /// A record is not what was written.
+    /// A record is corrupt.
     #[say("the saved cluster is damaged: {0}")]
     Damaged(#[from] Damage),
 }

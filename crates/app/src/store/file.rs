@@ -1,12 +1,12 @@
-//! A session as one file: what IndexedDB would hold of it, in a form that people can put away.
+//! The file format of a saved session, which contains the same records as IndexedDB.
 //!
 //! ```text
 //! quorarium session 2\n
 //! deflate( postcard( [(key, record)] ) )
 //! ```
 //!
-//! Version 1 had no console lines. Every record has its checksum, as in IndexedDB. A file is untrusted: at most
-//! [`UNPACKED_BYTES_MAX`] bytes come of it.
+//! Version 1 has no console lines. Every record has a checksum, as in IndexedDB. Files are untrusted, so decompression
+//! stops at [`UNPACKED_BYTES_MAX`] bytes.
 
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
@@ -18,35 +18,35 @@ use super::record::seal;
 use super::slice::{Slice, Write};
 use super::stored::{Records, Writer};
 
-/// What a file begins with.
+/// The file header.
 pub const MAGIC: &[u8] = b"quorarium session ";
 const VERSION: &[u8] = b"2\n";
 const VERSION_1: &[u8] = b"1\n";
 
-/// Most bytes that a session may have in a file.
+/// Maximum uncompressed size of a session file.
 pub const UNPACKED_BYTES_MAX: usize = 512 << 20;
 
-/// Of deflate: most of a session is zeros and repeated keys, more effort gains little.
+/// The deflate level. A session is mostly zeros and repeated keys, so higher levels gain little.
 const LEVEL: u8 = 3;
 
-/// Why a file holds no session.
+/// Why a file is not a valid session.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
 pub enum FileError {
-    /// It begins otherwise.
+    /// The header is missing.
     #[say("this file is not a saved cluster")]
     NotASession,
-    /// A later release wrote it.
+    /// A later release wrote the file.
     #[say("a newer version of Quorarium saved this cluster: reload the page to get that version")]
     Newer,
-    /// It was cut or changed.
+    /// The file is truncated or corrupt.
     #[say("the file is incomplete or damaged: copy it again")]
     Malformed,
-    /// It holds more than it may.
+    /// The file exceeds [`UNPACKED_BYTES_MAX`] when decompressed.
     #[say("the cluster is larger than {} MB, the limit for a file", UNPACKED_BYTES_MAX >> 20)]
     TooLarge,
 }
 
-/// The file of a session whose first and only slice this is.
+/// Encodes a session that consists of this single slice.
 pub fn pack(slice: &Slice) -> Result<Vec<u8>, FileError> {
     let writer = Writer { epoch: 0, slice: slice.number };
     let mut records = vec![(Key::Writer, seal(&writer.encode()))];
@@ -57,7 +57,7 @@ pub fn pack(slice: &Slice) -> Result<Vec<u8>, FileError> {
     pack_records(&records)
 }
 
-/// The file of a session as IndexedDB has it.
+/// Encodes a session from its IndexedDB records.
 pub fn pack_records(records: &[(Key, Vec<u8>)]) -> Result<Vec<u8>, FileError> {
     let plain = postcard::to_allocvec(records).expect("plain data encodes");
     if plain.len() > UNPACKED_BYTES_MAX {
@@ -66,7 +66,7 @@ pub fn pack_records(records: &[(Key, Vec<u8>)]) -> Result<Vec<u8>, FileError> {
     Ok([MAGIC, VERSION, &compress_to_vec(&plain, LEVEL)].concat())
 }
 
-/// The records in a file.
+/// Decodes a file into its records.
 pub fn unpack(file: &[u8]) -> Result<Records, FileError> {
     let versioned = file.strip_prefix(MAGIC).ok_or(FileError::NotASession)?;
     let deflated = versioned.strip_prefix(VERSION).or_else(|| versioned.strip_prefix(VERSION_1));

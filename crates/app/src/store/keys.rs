@@ -1,11 +1,11 @@
-//! Keys and values as IndexedDB takes and gives them.
+//! Converts keys and values to and from their IndexedDB form.
 
 use js_sys::{Array, Uint8Array};
 use wasm_bindgen::prelude::*;
 
 use super::layout::{Address, Key, Store};
 
-/// The key of a record as it was found; `None` for one that is none of ours.
+/// Parses a stored key. Returns `None` for an unknown key.
 pub(super) fn key_of(store: Store, key: &Array) -> Option<Key> {
     let number = |at: u32| key.get(at).as_f64().and_then(whole_number);
     let small = |at: u32| number(at).and_then(|number| u32::try_from(number).ok());
@@ -24,7 +24,7 @@ pub(super) fn key_of(store: Store, key: &Array) -> Option<Key> {
     }
 }
 
-/// A number of JavaScript's that counts something.
+/// Converts a JavaScript number to a non-negative integer.
 #[expect(clippy::cast_possible_truncation, reason = "checked to be whole and in range")]
 #[expect(clippy::cast_sign_loss, reason = "checked to be in range")]
 fn whole_number(number: f64) -> Option<u64> {
@@ -32,7 +32,7 @@ fn whole_number(number: f64) -> Option<u64> {
     ((0.0..=WHOLE_MAX).contains(&number) && number.fract() == 0.0).then_some(number as u64)
 }
 
-/// A key as an array.
+/// Converts a key to an array.
 #[expect(clippy::cast_precision_loss, reason = "slices stay far below 2^53")]
 pub(super) fn js_key(key: Key) -> JsValue {
     let small = |number: u32| JsValue::from(number);
@@ -49,7 +49,7 @@ pub(super) fn js_key(key: Key) -> JsValue {
     parts.into_iter().collect::<Array>().into()
 }
 
-/// A record. What is not a `Uint8Array` reads as no bytes, which no record is.
+/// Returns a record's bytes. Any value other than a `Uint8Array` reads as empty, which is never a valid record.
 pub(super) fn bytes(value: &JsValue) -> Vec<u8> {
     value.dyn_ref::<Uint8Array>().map(Uint8Array::to_vec).unwrap_or_default()
 }

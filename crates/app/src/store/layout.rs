@@ -1,18 +1,18 @@
-//! Where things lie in IndexedDB.
+//! Defines the IndexedDB object stores and keys.
 //!
-//! One database a session (see [`super::sessions`]), version [`SCHEMA`]; keys are out of line, values are `Uint8Array`s of at
-//! most [`RECORD_BYTES_MAX`] bytes, because Chromium spills larger ones into files of their own.
+//! Each session has its own database (see [`super::sessions`]) with version [`SCHEMA`]. Keys are out-of-line. Values
+//! are `Uint8Array`s of at most [`RECORD_BYTES_MAX`] bytes, because Chromium stores larger values in separate files.
 //!
 //! | object store | key | value |
 //! |---|---|---|
-//! | `meta` | `["writer"]` | epoch of the writer and number of the last slice |
+//! | `meta` | `["writer"]` | the writer's epoch and the number of the last slice |
 //! | `meta` | `["checkpoint", part]` | head, disk metadata and page list as of the last checkpoint |
-//! | `meta` | `["branches", part]` | the visitor's branches: their length, and what the worker makes of them |
-//! | `meta` | `["console", part]` | the console's lines, in the same form |
-//! | `meta` | `["session", number]` | in the database of the list alone: what is known of a session |
-//! | `slices` | `[number, part]` | a redo slice: all that changed since the slice before |
+//! | `meta` | `["branches", part]` | the user's branches: a length, then the worker's encoding |
+//! | `meta` | `["console", part]` | the console transcript, in the same form |
+//! | `meta` | `["session", number]` | a session's entry; only in the session list's database |
+//! | `slices` | `[number, part]` | a redo slice: all changes since the previous slice |
 //! | `pages` | `[node, file, page]` | a disk page as of the last checkpoint |
-//! | `actions` | `[piece]` | the recorded actions as text, append-only, cut into pieces |
+//! | `actions` | `[piece]` | the recorded actions as append-only text, split into pieces |
 
 use std::fmt;
 
@@ -21,23 +21,23 @@ use serde::{Deserialize, Serialize};
 /// Version of the database and of every record in it.
 pub const SCHEMA: u8 = 1;
 
-/// Largest value that is put.
+/// Maximum size of a stored value.
 pub const RECORD_BYTES_MAX: usize = 60 * 1024;
 
-/// A record beside the run that is written again as a whole when it changes.
+/// Auxiliary data that is rewritten completely whenever it changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Note {
-    /// The branches that are not on the stage.
+    /// All branches except the current branch.
     Branches,
     /// The console's lines.
     Console,
 }
 
 impl Note {
-    /// All of them.
+    /// Every kind of note.
     pub const ALL: [Self; 2] = [Self::Branches, Self::Console];
 
-    /// The key of a part of it.
+    /// Returns the key of one part of the note.
     pub fn key(self, part: u32) -> Key {
         match self {
             Self::Branches => Key::Branches(part),
@@ -60,10 +60,10 @@ pub enum Store {
 }
 
 impl Store {
-    /// All of them.
+    /// Every kind of note.
     pub const ALL: [Self; 4] = [Self::Meta, Self::Slices, Self::Pages, Self::Actions];
 
-    /// Its name in IndexedDB.
+    /// Returns the object store's name in IndexedDB.
     pub fn name(self) -> &'static str {
         match self {
             Self::Meta => "meta",
@@ -88,7 +88,7 @@ pub struct Address {
 /// The key of one record; saved files have it in this form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Key {
-    /// Who writes, and how far it came.
+    /// The writer's epoch and last slice.
     Writer,
     /// A part of the checkpoint.
     Checkpoint(u32),
@@ -102,12 +102,12 @@ pub enum Key {
     Branches(u32),
     /// A part of the console's lines.
     Console(u32),
-    /// What the list of sessions has of one.
+    /// A session's entry in the session list.
     Session(u32),
 }
 
 impl Key {
-    /// The store it belongs to.
+    /// Returns the object store that contains this key.
     pub fn store(self) -> Store {
         match self {
             Self::Writer

@@ -1,7 +1,7 @@
-//! One writer a session: a Web Lock, held by the worker as long as it lives.
+//! Limits each session to one writer, with a Web Lock that the worker holds for its lifetime.
 //!
-//! The lock spares visitors from a fight between two tabs; what keeps the data safe without it is
-//! the epoch that each transaction checks.
+//! The lock only keeps two tabs from repeatedly displacing each other. Data safety does not depend on it, because each
+//! transaction checks the writer's epoch.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -11,16 +11,16 @@ use js_sys::{Array, Function, Object, Promise, Reflect};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 
-/// How to ask for a lock.
+/// How to request a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ask {
-    /// Only when nobody has it.
+    /// Succeed only if the lock is free.
     IfAvailable,
-    /// Take it from whoever has it.
+    /// Take the lock from its current holder.
     Steal,
 }
 
-/// A held lock: dropping it lets go.
+/// A held lock, which is released on drop.
 pub struct Lock {
     release: Option<Function>,
 }
@@ -33,9 +33,8 @@ impl Drop for Lock {
     }
 }
 
-/// Asks for a lock; `None` when somebody else has it. `on_stolen` runs when it is taken away later.
-/// Where a browser has no locks, or refuses them as it does where site data are blocked, everybody gets
-/// one.
+/// Requests a lock, and returns `None` if another tab holds it. `on_stolen` runs if the lock is stolen later. If the
+/// browser lacks Web Locks or denies them (as when site data is blocked), every request succeeds.
 pub async fn acquire(name: &str, ask: Ask, on_stolen: impl FnOnce() + 'static) -> Option<Lock> {
     let Some((manager, request)) = manager() else { return Some(Lock { release: None }) };
     let (tell, heard) = oneshot::channel();
@@ -51,7 +50,7 @@ pub async fn acquire(name: &str, ask: Ask, on_stolen: impl FnOnce() + 'static) -
     spawn_local(async move {
         if JsFuture::from(ended).await.is_err() {
             match tell.take() {
-                // It was never granted.
+                // The lock was never granted.
                 Some(tell) => drop(tell.send(Some(Lock { release: None }))),
                 None => on_stolen(),
             }
@@ -60,7 +59,7 @@ pub async fn acquire(name: &str, ask: Ask, on_stolen: impl FnOnce() + 'static) -
     heard.await.ok()?
 }
 
-/// The names of all locks that a page of this origin holds. A browser without locks has none.
+/// Returns the names of all locks held in this origin. Empty if the browser lacks Web Locks.
 pub async fn held() -> Vec<String> {
     let held = async || {
         let (manager, _) = manager()?;
@@ -77,7 +76,7 @@ pub async fn held() -> Vec<String> {
 
 type Tell = Cell<Option<oneshot::Sender<Option<Lock>>>>;
 
-/// Called with the lock, or null. The lock is held until the returned promise resolves.
+/// Builds the callback that receives the lock, or null. The lock is held until the returned promise resolves.
 fn hold(lock: &JsValue, tell: &Tell) -> JsValue {
     let Some(tell) = tell.take() else { return JsValue::UNDEFINED };
     if lock.is_null() || lock.is_undefined() {

@@ -1,27 +1,28 @@
-//! The host's redo log: sessions in IndexedDB, each in a database of its own.
+//! Persists sessions in IndexedDB as a redo log, with one database per session.
 //!
-//! RAM is the live world; IndexedDB receives it slice by slice. A slice is one readwrite
-//! transaction with the disk pages that changed since the last one, the recorded actions and the
-//! head. Most slices are appended as one redo record; every now and then one is a checkpoint, which
-//! lays the changed pages down in place and drops the redo records, so the store stays as large as
-//! the simulated disks are.
+//! The live world is in RAM and is written to IndexedDB in batches called slices. A slice is one readwrite transaction
+//! that contains the changed disk pages, the recorded actions and the head (all other world state). Most slices are
+//! appended as a redo record. Periodically, a slice is a checkpoint, which writes the changed pages in place and
+//! deletes the redo records. The store therefore stays about as large as the simulated disks.
 //!
-//! | module | is |
+//! | module | contents |
 //! |---|---|
 //! | [`layout`] | object stores and keys |
-//! | [`record`] | a checksum before the bytes |
-//! | [`mod@slice`] | what one transaction writes |
-//! | [`backlog`] | what is due, and which slice comes next |
-//! | [`stored`] | what the records mean when a session is opened |
-//! | `database` | the transactions themselves (browser), over `request` and `keys` |
-//! | `lock` | one writer a session (browser) |
-//! | [`sessions`] | which sessions there are |
-//! | `registry` | the list of them in its database (browser) |
-//! | [`mod@file`] | the same records in a file |
+//! | [`record`] | the checksummed record format |
+//! | [`mod@slice`] | the content of one transaction |
+//! | [`backlog`] | pending changes and the next slice |
+//! | [`stored`] | rebuilds a session from its records |
+//! | `database` | the transactions (browser only), built on `request` and `keys` |
+//! | `lock` | one writer per session (browser only) |
+//! | [`sessions`] | the list of sessions |
+//! | `registry` | stores that list (browser only) |
+//! | [`mod@file`] | the same records as a file |
 //!
-//! Promises: a slice is there whole or not at all, and only after the one before it; of two writers
-//! the one that opened last wins, and the other's next transaction aborts and says so; whatever the
-//! records hold, opening returns a session or an error that names store and key.
+//! Guarantees:
+//! - A slice is stored atomically, and only after the previous slice.
+//! - If there are two writers, the last to open the session wins. The other writer's next transaction aborts with an
+//!   error.
+//! - For any record contents, opening returns either a session or an error that names the object store and the key.
 
 pub mod backlog;
 #[cfg(target_arch = "wasm32")]

@@ -1,4 +1,4 @@
-//! One record: a checksum before the bytes.
+//! The format of one record: a payload with a checksum.
 //!
 //! ```text
 //! u8      schema
@@ -14,16 +14,16 @@ use super::layout::{Key, SCHEMA};
 
 const HEADER_BYTES: usize = 9;
 
-/// What may stand in one record.
+/// Maximum payload size of one record.
 pub const PAYLOAD_BYTES_MAX: usize = super::layout::RECORD_BYTES_MAX - HEADER_BYTES;
 
-/// A record that is not what was written.
+/// Describes a corrupt record.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
 #[say("{key}: {what}")]
 pub struct Damage {
-    /// Store and key, as people read them.
+    /// The object store and the key, formatted for display.
     pub key: String,
-    /// In words.
+    /// What is wrong with the record.
     pub what: Phrase,
 }
 
@@ -34,7 +34,7 @@ impl Damage {
     }
 }
 
-/// A payload as it is stored.
+/// Adds the header to a payload.
 pub fn seal(payload: &[u8]) -> Vec<u8> {
     assert!(payload.len() <= PAYLOAD_BYTES_MAX, "a record of {} bytes", payload.len());
     let mut record = Vec::with_capacity(HEADER_BYTES + payload.len());
@@ -44,7 +44,7 @@ pub fn seal(payload: &[u8]) -> Vec<u8> {
     record
 }
 
-/// The payload of a record, checked.
+/// Verifies a record and returns its payload.
 pub fn open(key: Key, record: &[u8]) -> Result<&[u8], Damage> {
     match inspect(record) {
         (payload, None) => Ok(payload),
@@ -52,7 +52,7 @@ pub fn open(key: Key, record: &[u8]) -> Result<&[u8], Damage> {
     }
 }
 
-/// The payload of a record whatever its state, and what is wrong with it.
+/// Returns a record's payload even if it is corrupt, together with the damage.
 pub fn inspect(record: &[u8]) -> (&[u8], Option<Phrase>) {
     let Some((header, payload)) = record.split_first_chunk::<HEADER_BYTES>() else {
         return (&[], Some(say!("{} bytes are no record", record.len())));

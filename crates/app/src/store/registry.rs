@@ -1,4 +1,4 @@
-//! The list of sessions in its database (see [`super::sessions`]).
+//! Reads and writes the session list in its database (see [`super::sessions`]).
 
 use js_sys::{Array, Function, Promise, Reflect};
 use wasm_bindgen::prelude::*;
@@ -10,16 +10,16 @@ use super::layout::Key;
 use super::record::{open, seal};
 use super::sessions::{Entry, LIST, reconciled};
 
-/// All sessions, the one that was used last first.
+/// Returns all sessions, most recently used first.
 pub async fn list() -> Result<Vec<Entry>, StoreError> {
     let databases = databases().await;
     let records = Database::open(LIST, Durability::Relaxed).await?.read().await?;
-    // What does not read is made again.
+    // Skip corrupt entries. They are recreated.
     let entries = records.sessions.iter().filter_map(|(number, record)| read(*number, record));
     Ok(reconciled(entries.collect(), databases.as_deref()))
 }
 
-/// Changes the entry of a session, or makes it. One that is empty afterwards counts as none.
+/// Updates or creates a session's entry. An entry that ends up empty counts as deleted.
 pub async fn change(number: u32, change: Box<dyn FnOnce(&mut Entry)>) -> Result<(), StoreError> {
     let database = Database::open(LIST, Durability::Relaxed).await?;
     let changed = |record: &[u8]| {
@@ -35,7 +35,7 @@ fn read(number: u32, record: &[u8]) -> Option<Entry> {
     Some(Entry { number, ..entry })
 }
 
-/// The names of all databases; Firefox tells them from version 126 on.
+/// Returns the names of all databases. Firefox supports this from version 126.
 async fn databases() -> Option<Vec<String>> {
     let factory = factory().ok()?;
     let ask: Function = Reflect::get(&factory, &"databases".into()).ok()?.dyn_into().ok()?;

@@ -1,4 +1,4 @@
-//! Requests and transactions of IndexedDB as futures, and its errors as ours.
+//! Wraps IndexedDB requests and transactions in futures, and converts their errors.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -26,7 +26,7 @@ impl Drop for Ended {
 }
 
 impl Ended {
-    /// Listens from now on.
+    /// Starts listening.
     pub(super) fn of(transaction: &IdbTransaction) -> Self {
         let (tell, outcome) = teller();
         let complete = Closure::<dyn FnMut()>::new({
@@ -43,7 +43,7 @@ impl Ended {
         Self { transaction, outcome: Some(outcome), _complete: complete, _abort: abort }
     }
 
-    /// How it ended; only `complete` is a good end.
+    /// Waits for the transaction to end. Only `complete` is a success.
     pub(super) async fn wait(mut self) -> Result<(), StoreError> {
         let outcome = self.outcome.take().expect("waited for once");
         hear(outcome).await.map(|_| ())
@@ -66,7 +66,7 @@ pub(super) fn teller() -> (Tell, oneshot::Receiver<Result<JsValue, StoreError>>)
 
 pub(super) fn tell_once(tell: &Tell, outcome: Result<JsValue, StoreError>) {
     if let Some(tell) = tell.borrow_mut().take() {
-        // Nobody listens any more: nobody needs to know.
+        // The receiver may have been dropped.
         let _ = tell.send(outcome);
     }
 }

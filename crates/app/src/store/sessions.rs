@@ -1,48 +1,48 @@
-//! The sessions of this browser, and what is known of them without opening them.
+//! The list of this browser's sessions, with metadata that is available without opening them.
 //!
-//! Each has a database and a lock of its own. Session 1 has the database `quorarium`, in which releases up to 0.4 kept
-//! their only session; that of session N is `quorarium-N`. The list of them is in the database [`LIST`]: what they are
-//! called and when they were used. An entry that is missing is made again when its session is opened.
+//! Each session has its own database and lock. Session 1 uses the database `quorarium`, where releases up to 0.4 stored
+//! their only session. Session N uses `quorarium-N`. The database [`LIST`] stores the sessions' names and last use. A
+//! missing entry is recreated when its session is opened.
 
 use serde::{Deserialize, Serialize};
 
-/// The database of the list.
+/// The name of the session list's database.
 pub const LIST: &str = "quorarium-list";
 
-/// Bytes of a name.
+/// Maximum length of a session name in bytes.
 const NAME_BYTES_MAX: usize = 120;
 
-/// What the list has of a session.
+/// A session's entry in the list.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// Its own for as long as it is stored.
+    /// The session's ID, which is unique while the session exists.
     pub number: u32,
-    /// What the visitor calls it; empty if it has no name.
+    /// The name that the user gave it, or empty.
     pub name: String,
-    /// What its servers run, as a scenario names it.
+    /// The engine's scenario name.
     pub engine: String,
-    /// When it began, in milliseconds since 1970; 0 if that is unknown.
+    /// The creation time in Unix milliseconds, or 0 if unknown.
     pub created_ms: u64,
-    /// When it was on the stage last.
+    /// When the session was last open, in Unix milliseconds.
     pub opened_ms: u64,
-    /// Bytes on the disks of its servers then.
+    /// The size of its servers' disks at that time.
     pub bytes: u64,
 }
 
 impl Entry {
-    /// Takes a name as it was typed.
+    /// Sets the name from user input.
     pub fn rename(&mut self, name: &str) {
         let name = name.trim();
         name[..name.floor_char_boundary(NAME_BYTES_MAX)].clone_into(&mut self.name);
     }
 }
 
-/// The database of a session.
+/// Returns the name of a session's database.
 pub fn database(number: u32) -> String {
     named("quorarium", number)
 }
 
-/// Its lock.
+/// Returns the name of a session's lock.
 pub fn lock(number: u32) -> String {
     named("quorarium-session", number)
 }
@@ -51,15 +51,15 @@ fn named(first: &str, number: u32) -> String {
     if number == 1 { first.to_owned() } else { format!("{first}-{number}") }
 }
 
-/// The session that has a database, if one has it.
+/// Returns the session number for a database name, if the database is a session's.
 pub fn number(database: &str) -> Option<u32> {
     let rest = database.strip_prefix("quorarium")?;
     let number = if rest.is_empty() { 1 } else { rest.strip_prefix('-')?.parse().ok()? };
     (number > 0 && self::database(number) == database).then_some(number)
 }
 
-/// The list, the session that was used last first: without those whose database is gone, and with those that it does
-/// not have. `databases` is nothing where the browser does not name them.
+/// Reconciles the list with the existing databases, and sorts it by most recent use. `databases` is `None` if the
+/// browser cannot list them.
 pub fn reconciled(mut entries: Vec<Entry>, databases: Option<&[String]>) -> Vec<Entry> {
     entries.retain(|entry| entry.opened_ms > 0 || !entry.name.is_empty());
     if let Some(databases) = databases {
@@ -75,7 +75,7 @@ pub fn reconciled(mut entries: Vec<Entry>, databases: Option<&[String]>) -> Vec<
     entries
 }
 
-/// The first number that no session has.
+/// Returns the lowest unused session number.
 pub fn free(taken: &[u32]) -> u32 {
     (1..u32::MAX)
         .find(|number| !taken.contains(number))

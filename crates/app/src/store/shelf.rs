@@ -1,4 +1,4 @@
-//! IndexedDB as far as tests on the host need it.
+//! A minimal in-memory IndexedDB for native tests.
 
 use ordered::Map;
 
@@ -6,14 +6,14 @@ use super::layout::{Key, RECORD_BYTES_MAX};
 use super::record::seal;
 use super::{Records, Slice, Stored, Write, Writer};
 
-/// Completed transactions.
+/// The records of all completed transactions.
 #[derive(Default, Clone)]
 pub(crate) struct Shelf {
     pub(crate) records: Map<Key, Vec<u8>>,
 }
 
 impl Shelf {
-    /// A slice's transaction completes.
+    /// Applies a slice's transaction.
     pub(crate) fn commit(&mut self, slice: &Slice) {
         for write in slice.writes() {
             match write {
@@ -32,7 +32,7 @@ impl Shelf {
         self.records.insert(Key::Writer, seal(&writer.encode()));
     }
 
-    /// What a reader would find.
+    /// Returns the stored records.
     pub(crate) fn records(&self) -> Records {
         let mut records = Records::default();
         for (key, record) in &self.records {
@@ -41,7 +41,7 @@ impl Shelf {
         records
     }
 
-    /// The session, undamaged.
+    /// Reads the session, which must be undamaged.
     pub(crate) fn read(&self) -> Stored {
         Stored::from_records(&self.records()).expect("undamaged").expect("a session")
     }

@@ -1,6 +1,6 @@
-//! A slice: what one transaction writes, and the stream of a redo slice.
+//! Defines a slice, the write batch of one transaction, and the encoding of a redo slice.
 //!
-//! A redo slice goes into `slices` as one stream of entries, cut into records. Each entry:
+//! A redo slice is stored in `slices` as one stream of entries, split into records. Each entry is:
 //!
 //! ```text
 //! u8      kind: 1 head, 2 disk metadata, 3 page, 4 page that became a hole
@@ -13,8 +13,8 @@
 //! …       body
 //! ```
 //!
-//! So a flipped byte in a page's body spoils that page alone. A checkpoint instead writes pages in
-//! place, the rest into `meta`, and empties `slices`: the store stays as large as the disks are.
+//! A corrupt byte in a page's body therefore affects only that page. A checkpoint instead writes pages in place, writes
+//! the rest to `meta`, and clears `slices`, which keeps the store about as large as the disks.
 
 use ordered::{Map, Set};
 
@@ -24,25 +24,25 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::layout::{Address, Key, Note, Store};
 use super::record::{PAYLOAD_BYTES_MAX, seal};
 
-/// How a slice is laid down.
+/// How a slice is stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// Appended to `slices`.
     Redo,
-    /// Folded into `pages` and `meta`; the redo slices before it go.
+    /// Merged into `pages` and `meta`. Earlier redo slices are deleted.
     Checkpoint,
-    /// A checkpoint of a new session: whatever another session left goes.
+    /// The first checkpoint of a new session. It deletes anything that a previous session left.
     Fresh,
 }
 
-/// Everything of a world but its disks and its actions.
+/// All state of a world except its disks and its actions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
-    /// The moment.
+    /// The event number.
     pub event: u64,
     /// Virtual time, nanoseconds.
     pub now_ns: u64,
-    /// Chain over the events so far.
+    /// The hash chain over the events so far.
     pub fingerprint: u64,
     /// Number of servers.
     pub nodes: u32,
@@ -58,18 +58,18 @@ pub type PageList = Set<(u32, u32)>;
 /// The `["checkpoint", …]` records, joined.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Checkpoint {
-    /// Number of the slice that it is.
+    /// The checkpoint's slice number.
     pub number: u64,
-    /// As of then.
+    /// The head at that slice.
     pub head: Head,
-    /// One a server.
+    /// One disk per server.
     pub disks: Vec<CheckpointDisk>,
 }
 
 /// A server's disk in a [`Checkpoint`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckpointDisk {
-    /// All but the pages.
+    /// The disk's state, excluding pages.
     pub metadata: Vec<u8>,
     /// Which records must be found in `pages`.
     pub pages: PageList,
@@ -78,11 +78,11 @@ pub struct CheckpointDisk {
 /// What one transaction writes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Slice {
-    /// One more than the slice before.
+    /// The previous slice's number plus one.
     pub number: u64,
-    /// How it is laid down.
+    /// How the slice is stored.
     pub kind: Kind,
-    /// As of now.
+    /// The head when the slice began.
     pub head: Head,
     /// Metadata of disks: those that changed, or all for a checkpoint.
     pub metadata: Map<u32, Vec<u8>>,
@@ -110,7 +110,7 @@ pub enum Write {
 }
 
 impl Slice {
-    /// The requests of its transaction, in order. The writer's own record is not among them.
+    /// Returns the transaction's requests in order, excluding the write of the writer record.
     pub fn writes(&self) -> Vec<Write> {
         let mut writes = Vec::new();
         match self.kind {
@@ -125,7 +125,7 @@ impl Slice {
             writes.push(Write::Put(Key::Actions(*piece), seal(text)));
         }
         for (note, bytes) in &self.notes {
-            // Parts of a longer one may follow these.
+            // Store the length, since parts of an older, longer note may remain after these.
             let length = u32::try_from(bytes.len()).expect("far below 4 GiB").to_le_bytes();
             writes.extend(parts(&[&length, &bytes[..]].concat(), |part| note.key(part)));
         }
@@ -180,7 +180,7 @@ fn parts(stream: &[u8], key: impl Fn(u32) -> Key) -> impl Iterator<Item = Write>
         .map(move |(part, bytes)| Write::Put(key(part), seal(bytes)))
 }
 
-/// What an entry of a redo slice is about.
+/// The type of an entry in a redo slice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Entry {
     /// The body is a [`Head`].
@@ -219,20 +219,20 @@ fn low_half(sum: u64) -> u32 {
     u32::try_from(sum & u64::from(u32::MAX)).expect("masked")
 }
 
-/// An entry as read, with whether its body is what was written.
+/// A decoded entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReadEntry<'a> {
-    /// What it is about; checked.
+    /// The entry's type, verified by the header checksum.
     pub entry: Entry,
     /// Where the body begins in the stream.
     pub offset: usize,
-    /// As found.
+    /// The body, which may be corrupt.
     pub body: &'a [u8],
-    /// Whether the body's checksum agrees.
+    /// Whether the body's checksum matches.
     pub intact: bool,
 }
 
-/// The first entry at `offset` and where the next begins; `None` when the bytes there are no entry.
+/// Decodes the entry at `offset`, and returns it with the next entry's offset. Returns `None` for invalid bytes.
 pub fn read_entry(stream: &[u8], offset: usize) -> Option<(ReadEntry<'_>, usize)> {
     let (header, rest) = stream.get(offset..)?.split_first_chunk::<ENTRY_BYTES>()?;
     let (summed, sum) = header.split_at(SUMMED_BYTES);

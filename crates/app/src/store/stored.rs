@@ -1,10 +1,12 @@
-//! What the records of a session mean: checked, joined, and brought up to the last slice.
+//! Rebuilds a session from its records: verifies them, joins their parts and applies the redo slices.
 //!
-//! Nothing that is read is believed. Damage of what the whole session needs (writer, head, a disk's
-//! metadata, the framing of a slice) is a [`Damage`] that names store and key. Damage of a page is
-//! the affair of the server whose page it is: its bytes are handed on with a note, so that the
-//! server's own boot meets them. Damage of the actions only means that there is no link, damage of
-//! the branches or of the console's lines that they are lost.
+//! Every record is verified. The effect of corruption depends on the record:
+//! - The writer record, the head, disk metadata and slice framing are essential. Corruption returns a [`Damage`] that
+//!   names the object store and the key.
+//! - A corrupt page affects only its server. Its bytes are passed on with a note, so that the server's startup
+//!   encounters them.
+//! - Corrupt actions only prevent creating a link.
+//! - Corrupt branches or console lines are lost.
 
 use ordered::Map;
 use phrase::{Phrase, Text, say, text};
@@ -29,12 +31,12 @@ pub struct Records {
     pub actions: Vec<(u32, Vec<u8>)>,
     /// Parts of the notes, in the order of [`Note::ALL`].
     pub notes: [Vec<(u32, Vec<u8>)>; 2],
-    /// What the list of sessions has, by their number.
+    /// The session list's entries, by session number.
     pub sessions: Vec<(u32, Vec<u8>)>,
 }
 
 impl Records {
-    /// Puts a record where it belongs.
+    /// Adds a record to the field for its key.
     pub fn insert(&mut self, key: Key, record: Vec<u8>) {
         match key {
             Key::Writer => self.writer = Some(record),
@@ -67,17 +69,17 @@ impl Records {
     }
 }
 
-/// Who writes, and how far it came.
+/// The writer record, which fences off older writers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Writer {
-    /// Goes up by one with each opening.
+    /// Incremented each time the session is opened.
     pub epoch: u64,
     /// The last slice.
     pub slice: u64,
 }
 
 impl Writer {
-    /// Its payload.
+    /// Encodes the record's payload.
     pub fn encode(self) -> Vec<u8> {
         [self.epoch.to_le_bytes(), self.slice.to_le_bytes()].concat()
     }
@@ -93,18 +95,18 @@ impl Writer {
     }
 }
 
-/// A session as its last slice left it.
+/// A session as of its last slice.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Stored {
     /// The last slice.
     pub slice: u64,
-    /// Its head.
+    /// All world state except disks and actions.
     pub head: Head,
-    /// One a server.
+    /// One disk per server.
     pub disks: Vec<StoredDisk>,
-    /// The recorded actions, one line each, or why they are not there.
+    /// The recorded actions, one per line, or why they are unavailable.
     pub actions: Result<String, String>,
-    /// The notes, in the order of [`Note::ALL`], or why one is not there.
+    /// The notes, in the order of [`Note::ALL`], each possibly damaged.
     pub notes: [Result<Vec<u8>, Damage>; 2],
     /// What the redo slices held, for [`super::Backlog::resumed`].
     pub loose: Changes,
@@ -115,18 +117,18 @@ pub struct Stored {
 /// A server's disk.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StoredDisk {
-    /// All but the pages.
+    /// The disk's state, excluding pages.
     pub metadata: Vec<u8>,
     /// By (file, page).
     pub pages: Map<(u32, u32), StoredPage>,
 }
 
-/// A page as found.
+/// A page as read from the store.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StoredPage {
-    /// The record's payload, whatever its state.
+    /// The record's payload, which may be corrupt.
     pub bytes: Vec<u8>,
-    /// What is wrong with it, naming store and key.
+    /// The corruption, if any.
     pub damage: Option<Damage>,
 }
 
@@ -301,7 +303,7 @@ fn join_checkpoint(parts: &[(u32, Vec<u8>)]) -> Result<Checkpoint, Damage> {
     decode(Key::Checkpoint(0), &stream)
 }
 
-/// A session of an earlier release may have none.
+/// Joins a note's parts. A session from an earlier release may have none.
 fn join_note(note: Note, parts: &[(u32, Vec<u8>)]) -> Result<Vec<u8>, Damage> {
     let mut stream = Vec::new();
     for (expected, (part, record)) in (0..).zip(parts) {

@@ -1,5 +1,5 @@
-//! The pure half of the store against a model: whatever completes, fails or is cut off, what is
-//! read back is the world as its last completed slice saw it.
+//! Model-based tests of the store's browser-independent code. After any sequence of completed, failed or interrupted
+//! slices, reading must return the world as of the last completed slice.
 
 use std::collections::BTreeMap;
 

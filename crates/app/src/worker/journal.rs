@@ -1,41 +1,41 @@
-//! The console's lines, which belong to the run: they go back with it, branch with it, and are stored with it.
+//! The console transcript, which is part of the run: it rewinds, branches and is stored with the run.
 //!
-//! Each line has the virtual time at which it took place, and its answer says how long it took. So an earlier moment
-//! shows the lines and the answers up to it, and a branch begins with those. An answer is stored as soon as it is known;
-//! the page sees it when its reply is sent.
+//! Each line has its virtual time, and each response has its duration. An earlier point in time therefore shows only
+//! the lines and responses up to that point, and a new branch starts with them. A response is stored as soon as it is
+//! known, but the UI sees it only when its reply is sent.
 //!
-//! What is stored is a format byte and the postcard form of the lines, branch by branch: the one on the stage first.
+//! The stored form is a format byte followed by each branch's postcard-encoded lines, with the current branch first.
 
 use ordered::{Map, Set};
 use phrase::{Phrase, say};
 
 use crate::protocol::{Answer, ConsoleAnswer, ConsoleLine, Event, Refusal, RequestId};
 
-/// Changes with the form of a [`ConsoleLine`].
+/// Must change whenever the encoding of [`ConsoleLine`] changes.
 const FORMAT: u8 = 1;
-/// Lines of a branch …
+/// Maximum number of lines per branch.
 const LINES_MAX: usize = 400;
-/// … and bytes of them; the newest line stays, however long it is.
+/// Maximum bytes per branch. The newest line is always kept.
 const BYTES_MAX: usize = 1 << 20;
-/// Bytes that are stored of all branches together …
+/// Maximum bytes stored for all branches together.
 const STORED_BYTES_MAX: usize = 64 << 10;
-/// … and of one output.
+/// Maximum bytes stored for one output.
 const OUTPUT_BYTES_MAX: usize = 4 << 10;
 
-/// See the module.
+/// The transcripts of all branches.
 #[derive(Debug, Default)]
 pub struct Journal {
-    /// By branch, in the order of their times.
+    /// Each branch's lines, in time order.
     branches: Map<u32, Vec<ConsoleLine>>,
     /// Lines whose answer is known and must not be shown yet.
     held: Set<RequestId>,
     /// Counts the changes.
     changes: u64,
-    /// What the page knows.
+    /// The state last sent to the UI.
     told: Option<Told>,
 }
 
-/// Changes when the page must see other lines.
+/// A value that changes whenever the UI needs new lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Told {
     changes: u64,
@@ -45,7 +45,7 @@ struct Told {
 }
 
 impl Journal {
-    /// A line was typed.
+    /// Records a typed line.
     pub fn typed(&mut self, branch: u32, line: ConsoleLine) {
         self.changes += 1;
         let lines = self.branches.get_or_default(branch);
@@ -60,7 +60,7 @@ impl Journal {
         lines.drain(..surplus);
     }
 
-    /// The answer to a request is known; most of them are for no line of the console.
+    /// Records a request's response. Requests without a console line are ignored.
     pub fn answered(&mut self, id: RequestId, result: &Result<Answer, Refusal>) {
         let mut lines = self.branches.values_mut().flatten();
         let Some(line) = lines.find(|line| line.id == id && line.answer.is_none()) else { return };
@@ -73,12 +73,12 @@ impl Journal {
         self.changes += 1;
     }
 
-    /// The reply to a request is on its way to the page.
+    /// Records that a request's reply was sent, so its response may be shown.
     pub fn replied(&mut self, id: RequestId) {
         self.changes += u64::from(self.held.remove(&id));
     }
 
-    /// A branch began at a time of another one.
+    /// Starts a branch with its parent's lines up to the branch point.
     pub fn branched(&mut self, from: u32, branch: u32, at_ns: u64) {
         let mut lines = self.branches.get(&from).cloned().unwrap_or_default();
         lines.retain(|line| line.at_ns <= at_ns);
@@ -89,7 +89,7 @@ impl Journal {
         self.changes += 1;
     }
 
-    /// The lines for the page, if there is news: up to an earlier moment, or all.
+    /// Returns the lines for the UI if they have changed, either up to an earlier time or all of them.
     pub fn news(&mut self, branch: u32, until_ns: Option<u64>) -> Option<Event> {
         let until_ns = until_ns.unwrap_or(u64::MAX);
         let all = self.branches.get(&branch).map_or(&[][..], Vec::as_slice);
@@ -110,12 +110,12 @@ impl Journal {
         Some(Event::Console(lines))
     }
 
-    /// How often it has changed: what is stored follows that.
+    /// Returns the change counter, which determines when to store the transcript.
     pub fn changes(&self) -> u64 {
         self.changes
     }
 
-    /// What is stored of these branches: their newest lines, and the beginning of a long output.
+    /// Encodes these branches for the store, keeping the newest lines and truncating long outputs.
     pub fn encode(&self, branches: &[u32]) -> Vec<u8> {
         let mut bytes = 0;
         let mut newest = |branch: &u32| {
@@ -139,12 +139,12 @@ impl Journal {
         [&[FORMAT], &lines[..]].concat()
     }
 
-    /// Reads what was stored; nothing if it is of another form. Lines without an answer will never have one.
+    /// Decodes a stored transcript, or returns `None` for another format. Lines without a response will never get one.
     pub fn decode(bytes: &[u8]) -> Option<Journal> {
         let Some((format, bytes)) = bytes.split_first() else { return Some(Journal::default()) };
         let read = postcard::from_bytes::<Vec<Vec<ConsoleLine>>>(bytes);
         let mut branches = read.ok().filter(|_| *format == FORMAT)?;
-        // The page numbers its requests from 1.
+        // Count down, since the UI's request IDs count up from 1.
         let ids = (0..RequestId::MAX).rev();
         for (line, id) in branches.iter_mut().flatten().zip(ids) {
             line.id = id;
@@ -163,7 +163,7 @@ fn failed(error: Phrase) -> ConsoleAnswer {
     ConsoleAnswer { error: Some(error), ..ConsoleAnswer::default() }
 }
 
-/// About as many bytes as it takes.
+/// Estimates a line's size in bytes.
 fn size(line: &ConsoleLine) -> usize {
     let answer = line.answer.as_ref();
     let said = answer.map_or(0, |it| {

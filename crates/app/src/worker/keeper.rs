@@ -1,8 +1,8 @@
-//! Keeps a world in the store, and keeps back what must not be shown before it is there.
+//! Writes a world to the store, and withholds output until it is durable.
 //!
-//! *Honest* mode: an answer to a client, and a picture that shows more acknowledged operations than
-//! the store has, wait for the slice that holds them. Virtual time does not wait; when the store
-//! falls too far behind, the world does ([`Keeper::is_stalled`]).
+//! A client response, or a frame that shows more acknowledged operations than the store has, waits for the slice that
+//! contains those operations. Virtual time normally continues meanwhile. It stops only if the store falls too far
+//! behind ([`Keeper::is_stalled`]).
 
 use std::collections::VecDeque;
 
@@ -16,14 +16,14 @@ use crate::protocol::{Answer, RequestId, StorageStatus};
 use crate::store::file::{self, FileError};
 use crate::store::{Address, Backlog, Changes, Head, Note, Slice, Source};
 
-/// Real time between slices while nothing waits for one.
+/// Real time between slices when no output is waiting.
 const SLICE_EVERY_NS: u64 = 250_000_000;
-/// A slice that takes longer than this makes the world wait …
+/// The simulation stalls if a slice takes longer than this.
 const SLICE_NS_MAX: u64 = 1_500_000_000;
-/// … and so does a backlog of more pages than this.
+/// The simulation stalls if more pages than this are pending.
 const PAGES_DUE_MAX: usize = 256;
 
-/// See the module.
+/// Schedules slices and holds the output that waits for them.
 pub struct Keeper {
     backlog: Backlog,
     held: VecDeque<Held>,
@@ -40,14 +40,14 @@ pub struct Keeper {
     is_first: bool,
 }
 
-/// Answers that go with the next slice.
+/// Replies that wait for the next slice.
 #[derive(Default)]
 struct Waiting {
     replies: Vec<Reply>,
     flushes: Vec<RequestId>,
 }
 
-/// What a slice in flight lets out when it completes.
+/// The output that a slice in flight releases when it completes.
 struct Held {
     number: u64,
     now_ns: u64,
@@ -58,17 +58,17 @@ struct Held {
     flushes: Vec<RequestId>,
 }
 
-/// What may be shown now.
+/// Output that may now be sent.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Released {
     /// Answers, in order.
     pub replies: Vec<Reply>,
-    /// The newest picture that may be shown.
+    /// The newest frame that may be shown.
     pub frame: Option<Vec<u8>>,
 }
 
 impl Keeper {
-    /// Keeps a world from now on; `backlog` says what the store has of it.
+    /// Starts persisting a world. `backlog` describes what the store already has.
     pub fn new(backlog: Backlog, world: &World) -> Self {
         Self {
             backlog,
@@ -85,18 +85,18 @@ impl Keeper {
         }
     }
 
-    /// Keeps a world that the store has nothing of, or in a form that no longer counts: the first
-    /// slice holds all of it. `number` is that of the last slice in the store.
+    /// Starts persisting a world from scratch, so the first slice contains all of it. `number` is the last stored
+    /// slice.
     pub fn anew(number: u64, world: &World) -> Self {
         Self { lines_noted: 0, ..Self::new(whole(number, world), world) }
     }
 
-    /// An answer that must not be shown before the world that gave it is in the store.
+    /// Holds a reply until the current world is stored.
     pub fn hold(&mut self, replies: Vec<Reply>) {
         self.waiting.replies.extend(replies);
     }
 
-    /// Asks to be told when everything up to now is in the store.
+    /// Queues a reply for when everything up to now is stored.
     pub fn flush(&mut self, id: RequestId) {
         self.waiting.flushes.push(id);
     }
@@ -107,7 +107,7 @@ impl Keeper {
         self.backlog.pages_due() > PAGES_DUE_MAX || self.held.front().is_some_and(slow)
     }
 
-    /// Whether a picture of this world may be shown at once.
+    /// Returns whether a frame of this world may be shown immediately.
     pub fn may_show(&self, world: &World) -> bool {
         world.operations().acknowledged <= self.acknowledged_kept
     }
@@ -121,7 +121,7 @@ impl Keeper {
         !self.waiting.replies.is_empty() || !self.waiting.flushes.is_empty()
     }
 
-    /// Takes note of what the world did.
+    /// Collects the world's changes.
     pub fn observe(&mut self, world: &mut World) {
         let mut changes = Changes::default();
         for node in (1..=world.spec().nodes).map(Node) {
@@ -140,7 +140,7 @@ impl Keeper {
         }
     }
 
-    /// The next slice, when it is time for one.
+    /// Returns the next slice, if one is due.
     pub fn next_slice(&mut self, run: &mut Run, real_ns: u64) -> Option<Slice> {
         let news = run.world().operations().acknowledged != self.acknowledged_begun;
         let is_time = real_ns.saturating_sub(self.begun_at_ns) >= SLICE_EVERY_NS || self.is_first;
@@ -170,7 +170,7 @@ impl Keeper {
         Some(slice)
     }
 
-    /// The oldest slice in flight completed.
+    /// Handles the completion of the oldest slice in flight.
     pub fn completed(&mut self, number: u64) -> Released {
         self.backlog.completed(number);
         let held = self.held.pop_front().expect("one is held for each slice in flight");
@@ -182,7 +182,7 @@ impl Keeper {
         Released { replies: held.replies.into_iter().chain(flushed).collect(), frame: held.frame }
     }
 
-    /// The slices in flight came to nothing: all that they held waits for the next one.
+    /// Handles the failure of the slices in flight. Their output waits for the next slice.
     pub fn failed(&mut self) {
         self.backlog.failed();
         let mut waiting = Waiting::default();
@@ -196,7 +196,7 @@ impl Keeper {
         self.acknowledged_begun = self.acknowledged_kept;
     }
 
-    /// The store is further than it reported: the next slice holds everything.
+    /// Handles a store that is further ahead than it reported. The next slice contains everything.
     pub fn begin_again(&mut self, number: u64, world: &World) {
         let notes = Note::ALL.map(|note| (note, self.backlog.noted(note).to_vec()));
         (self.backlog, self.lines_noted) = (whole(number, world), 0);
@@ -205,8 +205,7 @@ impl Keeper {
         }
     }
 
-    /// Another run goes on in place of the one that is kept: the next slice holds all of it. Slices in flight complete
-    /// before that one begins.
+    /// Switches to another run, which the next slice contains in full. Slices in flight complete first.
     pub fn change_run(&mut self, world: &World) {
         let number = self.backlog.next_number() - 1;
         self.failed();
@@ -215,18 +214,18 @@ impl Keeper {
         self.acknowledged_begun = self.acknowledged_kept;
     }
 
-    /// Keeps a note beside the run.
+    /// Stores a note with the run.
     pub fn note(&mut self, note: Note, bytes: Vec<u8>) {
         self.backlog.note(note, bytes);
     }
 
-    /// Gives up: everything that was held back, for a session that goes on in memory.
+    /// Stops persisting and returns all withheld output, for a session that continues in memory.
     pub fn into_waiting(mut self) -> (Vec<Reply>, Vec<RequestId>) {
         self.failed();
         (self.waiting.replies, self.waiting.flushes)
     }
 
-    /// For the page.
+    /// Returns the storage status for the UI.
     pub fn status(&self, real_ns: u64) -> StorageStatus {
         StorageStatus::Persistent {
             slices: self.slices,
@@ -237,7 +236,7 @@ impl Keeper {
     }
 }
 
-/// A session as a file.
+/// Encodes a session as a file.
 pub fn pack(run: &mut Run) -> Result<Vec<u8>, FileError> {
     let (branches, lines) = (run.kept_branches(), run.kept_lines());
     let world = run.world_mut();
@@ -251,7 +250,7 @@ pub fn pack(run: &mut Run) -> Result<Vec<u8>, FileError> {
     file::pack(&backlog.begin(&Snapshot(world)))
 }
 
-/// A backlog whose next slice has every page of every disk. `number` is that of the last slice.
+/// Creates a backlog whose next slice has every page of every disk. `number` is the last stored slice.
 fn whole(number: u64, world: &World) -> Backlog {
     let pages = |machine: &Machine| {
         let node = machine.node().0 - 1;
@@ -267,7 +266,7 @@ fn address(node: u32, key: PageKey) -> Address {
     Address { node, file: key.file.0, page: key.page }
 }
 
-/// The world as a slice sees it.
+/// Gives a slice read access to the world.
 struct Snapshot<'a>(&'a World);
 
 impl Snapshot<'_> {

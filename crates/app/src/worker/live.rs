@@ -1,5 +1,7 @@
-//! Following a cluster that runs elsewhere (`quorarium lab --clients`). Its actions are done here at the same virtual
-//! times, so this run is that one; it must not pass the time up to which they are known. What the visitor does goes there.
+//! Mirrors a cluster that runs in `quorarium lab --clients`.
+//!
+//! The cluster's actions are replayed here at the same virtual times, so both runs are identical. The mirror must not
+//! advance past the time up to which the actions are known. The user's commands are sent to the cluster.
 
 use phrase::say;
 use sim::World;
@@ -7,19 +9,19 @@ use sim::scenario::{Scenario, Statement};
 
 use crate::protocol::{Answer, Refusal, RequestId};
 
-/// See the module.
+/// The state of the mirror.
 #[derive(Debug, Default)]
 pub(super) struct Live {
-    /// Number of actions that are known.
+    /// Number of actions received.
     known: usize,
-    /// No others take place up to this time.
+    /// All actions up to this time have been received.
     pub(super) until_ns: u64,
-    /// Lines of the visitor that wait to be sent.
+    /// The user's commands that are waiting to be sent.
     pub(super) outbox: Vec<(RequestId, String)>,
 }
 
 impl Live {
-    /// Takes the next actions.
+    /// Adds the next actions.
     pub(super) fn take(&mut self, world: &mut World, piece: Scenario) -> Result<Answer, Refusal> {
         for line in piece.lines {
             match line.statement {

@@ -1,15 +1,15 @@
-//! The worker: owns the world, plays it, keeps it.
+//! The simulation worker, which owns, runs and persists the world.
 //!
-//! | module | is |
+//! | module | contents |
 //! |---|---|
-//! | [`playhead`] | virtual time against real time |
-//! | [`run`] | a world being played |
-//! | [`journal`] | the console's lines |
-//! | [`keeper`] | what goes into the store, and what waits for it |
-//! | [`session`] | a run and where it is kept |
-//! | [`revive`] | from a stored session back to a world |
-//! | [`welcome`] | what fresh sessions begin with |
-//! | `shell` | timers, messages, lock and database (browser) |
+//! | [`playhead`] | maps real time to virtual time |
+//! | [`run`] | playback of a world |
+//! | [`journal`] | the console transcript |
+//! | [`keeper`] | writes to the store and withholds output until it is durable |
+//! | [`session`] | a run and its storage |
+//! | [`revive`] | rebuilds a world from a stored session |
+//! | [`welcome`] | preset clusters for new sessions |
+//! | `shell` | timers, messages, lock and database (browser only) |
 
 pub mod journal;
 pub mod keeper;

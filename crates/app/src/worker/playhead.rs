@@ -1,43 +1,43 @@
-//! Virtual time against real time: whole nanoseconds, nothing lost to rounding.
+//! Converts real time to virtual time, in whole nanoseconds and without accumulating rounding errors.
 
 use crate::protocol::Speed;
 
-/// Real time that one turn makes up for at most; a longer sleep of the tab is not caught up with.
+/// Maximum real time that one turn covers. If the tab sleeps longer, the excess is dropped.
 const TURN_NS_MAX: u64 = 100_000_000;
 
-/// How far virtual time may come.
+/// The virtual time that playback should have reached.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Playhead {
     at_ns: u64,
-    /// Of a virtual nanosecond, in parts of the speed's denominator.
+    /// The fractional nanosecond, in units of one over the speed's denominator.
     remainder: u64,
     speed: Speed,
 }
 
 impl Playhead {
-    /// At a virtual time.
+    /// Creates a playhead at a virtual time.
     pub fn at(at_ns: u64, speed: Speed) -> Self {
         Self { at_ns, remainder: 0, speed }
     }
 
-    /// The virtual time that may be reached.
+    /// Returns the target virtual time.
     pub fn now_ns(&self) -> u64 {
         self.at_ns
     }
 
-    /// Virtual for real time.
+    /// Returns the ratio of virtual time to real time.
     pub fn speed(&self) -> Speed {
         self.speed
     }
 
-    /// Goes on at another speed.
+    /// Changes the speed.
     pub fn set_speed(&mut self, speed: Speed) {
         if speed != self.speed {
             *self = Self::at(self.at_ns, speed);
         }
     }
 
-    /// Real time passed.
+    /// Advances by an amount of real time.
     pub fn advance(&mut self, elapsed_ns: u64) {
         let elapsed_ns = elapsed_ns.min(TURN_NS_MAX);
         let parts = elapsed_ns * u64::from(self.speed.num) + self.remainder;
@@ -45,7 +45,7 @@ impl Playhead {
         self.remainder = parts % u64::from(self.speed.den);
     }
 
-    /// The world is somewhere else than planned: it could not keep up, or was stepped.
+    /// Moves to the world's actual time, after it fell behind or was stepped.
     pub fn move_to(&mut self, at_ns: u64) {
         *self = Self::at(at_ns, self.speed);
     }

@@ -1,9 +1,8 @@
-//! From a stored session back to a world whose servers are about to boot.
+//! Rebuilds a world from a stored session, with its servers about to boot.
 //!
-//! Every disk is imported from its pages. A page whose record is damaged is imported as it was
-//! found when it still has the shape of a page, and as a page of junk otherwise: either way it is
-//! the server's own boot that meets it and says so, and the other servers go on. What follows is
-//! the `reload` action: power cut of all, restart of all.
+//! Each disk is imported from its pages. A page with a corrupt record is imported as is if it is still well-formed, and
+//! as garbage otherwise. In both cases, the affected server finds the damage during startup and the other servers are
+//! unaffected. The `reload` action follows, which crashes and restarts all servers.
 
 use ordered::{Map, Set};
 use phrase::{Phrase, Say, Text, say, text};
@@ -21,18 +20,18 @@ use super::run::Run;
 use crate::protocol::{Recovery, StorageStatus};
 use crate::store::{Backlog, Stored, StoredDisk};
 
-/// Why a stored session cannot go on.
+/// Why a stored session cannot be resumed.
 #[derive(Debug, Clone, PartialEq, Eq, Error, Say)]
 pub enum ReviveError {
-    /// The head.
+    /// The head cannot be decoded.
     #[say("the saved cluster: {0}")]
     Head(#[from] HeadError),
-    /// A disk, undamaged as far as checksums tell.
+    /// A disk cannot be imported, although its checksums are valid.
     #[say("the stored disk of {node}: {error}")]
     Disk {
-        /// Whose.
+        /// The disk's server.
         node: Node,
-        /// What the disk says.
+        /// The import error.
         error: ImportError,
     },
 }
@@ -47,17 +46,17 @@ impl From<ReviveError> for StorageStatus {
     }
 }
 
-/// A world that was revived.
+/// A world rebuilt from the store.
 pub struct Revived {
-    /// The power is back; all servers are about to boot.
+    /// The run, with all servers about to boot.
     pub run: Run,
-    /// Keeps it from the reload on.
+    /// Persists the run from the reload on.
     pub keeper: Keeper,
-    /// For the page.
+    /// The summary for the UI.
     pub recovery: Recovery,
 }
 
-/// See the module.
+/// Rebuilds a stored session's world and applies the `reload` action.
 pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let head = Head::decode(&stored.head.world)?;
     let mut recovery = Recovery {
@@ -83,7 +82,7 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     recovery.note_lost(text!("the console's lines"), console.1, lines.is_some());
     let journal = lines.unwrap_or_default();
     if recovery.is_taken_over {
-        // The actions lead to another world than this one: they go, and the disks are written anew.
+        // The actions no longer reproduce this world, so drop them and rewrite the disks.
         let keeper = Keeper::anew(stored.slice, &world);
         reload(&mut world);
         let mut run = Run::new(world, true);
@@ -91,7 +90,7 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
         return Ok(Revived { run, keeper, recovery });
     }
     let actions = stored.actions.unwrap_or_default();
-    // Actions that no longer parse are as good as lost: the run goes on, without a link.
+    // If the actions no longer parse, the run continues but cannot be shared as a link.
     if let Ok(scenario) = Scenario::parse(&format!("{cluster}\n{actions}")) {
         world.remember(scenario.lines);
     }
@@ -99,7 +98,7 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
     let notes = [branches.0.clone(), console.0];
     let actions = actions.into_bytes();
     let backlog = Backlog::resumed(stored.slice, stored.loose, stored.lists, actions, notes);
-    // Before the reload: that action is news to the store.
+    // Create the keeper first, so that it stores the reload action.
     let keeper = Keeper::new(backlog, &world);
     reload(&mut world);
     let mut run = Run::new(world, true);
@@ -110,14 +109,14 @@ pub fn revive(stored: Stored) -> Result<Revived, ReviveError> {
 }
 
 impl Recovery {
-    /// A note beside the run is damaged, or does not read.
+    /// Describes a note that is corrupt or cannot be decoded.
     fn note_lost(&mut self, what: Text, damage: Option<Phrase>, is_read: bool) {
         let why = damage.or_else(|| (!is_read).then(|| say!("not of this release")));
         self.damaged.extend(why.map(|why| say!("{what}: {why}")));
     }
 }
 
-/// The first action of a revived world: it takes place before anything is shown.
+/// Applies the `reload` action, before the first frame is shown.
 fn reload(world: &mut World) {
     let recorded = world.recorded_count();
     world.perform(Action::Fault(Fault::Reload(sim::fault::Reload)));
@@ -151,7 +150,7 @@ fn import(stored: &StoredDisk) -> Result<Disk, ImportError> {
     }
 }
 
-/// A page of junk, as a disk exports it.
+/// Returns a garbage page in the disk's export format.
 fn junk() -> Vec<u8> {
     let mut disk = Disk::new(1 << 20);
     let written = disk.create("/junk").and_then(|file| {

@@ -1,7 +1,7 @@
-//! A session: a run, and where it is kept.
+//! A session, which is a run together with its storage.
 //!
-//! Commands, turns of real time and the ends of slices go in; what is to be said, shown and written
-//! comes out. Nothing here knows of a browser, so the host's tests play whole sessions.
+//! Its inputs are commands, turns of real time and slice results. Its outputs are events, frames and slices to write.
+//! It does not use the browser, so native tests can run whole sessions.
 
 use super::keeper::{self, Keeper, Released};
 use phrase::{Say, say, text};
@@ -14,16 +14,16 @@ use crate::protocol::{
 };
 use crate::store::{Note, Slice, StoreError};
 
-/// Real time between two words about the store while all is well.
+/// Real time between storage status updates in normal operation.
 const STATUS_EVERY_NS: u64 = 1_000_000_000;
-/// Real time between two pictures of a world that moves; the page draws what lies between.
+/// Real time between frames during playback. The UI interpolates between them.
 const PICTURE_EVERY_NS: u64 = 30_000_000;
-/// Real time between two words about the timeline.
+/// Real time between timeline updates.
 const TIMELINE_EVERY_NS: u64 = 200_000_000;
-/// Times that a slice is tried again when the browser aborts it.
+/// Number of retries for a slice that the browser aborts.
 const TRIES: u32 = 3;
 
-/// In words, for the page.
+/// Converts a storage error into a status for the UI.
 impl From<StoreError> for StorageStatus {
     fn from(error: StoreError) -> StorageStatus {
         let message = error.say();
@@ -41,18 +41,18 @@ impl From<StoreError> for StorageStatus {
     }
 }
 
-/// What a session wants done, in order.
+/// An effect for the shell to perform, in order.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Output {
-    /// To the page.
+    /// Sends an event to the UI.
     Say(Event),
-    /// A picture, to the page.
+    /// Sends a frame to the UI.
     Show(Vec<u8>),
-    /// To the store; its end comes back with the attempt's number.
+    /// Writes a slice. The result is reported with the attempt number.
     Write {
-        /// What.
+        /// The slice to write.
         slice: Slice,
-        /// Number of the attempt; slices of an earlier one that end late are nobody's affair.
+        /// The attempt number. Late results from earlier attempts are ignored.
         attempt: u32,
     },
 }
@@ -61,11 +61,11 @@ pub enum Output {
 enum Keeping {
     Memory(MemoryReason),
     Store(Box<Keeper>),
-    /// The store refused; time stands still until the visitor chooses.
+    /// The store failed. The run is paused until the user decides how to continue.
     Halted(Box<Keeper>, StorageStatus),
 }
 
-/// See the module.
+/// A run, its storage and its pending outputs.
 pub struct Session {
     run: Run,
     keeping: Keeping,
@@ -74,9 +74,9 @@ pub struct Session {
     failures: u32,
     said_at_ns: u64,
     said_stalled: bool,
-    /// The branch that is kept.
+    /// The branch that is being persisted.
     branch: u32,
-    /// Changes of the console's lines that are kept.
+    /// The transcript's change counter when it was last persisted.
     lines_kept: u64,
     timeline_at_ns: u64,
     is_stale: bool,
@@ -85,12 +85,12 @@ pub struct Session {
 }
 
 impl Session {
-    /// A session in memory.
+    /// Creates a session that is only in memory.
     pub fn in_memory(run: Run, why: MemoryReason) -> Self {
         Self::new(run, Keeping::Memory(why))
     }
 
-    /// A session in the store.
+    /// Creates a stored session.
     pub fn kept(run: Run, keeper: Keeper) -> Self {
         Self::new(run, Keeping::Store(Box::new(keeper)))
     }
@@ -113,18 +113,18 @@ impl Session {
         }
     }
 
-    /// What is played.
+    /// Returns the session's run.
     pub fn run(&self) -> &Run {
         &self.run
     }
 
-    /// What is played, to send it somewhere.
+    /// Returns the session's run mutably, for seeking.
     pub fn run_mut(&mut self) -> &mut Run {
         self.is_stale = true;
         &mut self.run
     }
 
-    /// Where it is kept, for the page.
+    /// Returns the storage status for the UI.
     pub fn status(&self) -> StorageStatus {
         match &self.keeping {
             Keeping::Memory(why) => StorageStatus::InMemory { why: *why },
@@ -133,7 +133,7 @@ impl Session {
         }
     }
 
-    /// Whether turns are needed although nobody says anything.
+    /// Returns whether the session needs turns even without commands.
     pub fn is_busy(&self) -> bool {
         let behind = match &self.keeping {
             Keeping::Store(keeper) => keeper.is_behind(),
@@ -144,7 +144,7 @@ impl Session {
         behind || self.is_stale || !is_told || (moves && !self.is_halted())
     }
 
-    /// Whether everything is in the store, so that the session may leave the stage.
+    /// Returns whether everything is stored, so that the session can be closed.
     pub fn is_at_rest(&self) -> bool {
         match &self.keeping {
             Keeping::Store(keeper) => !keeper.is_behind(),
@@ -156,12 +156,12 @@ impl Session {
         matches!(self.keeping, Keeping::Halted(..))
     }
 
-    /// What is to be done since the last call.
+    /// Returns the outputs since the last call.
     pub fn take_outputs(&mut self) -> Vec<Output> {
         let shown = self.run.shown();
         let is_earlier = shown.event() < self.run.world().event();
         let until_ns = is_earlier.then(|| shown.now_ns());
-        // The page finds the line of a reply among these.
+        // Send the transcript first, because the UI looks up a reply's line in it.
         let lines = self.run.journal.news(self.run.branch(), until_ns).map(Output::Say);
         lines.into_iter().chain(std::mem::take(&mut self.outputs)).collect()
     }
@@ -183,7 +183,7 @@ impl Session {
 
     // ---- commands ----
 
-    /// A command that is about this session; gives it back when it is about another one.
+    /// Handles a command for this session. Returns the command if it concerns another session.
     pub fn command(&mut self, command: Command) -> Option<Command> {
         self.is_stale = true;
         match command {
@@ -309,7 +309,7 @@ impl Session {
         self.answer(refused);
     }
 
-    /// Does something at the moment on the stage; gives the virtual time at which it takes place.
+    /// Executes an action at the displayed point in time, and returns its virtual time.
     fn act<T>(&mut self, act: impl FnOnce(&mut Run) -> T) -> (T, u64) {
         let (left, before) = (self.run.branch(), self.run.shown());
         let (left_ns, recorded) = (before.now_ns(), before.recorded_count());
@@ -317,13 +317,14 @@ impl Session {
         if self.follow_branch() {
             self.run.journal.branched(left, self.run.branch(), left_ns);
         }
-        // While time runs, an action waits for its nanosecond: the next one.
+        // During playback, an action takes effect one nanosecond later.
         let waits =
             self.run.playback(false).playing && self.run.shown().recorded_count() == recorded;
         (done, self.run.shown().now_ns() + u64::from(waits))
     }
 
-    /// The store has one branch: that on the stage. Another one takes its place whole. Whether there was one.
+    /// The store holds only the current branch in full, so a branch switch replaces it. Returns whether the branch
+    /// changed.
     fn follow_branch(&mut self) -> bool {
         let branch = self.run.branch();
         if std::mem::replace(&mut self.branch, branch) == branch {
@@ -344,7 +345,7 @@ impl Session {
         }
     }
 
-    /// Answers that the store must hold first.
+    /// Queues replies until the store has caught up.
     fn answer(&mut self, replies: Vec<Reply>) {
         for (id, result) in &replies {
             self.run.journal.answered(*id, result);
@@ -381,7 +382,7 @@ impl Session {
         self.tell_status();
     }
 
-    /// Lets go of the store; what was held back is said now.
+    /// Stops using the store, and sends all withheld output.
     pub fn go_on_in_memory(&mut self, why: MemoryReason) {
         let keeping = std::mem::replace(&mut self.keeping, Keeping::Memory(why));
         self.attempt += 1;
@@ -396,7 +397,7 @@ impl Session {
         }
     }
 
-    /// Says where the session is kept.
+    /// Sends the storage status.
     pub fn tell_status(&mut self) {
         let status = self.status();
         self.said_at_ns = self.real_ns;
@@ -404,7 +405,7 @@ impl Session {
         self.say(Event::Storage(status));
     }
 
-    /// The session leaves the stage: nobody who waits is left without an answer.
+    /// Closes the session, and replies to every pending request.
     pub fn leave(&mut self) {
         self.unfollow();
         let replies = self.run.abandon(text!("another run was opened"));
@@ -413,7 +414,7 @@ impl Session {
 
     // ---- time ----
 
-    /// Real time is `real_ns` now, and this turn lasts until `out_of_time`.
+    /// Runs one turn at real time `real_ns`, until `out_of_time`.
     pub fn turn(&mut self, real_ns: u64, out_of_time: &mut dyn FnMut() -> bool) {
         let elapsed_ns = if self.real_ns == 0 { 0 } else { real_ns.saturating_sub(self.real_ns) };
         self.real_ns = real_ns;
@@ -484,12 +485,12 @@ impl Session {
 
     // ---- the store ----
 
-    /// Whether no store has it.
+    /// Returns whether the session is only in memory.
     pub fn is_in_memory(&self) -> bool {
         matches!(self.keeping, Keeping::Memory(_))
     }
 
-    /// A session in memory is kept from now on.
+    /// Starts persisting an in-memory session.
     pub fn keep_from_now_on(&mut self, keeper: Keeper) {
         self.unfollow();
         self.attempt += 1;
@@ -500,7 +501,7 @@ impl Session {
         self.tell_status();
     }
 
-    /// A slice's transaction ended.
+    /// Handles the result of a slice's transaction.
     pub fn slice_ended(&mut self, number: u64, attempt: u32, outcome: Result<(), StoreError>) {
         if attempt != self.attempt {
             return;
@@ -558,7 +559,7 @@ impl Session {
     }
 }
 
-/// Turns the answer of a cluster elsewhere into that of a line.
+/// Converts a live cluster's response into a console response.
 fn forwarded(answer: Result<String, String>) -> Result<Answer, Refusal> {
     let output = answer.map_err(|why| Refusal::NotPossible { message: why.into() })?.into();
     Ok(Answer::Console(ConsoleAnswer { ok: true, output, ..ConsoleAnswer::default() }))

@@ -1,7 +1,7 @@
-//! The worker in its browser: messages in, timers, lock and database; messages out.
+//! The simulation worker's browser glue: messages, timers, the lock and the database.
 //!
-//! A page has one stored session on its stage at a time; `stored` knows of the others. One thing at a time: while a session is being opened or closed, commands wait in their order.
-//! All decisions are [`Session`]'s; this only carries them out.
+//! A tab has one stored session open at a time; `stored` manages the others. While a session is opening or closing,
+//! commands are queued in order. [`Session`] makes all decisions, and this module only performs its outputs.
 
 mod opening;
 mod stored;
@@ -27,15 +27,15 @@ use opening::NotOpened;
 
 /// Time from the start of one turn to the start of the next, milliseconds. A longer turn is followed by the next at once.
 const TURN_MS: i32 = 12;
-/// How long a turn may take, milliseconds.
+/// The time budget of a turn, in milliseconds.
 const PATIENCE_MS: f64 = 20.0;
-/// Real time between two renewals of the link that a panic leaves behind, milliseconds.
+/// Milliseconds between updates of the link that is reported on a panic.
 const LIFELINE_EVERY_MS: f64 = 1_000.0;
 
 thread_local! {
-    /// The link that a panic leaves behind.
+    /// The link that is reported on a panic.
     static LIFELINE: RefCell<Option<String>> = const { RefCell::new(None) };
-    /// After a panic nothing here can be trusted any more.
+    /// Set after a panic, when the worker's state can no longer be trusted.
     static IS_DEAD: Cell<bool> = const { Cell::new(false) };
 }
 
@@ -57,7 +57,7 @@ fn report_panics(scope: &DedicatedWorkerGlobalScope) {
     }));
 }
 
-/// A stored session that this program writes.
+/// The stored session that this worker writes.
 struct Store {
     number: u32,
     database: Database,
@@ -65,7 +65,7 @@ struct Store {
     _lock: Lock,
 }
 
-/// What a command comes to. One type for all of them, since each would be code of its own.
+/// The future of any command. Boxing avoids generating code for each future type.
 type Opens<'a> = Pin<Box<dyn Future<Output = Result<Answer, NotOpened>> + 'a>>;
 
 struct Shell {
@@ -74,11 +74,11 @@ struct Shell {
     store: RefCell<Option<Store>>,
     commands: RefCell<VecDeque<Command>>,
     selection: RefCell<Selection>,
-    /// The stored session that the page returns to, once known.
+    /// The stored session that this tab returns to, once known.
     home: Cell<Option<u32>>,
     is_embedded: Cell<bool>,
     is_changing: Cell<bool>,
-    /// Another program has the session: see [`Shell::hand_over`].
+    /// Whether another worker has taken over: see [`Shell::hand_over`].
     has_left: Cell<bool>,
     is_timed: Cell<bool>,
     renew_at_ms: Cell<f64>,
@@ -134,8 +134,7 @@ impl Shell {
         say(&self.scope, event);
     }
 
-    /// The program that has the servers for a command goes on with it, and with all that comes after it if there is
-    /// no session here.
+    /// Passes a command to the worker that has its engine. If there is no session here, later commands go there too.
     fn hand_over(&self, command: Command) {
         let leaves = self.session.borrow().is_none();
         let tab = Command::Tab { session: self.home.get(), is_embedded: self.is_embedded.get() };
@@ -188,7 +187,7 @@ impl Shell {
         }
     }
 
-    /// Commands that bring another session onto the stage, or are about one that is not there.
+    /// Handles commands that open another session or operate on a session that is not open.
     #[expect(clippy::wildcard_enum_match_arm, reason = "all others are about a session")]
     async fn change(self: &Rc<Self>, command: Command) {
         let (id, opening): (_, Opens<'_>) = match command.clone() {
@@ -216,7 +215,7 @@ impl Shell {
         }
     }
 
-    /// Commands that need a session.
+    /// Handles a command that needs a session while none is open.
     fn without_session(self: &Rc<Self>, command: &Command) {
         match command {
             Command::ContinueInMemory => self.welcome_in_memory(MemoryReason::Chosen),
@@ -305,7 +304,7 @@ impl Shell {
         }
         let link = self.session.borrow().as_ref().and_then(|session| session.run().link().ok());
         LIFELINE.with(|lifeline| *lifeline.borrow_mut() = link);
-        // The link of a long run takes its time: it gets one part in a hundred.
+        // Encoding a long run is slow, so limit it to 1% of the time.
         let took_ms = self.now_ms() - now_ms;
         self.renew_at_ms.set(now_ms + LIFELINE_EVERY_MS.max(100.0 * took_ms));
     }
@@ -331,7 +330,7 @@ impl Shell {
     // ---- outputs ----
 
     fn carry_out(self: &Rc<Self>) {
-        // What this tab does not store any more, another one may.
+        // Release a session that this tab no longer stores, so that another tab can open it.
         if self.session.borrow().as_ref().is_some_and(Session::is_in_memory) {
             self.store.take();
         }
@@ -349,7 +348,7 @@ impl Shell {
         }
     }
 
-    /// For a session whose slices no longer matter.
+    /// Sends the pending messages of a session whose slices no longer matter.
     fn flush_words(&self) {
         for output in self.outputs() {
             match output {
@@ -386,7 +385,7 @@ impl Shell {
 }
 
 fn say(scope: &DedicatedWorkerGlobalScope, event: &Event) {
-    // Nobody is left to be told when this fails.
+    // If this fails, there is no one left to report it to.
     let _ = scope.post_message(&pack(event));
 }
 
@@ -401,6 +400,6 @@ async fn pause(milliseconds: i32) {
         let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return };
         let _ = scope.set_timeout_with_callback_and_timeout_and_arguments_0(&resolve, milliseconds);
     });
-    // It only ever resolves.
+    // This promise never rejects.
     let _ = JsFuture::from(promise).await;
 }

@@ -1,4 +1,4 @@
-//! Whole sessions on the host: played, cut off anywhere, revived from what the store has.
+//! Tests whole sessions natively: runs them, interrupts them at any point, and restores them from the store.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -23,7 +23,7 @@ use crate::store::{Backlog, Key, Slice, StoreError, Stored};
 const SCENARIO: &str = "cluster etcd nodes=3 seed=7 tick=20ms\n";
 const TURN_NS: u64 = 12_000_000;
 
-/// A tab: a session, its store, and what the visitor saw.
+/// A simulated tab: a session, its store, and the output that the user saw.
 struct Tab {
     session: Session,
     shelf: Shelf,

@@ -1,10 +1,10 @@
-//! The scenarios that fresh sessions begin with, by the names with which the page asks for them.
+//! The preset scenarios for new sessions, by name.
 
-/// That of a new visitor.
+/// The preset for a first visit.
 pub const FIRST: &str = include_str!("../../../../www/scenarios/first-visit.scn");
 
-/// An ensemble that is slow enough at ×1/10 to see every packet travel, with the tick of the recorded ones. Two clients
-/// have a session each, at different servers: one owns a node, and the other watches it.
+/// Defines an ensemble that is slow enough to see every packet at ×1/10, with the tick of the recorded real ensembles.
+/// Two clients have sessions on different servers: one owns a node, and the other watches it.
 #[cfg(feature = "zookeeper")]
 macro_rules! ensemble {
     ($nodes:literal) => {
@@ -19,7 +19,7 @@ macro_rules! ensemble {
     };
 }
 
-/// Finds one; none if its servers are not part of this program.
+/// Finds a preset. Returns `None` if its engine is not built into this worker.
 pub fn welcome(name: &str) -> Option<&'static str> {
     match name {
         "etcd" => Some(FIRST),

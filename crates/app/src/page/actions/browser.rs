@@ -1,4 +1,4 @@
-//! The browser around the page: address, storage, clipboard, files, focus. Whatever fails there, the page goes on.
+//! Wrappers for browser APIs: URL, storage, clipboard, files and focus. A failure in these APIs never stops the UI.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -20,12 +20,12 @@ use crate::page::words;
 use super::Actions;
 
 const THEME_KEY: &str = "quorarium-theme";
-/// As in www/start.js.
+/// Must match the key in www/start.js.
 pub(super) const LANGUAGE_KEY: &str = "quorarium-language";
 const WARNED_KEY: &str = "quorarium-deletion-warning";
 const DRAFT_KEY: &str = "quorarium-scenario";
 
-/// Element of the console that has the prompt.
+/// Element ID of the console's input field.
 pub(crate) const PROMPT: &str = "prompt";
 
 pub(super) fn window() -> Window {
@@ -36,23 +36,23 @@ pub(crate) fn document() -> Document {
     window().document().expect("the page is a document")
 }
 
-/// Real time, milliseconds since the page was opened.
+/// Returns the wall-clock milliseconds since the page loaded.
 pub(crate) fn now_ms() -> f64 {
     window().performance().map_or(0.0, |clock| clock.now())
 }
 
-/// Returns what the URL leads to.
+/// Parses the current URL's fragment.
 pub(crate) fn address() -> Address {
     Address::parse(&window().location().hash().unwrap_or_default())
 }
 
-/// Writes an address into the URL, as a new entry of the history or in place of the current one.
+/// Writes an address to the URL, either pushing or replacing a history entry.
 pub(super) fn set_address(address: &Address, is_new_entry: bool) {
     let location = window().location();
     let (path, search) =
         (location.pathname().unwrap_or_default(), location.search().unwrap_or_default());
     let url = format!("{path}{search}{address}");
-    // A sandboxed frame has no history, and its address stays as it is.
+    // A sandboxed frame cannot change its history, so its URL stays the same.
     let _ = window().history().and_then(|history| {
         if is_new_entry {
             history.push_state_with_url(&JsValue::NULL, "", Some(&url))
@@ -62,43 +62,43 @@ pub(super) fn set_address(address: &Address, is_new_entry: bool) {
     });
 }
 
-/// Returns whether the page is a part of another one (`?embed=1`): then it shows the run alone and stores nothing.
+/// Returns whether the web app is embedded (`?embed=1`). If so, it shows only the run and stores nothing.
 pub(crate) fn is_embedded() -> bool {
     has_parameter("embed=1")
 }
 
-/// Returns whether the address has this among its parameters.
+/// Returns whether the query string contains this parameter.
 pub(super) fn has_parameter(wanted: &str) -> bool {
     let search = window().location().search().unwrap_or_default();
     search.trim_start_matches('?').split('&').any(|parameter| parameter == wanted)
 }
 
-/// Returns the address of the same run in a page of its own.
+/// Returns the URL that opens the embedded run in the full web app.
 pub(crate) fn full_address() -> String {
     let location = window().location();
     let hash = location.hash().unwrap_or_default();
     format!("{}{hash}", location.pathname().unwrap_or_default())
 }
 
-/// Returns the address of this page with a link's hash.
+/// Returns this page's URL with a link's fragment.
 pub(crate) fn address_of(hash: &str) -> String {
     let address = window().location().href().unwrap_or_default();
     let before = address.split('#').next().unwrap_or_default();
-    // A link leads to a run of its own, not to the cluster that this page may follow.
+    // A link opens an independent run, not the live cluster that this page may be following.
     format!("{}{hash}", before.trim_end_matches("?live=1"))
 }
 
-/// Puts a text into the clipboard; returns whether that worked.
+/// Copies text to the clipboard, and returns whether that succeeded.
 pub(crate) async fn copy(text: &str) -> bool {
     let window = window();
-    // There is no clipboard where the page is not served securely.
+    // The clipboard API exists only in secure contexts.
     if !window.is_secure_context() {
         return false;
     }
     JsFuture::from(window.navigator().clipboard().write_text(text)).await.is_ok()
 }
 
-/// Offers `window.quorarium`.
+/// Installs `window.quorarium`.
 pub(crate) fn offer_api(
     bridge: &Bridge,
     on_call: Rc<dyn Fn()>,
@@ -113,23 +113,23 @@ fn storage() -> Option<Storage> {
     window().local_storage().ok().flatten().filter(|_| !is_embedded())
 }
 
-/// Returns the theme of last time.
+/// Returns the theme saved by an earlier visit.
 pub(crate) fn stored_theme() -> Theme {
     let stored = storage().and_then(|storage| storage.get_item(THEME_KEY).ok().flatten());
     Theme::named(stored.as_deref().unwrap_or_default())
 }
 
-/// Returns a scenario that the visitor was writing when the page was left.
+/// Returns the editor draft saved by an earlier visit.
 pub(crate) fn stored_draft() -> Option<Rc<str>> {
     storage()?.get_item(DRAFT_KEY).ok().flatten().map(Rc::from)
 }
 
-/// Remembers what the visitor writes.
+/// Saves the editor draft whenever it changes.
 #[hook]
 pub(crate) fn use_draft(draft: Option<Rc<str>>) {
     use_effect_with(draft, |draft| {
         let Some(storage) = storage() else { return };
-        // Without storage, or with a full one, the text lasts as long as the page.
+        // If storage is blocked or full, the draft is lost on reload.
         let _ = match draft {
             Some(draft) => storage.set_item(DRAFT_KEY, draft),
             None => storage.remove_item(DRAFT_KEY),
@@ -148,16 +148,16 @@ pub(crate) fn use_theme(theme: Theme) {
 
 /// Sets an attribute of the root element.
 pub(super) fn mark_root(name: &str, value: &str) {
-    // It fails for a name that no attribute can have.
+    // This fails only for an invalid attribute name.
     let _ = document().document_element().map(|root| root.set_attribute(name, value));
 }
 
-/// Remembers a choice; without storage it lasts as long as the page.
+/// Saves a preference. If storage is blocked, the preference is lost on reload.
 pub(super) fn remember(key: &str, choice: &str) {
     let _ = storage().map(|storage| storage.set_item(key, choice));
 }
 
-/// Puts a name into the title of the document for as long as the component is shown.
+/// Adds a name to the document title while the component is mounted.
 #[hook]
 pub(crate) fn use_title(name: String) {
     use_effect_with(name, |name| {
@@ -167,7 +167,7 @@ pub(crate) fn use_title(name: String) {
     });
 }
 
-/// Returns whether to warn that this browser deletes saved clusters. All browsers with Apple's engine do.
+/// Returns whether to warn that this browser deletes saved clusters, as all WebKit browsers do.
 pub(crate) fn warns_of_deletion() -> bool {
     let vendor = Reflect::get(&window().navigator(), &"vendor".into())
         .ok()
@@ -197,7 +197,7 @@ pub(crate) fn set_style(element: &HtmlElement, name: &str, value: &str) {
     let _ = element.style().set_property(name, value);
 }
 
-/// Puts a link into the clipboard as soon as it is made.
+/// Copies a link to the clipboard as soon as the worker has created it.
 #[hook]
 pub(crate) fn use_clipboard(page: &Page, actions: &Actions) {
     let actions = actions.clone();
@@ -208,30 +208,29 @@ pub(crate) fn use_clipboard(page: &Page, actions: &Actions) {
     });
 }
 
-/// Loads the page again.
 pub(crate) fn reload() {
-    // A page that may run may reload.
+    // Reloading is always permitted for a page that can run scripts.
     let _ = window().location().reload();
 }
 
-/// Hands the visitor a file of these bytes.
+/// Downloads these bytes as a file.
 pub(crate) fn download(name: &str, bytes: &[u8]) -> Result<(), JsValue> {
     let parts = Array::of1(&Uint8Array::from(bytes));
     save(name, &Blob::new_with_u8_array_sequence(&parts)?)
 }
 
-/// Hands the visitor what the browser has already.
+/// Downloads an existing blob as a file.
 pub(crate) fn save(name: &str, content: &Blob) -> Result<(), JsValue> {
     let address = Url::create_object_url_with_blob(content)?;
     let link: HtmlAnchorElement = document().create_element("a")?.unchecked_into();
     link.set_href(&address);
     link.set_download(name);
     link.click();
-    // The browser has begun to read it.
+    // The download has started, so the URL is no longer needed.
     Url::revoke_object_url(&address)
 }
 
-/// Returns a file of these bytes, with zeros up to its length.
+/// Creates a file from these bytes, zero-padded to its length.
 pub(crate) fn file(path: &str, length: u64, bytes: &[u8]) -> Result<File, JsValue> {
     let rest = u32::try_from(length.saturating_sub(bytes.len() as u64));
     let rest = rest.map_err(|_| JsValue::from(format!("{path} is too large for a browser")))?;
@@ -239,29 +238,28 @@ pub(crate) fn file(path: &str, length: u64, bytes: &[u8]) -> Result<File, JsValu
     File::new_with_u8_array_sequence(&parts, path)
 }
 
-/// Returns what the document says under a name, unless that is empty.
+/// Returns the content of a `<meta>` element, unless it is empty.
 pub(crate) fn meta(name: &str) -> Option<String> {
     let entry = document().query_selector(&format!("meta[name={name}]")).ok()??;
     entry.get_attribute("content").filter(|content| !content.is_empty())
 }
 
-/// Loads a file of the site that the document names.
+/// Fetches a site file whose URL is given in the document.
 pub(crate) fn fetch(name: &str) -> Result<Promise, JsValue> {
     let file = meta(name).ok_or_else(|| JsValue::from(format!("the document names no {name}")))?;
     Ok(window().fetch_with_str(&file))
 }
 
-/// Asks the browser, once, not to evict what the page stores. Some ask the visitor, so that this waits
-/// for the visitor's first own act.
+/// Requests persistent storage, once. Some browsers prompt the user, so call this only after the user's first action.
 pub(crate) fn ask_to_keep() {
     thread_local!(static ASKED: Cell<bool> = const { Cell::new(false) });
     if !ASKED.replace(true) && !is_embedded() {
-        // A page that is not served securely has no storage manager.
+        // The storage manager exists only in secure contexts.
         let manager = Reflect::get(&window().navigator(), &"storage".into()).ok();
         let persist = manager.as_ref().and_then(|it| Reflect::get(it, &"persist".into()).ok());
         let persist = persist.and_then(|it| it.dyn_into::<Function>().ok());
         if let (Some(manager), Some(persist)) = (manager, persist) {
-            // Whether it is granted changes nothing here.
+            // The UI behaves the same whether or not the request is granted.
             let _ = persist.call0(&manager);
         }
     }
@@ -272,7 +270,7 @@ pub(crate) fn focus_element(id: &str) {
     document().get_element_by_id(id).iter().for_each(focus);
 }
 
-/// Focuses a server if another one has the focus, or nothing has it.
+/// Focuses a server if the focus is on another server or nowhere.
 pub(crate) fn take_focus_along(id: &str) {
     let is_free = document().active_element().is_none_or(|active| {
         active.tag_name() == "BODY"
@@ -284,7 +282,6 @@ pub(crate) fn take_focus_along(id: &str) {
 }
 
 fn focus(element: &Element) {
-    // SVG elements have `focus` as well, but web-sys binds it for HTML alone.
-    // An element that is on the page can be focused.
+    // SVG elements also have `focus`, but web-sys binds it only for HTML. It cannot fail for an attached element.
     let _ = element.unchecked_ref::<HtmlElement>().focus();
 }

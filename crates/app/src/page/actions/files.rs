@@ -1,4 +1,4 @@
-//! Files that come in: dropped on the page, or chosen. A dropped folder is walked to its end.
+//! Handles files that the user drops on the page or picks in a dialog. Dropped folders are read recursively.
 
 use files::archive::FILES_MAX;
 use gloo::events::{EventListener, EventListenerOptions};
@@ -17,7 +17,7 @@ use crate::page::words;
 
 use super::reader::{PathAndFile, Reader};
 
-/// Opens what is dropped anywhere on the page.
+/// Opens files that are dropped anywhere on the page.
 #[hook]
 pub(crate) fn use_drop(reader: &Reader) {
     let reader = reader.clone();
@@ -26,7 +26,7 @@ pub(crate) fn use_drop(reader: &Reader) {
         let document = document.expect("the page is a document");
         let may_prevent = EventListenerOptions::enable_prevent_default();
         let over = EventListener::new_with_options(&document, "dragover", may_prevent, |event| {
-            // Text that is dragged into the console is not ours.
+            // Ignore text that is dragged into the console.
             if transfer(event).is_some_and(|dragged| has_files(&dragged)) {
                 event.prevent_default();
                 show_target(true);
@@ -34,7 +34,7 @@ pub(crate) fn use_drop(reader: &Reader) {
         });
         let away = EventListener::new(&document, "dragleave", |event| {
             let event = event.dyn_ref::<DragEvent>();
-            // It goes from element to element, and to none when it leaves the page.
+            // The event also fires between elements. It has no related target only when the drag leaves the page.
             if event.is_some_and(|event| event.related_target().is_none()) {
                 show_target(false);
             }
@@ -51,11 +51,11 @@ pub(crate) fn use_drop(reader: &Reader) {
     });
 }
 
-/// Says over the whole page that files may be dropped, or no longer.
+/// Shows or hides the full-page drop target.
 fn show_target(is_shown: bool) {
     let body = web_sys::window().and_then(|window| window.document()?.body());
     let Some(body) = body else { return };
-    // The name is one that an attribute can have.
+    // The attribute name is valid, so this cannot fail.
     let _ = if is_shown {
         body.set_attribute("data-drop", words::DROP_HERE.spoken())
     } else {
@@ -71,7 +71,7 @@ fn has_files(dragged: &DataTransfer) -> bool {
     dragged.types().includes(&"Files".into(), 0)
 }
 
-/// The entries are there only while the event is: they are taken now, and read later.
+/// Entries are available only during the event, so collect them now and read them later.
 fn take(reader: &Reader, dropped: &DataTransfer) {
     let items = dropped.items();
     let entry = |n| items.get(n).and_then(|item| item.webkit_get_as_entry().ok().flatten());
@@ -92,7 +92,7 @@ fn take(reader: &Reader, dropped: &DataTransfer) {
     });
 }
 
-/// All files below some entries.
+/// Lists all files under these entries, recursively.
 async fn walk(mut left: Vec<FileSystemEntry>) -> Result<Vec<PathAndFile>, Phrase> {
     let mut files = Vec::new();
     let mut seen = 0;
@@ -103,7 +103,7 @@ async fn walk(mut left: Vec<FileSystemEntry>) -> Result<Vec<PathAndFile>, Phrase
         }
         let path = entry.full_path();
         let said = |error: JsValue| words::unreadable(&path, &format!("{error:?}"));
-        // Not by their types: not every browser has those by name.
+        // Avoid `instanceof` checks: not every browser exposes the entry types by name.
         if entry.is_directory() {
             left.extend(inside(entry.unchecked_ref()).await.map_err(said)?);
             continue;
@@ -118,13 +118,14 @@ async fn walk(mut left: Vec<FileSystemEntry>) -> Result<Vec<PathAndFile>, Phrase
     Ok(files)
 }
 
-/// A folder's entries come in batches; an empty one is the end.
+/// Lists a folder. The browser returns entries in batches, ending with an empty batch.
 async fn inside(folder: &FileSystemDirectoryEntry) -> Result<Vec<FileSystemEntry>, JsValue> {
     let reader = folder.create_reader();
     let mut entries = Vec::new();
     loop {
         let batch = Promise::new(&mut |done, failed| {
-            // What it throws, the promise never gives: an ended reader gives an empty batch.
+            // If this call throws, the promise stays pending. An exhausted reader does not throw; it returns an empty
+            // batch.
             let _ = reader.read_entries_with_callback_and_callback(&done, &failed);
         });
         let batch = Array::from(&JsFuture::from(batch).await?);
@@ -135,7 +136,7 @@ async fn inside(folder: &FileSystemDirectoryEntry) -> Result<Vec<FileSystemEntry
     }
 }
 
-/// Opens what was chosen in a file input.
+/// Opens the files selected in a file input.
 pub(crate) fn open_list(reader: &Reader, list: &FileList) {
     let files: Vec<PathAndFile> =
         (0..list.length()).filter_map(|n| list.get(n)).map(|file| (path(&file), file)).collect();
@@ -147,7 +148,7 @@ pub(crate) fn open_list(reader: &Reader, list: &FileList) {
     reader.open_and_forget(name, files);
 }
 
-/// With its folders, when a folder was chosen.
+/// Returns the file's name, or its relative path if the user selected a folder.
 fn path(file: &File) -> String {
     let relative = Reflect::get(file, &"webkitRelativePath".into()).ok();
     let relative = relative.and_then(|path| path.as_string()).filter(|path| !path.is_empty());

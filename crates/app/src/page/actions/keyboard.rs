@@ -1,4 +1,4 @@
-//! Which keys are the page's. Those that a text field, a list or the browser wants stay theirs.
+//! Dispatches keyboard shortcuts, except for keys that a text field, a list or the browser handles.
 
 use gloo::events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast;
@@ -36,9 +36,9 @@ pub(crate) fn use_keyboard(actions: &Actions) {
     });
 }
 
-/// Leaves Enter, Escape and the arrows to an input method while it composes a word: no part of the page hears them.
+/// Hides Enter, Escape and the arrow keys from the UI while an input method is composing text.
 fn keep_composing_keys() -> EventListener {
-    /// Safari ends the composition before the key that ends it, and marks that key by this code alone.
+    /// Safari ends the composition before it reports the final key, and marks that key only with this key code.
     const COMPOSING: u32 = 229;
     let first = EventListenerOptions::run_in_capture_phase();
     EventListener::new_with_options(&document(), "keydown", first, |event| {
@@ -49,7 +49,7 @@ fn keep_composing_keys() -> EventListener {
     })
 }
 
-/// On the line of time, arrow keys go along it.
+/// Moves through time with the arrow keys while the timeline has the focus.
 fn along_time(event: &KeyboardEvent) -> Option<Action> {
     let at: Element = event.target()?.dyn_into().ok()?;
     let is_line = at.get_attribute("role").is_some_and(|role| role == "slider");
@@ -60,7 +60,7 @@ fn along_time(event: &KeyboardEvent) -> Option<Action> {
     }
 }
 
-/// Gives whether a key is the page's and not that of what has the focus.
+/// Returns whether a key is available as a shortcut, given the focused element.
 fn is_free(event: &KeyboardEvent, action: Action, page: &Page) -> bool {
     let at = event.target().and_then(|target| target.dyn_into::<Element>().ok());
     let within =

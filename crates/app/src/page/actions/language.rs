@@ -1,6 +1,8 @@
-//! The visitor's language: `lang` of the document, which www/start.js sets before the page begins and follows afterwards.
+//! Selects and loads the UI language.
 //!
-//! The document lists the languages of the site, and names the file of each one but English. A file is loaded once.
+//! The current language is the document's `lang`, which www/start.js sets before the UI starts and observes afterwards.
+//! The document lists the available languages and the catalog file of each language except English. Each catalog is
+//! loaded once.
 
 use std::cell::RefCell;
 
@@ -19,7 +21,7 @@ thread_local! {
     static LOADED: RefCell<Vec<(String, Catalog)>> = const { RefCell::new(Vec::new()) };
 }
 
-/// The tag of the language that is spoken, for components to follow.
+/// The current language tag, provided to components as a context.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Language(pub(crate) String);
 
@@ -35,12 +37,12 @@ pub(crate) fn current() -> String {
     root.and_then(|root| root.get_attribute("lang")).unwrap_or_default()
 }
 
-/// Returns whether that is the language of the simulator's own sentences.
+/// Returns whether the UI language is English, the simulator's language.
 pub(super) fn is_english() -> bool {
     current() == ENGLISH
 }
 
-/// Returns tag and name of the language after the current one, if the site has another one.
+/// Returns the tag and name of the next language, if the site has more than one.
 pub(crate) fn next() -> Option<(String, String)> {
     let (offered, current) = (browser::meta("languages")?, current());
     let all = offered.split(',').filter_map(|language| language.split_once('='));
@@ -48,7 +50,7 @@ pub(crate) fn next() -> Option<(String, String)> {
     (tag != current).then(|| (tag.to_owned(), name.to_owned()))
 }
 
-/// Begins in the document's language; in English, with the reason, if its file does not come.
+/// Loads the document's language. If that fails, falls back to English and returns the reason.
 pub(crate) async fn begin() -> Option<Phrase> {
     let refused = speak(&current()).await.err()?;
     browser::mark_root("lang", ENGLISH);

@@ -1,5 +1,6 @@
-//! `?live=1`: the page follows the cluster of `quorarium lab --clients`. It carries that cluster's actions to the
-//! worker, and the visitor's lines back.
+//! Follows the cluster of `quorarium lab --clients` when the URL has `?live=1`.
+//!
+//! The cluster's actions are polled and forwarded to the worker. The user's commands are sent to the cluster.
 
 use std::time::Duration;
 
@@ -14,10 +15,10 @@ use crate::protocol::{Answer, Command, Refusal};
 
 use super::{Actions, browser};
 
-/// Time between two requests for actions.
+/// The polling interval.
 const EVERY: Duration = Duration::from_millis(80);
 
-/// Begins to follow, if the address says so.
+/// Starts following if the URL asks for it.
 pub(crate) fn start(actions: &Actions) {
     if !browser::has_parameter("live=1") {
         return;
@@ -33,11 +34,11 @@ pub(crate) fn start(actions: &Actions) {
     });
 }
 
-/// Follows until another run is on the stage.
+/// Polls until the user opens another run.
 async fn follow(actions: &Actions) -> Result<(), Phrase> {
     let refused = |refusal: Refusal| refusal.say();
     let (mut piece, mut begins) = (post("live", "0").await?, true);
-    // The lines of the cluster are those without a time.
+    // Lines without a timestamp configure the cluster.
     let text = piece
         .split_inclusive('\n')
         .take_while(|line| line.starts_with(char::is_alphabetic))

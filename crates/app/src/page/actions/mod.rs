@@ -1,7 +1,7 @@
-//! What the page does: every way to the worker, the reader, the searcher and the browser.
+//! The UI's side effects: all access to the worker, the reader, the searcher and the browser.
 //!
-//! A component gets [`Actions`] by [`use_actions`]. It changes the page with an event, sends a command to the worker,
-//! or calls a function of the module that has the matter.
+//! A component gets [`Actions`] from [`use_actions`]. It can then dispatch a page event, send a command to the worker,
+//! or call a function in a submodule.
 
 pub(crate) mod browser;
 pub(crate) mod files;
@@ -40,13 +40,13 @@ use searcher::Searcher;
 use sessions::SESSION_FILE;
 use table::Action;
 
-/// Given to every component by context; never changes.
+/// The handle that every component gets from the context. It never changes.
 #[derive(Clone)]
 pub(crate) struct Actions {
     page: UseReducerDispatcher<Page>,
-    /// The page as it was drawn last.
+    /// The page state at the last render.
     newest: Rc<RefCell<UseReducerHandle<Page>>>,
-    /// `None` when no worker could be started: the page says so, and what is sent goes nowhere.
+    /// `None` if the worker could not start. The UI then shows an error, and commands are dropped.
     worker: Option<Bridge>,
     reader: Reader,
     searcher: Searcher,
@@ -59,7 +59,7 @@ impl PartialEq for Actions {
 }
 
 impl Actions {
-    /// Ties a page to a worker.
+    /// Connects the page state to a worker.
     pub(crate) fn new(page: &UseReducerHandle<Page>, worker: Option<Bridge>) -> Actions {
         let newest = Rc::new(RefCell::new(page.clone()));
         let page = page.dispatcher();
@@ -67,17 +67,15 @@ impl Actions {
         Actions { page, newest, worker, reader, searcher: Searcher::default() }
     }
 
-    /// Returns the reader of directories.
     pub(crate) fn reader(&self) -> &Reader {
         &self.reader
     }
 
-    /// Returns the program that searches through other runs.
     pub(crate) fn searcher(&self) -> &Searcher {
         &self.searcher
     }
 
-    /// Takes note of the page that is drawn now.
+    /// Records the page state being rendered.
     pub(crate) fn see(&self, page: &UseReducerHandle<Page>) {
         self.newest.replace(page.clone());
     }
@@ -87,40 +85,40 @@ impl Actions {
         self.newest.borrow().clone()
     }
 
-    /// Returns what a click on the button of an action does.
+    /// Returns a click handler that runs an action.
     pub(crate) fn running(&self, action: Action) -> Callback<MouseEvent> {
         let actions = self.clone();
         Callback::from(move |_| action.run(&actions, &actions.page(), ""))
     }
 
-    /// Returns a click that changes the page.
+    /// Returns a click handler that dispatches a page event.
     pub(crate) fn changing(&self, event: impl Fn() -> PageEvent + 'static) -> Callback<MouseEvent> {
         self.clicking(move |actions| actions.dispatch(event()))
     }
 
-    /// Returns what a click does.
+    /// Returns a click handler that calls a closure.
     pub(crate) fn clicking(&self, act: impl Fn(&Actions) + 'static) -> Callback<MouseEvent> {
         self.boxed(Box::new(act))
     }
 
-    /// One callback for all closures keeps the page small.
+    /// Sharing one callback type among all closures reduces code size.
     fn boxed(&self, act: Box<dyn Fn(&Actions)>) -> Callback<MouseEvent> {
         let actions = self.clone();
         Callback::from(move |_| act(&actions))
     }
 
-    /// Shows another run beside the one on the stage, or none.
+    /// Shows a second run beside the current run, or hides it.
     pub(crate) fn show_beside(&self, other: Option<Other>) {
         self.dispatch(PageEvent::Close);
         self.try_to(|id| Command::Beside { id, other });
     }
 
-    /// Changes the page.
+    /// Applies an event to the page state.
     pub(crate) fn dispatch(&self, event: PageEvent) {
         self.page.dispatch(event);
     }
 
-    /// Returns a callback that changes the page.
+    /// Returns a callback that dispatches a page event.
     pub(crate) fn dispatching<E: 'static>(
         &self,
         change: impl Fn(E) -> PageEvent + 'static,
@@ -129,30 +127,30 @@ impl Actions {
         Callback::from(move |event| page.dispatch(change(event)))
     }
 
-    /// Says something to the worker.
+    /// Sends a command to the worker.
     pub(crate) fn send(&self, command: Command) {
         if let Some(worker) = &self.worker {
             worker.send(command);
         }
     }
 
-    /// Says something that will be answered; gives its id.
+    /// Sends a request to the worker and returns its ID.
     pub(crate) fn ask(&self, command: impl FnOnce(RequestId) -> Command) -> RequestId {
         self.worker.as_ref().map_or(0, |worker| worker.ask(command))
     }
 
-    /// A line of the scenario language as a button does it.
+    /// Executes a scenario command on behalf of a button.
     pub(crate) fn perform(&self, line: String) {
         browser::ask_to_keep();
         self.ask(|id| Command::Perform { id, line });
     }
 
-    /// Asks for something that may be refused; then the page says why.
+    /// Sends a request, and shows a notice if the worker rejects it.
     pub(crate) fn try_to(&self, command: impl FnOnce(RequestId) -> Command) {
         wasm_bindgen_futures::spawn_local(said(self.clone(), self.request(command)));
     }
 
-    /// Asks for something and waits for the answer.
+    /// Sends a request and waits for the reply.
     pub(crate) fn request(&self, command: impl FnOnce(RequestId) -> Command) -> Coming {
         let refusal = || Refusal::NotPossible { message: words::NO_WORKER.into() };
         match &self.worker {
@@ -161,14 +159,14 @@ impl Actions {
         }
     }
 
-    /// Gives the visitor a file.
+    /// Downloads a file.
     pub(crate) fn download(&self, name: &str, bytes: &[u8]) {
         if let Err(error) = browser::download(name, bytes) {
             self.dispatch(PageEvent::Refused(format!("{error:?}").into()));
         }
     }
 
-    /// Puts a text into the clipboard; the page shows whether that worked.
+    /// Copies text to the clipboard and shows whether that succeeded.
     pub(crate) fn copy(&self, text: String) {
         let actions = self.clone();
         wasm_bindgen_futures::spawn_local(async move {
@@ -177,14 +175,14 @@ impl Actions {
         });
     }
 
-    /// Asks for a link to this moment, for the card that shares it.
+    /// Requests a link to the current point in time for the Share dialog.
     pub(crate) fn share(&self) {
         let screen = self.page().screen();
         let id = self.ask(|id| Command::Share { id, screen });
         self.dispatch(PageEvent::Open(Card::Share(Share::Asked(id))));
     }
 
-    /// Compares the moment on the stage with the same one of another branch.
+    /// Compares the current state with another branch at the same point in time.
     pub(crate) fn compare(&self, branch: u32, name: String) {
         let actions = self.clone();
         wasm_bindgen_futures::spawn_local(async move {
@@ -203,7 +201,7 @@ impl Actions {
         });
     }
 
-    /// Gives the visitor the session as a file.
+    /// Downloads the session as a file.
     pub(crate) fn save(&self) {
         let Some(worker) = self.worker.clone() else { return };
         let actions = self.clone();
@@ -222,8 +220,7 @@ impl Actions {
         });
     }
 
-    /// Opens what a server has on its disk now, as if it had been dropped here; one page of its database, if one is
-    /// wanted.
+    /// Opens a server's current disk in the Directory layout, optionally at a database page.
     pub(crate) fn open_disk(&self, node: Node, page: Option<u64>) {
         let actions = self.clone();
         wasm_bindgen_futures::spawn_local(async move {
@@ -243,12 +240,12 @@ impl Actions {
         });
     }
 
-    /// Goes to a moment of the run. Who clicks on the next one before it is there need not be told.
+    /// Seeks to an event. No error is shown if a later seek supersedes this one.
     pub(crate) fn go_to(&self, event: u64) {
         drop(self.request(|id| Command::Seek { id, event }));
     }
 
-    /// Cuts the power of a server at a moment: where that has been, it begins a branch.
+    /// Crashes a server at an event. If the event is in the past, this starts a branch.
     pub(crate) fn crash_at(&self, event: u64, node: Node) {
         let (actions, there) = (self.clone(), self.request(|id| Command::Seek { id, event }));
         wasm_bindgen_futures::spawn_local(async move {
@@ -258,7 +255,7 @@ impl Actions {
         });
     }
 
-    /// A line as the console does it, at a server's prompt.
+    /// Executes a command typed at the console prompt.
     pub(crate) fn console(&self, at: Option<Node>, line: &str) {
         let typed = line.to_owned();
         browser::ask_to_keep();
@@ -267,7 +264,7 @@ impl Actions {
     }
 }
 
-/// Says why something is refused, if it is.
+/// Shows the error if the request is rejected.
 async fn said(actions: Actions, reply: Coming) {
     if let Err(refusal) = reply.await {
         actions.dispatch(PageEvent::Refused(refusal.say()));
@@ -281,7 +278,7 @@ pub(crate) fn use_actions() -> Actions {
     use_context::<Actions>().expect("every component of the page is inside its App")
 }
 
-/// Returns the texts of the engine on the stage.
+/// Returns the UI text for the current engine.
 #[hook]
 pub(crate) fn use_engine() -> &'static EngineText {
     language::use_language();

@@ -1,4 +1,5 @@
-//! Keeps the URL and the layout in step: an address opens its run and its layout, and a layout writes its address.
+//! Keeps the URL and the layout in sync. Opening an address loads its run and layout; changing the layout updates the
+//! URL.
 
 use gloo::events::EventListener;
 use phrase::{Phrase, Say as _};
@@ -122,7 +123,7 @@ pub(crate) fn scripted(actions: &Actions) {
     }
 }
 
-/// Welcome changes the speed from one phase to the next.
+/// Welcome varies the playback speed, so reset it.
 fn leave_welcome(actions: &Actions) {
     let page = actions.page();
     if let Some(scene) = page.scene.as_ref().filter(|_| page.navigation.layout == Layout::Welcome) {

@@ -1,4 +1,4 @@
-//! The page's end of the wire to the reader: a worker that begins with a file and ends with it.
+//! The UI's connection to the reader, a worker that lives as long as one data directory is open.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -25,15 +25,15 @@ use crate::store::file::{MAGIC, UNPACKED_BYTES_MAX};
 
 use super::browser;
 
-/// Where a directory has its database.
+/// The database's path within a data directory.
 const DATABASE: &str = "member/snap/db";
 
-/// A file with its path among those that came with it.
+/// A file and its relative path in the selection.
 pub(crate) type PathAndFile = (String, File);
 
 type Opening = oneshot::Sender<Result<JsValue, Phrase>>;
 
-/// A handle; clones speak to the same reader.
+/// A handle to the reader. Clones share the connection.
 #[derive(Clone)]
 pub(crate) struct Reader {
     inner: Rc<Inner>,
@@ -47,30 +47,29 @@ impl PartialEq for Reader {
 
 struct Inner {
     page: UseReducerDispatcher<Page>,
-    /// Where scenarios go, which are chosen and dropped like directories.
+    /// Receives scenario files, which users open in the same way as directories.
     worker: Option<Bridge>,
-    /// What was opened last, for a choice among several directories in it.
+    /// The last selection, kept in case it contains several data directories.
     files: RefCell<(String, Vec<PathAndFile>)>,
     /// The folder among those files that was opened last.
     folder: RefCell<String>,
-    /// The running reader.
     session: RefCell<Option<Session>>,
 }
 
 struct Session {
     worker: Worker,
-    /// Posted when the worker listens.
+    /// The message to post once the reader is ready.
     opening: Option<Array>,
-    /// Who waits for the inspection.
+    /// The caller waiting for the inspection report.
     tell: Option<Opening>,
-    /// Questions without an answer so far; answers come in their order.
+    /// Pending questions. The reader answers them in order.
     asked: VecDeque<Question>,
-    /// The keys that are wanted once those that were asked for are there: a line that is pulled asks for more than a
-    /// large store can give.
+    /// The next key query, deferred until the pending query is answered. Dragging the revision line produces queries
+    /// faster than a large store can answer them.
     next_keys: Option<Question>,
     /// The console command to run once the directory has booted.
     after_boot: Option<String>,
-    /// New files that it has made, by their names: the newest repair and the newest export.
+    /// The latest repair and the latest export, by file name.
     written: Map<String, File>,
     _message: Closure<dyn FnMut(MessageEvent)>,
     _error: Closure<dyn FnMut(ErrorEvent)>,
@@ -90,7 +89,7 @@ impl Reader {
         Reader { inner: Rc::new(Inner { page, worker, files, folder, session }) }
     }
 
-    /// Opens files in place of what is open; gives the inspection, or why there is none.
+    /// Opens files, replacing the open directory. Returns the inspection report or an error.
     pub(crate) async fn open(
         &self,
         name: String,
@@ -100,14 +99,14 @@ impl Reader {
         self.open_below("").await
     }
 
-    /// Takes the files among which a directory is opened next.
+    /// Stores the files from which the next directory will be opened.
     pub(super) fn hold(&self, name: String, files: Vec<PathAndFile>) {
         self.inner.files.replace((name, files));
     }
 
-    /// The same, and shows a page of its database.
+    /// Opens files and shows a database page.
     pub(crate) async fn open_at(&self, name: String, files: Vec<PathAndFile>, page: Option<u64>) {
-        // The page shows it, or why not.
+        // The UI shows the result or the error.
         let is_open = self.open(name, files).await.is_ok();
         if let Some(number) = page.filter(|_| is_open) {
             self.dispatch(ReadingEvent::Look(Look::Pages));
@@ -118,16 +117,16 @@ impl Reader {
         }
     }
 
-    /// Opens one of the directories in what was opened last.
+    /// Opens one data directory from the last selection.
     pub(crate) fn open_folder(&self, folder: &str) {
         let (reader, folder) = (self.clone(), folder.to_owned());
         spawn_local(async move {
-            // The page shows it, or why not.
+            // The UI shows the result or the error.
             let _ = reader.open_below(&folder).await;
         });
     }
 
-    /// Opens the original again in place of its repaired copy.
+    /// Replaces the repaired copy with the source directory.
     pub(crate) fn open_original(&self) {
         self.open_folder(&self.inner.folder.borrow());
     }
@@ -151,7 +150,7 @@ impl Reader {
         }
     }
 
-    /// Opens what a visitor chose or dropped: files of a directory, a scenario, or a saved session.
+    /// Opens the user's selection: a data directory, a scenario or a saved session.
     pub(crate) fn open_and_forget(&self, name: String, files: Vec<PathAndFile>) {
         let reader = self.clone();
         spawn_local(async move {
@@ -163,7 +162,7 @@ impl Reader {
                     return reader.inner.open_session(&name, file).await;
                 }
             }
-            // The page shows it, or why not.
+            // The UI shows the result or the error.
             let _ = reader.open(name, files).await;
         });
     }
@@ -177,20 +176,20 @@ impl Reader {
         }
     }
 
-    /// Asks; the answer turns the page.
+    /// Sends a question. The answer updates the page state.
     pub(crate) fn ask(&self, question: Question) {
         if let Some(session) = self.inner.session.borrow_mut().as_mut() {
             session.ask(question);
         }
     }
 
-    /// Asks for new files.
+    /// Requests a repair or an export.
     pub(crate) fn make(&self, rewrite: Rewrite) {
         self.dispatch(ReadingEvent::Make(rewrite.clone()));
         self.ask(Question::Make(rewrite));
     }
 
-    /// Gives the visitor a file that was made.
+    /// Downloads a repaired or exported file.
     pub(crate) fn save(&self, name: &str) {
         let saved = self.inner.written(name).map(|file| browser::save(name, &file));
         if let Some(Err(error)) = saved {
@@ -198,20 +197,19 @@ impl Reader {
         }
     }
 
-    /// Opens a file that was made in place of what is open.
+    /// Opens a repaired or exported file, replacing the open directory.
     pub(crate) fn open_written(&self, name: &str) {
         if let Some(file) = self.inner.written(name) {
             self.open_and_forget(name.to_owned(), vec![(name.to_owned(), file)]);
         }
     }
 
-    /// Ends the reader, with all the memory that it took.
+    /// Terminates the reader, which frees its memory.
     pub(crate) fn close(&self) {
         self.inner.session.take();
         self.inner.dispatch(ReadingEvent::Close);
     }
 
-    /// Turns the page.
     pub(crate) fn dispatch(&self, event: ReadingEvent) {
         self.inner.dispatch(event);
     }
@@ -311,25 +309,25 @@ impl Inner {
         Ok(inspection)
     }
 
-    /// The reader met a bug of ours, or the browser gave it no memory.
+    /// Handles a reader that panicked or ran out of memory.
     fn stopped(self: &Rc<Self>, message: &Phrase) {
         let why = words::reader_stopped(message);
         let inner = Rc::clone(self);
-        // The closure that runs now belongs to the session.
+        // Defer, because the session owns the running closure.
         spawn_local(async move {
             let session = inner.session.take();
             if let Some(tell) = session.and_then(|mut session| session.tell.take()) {
-                // Whoever asked may have gone.
+                // The caller may have dropped the future.
                 let _ = tell.send(Err(why.clone()));
             }
             inner.dispatch(ReadingEvent::Failed(why));
         });
     }
 
-    /// The world takes over what the reader has made.
+    /// Passes the session file built by the reader to the simulation worker.
     fn boot(self: &Rc<Self>, session: Bootable) {
         let inner = Rc::clone(self);
-        // The closure that runs now belongs to the reader.
+        // Defer, because the reader owns the running closure.
         spawn_local(async move {
             let command = inner.session.take().and_then(|mut session| session.after_boot.take());
             let Some(worker) = &inner.worker else { return inner.dispatch(ReadingEvent::Close) };
@@ -380,7 +378,7 @@ impl Inner {
         }
     }
 
-    /// What was asked, the answer, and what came with it.
+    /// Matches an answer and its attached data to the pending question.
     fn take(&self, data: &JsValue) -> Option<(Option<Question>, Told, JsValue)> {
         let mut session = self.session.borrow_mut();
         let session = session.as_mut()?;
@@ -394,7 +392,7 @@ impl Inner {
         let (told, beside) =
             pair.map_or((data.clone(), JsValue::NULL), |pair| (pair.get(0), pair.get(1)));
         let told = decode(&told)?;
-        // The first answer is that to the opening, which is no question.
+        // The first answer responds to opening the files, not to a question.
         if session.tell.is_some() {
             session.opened(&told, beside.clone());
             return Some((None, told, beside));
@@ -418,11 +416,11 @@ impl Session {
         };
         if let Told::Opened(description) = told {
             self.ask_contents(description.server);
-            // The longest last: it reads a database several times.
+            // Verify last: it is the slowest step, since it reads the database several times.
             self.ask(Question::Verify { release: String::new() });
         }
         if let Some(tell) = self.tell.take() {
-            // Whoever asked may have gone.
+            // The caller may have dropped the future.
             let _ = tell.send(result);
         }
     }
@@ -438,7 +436,7 @@ impl Session {
         });
     }
 
-    /// A record, with those around it in the list.
+    /// Shows a record and the rows around it.
     fn show(&mut self, number: u64) {
         self.ask(Question::Records { first: window_of(number), rows: ROWS });
         self.ask(Question::Record { number });
@@ -458,7 +456,7 @@ async fn step_to_leader(worker: &Bridge) {
     }
 }
 
-/// Gives what `importFile` does.
+/// Returns the implementation of `importFile`.
 pub(crate) fn importer(reader: &Reader) -> impl Fn(File) -> Imported + 'static {
     let reader = reader.clone();
     move |file| {
@@ -469,14 +467,14 @@ pub(crate) fn importer(reader: &Reader) -> impl Fn(File) -> Imported + 'static {
     }
 }
 
-/// Whether a file is a saved session, whatever its name.
+/// Detects a saved session by its content, ignoring the file name.
 async fn is_session(file: &File) -> bool {
     let length = u32::try_from(MAGIC.len()).expect("a few words");
     let Ok(start) = file.slice_with_i32_and_i32(0, length.cast_signed()) else { return false };
     content(&start, MAGIC.len()).await.is_ok_and(|start| start == MAGIC)
 }
 
-/// The window that a record lies in.
+/// Returns the list window that contains a record.
 pub(crate) fn window_of(number: u64) -> u64 {
     number - number % u64::from(ROWS)
 }
@@ -487,7 +485,7 @@ fn decode(buffer: &JsValue) -> Option<Told> {
     told.inspect_err(|error| web_sys::console::error_1(&error.to_string().into())).ok()
 }
 
-/// Pairs of path and file: the reader reads where they lie.
+/// Builds `[path, file]` pairs, so that the reader can read the files without copying them.
 fn pairs(files: &[PathAndFile]) -> Array {
     files.iter().map(|(path, file)| Array::of2(&path.into(), file)).collect()
 }

@@ -1,4 +1,4 @@
-//! The scenarios of the site: loaded when they are wanted first, and put on the stage.
+//! Loads the site's scenarios on first use, and opens them.
 
 use std::rc::Rc;
 
@@ -46,7 +46,7 @@ pub(crate) fn run_without_bugs(actions: &Actions) {
     });
 }
 
-/// Gets the text of the run on the stage.
+/// Fetches the current run as scenario text.
 pub(crate) fn fetch_text(actions: Actions, now: UseStateHandle<Option<Rc<str>>>) {
     spawn_local(async move {
         match actions.request(|id| Command::Text { id }).await {

@@ -1,4 +1,4 @@
-//! The program that searches through other runs: a worker of its own, which begins with a search and ends with it.
+//! The UI's connection to the search worker, which lives for the duration of one search.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -13,11 +13,11 @@ use crate::search::{PART, PROGRAM, Question, Search};
 
 use super::Actions;
 
-/// The program, while there is one.
+/// Holds the worker while a search is running.
 #[derive(Clone, Default)]
 pub(crate) struct Searcher(Rc<RefCell<Option<Program>>>);
 
-/// Searches from what became of the run on the stage.
+/// Starts a search for a failure in the current run.
 pub(crate) fn begin(actions: &Actions, fate: &Fate, question: Question) {
     actions.dispatch(PageEvent::Close);
     actions.dispatch(PageEvent::Search(Some(RunSearch::new(fate, question))));
@@ -34,7 +34,7 @@ fn start(actions: &Actions, search: Search) {
     let program = Program::start(PROGRAM, PART, move |word| match word {
         Heard::Message(event) => match bridge::unpack(&event.data()) {
             Some(finding) => heard.dispatch(PageEvent::Found(finding)),
-            // It listens.
+            // The worker is ready.
             None => heard.searcher().0.borrow().iter().for_each(|program| program.say(&search)),
         },
         Heard::Error(event) => {
@@ -49,7 +49,7 @@ fn start(actions: &Actions, search: Search) {
     }
 }
 
-/// Ends the search; the page keeps what is left of it.
+/// Stops the search and keeps the results so far.
 pub(crate) fn end(actions: &Actions, left: Option<RunSearch>) {
     actions.searcher().0.take();
     actions.dispatch(PageEvent::Search(left));

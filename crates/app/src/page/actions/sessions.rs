@@ -1,4 +1,4 @@
-//! What is done with the sessions of this browser. The answer of the worker shows in their card.
+//! Actions on the sessions stored in this browser. Results appear in the sessions dialog.
 
 use std::rc::Rc;
 
@@ -11,31 +11,31 @@ use crate::protocol::{Answer, Command, RequestId, SessionAct};
 
 use super::Actions;
 
-/// Name of a saved session's file; it is recognized by its content.
+/// The download name of a saved session. Opening a session does not depend on its name.
 pub(crate) const SESSION_FILE: &str = "session.quorarium";
 
-/// Opens the card, or shows in it what there is now.
+/// Opens or refreshes the sessions dialog.
 pub(crate) fn show(actions: &Actions) {
     carry_out(actions, false, |id| Command::Sessions { id });
 }
 
-/// Begins a session beside the others: with an engine's own first cluster, or that of a cluster's line.
+/// Creates a session, from an engine's default cluster or from a `cluster` line.
 pub(crate) fn begin(actions: &Actions, cluster: String) {
     carry_out(actions, true, |id| Command::Begin { id, cluster: Some(cluster) });
 }
 
-/// Stores the run on the stage as a session.
+/// Stores the current run as a session.
 pub(crate) fn keep(actions: &Actions) {
     carry_out(actions, false, |id| Command::Keep { id });
 }
 
-/// Does something with a stored session. The card closes when another one comes onto the stage.
+/// Applies an operation to a stored session. The dialog closes if another session opens.
 pub(crate) fn do_with(actions: &Actions, session: u32, act: SessionAct) {
     let opens = matches!(act, SessionAct::Open | SessionAct::TakeOver);
     carry_out(actions, opens, |id| Command::Stored { id, session, act });
 }
 
-/// Asks the worker for something. The card is closed then, or shows the new state.
+/// Sends a request, then closes or refreshes the dialog.
 fn carry_out(actions: &Actions, closes: bool, command: impl FnOnce(RequestId) -> Command) {
     let (actions, coming) = (actions.clone(), actions.request(command));
     wasm_bindgen_futures::spawn_local(async move {

@@ -1,4 +1,4 @@
-//! Files of the site that a first visit does without: each is loaded when it is wanted.
+//! Loads site files on demand, so that a first visit does not download them.
 
 use js_sys::Uint8Array;
 use phrase::Phrase;
@@ -13,7 +13,7 @@ use crate::page::words;
 
 use super::{Actions, browser};
 
-/// Loads a file that the document names.
+/// Fetches a file whose URL is given in the document.
 pub(super) async fn load(name: &str) -> Result<Vec<u8>, Phrase> {
     let loaded = async {
         let response: Response = JsFuture::from(browser::fetch(name)?).await?.dyn_into()?;
@@ -27,7 +27,7 @@ pub(super) async fn load(name: &str) -> Result<Vec<u8>, Phrase> {
     Ok(Uint8Array::new(&bytes).to_vec())
 }
 
-/// Shows the real servers' functions.
+/// Shows the upstream source links.
 pub(super) fn show_sources(actions: &Actions) {
     let actions = actions.clone();
     spawn_local(async move {
@@ -41,7 +41,7 @@ pub(super) fn show_sources(actions: &Actions) {
     });
 }
 
-/// Opens one of the sample directories, at its verdict. They are folders of one archive.
+/// Opens a sample directory at its verdict. All samples are folders in one archive.
 pub(crate) fn open_sample(actions: &Actions, folder: String) {
     let reader = actions.reader().clone();
     reader.dispatch(ReadingEvent::Opening(folder.clone()));

@@ -1,4 +1,4 @@
-//! Back and Next in a story.
+//! Implements the Back and Next buttons of a story.
 
 use crate::page::model::address::Address;
 use crate::page::model::layout::Origin;

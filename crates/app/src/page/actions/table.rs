@@ -1,7 +1,7 @@
-//! Everything that a visitor does with a key, or with a button that has a fixed place: a row for each.
+//! The table of user actions that have a keyboard shortcut or a fixed button.
 //!
-//! Buttons, keys, `aria-keyshortcuts` and the list of keys in the help come from this table. A new action is a name in
-//! [`Action`], a row, and its texts in `words`; a panel that has a button for it draws that from the row.
+//! Buttons, shortcuts, `aria-keyshortcuts` and the help's key list are all generated from this table. To add an action,
+//! add a variant to [`Action`], a row here, and its text in `words`.
 
 use gloo::timers::callback::Timeout;
 use phrase::Text;
@@ -17,7 +17,7 @@ use super::browser::{PROMPT, close_menu, focus_element, take_focus_along};
 use super::time::{play_or_pause, rung, set_speed, step};
 use super::{Actions, site, story};
 
-/// The name of an action; its row has the same place in [`TABLE`].
+/// An action. Its discriminant is its index in [`TABLE`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Action {
     Play,
@@ -47,43 +47,41 @@ pub(crate) enum Action {
     Share,
 }
 
-/// A row.
+/// The definition of an action.
 pub(crate) struct Row {
     action: Action,
-    /// Its keys, as `KeyboardEvent.key` has them.
+    /// Shortcut keys, as `KeyboardEvent.key` values.
     keys: &'static [&'static str],
-    /// When these are the page's.
+    /// When the shortcuts are active.
     pub(super) free: Free,
-    /// The keys as people read them.
+    /// The keys as displayed.
     pub(crate) caps: &'static str,
-    /// What the help says of them; rows with the same text share a line there.
+    /// The description in the help. Rows with equal descriptions share a line.
     pub(crate) help: Text,
-    /// Text of the button, or its name if it has only a picture.
+    /// The button's label, or its accessible name if it has only an icon.
     pub(crate) word: Text,
-    /// What the button says when the pointer rests on it.
+    /// The button's tooltip.
     pub(crate) title: Option<Text>,
-    /// Whether it is possible now.
+    /// Whether the action is enabled.
     is_possible: fn(&Page) -> bool,
-    /// What it does.
     run: fn(&Now),
 }
 
-/// When a key is the page's, and not that of what has the focus.
+/// When a shortcut takes precedence over the focused element.
 #[derive(Clone, Copy)]
 pub(super) enum Free {
-    /// Always.
     Always,
-    /// Wherever no text is typed.
+    /// Except in text fields.
     NoText,
-    /// There, unless something covers the page.
+    /// Like `NoText`, and only while nothing covers the page.
     Uncovered,
-    /// The same, once for a key that is held down: it breaks one thing.
+    /// Like `Uncovered`, but ignores key repeat, so that holding a key injects only one fault.
     Once,
-    /// The same, except within these elements, which have a use for it.
+    /// Like `Uncovered`, except inside elements that match this selector.
     Outside(&'static str),
 }
 
-/// The moment in which something is done.
+/// The context in which an action runs.
 struct Now<'a> {
     actions: &'a Actions,
     page: &'a Page,
@@ -91,7 +89,7 @@ struct Now<'a> {
     key: &'a str,
 }
 
-/// An action without key and button, from which rows take what they do not have.
+/// Default values for rows: no key and no button.
 const NOTHING: Row = Row {
     action: Action::Close,
     keys: &[],
@@ -104,7 +102,7 @@ const NOTHING: Row = Row {
     run: |_| {},
 };
 
-/// Elements in which arrow keys scroll or go along.
+/// Elements that use the arrow keys for scrolling or navigation.
 const SCROLLS: &str = "[role=tablist], [role=region], [role=log], [role=tabpanel], ol, input";
 
 /// All actions, in the order in which the help lists their keys.
@@ -386,12 +384,11 @@ impl Action {
         layout == Layout::Welcome && !stays || layout == Layout::Story && self == Action::Console
     }
 
-    /// Gives its row.
     pub(crate) fn row(self) -> &'static Row {
         &TABLE[self as usize]
     }
 
-    /// Does it, if it is possible now; the key is empty for a button.
+    /// Runs the action if it is enabled. The key is empty for a button click.
     pub(super) fn run(self, actions: &Actions, page: &Page, key: &str) {
         if (self.row().is_possible)(page) {
             (self.row().run)(&Now { actions, page, key });
@@ -400,31 +397,30 @@ impl Action {
 }
 
 impl Row {
-    /// Gives what `aria-keyshortcuts` has.
+    /// Returns the `aria-keyshortcuts` value.
     pub(crate) fn shortcut(&self) -> Option<&'static str> {
         self.keys.first().map(|key| if *key == " " { "Space" } else { key })
     }
 }
 
-/// Gives the keys of each line of the help, and what they do.
+/// Returns the keys and the description for each line of the help.
 pub(crate) fn keys() -> impl Iterator<Item = (Vec<&'static str>, Text)> {
     let lines = TABLE.chunk_by(|row, next| row.help == next.help);
     let lines = lines.map(|rows| (rows.iter().map(|row| row.caps).collect(), rows[0].help));
     lines.filter(|(_, help)| *help != NOTHING.help)
 }
 
-/// The actions that are possible at a moment, for panels that do not have the page.
+/// The set of enabled actions, for panels without access to the page state.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Possible(u32);
 
 impl Possible {
-    /// Asks every row.
+    /// Evaluates every row.
     pub(crate) fn on(page: &Page) -> Possible {
         let bit = |row: &Row| u32::from((row.is_possible)(page)) << row.action as u32;
         Possible(TABLE.iter().map(bit).sum())
     }
 
-    /// Gives whether an action is among them.
     pub(crate) fn has(self, action: Action) -> bool {
         self.0 & 1 << action as u32 != 0
     }
@@ -450,14 +446,14 @@ impl Now<'_> {
         set_speed(self.actions, rung(speed, up), playing);
     }
 
-    /// Does a fault of the scenario language to the selected server.
+    /// Injects a fault into the selected server.
     fn to_server(&self, fault: &str) {
         if let Some(node) = self.page.looked_at() {
             self.actions.perform(format!("{fault} {}", node.node));
         }
     }
 
-    /// Selects a server by its place.
+    /// Selects a server by index.
     fn select(&self, place: usize) {
         if let Some(node) = self.page.servers.get(place) {
             self.actions.dispatch(PageEvent::Select(*node));
@@ -465,7 +461,7 @@ impl Now<'_> {
         }
     }
 
-    /// Selects a server that is so many places further around the ring.
+    /// Moves the selection around the ring by an offset.
     fn select_beside(&self, places: usize) {
         let at = self.page.looked_at().map_or(0, |node| node.node.index());
         if let Some(place) = (at + places).checked_rem(self.page.servers.len()) {
@@ -478,7 +474,7 @@ fn is_up(page: &Page) -> bool {
     page.looked_at().is_some_and(|node| Part::of(node).is_up())
 }
 
-/// Closes what is uppermost.
+/// Closes the topmost menu, dialog or drawer.
 fn close(Now { actions, page, .. }: &Now) {
     match page {
         _ if close_menu() => {}

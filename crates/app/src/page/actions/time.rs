@@ -1,4 +1,4 @@
-//! Time: it runs, stops, makes a step, or has another speed.
+//! Playback controls: play, pause, step, speed and search.
 
 use yew::prelude::*;
 
@@ -9,7 +9,6 @@ use crate::protocol::{Command, Speed};
 
 use super::Actions;
 
-/// Lets time run, or stops it.
 pub(crate) fn play_or_pause(actions: &Actions, playing: bool) {
     actions.send(if playing { Command::Pause } else { Command::Play { speed: None } });
 }
@@ -31,12 +30,12 @@ pub(crate) fn use_pause_at_violation(page: &Page, actions: &Actions) {
     );
 }
 
-/// Lets one event happen.
+/// Executes one event.
 pub(crate) fn step(actions: &Actions) {
     actions.ask(|id| Command::Step { id, count: 1 });
 }
 
-/// Sets another speed; a paused world stays paused.
+/// Sets the speed without resuming a paused run.
 pub(crate) fn set_speed(actions: &Actions, speed: Speed, playing: bool) {
     actions.send(Command::Play { speed: Some(speed) });
     if !playing {
@@ -44,7 +43,7 @@ pub(crate) fn set_speed(actions: &Actions, speed: Speed, playing: bool) {
     }
 }
 
-/// Gives the next rung of the ladder, up or down; the last one stays.
+/// Returns the next faster or slower preset speed, clamped at both ends.
 pub(crate) fn rung(speed: Speed, up: bool) -> Speed {
     let is_below = |one: &Speed, other: &Speed| {
         u64::from(one.num) * u64::from(other.den) < u64::from(other.num) * u64::from(one.den)
@@ -57,7 +56,8 @@ pub(crate) fn rung(speed: Speed, up: bool) -> Speed {
     }
 }
 
-/// Goes to the moment that a visitor describes. The simulator reads English, so words of an event are looked for here.
+/// Seeks to the point in time that the user typed. Event text is matched here because the simulator only parses
+/// English.
 pub(crate) fn find(actions: &Actions, text: &str) {
     let (page, wanted) = (actions.page(), text.trim().to_ascii_lowercase());
     let by_number = words::FIND_BY.iter().find_map(|(word, english)| {

@@ -1,4 +1,4 @@
-//! A walk along the way of a request: each stage leads to its moment, its server and its panel.
+//! Steps through the write path. Each stage seeks to its event and selects its server and panel.
 
 use gloo::timers::callback::Timeout;
 use wasm_bindgen_futures::spawn_local;
@@ -12,10 +12,10 @@ use crate::protocol::{Answer, Command};
 
 use super::Actions;
 
-/// Time to read a stage.
+/// How long each stage is shown during automatic stepping.
 const STAGE_MS: u32 = 4_000;
 
-/// Goes to a stage by its place; from there the walk goes on by itself, or not.
+/// Goes to a stage by index, and optionally continues automatically.
 pub(crate) fn go(actions: &Actions, place: usize, is_playing: bool) {
     let way = way(actions);
     let Some((passed, event)) = way.stages.get(place).and_then(|one| Some((one, one.event?)))
@@ -28,7 +28,7 @@ pub(crate) fn go(actions: &Actions, place: usize, is_playing: bool) {
     actions.dispatch(PageEvent::Led(place, event));
     actions.dispatch(PageEvent::Walking(is_playing));
     show(actions, passed);
-    // Stages can share an event, and to go there again would replay the way to it.
+    // Stages can share an event. Seeking to it again would cause a needless replay.
     let is_there = actions.page().scene.as_ref().is_some_and(|scene| scene.stands_at(event));
     let going = (!is_there).then(|| actions.request(|id| Command::Seek { id, event }));
     let actions = actions.clone();

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// What a URL leads to.
+/// The destination of a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Address {
     /// No fragment: Welcome on a first visit, otherwise the workbench.

@@ -1,4 +1,4 @@
-//! What lies over the page: one card at a time.
+//! The modal dialogs ("cards"). At most one is open at a time.
 
 use std::rc::Rc;
 
@@ -9,20 +9,19 @@ use super::scene::Scene;
 use super::sessions::Sessions;
 use super::timeline::Comparison;
 
-/// A card.
 #[derive(Debug, Clone)]
 pub(crate) enum Card {
-    /// Keys, shapes and colours.
+    /// Shortcuts and the legend.
     Help,
-    /// A `MemoryStorage` to play with.
+    /// The `MemoryStorage` playground.
     Sandbox,
-    /// The promises of the cluster.
+    /// The list of invariants.
     Promises,
-    /// The branches of the run, and what differs from one of them.
+    /// The run's branches, and an optional comparison with one branch.
     Branches(Option<Rc<Comparison>>),
     /// The settings of a new cluster.
     NewCluster,
-    /// The run as a scenario to edit.
+    /// The scenario editor.
     Editor,
     /// The sessions of this browser.
     Sessions(Rc<Sessions>),
@@ -30,31 +29,29 @@ pub(crate) enum Card {
     Share(Share),
 }
 
-/// The link that is being shared.
+/// The state of the link in the Share dialog.
 #[derive(Debug, Clone)]
 pub(crate) enum Share {
-    /// The worker makes it.
+    /// The worker is creating the link.
     Asked(RequestId),
-    /// It is there; whether it is in the clipboard, once that is known.
+    /// The link is ready.
     Made {
         /// `#s1=…`
         hash: String,
-        /// In the clipboard.
+        /// Whether copying to the clipboard succeeded, once known.
         copied: Option<bool>,
-        /// What it leads to.
         run: Rc<SharedRun>,
     },
-    /// There is none, and why.
+    /// The link could not be created, for this reason.
     Refused(String),
 }
 
-/// The run as it was when its link was made.
+/// A snapshot of the run at the time its link was created.
 #[derive(Debug, Clone)]
 pub(crate) struct SharedRun {
-    /// What its servers run.
     pub(crate) engine: &'static Engine,
-    /// Their release, where there is a choice.
+    /// The simulated release, if the engine has several.
     pub(crate) version: Option<Rc<str>>,
-    /// The moment.
+    /// The view at the link's point in time.
     pub(crate) scene: Option<Scene>,
 }

@@ -1,13 +1,13 @@
-//! What could stand at the cursor of the prompt: verbs, servers, flags, keys.
+//! Tab completion for the console prompt: commands, servers, flags and keys.
 
 use sim::scenario::Node;
 
 use crate::protocol::Usage;
 
-/// At most this many are offered.
+/// Maximum number of suggestions.
 pub(crate) const OFFERS_MAX: usize = 6;
 
-/// Ends of the last word of `draft`, as whole drafts' tails: the words themselves.
+/// Returns the completions of the last word of `draft`, as whole words.
 pub(crate) fn offers(
     draft: &str,
     verbs: &[Usage],
@@ -24,13 +24,13 @@ pub(crate) fn offers(
     found
 }
 
-/// Returns the draft with its last word replaced by an offer, and a space to go on.
+/// Replaces the draft's last word with a completion and a trailing space.
 pub(crate) fn complete(draft: &str, offer: &str) -> String {
     let (before, _) = split(draft);
     format!("{before}{offer} ")
 }
 
-/// Returns what the tab key makes of a draft: the only offer, or as far as all offers agree.
+/// Applies Tab: inserts the only completion, or the longest common prefix.
 pub(crate) fn tab(
     draft: &str,
     verbs: &[Usage],
@@ -57,7 +57,7 @@ fn candidates(before: &str, verbs: &[Usage], servers: &[Node], keys: &[String]) 
     let names = || verbs.iter().map(|verb| verb.name.clone()).collect();
     let mut words = before.split_whitespace();
     let Some(mut verb) = words.next() else { return names() };
-    // `on SERVER` and `as CLIENT` stand before a command.
+    // Skip the prefixes `on SERVER` and `as CLIENT`.
     while ["on", "as"].contains(&verb) && words.next().is_some() {
         match words.next() {
             None => return names(),
@@ -80,13 +80,13 @@ fn candidates(before: &str, verbs: &[Usage], servers: &[Node], keys: &[String]) 
     offered
 }
 
-/// What can follow in one of the forms of a command.
+/// Returns the words that can come next in any form of a command.
 fn after(usage: &str, servers: &[Node], keys: &[String], offered: &mut Vec<String>) {
     if usage.contains("SERVER") {
         offered.extend(servers.iter().map(ToString::to_string));
         offered.extend(named(usage, &["leader", "all", "existing"]));
     }
-    // A file of a server has a path as well.
+    // `PATH` can also mean a file on a server's disk.
     if usage.contains("KEY") || usage.contains("PATH") && !usage.contains("SERVER") {
         offered.extend(keys.iter().cloned());
     }

@@ -1,4 +1,4 @@
-//! The console as the page has it: the run's lines, which the worker sends, and what is being typed.
+//! The console's state: the transcript sent by the worker, the input line and the history.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -8,33 +8,32 @@ use sim::scenario::Node;
 pub(crate) use crate::protocol::ConsoleLine as Exchange;
 use crate::protocol::RequestId;
 
-/// Lines that the up arrow finds.
+/// Maximum number of history entries.
 pub(crate) const HISTORY_MAX: usize = 200;
 
-/// The console.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Transcript {
     /// Oldest first.
     pub(crate) exchanges: Rc<VecDeque<Exchange>>,
-    /// What stands at the prompt.
+    /// The text at the prompt.
     pub(crate) draft: String,
-    /// The server that client commands go to; `None` for one that can answer.
+    /// The server that receives client commands. `None` picks any available server.
     pub(crate) at: Option<Node>,
     /// Whether the user has sent a line since the page was loaded.
     pub(crate) has_asked: bool,
     history: VecDeque<String>,
-    /// Place in the history, counted from the newest, and what was typed before going there.
+    /// The history position, counted from the newest entry, and the draft to restore afterwards.
     recalled: Option<(usize, String)>,
 }
 
 impl Transcript {
-    /// Something is typed.
+    /// Replaces the draft.
     pub(crate) fn type_in(&mut self, draft: String) {
         self.draft = draft;
         self.recalled = None;
     }
 
-    /// A line was sent.
+    /// Records a submitted line.
     pub(crate) fn asked(&mut self, line: &str) {
         if self.history.back().map(String::as_str) != Some(line) {
             self.history.push_back(line.to_owned());
@@ -46,8 +45,7 @@ impl Transcript {
         self.type_in(String::new());
     }
 
-    /// The run has these lines up to the moment on the stage. The first ones are those of earlier visits, which the up
-    /// arrow finds too.
+    /// Applies the transcript up to the current point in time. Lines from earlier visits are also added to the history.
     pub(crate) fn heard(&mut self, lines: Vec<Exchange>) {
         if self.history.is_empty() {
             let newest = lines.len().saturating_sub(HISTORY_MAX);
@@ -56,18 +54,18 @@ impl Transcript {
         self.exchanges = Rc::new(lines.into());
     }
 
-    /// Returns whether the run has the line of a request.
+    /// Returns whether the transcript contains a request.
     pub(crate) fn knows(&self, id: RequestId) -> bool {
         self.exchanges.iter().any(|line| line.id == id)
     }
 
-    /// The line before, as the up arrow has it.
+    /// Recalls the previous history entry.
     pub(crate) fn older(&mut self) {
         let place = self.recalled.as_ref().map_or(0, |(place, _)| place + 1);
         self.recall(place);
     }
 
-    /// The line after; at the end, what was being typed.
+    /// Recalls the next history entry, or the draft after the last entry.
     pub(crate) fn newer(&mut self) {
         match self.recalled.take() {
             Some((0, typed)) => self.draft = typed,
@@ -79,7 +77,7 @@ impl Transcript {
         }
     }
 
-    /// Lines without an answer.
+    /// The commands that are still waiting for a response.
     pub(crate) fn waiting(&self) -> usize {
         self.exchanges.iter().filter(|exchange| exchange.answer.is_none()).count()
     }
@@ -92,7 +90,7 @@ impl Transcript {
     }
 }
 
-/// Returns the lines of a paste: without blanks, comments and trailing space.
+/// Splits pasted text into commands, dropping blank lines, comments and trailing spaces.
 pub(crate) fn lines(text: &str) -> Vec<&str> {
     text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).collect()
 }

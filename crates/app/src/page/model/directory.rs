@@ -1,4 +1,4 @@
-//! What the page knows of the directory that is open, and how that changes: pure.
+//! The state of the open data directory, and the pure function that updates it.
 
 use std::rc::Rc;
 
@@ -12,119 +12,114 @@ use crate::reader::protocol::{
     Written,
 };
 
-/// Rows of a window.
+/// Rows per list window.
 pub(crate) const ROWS: u32 = 200;
 
 /// Whether a directory is open.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) enum Reading {
-    /// None; the cluster is on the screen.
+    /// No directory is open, and the cluster is shown.
     #[default]
     Closed,
     /// The user is choosing files.
     Choosing,
-    /// It is being read.
+    /// The named directory is being read.
     Opening(String),
-    /// It cannot be opened: its name, and why.
+    /// The named directory could not be opened, for this reason.
     Refused(String, Phrase),
-    /// There are several: its name, and their folders.
+    /// The named selection contains several data directories, in these folders.
     Several(String, Vec<String>),
-    /// It is open.
     Open(Box<Directory>),
 }
 
-/// A look at a directory.
+/// A tab of the Directory layout.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Look {
     /// The verdict, the damage, and a summary of the contents.
     #[default]
     Overview,
-    /// The log.
     Records,
-    /// The keys.
     Keys,
-    /// New files with its state.
+    /// Export of the state to new files.
     Export,
     /// The bytes of other files.
     Pages,
 }
 
-/// New files that were asked for.
+/// The progress of a repair or an export.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) enum Making {
-    /// Not yet.
+    /// Not requested.
     #[default]
     Not,
-    /// The reader is at work.
     Working,
-    /// They cannot be made: why.
+    /// Failed, for this reason.
     Refused(Phrase),
-    /// They are there, as one file, which the reader has.
+    /// Finished. The reader holds the resulting file.
     Made(Rc<Written>),
 }
 
 /// The directory that is open.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Directory {
-    /// What it is and contains.
     pub(crate) description: Rc<Description>,
-    /// Which look.
+    /// The selected tab.
     pub(crate) look: Look,
-    /// A window of its records.
+    /// The loaded window of log records.
     pub(crate) records: Rc<Records>,
     /// The record whose bytes are shown.
     pub(crate) record: Option<Rc<(u64, WalRow)>>,
-    /// A window of the pieces of another file.
+    /// The loaded window of pieces (such as pages) of a non-log file.
     pub(crate) pieces: Option<Rc<Pieces>>,
     /// The piece whose bytes are shown.
     pub(crate) piece: Option<Rc<(u64, Piece)>>,
-    /// A window of its keys, once read; or why there is none.
+    /// The loaded window of keys.
     pub(crate) keys: Option<Rc<Keys>>,
     /// A window of ZooKeeper's nodes, once read.
     pub(crate) nodes: Option<Rc<Nodes>>,
-    /// Why the last question about keys or nodes has no answer.
+    /// The error from the last key or node query.
     pub(crate) keys_refused: Option<Phrase>,
-    /// Whether the keys have numbers in place of the picture of their revisions.
+    /// Whether keys show revision numbers instead of the revision chart.
     pub(crate) has_numbers: bool,
-    /// Keys and nodes that are open.
+    /// The expanded keys and nodes.
     pub(crate) open_keys: Set<String>,
-    /// The same with their complete values, as far as the reader has sent them.
+    /// The full values of expanded keys, as they arrive from the reader.
     pub(crate) whole_keys: Map<String, KeyView>,
     /// The verdict, once the reader has sent it.
     pub(crate) diagnosis: Option<Rc<Diagnosis>>,
-    /// The finding that the user chose to see in place of the verdict's picture.
+    /// The diagram of the finding that the user selected, replacing the verdict's diagram.
     pub(crate) picture: Option<Rc<Vec<Cell>>>,
     /// The state of a repair. One that succeeds replaces this directory with the copy.
     pub(crate) repaired: Making,
     /// The file to download, if this directory is a repaired copy.
     pub(crate) copy: Option<Rc<Written>>,
-    /// A copy of its state.
+    /// The state of an export.
     pub(crate) exported: Making,
-    /// Why the last other question has no answer.
+    /// The error from the last query of any other kind.
     pub(crate) refused: Option<Phrase>,
 }
 
-/// What changes it.
+/// An event that changes the directory state.
 #[derive(Debug)]
 #[expect(clippy::large_enum_variant, reason = "a turn is moved once or twice, and then it is gone")]
 pub(crate) enum ReadingEvent {
-    /// The visitor wants to choose a file.
+    /// The user opened the file chooser.
     Choose,
-    /// Something of that name is being read.
+    /// The named directory started loading.
     Opening(String),
-    /// It cannot be opened, or its reader stopped.
+    /// Opening failed, or the reader crashed.
     Failed(Phrase),
-    /// The reader answered; without a question, the opening.
+    /// The reader answered a question or, with `None`, finished opening.
     Told(Option<Question>, Told),
-    /// A look was chosen.
+    /// The user selected a tab.
     Look(Look),
-    /// A key was opened or closed.
+    /// The user expanded or collapsed a key.
     ToggleKey(String),
-    /// Numbers or pictures of revisions were chosen.
+    /// The user switched between revision numbers and the chart.
     Numbers(bool),
-    /// New files were asked for.
+    /// The user requested a repair or an export.
     Make(Rewrite),
-    /// Back to the cluster.
+    /// The user returned to the cluster.
     Close,
 }
 
@@ -134,7 +129,7 @@ impl Reading {
         *self != Reading::Closed
     }
 
-    /// After a turn. What a closed directory's reader still says is not heard.
+    /// Applies an event. Late messages from a closed directory's reader are ignored.
     #[must_use]
     pub(crate) fn after(self, event: ReadingEvent) -> Reading {
         match (self, event) {
@@ -228,7 +223,7 @@ impl Directory {
             }
             (_, Told::Key(key)) => _ = self.whole_keys.insert(key.key.clone(), *key),
             (_, Told::Verified(diagnosis)) => {
-                // A repair is for the servers of one release.
+                // A repair is specific to one release.
                 (self.repaired, self.picture) = (Making::Not, None);
                 (self.diagnosis, self.refused) = (Some(Rc::new(*diagnosis)), None);
             }
@@ -242,7 +237,7 @@ impl Directory {
             (Some(Question::Index { index }), Told::Found(None)) => {
                 self.refused = Some(say!("no entry has index {index} or a higher one"));
             }
-            // Where a record was found, the reader's handle asks for it at once.
+            // The reader handle responds to `Found` itself, by requesting the record.
             (_, Told::Found(_) | Told::Opened(_) | Told::Several { .. } | Told::Bootable(_)) => {}
         }
     }

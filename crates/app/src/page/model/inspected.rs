@@ -1,4 +1,4 @@
-//! What the visitor looks at inside the selected server: a tab, its long list, and what was chosen there.
+//! The state of the server panel: the selected tab, the list window and the selected row.
 
 use ordered::Set;
 use sim::view::Window;
@@ -8,7 +8,7 @@ use crate::protocol::Selection;
 use super::engine::files::segment;
 use super::scene::Depth;
 
-/// Rows of a long list that a frame carries until the page knows how many are on the screen.
+/// Rows to request before the UI has measured how many fit on the screen.
 pub(crate) const ROWS: u32 = 64;
 
 /// A tab of the server panel.
@@ -22,20 +22,20 @@ pub(crate) enum Panel {
     Leader,
     /// The selected server's raft log.
     Raft,
-    /// The turns of its loop.
+    /// The `Ready` loop.
     Loop,
-    /// Its write-ahead log.
+    /// The write-ahead log.
     Wal,
-    /// Its keys.
+    /// The keys, or the node tree.
     Keys,
-    /// Its clients' sessions, where they have such.
+    /// The client sessions, if the engine has sessions.
     Sessions,
-    /// Its last start, step by step.
+    /// The steps of the last startup.
     Recovery,
 }
 
 impl Panel {
-    /// Returns the key of its pictures and buttons in the table of sources.
+    /// Returns the panel's key in the source link table.
     pub(crate) fn source(self) -> &'static str {
         match self {
             Panel::Logs => "@tab-logs",
@@ -66,49 +66,48 @@ impl Panel {
     }
 }
 
-/// A record of the write-ahead log by its place, or by any of its bytes.
+/// Identifies a WAL record by the offset of any of its bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RecordPick {
     /// Sequence number of the segment.
     pub(crate) segment: u64,
-    /// Offset in it.
+    /// Byte offset in the segment.
     pub(crate) offset: u64,
 }
 
 impl RecordPick {
-    /// Finds the record of a log that has a byte of a file; none if the file is no part of a log.
+    /// Identifies the record at a file offset. Returns `None` if the file is not a log segment.
     pub(crate) fn in_file(file: &str, offset: u64) -> Option<RecordPick> {
         segment(file).map(|segment| RecordPick { segment, offset })
     }
 }
 
-/// See the module.
+/// The user's selection in the server panel.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Inspected {
-    /// The tab.
     pub(crate) tab: Panel,
-    /// The part of its long list that is there.
+    /// The loaded part of the tab's list.
     pub(crate) window: Window,
-    /// The record whose bytes are shown; the newest one if none.
+    /// The record whose bytes are shown. `None` selects the newest.
     pub(crate) record: Option<RecordPick>,
-    /// The log's entry whose details are shown; the newest one if none.
+    /// The log entry whose details are shown. `None` selects the newest.
     pub(crate) entry: Option<u64>,
     /// The key that a story points at.
     pub(crate) key: Option<String>,
-    /// The step of the last start that is looked at; the last one if none.
+    /// The selected startup step. `None` selects the last.
     pub(crate) step: Option<u64>,
     /// Keys whose history is open.
     pub(crate) open_keys: Set<String>,
-    /// The revision at which the visitor thinks of a compaction.
+    /// The revision of the compaction being previewed.
     pub(crate) cut: Option<i64>,
-    /// The last revision of the keys' history that is shown; the newest if none.
+    /// The last revision shown in the key history. `None` selects the newest.
     pub(crate) until: Option<i64>,
-    /// Whether the way of a request led here: the lists follow again once time runs on.
+    /// Whether the write path made this selection. If so, lists resume following when the run resumes.
     pub(crate) is_led: bool,
 }
 
 impl Inspected {
-    /// Looks at the newest rows of a tab.
+    /// Opens a tab at its newest rows.
     pub(crate) fn new(tab: Panel) -> Inspected {
         Inspected {
             tab,
@@ -124,7 +123,7 @@ impl Inspected {
         }
     }
 
-    /// Returns whether the list stays at its end while rows come.
+    /// Returns whether the list scrolls to new rows.
     pub(crate) fn follows(&self) -> bool {
         self.window.is_newest()
     }
@@ -136,14 +135,14 @@ impl Inspected {
         }
     }
 
-    /// Forgets what was chosen: it belongs to another server, or to a moment that has gone.
+    /// Clears the selection, after the server or the point in time has changed.
     pub(crate) fn release(&mut self) {
         (self.record, self.entry, self.step, self.is_led) = (None, None, None, false);
         self.key = None;
         self.window = first_window(self.tab);
     }
 
-    /// Keeps the list where it is, so that it does not run away from what was chosen.
+    /// Stops following new rows, so that the selected row stays visible.
     pub(crate) fn hold(&mut self, depth: Option<&Depth>) {
         if let Some(depth) = depth.filter(|_| self.follows()) {
             let is_wal = self.tab == Panel::Wal;
@@ -152,7 +151,7 @@ impl Inspected {
         }
     }
 
-    /// Thinks of a compaction; the revisions stay where they are meanwhile.
+    /// Previews a compaction, and freezes the visible revisions meanwhile.
     pub(crate) fn cut_at(&mut self, cut: Option<i64>, depth: Option<&Depth>) {
         let history = depth.and_then(|depth| depth.inside.history());
         let newest = history.and_then(|history| history.columns.last().copied());
@@ -160,7 +159,7 @@ impl Inspected {
         self.cut = cut;
     }
 
-    /// Forgets the compaction once it is done.
+    /// Ends the preview once the compaction has happened.
     pub(crate) fn compacted(&mut self, depth: Option<&Depth>) {
         let floor = depth.map_or(0, |depth| depth.inside.compact_revision());
         if self.cut.is_some_and(|cut| cut <= floor) {
@@ -168,7 +167,7 @@ impl Inspected {
         }
     }
 
-    /// Returns what the worker should put into its pictures of a server: the list that is on the screen alone.
+    /// Returns the data to request from the worker, which is only the visible list.
     pub(crate) fn selection(&self, node: Option<String>) -> Selection {
         let hidden = Window { first: 0, rows: 0 };
         let window = |panel| if self.tab == panel { self.window } else { hidden };
@@ -189,7 +188,7 @@ impl Inspected {
     }
 }
 
-/// Opens logs at their end and keys at their beginning: few of them, since they share the columns of their revisions.
+/// Opens logs at the end and keys at the start. Few keys are requested, since they share the revision columns.
 fn first_window(panel: Panel) -> Window {
     if panel == Panel::Keys { Window { first: 0, rows: ROWS / 4 } } else { Window::newest(ROWS) }
 }

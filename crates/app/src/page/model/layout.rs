@@ -1,7 +1,7 @@
-//! Which layout the page shows, and how that follows the run that is open.
+//! Chooses the layout, and updates it when another run opens.
 //!
-//! The layout decides the [`Address`]. The other direction, from an address to a run and a layout, is in
-//! `actions::navigation`. An opened data directory lies over any layout.
+//! The layout determines the [`Address`]. `actions::navigation` maps an address back to a run and a layout. An open
+//! data directory covers any layout.
 
 use sim::scenario::Node;
 

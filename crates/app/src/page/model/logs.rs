@@ -1,35 +1,35 @@
-//! The columns of the picture of all logs. What is identical is collapsed, and what differs gets room.
+//! Computes the columns of the Logs panel. Identical ranges are collapsed to make room for differences.
 //!
-//! A column is a range of indices. Columns end wherever any log has an edge: its sentinel, the end of a term, or what is
-//! stable, committed or applied. The prefix that all servers have committed is one column. If there are too many
-//! columns, old ones are joined; if room is left, single entries are split off.
+//! A column is a range of indices. It ends at every boundary in any log: the sentinel, the end of a term, or the
+//! stable, committed or applied index. The prefix that all servers have committed is one column. If there are too many
+//! columns, old columns are merged. If space remains, single entries get their own columns.
 
 use sim::view::{EntryState, LogView};
 
-/// Columns of a picture, at most.
+/// Maximum number of columns.
 const COLUMNS: usize = 14;
-/// Columns of a picture of identical logs. Shorter logs are followed by empty columns.
+/// Columns when all logs are identical. Short logs are padded with empty columns.
 const CALM: usize = 6;
-/// Columns of a picture with more differing entries than fit.
+/// Columns when more entries differ than fit.
 const CROWDED: usize = 9;
 
 /// First and last index of a column.
 pub(crate) type Column = (u64, u64);
 
-/// What a log has in a column.
+/// One log's content in a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cell {
     /// A snapshot covers it.
     Compacted,
     /// It ends with the sentinel, which has this term.
     Sentinel(u64),
-    /// Entries: the terms of the first and the last one, the index of the last one and how far that has come.
+    /// Entries, with the first and last term, and the last entry's index and state.
     Entries { terms: (u64, u64), last: u64, state: EntryState },
     /// The log ends before it.
     Missing,
 }
 
-/// What a picture has to show.
+/// Constraints on the column layout.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Focus {
     /// An entry that gets a column to itself.
@@ -113,7 +113,7 @@ fn between_edges(logs: &[&LogView], pointed: Option<u64>) -> Vec<Column> {
     columns
 }
 
-/// Returns whether the logs have other entries at the end of a column, or not all of them reach it.
+/// Returns whether the logs disagree at the end of a column, or some log ends before it.
 pub(crate) fn differs(logs: &[&LogView], (_, last): Column) -> bool {
     let mut terms = logs.iter().filter(|log| log.sentinel.0 <= last).map(|log| log.term(last));
     terms.next().is_some_and(|first| terms.any(|term| term != first))
@@ -136,7 +136,7 @@ pub(crate) fn cell(log: &LogView, (first, last): Column) -> Cell {
     terms.map_or(Cell::Missing, |terms| Cell::Entries { terms, last, state })
 }
 
-/// Returns whether another log lacks this entry. Of what the other has compacted, nothing is known.
+/// Returns whether another log lacks this entry. Entries that the other log has compacted do not count.
 pub(crate) fn conflicts(log: &LogView, index: u64, other: &LogView) -> bool {
     index >= other.sentinel.0 && other.term(index) != log.term(index)
 }

@@ -1,4 +1,4 @@
-//! What the page knows, as plain data that is tested without a browser.
+//! The UI state, as plain data that is tested without a browser.
 
 pub(crate) mod address;
 pub(crate) mod card;

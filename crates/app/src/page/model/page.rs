@@ -1,9 +1,8 @@
-//! All that the page knows, and the one function by which it changes.
+//! The complete UI state and its reducer.
 //!
-//! [`Page`] holds what the worker said last (a picture, where the session is kept, how it began)
-//! and what the visitor chose (a server, a tab, a theme). [`Page::after`] is pure: components send
-//! a [`PageEvent`], tests do the same without a DOM. What reaches out (a command to the worker, the
-//! clipboard, the theme attribute) is done in `actions`.
+//! [`Page`] holds the worker's latest reports (frame, storage status, how the session opened) and the user's choices
+//! (server, tab, theme). [`Page::after`] is pure: components dispatch a [`PageEvent`], and tests do so without a DOM.
+//! Side effects belong in `actions`.
 
 use std::rc::Rc;
 
@@ -36,31 +35,28 @@ use super::timeline::{Comparison, Timeline};
 use super::walk::Walk;
 use super::welcome::Tour;
 
-/// Whether there is a world behind the page.
+/// The status of the simulation worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Worker {
-    /// The worker has not spoken yet.
+    /// The worker has not sent a message yet.
     Starting,
-    /// It runs.
     Running,
-    /// It met a bug of ours and stopped for good.
+    /// The worker panicked and will not recover.
     Stopped {
-        /// What the panic said.
+        /// The panic message.
         message: String,
-        /// Replays the run.
+        /// A link that reproduces the panic.
         link: Option<String>,
     },
 }
 
-/// Light, dark, or as the system says.
+/// The color theme.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Theme {
-    /// As the system says.
+    /// Follows the system setting.
     #[default]
     Auto,
-    /// Dark ink on paper.
     Light,
-    /// Light ink on slate.
     Dark,
 }
 
@@ -75,7 +71,7 @@ impl Theme {
         }
     }
 
-    /// As it is stored and written on the root element.
+    /// Returns the name used in storage and on the root element.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Theme::Auto => "auto",
@@ -94,36 +90,35 @@ impl Theme {
     }
 }
 
-/// All that the page knows.
+/// The complete UI state.
 #[derive(Debug, Clone)]
 pub(crate) struct Page {
-    /// The worker.
     pub(crate) worker: Worker,
-    /// What its servers run.
+    /// The current run's engine.
     pub(crate) engine: &'static Engine,
-    /// Their release, where there is a choice.
+    /// The simulated release, if the engine has several.
     pub(crate) version: Option<Rc<str>>,
     /// Number of runs that were opened.
     pub(crate) runs: u32,
-    /// The newest picture.
+    /// The newest frame.
     pub(crate) scene: Option<Scene>,
     /// The run and its branches.
     pub(crate) timeline: Rc<Timeline>,
-    /// A search through other runs.
+    /// The running or finished search.
     pub(crate) search: Option<Rc<RunSearch>>,
     /// Where the session is kept.
     pub(crate) storage: Option<StorageStatus>,
-    /// How the session began, until the visitor has read it.
+    /// How the session opened. Cleared when the user dismisses the notice.
     pub(crate) opening: Option<Opening>,
-    /// What the last act was refused for, until the visitor has read it.
+    /// Why the last action was rejected. Cleared when the user dismisses the notice.
     pub(crate) refusal: Option<Phrase>,
     /// The server that the panels show, once chosen.
     pub(crate) selected: Option<Node>,
     /// Servers that the next partition cuts off from the others.
     pub(crate) marked: Set<Node>,
-    /// Messages on their way.
+    /// Messages in flight.
     messages: Vec<MessageView>,
-    /// The one that was picked up.
+    /// The selected message.
     pub(crate) picked: Option<u64>,
     /// The layout, and what decides it.
     pub(crate) navigation: Navigation,
@@ -139,35 +134,33 @@ pub(crate) struct Page {
     pub(crate) story: Story,
     /// What Welcome has seen of its cluster.
     pub(crate) tour: Tour,
-    /// What is looked at inside that server.
+    /// The selection in the server panel.
     pub(crate) inspected: Inspected,
     /// All servers, by number.
     pub(crate) servers: Rc<Vec<Node>>,
-    /// What can be typed.
+    /// The syntax of the available commands.
     pub(crate) verbs: Rc<Vec<Usage>>,
     /// Keys that were on the screen, for completion.
     pub(crate) keys: Rc<Vec<String>>,
-    /// The console.
     pub(crate) console: Rc<Transcript>,
-    /// What lies over the page.
+    /// The open dialog.
     pub(crate) card: Option<Card>,
-    /// All scenarios of the site, once they were wanted.
+    /// The site's scenarios, once loaded.
     pub(crate) scenarios: Option<Rc<Vec<Scenario>>>,
-    /// The real servers' functions, while they are shown.
+    /// The upstream source links, while enabled.
     pub(crate) sources: Option<Rc<Vec<Source>>>,
-    /// The walk along a request's way.
+    /// The selection in the write path.
     pub(crate) walk: Walk,
     /// The text in the editor.
     pub(crate) draft: Option<Rc<str>>,
     /// Whether to warn that this browser deletes saved clusters.
     pub(crate) warns_of_deletion: bool,
-    /// The directory that lies over the laboratory.
+    /// The open data directory, which covers the layout.
     pub(crate) reading: Rc<Reading>,
-    /// Light or dark.
     pub(crate) theme: Theme,
-    /// The last important event in words, for those who hear the page.
+    /// The last important event, announced to screen readers.
     pub(crate) said: String,
-    /// The newest log line that was said.
+    /// The event number of the last announced log line.
     said_event: u64,
 }
 
@@ -214,19 +207,19 @@ impl Default for Page {
     }
 }
 
-/// Something that changes what the page knows.
+/// An event that changes the UI state.
 #[derive(Debug)]
 #[expect(clippy::large_enum_variant, reason = "a turn is moved once or twice, and then it is gone")]
 pub(crate) enum PageEvent {
     /// The worker sent an event.
     Worker(Event),
-    /// The worker sent a picture.
+    /// The worker sent a frame.
     Picture(Box<Picture>),
-    /// The worker will not come: why.
+    /// The worker failed to start, for this reason.
     Failed(String),
     /// A server was chosen.
     Select(Node),
-    /// A server was put into the group that a partition cuts off, or out of it.
+    /// A server was marked or unmarked for the next partition.
     Mark(Node),
     /// A tab was chosen.
     Show(Panel),
@@ -234,67 +227,67 @@ pub(crate) enum PageEvent {
     PickRecord(RecordPick),
     /// An entry of the raft log was chosen.
     PickEntry(u64),
-    /// The way of a request leads to a moment, and to what is chosen next: the stage's place and event.
+    /// The write path selected a stage, given by its index and event.
     Led(usize, u64),
-    /// The walk along that way goes on by itself, or stops.
+    /// Automatic stepping through the write path started or stopped.
     Walking(bool),
-    /// The log record of that request was looked for.
+    /// The lookup of the traced request's log record finished.
     Record(Option<Box<Piece>>),
-    /// The real servers' functions are shown, or hidden.
+    /// Source links were enabled or disabled.
     Sources(Option<Vec<Source>>),
-    /// A step of a server's start was chosen, or the last one.
+    /// A startup step was selected. `None` selects the last.
     PickStep(Option<u64>),
     /// The history of a key was opened or closed.
     ToggleKey(String),
-    /// A compaction at a revision was thought of, or not any more.
+    /// A compaction preview started or ended.
     Cut(Option<i64>),
-    /// Earlier revisions are to be seen, up to this one, or the newest.
+    /// The key history was scrolled to end at this revision. `None` selects the newest.
     Until(Option<i64>),
-    /// Another part of the long list is to be seen.
+    /// The list was scrolled.
     Scroll(Window),
     /// The prompt's text changed.
     Type(String),
-    /// The prompt moved to a server, or to whichever can answer.
+    /// The prompt's target server changed. `None` picks any available server.
     Prompt(Option<Node>),
     /// A line was sent.
     Asked(String),
-    /// The line before.
+    /// Recall the previous history entry.
     Older,
-    /// The line after.
+    /// Recall the next history entry.
     Newer,
     /// A card was opened in place of the one that was open.
     Open(Card),
     /// The card was closed.
     Close,
-    /// What a card was open for is done: it closes, unless another one is open by now.
+    /// A dialog's task finished. The dialog closes unless another dialog has replaced it.
     Done(fn(&Card) -> bool),
-    /// The link is in the clipboard, or could not be put there.
+    /// Copying the link succeeded or failed.
     Copied(bool),
-    /// A session is to be deleted, or none after all.
+    /// A session deletion awaits confirmation, or was canceled.
     Doom(Option<u32>),
-    /// The scenarios are there.
+    /// The scenarios were loaded.
     Scenarios(Rc<Vec<Scenario>>),
-    /// Something was written in the editor, or the run is to be written there.
+    /// The editor's text changed. `None` resets it to the current run.
     Draft(Option<Rc<str>>),
     /// A branch was compared with the run.
     Comparison(Comparison),
     /// The warning that this browser deletes saved clusters is shown, or was read.
     DeletionWarned(bool),
-    /// Something about the directory that is open.
+    /// An event for the open data directory.
     Reading(ReadingEvent),
-    /// Another language is spoken: everything is drawn again.
+    /// The language changed, so everything must render again.
     Language,
     /// A theme was chosen.
     Theme(Theme),
-    /// A search through other runs begins, or was read.
+    /// A search started, or its result was dismissed.
     Search(Option<RunSearch>),
-    /// It found something.
+    /// The search reported a result.
     Found(Finding),
-    /// A message is picked up, or let go.
+    /// A message was selected or deselected.
     Pick(Option<u64>),
-    /// The sentence about how the session began was read.
+    /// The user dismissed the notice about how the session opened.
     OpeningRead,
-    /// Something that was asked for is refused: why.
+    /// A request was rejected, for this reason.
     Refused(Phrase),
     /// The refusal was read.
     RefusalRead,
@@ -315,7 +308,7 @@ pub(crate) enum PageEvent {
 }
 
 impl Page {
-    /// Returns the page before the worker has spoken, with the theme and draft that this browser remembers.
+    /// Returns the initial state, with the theme and draft saved in this browser.
     pub(crate) fn first(
         address: &Address,
         is_embedded: bool,
@@ -406,26 +399,26 @@ impl Page {
         self
     }
 
-    /// Returns the server that the panels show: the chosen one, before that the first.
+    /// Returns the selected server, or the first server if none is selected.
     pub(crate) fn looked_at(&self) -> Option<&NodeView> {
         let scene = self.scene.as_ref()?;
         self.selected.and_then(|chosen| scene.node(chosen)).or(scene.nodes.first())
     }
 
-    /// Returns the server that the panels show in depth, when the newest picture has that one.
+    /// Returns the selected server's details, if the newest frame has them.
     pub(crate) fn depth(&self) -> Option<&Depth> {
         let looked_at = self.looked_at()?.node;
         self.scene.as_ref()?.server.as_ref().filter(|depth| depth.node == looked_at)
     }
 
-    /// Changes what is looked at, with what the newest picture has of the server.
+    /// Updates the server panel's selection, using the server's details from the newest frame.
     fn inspect(&mut self, change: impl FnOnce(&mut Inspected, Option<&Depth>)) {
         let mut inspected = self.inspected.clone();
         change(&mut inspected, self.depth());
         self.inspected = inspected;
     }
 
-    /// Chooses something in the list, which stays where it is then.
+    /// Selects a row, and stops the list from following new rows.
     fn pick(&mut self, choose: impl FnOnce(&mut Inspected)) {
         self.inspect(|inspected, depth| {
             choose(inspected);
@@ -433,7 +426,7 @@ impl Page {
         });
     }
 
-    /// Finds the last mark before the moment on the stage.
+    /// Finds the last marker before the current event.
     pub(crate) fn mark_before(&self) -> Option<u64> {
         let event = self.scene.as_ref()?.event;
         self.timeline.mark_before(event).map(|mark| mark.event)
@@ -444,12 +437,12 @@ impl Page {
         self.card.is_some() || matches!(self.worker, Worker::Stopped { .. })
     }
 
-    /// Returns whether the run is out of sight.
+    /// Returns whether something covers the run.
     pub(crate) fn covered(&self) -> bool {
         self.has_dialog() || self.reading.covers()
     }
 
-    /// Returns what the worker should put into its pictures.
+    /// Returns the data that the worker should include in its frames.
     pub(crate) fn selection(&self) -> Selection {
         let node = self.looked_at().map(|node| node.name.clone());
         match self.navigation.layout {
@@ -460,12 +453,12 @@ impl Page {
         }
     }
 
-    /// Returns whether the stage shows a run that is not the visitor's own.
+    /// Returns whether the current run is not one of the user's own.
     pub(crate) fn visiting(&self) -> bool {
         matches!(self.storage, Some(StorageStatus::InMemory { why: MemoryReason::Visiting }))
     }
 
-    /// Returns whether the run on the stage ends with the tab.
+    /// Returns whether the current run is unsaved, and so is lost when the tab closes.
     pub(crate) fn in_memory(&self) -> bool {
         matches!(self.storage, Some(StorageStatus::InMemory { .. }))
     }
@@ -499,12 +492,12 @@ impl Page {
             Event::Panicked { message, link } => {
                 self.worker = Worker::Stopped { message: message.to_string(), link }
             }
-            // Between the bridge and its programs.
+            // The bridge handles these events.
             Event::HandOver { .. } | Event::Home(_) => {}
         }
     }
 
-    /// Takes over another engine: pictures of the one before mean nothing any more.
+    /// Switches to another engine and discards the previous engine's frame data.
     fn run_engine(&mut self, engine: &'static Engine, verbs: Vec<Usage>) {
         if self.engine != engine {
             (self.engine, self.scene) = (engine, None);
@@ -513,7 +506,7 @@ impl Page {
         self.verbs = Rc::new(verbs);
     }
 
-    /// Another run is on the stage: what was picked in the one before means nothing in it.
+    /// Resets the selections after another run has opened.
     fn opened(&mut self, opening: Opening) {
         if !matches!(opening, Opening::LinkRefused { .. }) {
             self.marked.clear();
@@ -522,26 +515,26 @@ impl Page {
             self.said_event = 0;
             self.runs += 1;
             self.walk = Walk::default();
-            // The curve is drawn over a run that has gone.
+            // The search results belong to the previous run.
             self.search = None;
             self.navigate_to(&opening);
         }
         if opening == Opening::Waiting {
             self.scene = None;
         }
-        // A refused link is followed by the session that opens instead: its sentence stays.
+        // When a link is rejected, another session opens instead. Keep the notice about the link.
         let refused = matches!(self.opening, Some(Opening::LinkRefused { .. }));
         if !refused || !matches!(opening, Opening::Fresh | Opening::Recovered(_)) {
             self.opening = Some(opening);
         }
     }
 
-    /// Returns the message that is picked up, until it is gone.
+    /// Returns the selected message while it is in flight.
     pub(crate) fn picked_message(&self) -> Option<&MessageView> {
         self.messages.iter().find(|message| Some(message.id) == self.picked)
     }
 
-    /// Returns the message after the one that is picked up.
+    /// Returns the message after the selected message.
     pub(crate) fn next_message(&self) -> Option<u64> {
         let after = self.messages.iter().find(|message| Some(message.id) > self.picked);
         after.or(self.messages.first()).map(|message| message.id)
@@ -602,7 +595,7 @@ impl Page {
             Err(refusal) if is_link => {
                 self.card = Some(Card::Share(Share::Refused(refusal.to_string())));
             }
-            // Below a line of the console its refusal stands already.
+            // The console already shows the errors of its own commands.
             Err(refusal) if !self.console.knows(id) => {
                 self.refusal = Some(refusal.in_console());
             }
@@ -638,7 +631,7 @@ impl Page {
         }
     }
 
-    /// Takes note of a line that was sent. A visitor who goes on working has seen that everything is there again.
+    /// Records a submitted command. This also dismisses the notice that the session was restored.
     fn asked(&mut self, line: &str) {
         self.opening.take_if(|opening| {
             matches!(opening, Opening::Recovered(recovery) if recovery.damaged.is_empty())
@@ -651,7 +644,7 @@ impl Page {
         Rc::make_mut(&mut self.console)
     }
 
-    /// Returns the link that is shared, until it is known whether it is in the clipboard.
+    /// Returns the shared link if it has not been copied yet.
     pub(crate) fn new_link(&self) -> Option<&str> {
         match &self.card {
             Some(Card::Share(Share::Made { hash, copied: None, .. })) => Some(hash),

@@ -1,9 +1,9 @@
-//! How the promises of the cluster stand.
+//! Summarizes the status of the invariants.
 
 use sim::check::{State, Violation};
 use sim::view::PromiseView;
 
-/// How many promises are kept, broken, unknown.
+/// The number of invariants that hold, are violated, or are inconclusive.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Tally {
     pub(crate) kept: u64,
@@ -12,7 +12,6 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Counts them.
     pub(crate) fn of(promises: &[PromiseView]) -> Tally {
         let mut tally = Tally::default();
         for promise in promises {
@@ -26,7 +25,7 @@ impl Tally {
     }
 }
 
-/// Returns the first violation of each promise, and the number of its violations.
+/// Returns each invariant's first violation and its violation count.
 pub(crate) fn firsts(violations: &[Violation]) -> impl Iterator<Item = (&Violation, u64)> {
     let is_of = |promise| move |one: &&Violation| one.promise == promise;
     violations.iter().enumerate().filter_map(move |(place, one)| {

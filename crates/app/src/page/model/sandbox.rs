@@ -6,10 +6,10 @@ use raft::{ConfState, Entry, HardState, MemoryStorage, Snapshot, Storage as _, S
 
 /// The voters in the `ConfState` of every snapshot.
 const VOTERS: [u64; 3] = [1, 2, 3];
-/// Entries that the array may have: all of them are drawn.
+/// Maximum array length. The playground draws every entry.
 pub(crate) const ENTRIES_MAX: u64 = 64;
 
-/// A method.
+/// A `MemoryStorage` method. Each variant's comment lists its arguments.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Method {
     /// First index, number of entries, term.
@@ -79,7 +79,7 @@ pub(crate) enum Returned {
 pub(crate) struct Sandbox(MemoryStorage);
 
 impl Sandbox {
-    /// Returns one with five entries of two terms.
+    /// Returns a storage with five entries in two terms.
     pub(crate) fn filled() -> Sandbox {
         let mut sandbox = Sandbox::default();
         sandbox.call(Method::Append, [1, 3, 1]);
@@ -87,7 +87,7 @@ impl Sandbox {
         sandbox
     }
 
-    /// Returns index and term of all that is in `ents`, the sentinel first.
+    /// Returns the index and term of every element of `ents`, starting with the sentinel.
     pub(crate) fn ents(&self) -> Vec<(u64, u64)> {
         (self.0.sentinel().index..)
             .map_while(|index| Some((index, self.0.term(index).ok()?)))

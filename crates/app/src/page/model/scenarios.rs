@@ -1,13 +1,13 @@
-//! The scenarios of the site.
+//! Parses the site's scenarios.
 //!
-//! All of them are one file, which nobody downloads before the gallery is opened. There a group begins with `== NAME`,
-//! and a scenario with `=== NAME MINUTES` (www/gallery.txt has the order).
+//! All scenarios are in one file, which is downloaded on demand. In that file, `== NAME` starts a group and
+//! `=== NAME MINUTES` starts a scenario. www/gallery.txt defines the order.
 
 /// The featured stories in their order: on each line a name and, after a space, the picture of its run as SVG.
 /// `crates/sim/tests/it/story_pictures.rs` draws them.
 const PICTURES: &str = include_str!("../../../../../www/story-pictures.txt");
 
-/// Ends the name of a story without its injected bug.
+/// The name suffix that runs a story without its injected bug.
 pub(crate) const WITHOUT_BUG: &str = "-fixed";
 
 /// Returns the names and pictures of the featured stories.
@@ -26,19 +26,19 @@ pub(crate) fn named<'a>(all: &'a [Scenario], name: &str) -> Option<(&'a Scenario
 /// A scenario as the gallery shows it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Scenario {
-    /// Its file, without the end.
+    /// The file name without its extension.
     pub(crate) name: String,
-    /// What it stands under.
+    /// The gallery heading.
     pub(crate) group: String,
     /// The first comment.
     pub(crate) title: String,
-    /// The comments after it.
+    /// The description: the comments after the title.
     pub(crate) says: String,
-    /// What a reader needs for it; 0 for one that tells no story.
+    /// Reading time, or 0 for a scenario without narration.
     pub(crate) minutes: u32,
-    /// A known bug is on.
+    /// Whether the scenario injects a bug.
     pub(crate) has_bug: bool,
-    /// All of it.
+    /// The full source.
     pub(crate) text: String,
 }
 

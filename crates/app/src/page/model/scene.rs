@@ -1,5 +1,6 @@
-//! A picture taken apart: one shared piece for each panel, and a piece that did not change is the
-//! same piece as before. So a panel knows by comparing two pointers that it has nothing to draw.
+//! The view model: a frame split into one reference-counted part per panel.
+//!
+//! An unchanged part keeps its pointer, so a panel can skip rendering after a pointer comparison.
 
 use std::rc::Rc;
 
@@ -14,69 +15,65 @@ use crate::protocol::{Frame, Playback};
 
 use super::engine::inside::Inside;
 
-/// One picture of the world, as it comes from the worker.
+/// A frame, as sent by the worker.
 pub(crate) type Picture = Frame<View>;
 
-/// The newest picture, taken apart.
+/// The newest frame, split into parts.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Scene {
-    /// How time runs.
     pub(crate) playback: Playback,
     /// Virtual time.
     pub(crate) now_ns: u64,
-    /// Events that have happened.
+    /// Number of events executed.
     pub(crate) event: u64,
     /// Length of a server's tick.
     pub(crate) tick_ns: u64,
     /// The servers, in the order of their numbers.
     pub(crate) nodes: Rc<Vec<NodeView>>,
-    /// Their logs, while these are shown.
+    /// The servers' logs, if a panel shows them.
     pub(crate) logs: Rc<Vec<LogView>>,
     /// This run and another one, while they are compared.
     pub(crate) sides: Rc<Vec<SideView>>,
     /// The names of the injected bugs.
     pub(crate) bugs: Rc<Vec<String>>,
-    /// Who leads.
     pub(crate) leader: Option<Node>,
-    /// The groups that hear each other.
+    /// Groups of servers that can reach each other.
     pub(crate) groups: Rc<Vec<Vec<Node>>>,
     /// The members that have a vote, while the network is partitioned.
     pub(crate) voters: Rc<Vec<Node>>,
-    /// Loss and delay.
+    /// Active loss and delay rules.
     pub(crate) rules: Rc<Vec<String>>,
     /// Clients and loads.
     pub(crate) clients: Rc<ClientsView>,
-    /// What the scenario tells.
+    /// The story's text.
     pub(crate) narration: Option<Rc<NarrationView>>,
-    /// The recent past.
+    /// Recent events.
     pub(crate) log: Rc<Vec<LogLine>>,
     /// Every `expect`.
     pub(crate) expectations: Rc<Vec<ExpectationView>>,
-    /// How promises stand.
+    /// The status of each invariant.
     pub(crate) promises: Rc<Vec<PromiseView>>,
-    /// What broke them.
     pub(crate) violations: Rc<Vec<Violation>>,
-    /// The server in depth.
+    /// The selected server's details.
     pub(crate) server: Option<Depth>,
-    /// The last console request's way.
+    /// The trace of the console's last request.
     pub(crate) trail: Option<Rc<Trail>>,
-    /// The same with what comes after an earlier moment.
+    /// When viewing the past, the same trace including its later steps.
     pub(crate) whole_trail: Option<Rc<Trail>>,
 }
 
-/// A server in depth, taken apart.
+/// A server's details, split into parts.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Depth {
-    /// Which.
     pub(crate) node: Node,
-    /// The log as it stands on the disk.
+    /// The log as stored on disk.
     pub(crate) wal: Rc<WalView>,
-    /// What only servers of its engine have.
+    /// Engine-specific details.
     pub(crate) inside: Inside,
 }
 
 impl Scene {
-    /// Takes a picture apart; what is as it was in `before` is shared with it.
+    /// Splits a frame into parts, reusing the unchanged parts of `before`.
     pub(crate) fn after(before: Option<&Scene>, picture: Picture) -> Scene {
         let View { cluster, logs, sides, server, trail, whole_trail } = picture.view;
         let trail_before = before.and_then(|scene| scene.trail.as_ref());
@@ -125,12 +122,12 @@ impl Scene {
         self.nodes.iter().find(|view| view.node == node)
     }
 
-    /// Returns whether time stands at an event.
+    /// Returns whether the run is paused at this event.
     pub(crate) fn stands_at(&self, event: u64) -> bool {
         self.event == event && !self.playback.playing && !self.playback.span.is_passing
     }
 
-    /// Returns whether all servers hear each other, without loss and delay.
+    /// Returns whether the network has no partition, loss or delay.
     pub(crate) fn is_whole(&self) -> bool {
         self.groups.len() < 2 && self.rules.is_empty()
     }
@@ -146,7 +143,7 @@ impl Depth {
     }
 }
 
-/// Shares what is as it was before.
+/// Reuses the previous pointer if the value is unchanged.
 pub(super) fn keep<T: PartialEq>(before: Option<&Rc<T>>, now: T) -> Rc<T> {
     match before {
         Some(before) if **before == now => Rc::clone(before),
@@ -154,12 +151,12 @@ pub(super) fn keep<T: PartialEq>(before: Option<&Rc<T>>, now: T) -> Rc<T> {
     }
 }
 
-/// A server's part in the cluster as the page shows it: raft's role, or that it does not run.
+/// A server's displayed role: its raft role, or why it is not running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Part {
     /// ◆
     Leader,
-    /// △, asking whether it would win.
+    /// △, in the pre-vote phase.
     PreCandidate,
     /// △
     Candidate,
@@ -167,18 +164,17 @@ pub(crate) enum Part {
     Follower,
     /// □, a follower without a vote.
     Learner,
-    /// ○ with a broken rim: it reads its disk.
+    /// ○ with a dashed outline: reading its disk.
     Booting,
-    /// ○ with a broken rim: it never ran.
+    /// ○ with a dashed outline: never started.
     New,
-    /// ✖, no power.
+    /// ✖, powered off.
     Down,
-    /// ✖, it stopped by itself.
+    /// ✖, exited with an error.
     Failed,
 }
 
 impl Part {
-    /// Returns the part of a server.
     pub(crate) fn of(node: &NodeView) -> Part {
         match (&node.condition, node.role) {
             (Condition::Down, _) if node.boots == 0 => Part::New,
@@ -193,12 +189,12 @@ impl Part {
         }
     }
 
-    /// Returns whether the process runs or is about to.
+    /// Returns whether the process is running or starting.
     pub(crate) fn is_up(self) -> bool {
         self != Part::New && !self.is_gone()
     }
 
-    /// Returns whether the process ran and is gone.
+    /// Returns whether the process has run and is now down.
     pub(crate) fn is_gone(self) -> bool {
         matches!(self, Part::Down | Part::Failed)
     }

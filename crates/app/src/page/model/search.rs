@@ -1,15 +1,14 @@
-//! A search through other runs, from a broken promise or an unmet expectation: what it looks for and what it has found.
+//! The state of a search that starts from a violated invariant or a failed expectation.
 
 use sim::hunt::{Fate, Moment};
 
 use crate::search::{Finding, Question};
 
-/// A search.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct RunSearch {
-    /// Promise or expectation that was broken.
+    /// The violated invariant or failed expectation.
     pub(crate) name: String,
-    /// What is asked about it.
+    /// The kind of search.
     pub(crate) question: Question,
     /// What was found so far.
     pub(crate) found: Finding,
@@ -25,12 +24,12 @@ impl RunSearch {
         RunSearch { name, question, found: Finding::default() }
     }
 
-    /// Returns the curve over the run.
+    /// Returns the points of the curve drawn over the timeline.
     pub(crate) fn moments(&self) -> &[Moment] {
         &self.found.moments
     }
 
-    /// Takes over what was found since.
+    /// Merges a new result.
     pub(crate) fn after(mut self, found: Finding) -> RunSearch {
         self.found = found;
         self

@@ -1,12 +1,11 @@
-//! The sessions of this browser, while their card is open.
+//! The state of the sessions dialog.
 
 use crate::protocol::StoredSession;
 
-/// What the card shows.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Sessions {
-    /// All sessions; the one that was used last comes first.
+    /// All sessions, most recently used first.
     pub(crate) list: Vec<StoredSession>,
-    /// The one that the visitor is asked about before it is deleted.
+    /// The session whose deletion awaits confirmation.
     pub(crate) doomed: Option<u32>,
 }

@@ -1,21 +1,22 @@
-//! Which function of the real server does what the page shows: the table `www/sources.txt`, whose head has its format.
+//! Parses `www/sources.txt`, which maps UI elements to upstream functions. The file's header describes its format.
 //!
-//! Code names a row by a key that begins with `@`. A test holds that every key has a row, and every row a key.
+//! Code refers to a row by a key that starts with `@`. A test checks that every key has a row and that every row is
+//! used.
 
-/// Something that the page shows, and its functions.
+/// A UI element and its upstream functions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Source {
     /// The engine, as scenarios name it.
     pub(crate) engine: String,
-    /// The key. A picture has several rows with one key.
+    /// The lookup key. A panel has several rows with the same key.
     pub(crate) key: String,
-    /// What it is, in a few words.
+    /// A short description.
     pub(crate) label: String,
-    /// Name and address of each function; the first one does the work.
+    /// The name and URL of each function, with the main function first.
     pub(crate) functions: Vec<(String, String)>,
 }
 
-/// Reads the table; the error is the first line that is not of its format.
+/// Parses the table. The error is the first malformed line.
 pub(crate) fn parse(file: &str) -> Result<Vec<Source>, &str> {
     let (mut sources, mut engine, mut base) = (Vec::new(), "", "");
     for line in file.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {

@@ -1,4 +1,4 @@
-//! The user's place in a story, and what a step makes the panels show.
+//! Tracks the user's position in a story, and selects the panels for each step.
 
 use sim::view::{LookView, NarrationView};
 
@@ -31,7 +31,7 @@ impl Page {
         self.scene.as_ref().filter(|_| !self.navigation.is_loading)?.narration.as_deref()
     }
 
-    /// Takes over a frame. A run with narration gets the story layout, and loses it when an action ends the narration.
+    /// Applies a frame. A run with narration gets the story layout, and loses it when an action ends the narration.
     pub(super) fn follow_story(&mut self, scene: &Scene) {
         if self.navigation.is_loading || scene.playback.span.is_passing {
             return;

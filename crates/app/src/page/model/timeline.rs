@@ -1,4 +1,4 @@
-//! The run as the timeline shows it: its branches and the marks for what happened.
+//! The timeline's data: the run's branches and event markers.
 
 use sim::timeline::{Difference, Mark};
 use sim::view::LogLine;
@@ -10,20 +10,19 @@ use crate::protocol::BranchView;
 pub(crate) struct Timeline {
     /// In the order in which they began.
     pub(crate) branches: Vec<BranchView>,
-    /// The one on the stage.
+    /// The current branch.
     pub(crate) on: u32,
-    /// What happened in it, oldest first.
+    /// The current branch's markers, oldest first.
     pub(crate) marks: Vec<Mark>,
 }
 
-/// What differs between the moment on the stage and the same one of another branch.
+/// The differences between the current branch and another branch at the same point in time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Comparison {
     /// The other branch.
     pub(crate) branch: String,
-    /// The moment there.
+    /// The corresponding event in the other branch.
     pub(crate) event: u64,
-    /// What differs.
     pub(crate) differences: Vec<Difference>,
 }
 
@@ -33,8 +32,8 @@ impl Timeline {
         self.marks.iter().rfind(|mark| mark.event < event)
     }
 
-    /// Finds the next event after one that has some words as it is shown, or else the first: among the marks, and in the
-    /// list of events. Blanks do not count, since not every language is typed with them.
+    /// Finds the next marker or listed event whose displayed text matches, wrapping around to the first. Spaces are
+    /// ignored, since some languages are typed without them.
     pub(crate) fn event_with(&self, words: &str, log: &[LogLine], after: u64) -> Option<u64> {
         let bare = |text: &str| text.to_ascii_lowercase().split_whitespace().collect::<String>();
         let marks = self.marks.iter().map(|mark| (mark.event, mark.node, &mark.text));
@@ -53,7 +52,7 @@ impl Timeline {
         found.map(|(_, event)| event)
     }
 
-    /// Finds the branch on the stage.
+    /// Returns the current branch.
     pub(crate) fn branch(&self) -> Option<&BranchView> {
         self.branches.iter().find(|branch| branch.id == self.on)
     }

@@ -1,5 +1,7 @@
-//! The way of one write, as seven stages: what the trail of a request proves so far. That of a compaction goes on
-//! through the store of the server that applied it first.
+//! Derives the stages of the write path from a request trace.
+//!
+//! A write has seven stages. A compaction has further stages, which follow the store of the first server that applied
+//! it.
 
 use sim::scenario::Node;
 use sim::view::{Ending, Outcome, RecordPlace, RequestKind, Trail, TrailKind, TrailStep};
@@ -7,34 +9,34 @@ use sim::view::{Ending, Outcome, RecordPlace, RequestKind, Trail, TrailKind, Tra
 /// A stage, in the order in which a write passes them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Stage {
-    /// The client asked.
+    /// The client sent the request.
     Request,
-    /// A learner of an ensemble passed it on to the leader.
+    /// A ZooKeeper learner forwarded the request to the leader.
     Forwarded,
-    /// The leader made it a raft entry.
+    /// The leader created a log entry.
     Entry,
-    /// Its bytes are in a write-ahead log.
+    /// The entry was written to a write-ahead log.
     Record,
-    /// A majority has it on disk.
+    /// A majority has synced the entry.
     Synced,
-    /// It is committed.
+    /// The entry is committed.
     Committed,
-    /// It is a revision of the key-value store.
+    /// The entry was applied to the key-value store.
     Revision,
-    /// The client knows.
+    /// The client received the response.
     Reply,
-    /// A start would take up the compaction.
+    /// The compaction is recorded on disk, so a restart would resume it.
     Scheduled,
-    /// The index has lost what goes.
+    /// The compacted revisions were removed from the in-memory index.
     Walked,
-    /// A batch of the revisions that go is deleted on the disk.
+    /// A batch of compacted revisions was deleted on disk.
     Batch,
-    /// The disk has the mark that the compaction is complete.
+    /// The compaction is marked as finished on disk.
     Finished,
 }
 
 impl Stage {
-    /// Those of every write.
+    /// The stages common to all writes.
     pub(crate) const ALL: [Stage; 7] = [
         Stage::Request,
         Stage::Entry,
@@ -45,7 +47,7 @@ impl Stage {
         Stage::Reply,
     ];
 
-    /// Returns its key in the table of sources.
+    /// Returns the stage's key in the source link table.
     pub(crate) fn source(self) -> &'static str {
         match self {
             Stage::Request => "@request",
@@ -63,7 +65,7 @@ impl Stage {
         }
     }
 
-    /// As the page's API calls it.
+    /// Returns the stage's name in the JavaScript API.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Stage::Request => "request",
@@ -82,33 +84,30 @@ impl Stage {
     }
 }
 
-/// How a request fared at a stage.
+/// A request's status at a stage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Standing {
-    /// It has not come so far.
+    /// Not reached yet.
     Ahead,
-    /// It is past it.
     Passed,
-    /// It never comes to that, or was refused.
+    /// Will never be reached, or the request was rejected.
     Lost,
-    /// The client waits no longer, and does not know.
+    /// The client gave up without learning the outcome.
     Unknown,
 }
 
 /// What is known of a stage.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Passed {
-    /// Which.
     pub(crate) stage: Stage,
-    /// How the request fared there.
     pub(crate) standing: Standing,
-    /// When.
+    /// The event at which the stage was passed.
     pub(crate) event: Option<u64>,
-    /// The same, counted from the request.
+    /// Time since the request was sent.
     pub(crate) after_ns: Option<u64>,
     /// The server to look at.
     pub(crate) node: Option<Node>,
-    /// The leader that it was passed on to, when the client asked another server.
+    /// The leader that received the forwarded request, if the client contacted another server.
     pub(crate) forwarded_to: Option<Node>,
     /// The record to look at.
     pub(crate) record: Option<RecordPlace>,
@@ -116,28 +115,27 @@ pub(crate) struct Passed {
     pub(crate) index: Option<u64>,
     /// Its raft term.
     pub(crate) term: Option<u64>,
-    /// The revision.
     pub(crate) revision: Option<i64>,
-    /// The term of the entry that is in its place.
+    /// The term of the entry that overwrote this entry.
     pub(crate) overwritten_in: Option<u64>,
-    /// The revision up to which it discards history.
+    /// For a compaction, its revision.
     pub(crate) compacts: Option<i64>,
-    /// Of the batches of a compaction: which, from 1.
+    /// The compaction batch number, starting at 1.
     pub(crate) batch: usize,
     /// The number of revisions that this batch deleted.
     pub(crate) deleted: u64,
-    /// Servers that have it on disk.
+    /// Number of servers that have synced the entry.
     pub(crate) synced: usize,
     /// Servers in the cluster.
     pub(crate) servers: usize,
-    /// What became of it.
+    /// The request's outcome.
     pub(crate) ending: Option<Ending>,
-    /// It comes after the moment that is looked at.
+    /// Whether the stage lies after the current point in time.
     pub(crate) is_later: bool,
 }
 
 impl Passed {
-    /// Returns its key in the table of sources.
+    /// Returns the stage's key in the source link table.
     pub(crate) fn source(&self) -> &'static str {
         match (self.stage, self.compacts) {
             (Stage::Request, Some(_)) => "@compact",
@@ -151,8 +149,7 @@ impl Passed {
     }
 }
 
-/// Returns the stages of a trail: seven of a write; of a request that leaves no entry behind (a read, or one
-/// that was refused) the first and the last.
+/// Returns a trace's stages: all seven for a write, or only the first and last for a read or a rejected request.
 pub(crate) fn stages(trail: &Trail) -> Vec<Passed> {
     let ended_without = trail.outcome.is_some() && trail.index.is_none();
     let ends = [Stage::Request, Stage::Reply];
@@ -172,8 +169,7 @@ pub(crate) fn stages(trail: &Trail) -> Vec<Passed> {
     stages
 }
 
-/// Returns the stages at a moment; where that is an earlier one, those that come after it are taken from the whole
-/// trail.
+/// Returns the stages at the current point in time. When viewing the past, later stages come from the complete trace.
 pub(crate) fn stages_at(now: Option<&Trail>, whole: Option<&Trail>) -> Vec<Passed> {
     let known = now.map(stages).unwrap_or_default();
     let Some(whole) = whole else { return known };
@@ -191,14 +187,14 @@ pub(crate) fn stages_at(now: Option<&Trail>, whole: Option<&Trail>) -> Vec<Passe
     stages(whole).into_iter().map(at_moment).collect()
 }
 
-/// Returns the stage whose event is on the stage: the chosen one of those, since one event can be several stages.
+/// Returns the stage at the current event. If several stages share the event, prefers the selected stage.
 pub(crate) fn looked_at(stages: &[Passed], event: u64, chosen: Option<usize>) -> Option<usize> {
     let is_there = |one: &Passed| one.event == Some(event);
     let chosen = chosen.filter(|place| stages.get(*place).is_some_and(is_there));
     chosen.or_else(|| stages.iter().position(is_there))
 }
 
-/// Returns the stages to which one step back and one step on lead.
+/// Returns the previous and the next stage.
 pub(crate) fn beside(
     stages: &[Passed],
     event: u64,
@@ -215,7 +211,7 @@ pub(crate) fn beside(
     (back, reached.find(|place| !is_before(place) && Some(*place) != at))
 }
 
-/// Batches that are shown: the first ones.
+/// Only this many compaction batches are shown.
 const BATCHES_SHOWN: usize = 5;
 
 fn stages_of_compaction(trail: &Trail) -> Vec<Passed> {
@@ -231,7 +227,7 @@ fn stages_of_compaction(trail: &Trail) -> Vec<Passed> {
         });
     let after = [Stage::Finished, Stage::Reply].map(|stage| passed(trail, stage));
     let mut stages: Vec<Passed> = before.chain(batches).chain(after).collect();
-    // The client may know before the last revisions are deleted.
+    // The response may arrive before the last revisions are deleted.
     ordered::sort_by_key(&mut stages[reply..], |one| one.event.unwrap_or(u64::MAX));
     stages
 }
@@ -240,7 +236,7 @@ fn passed(trail: &Trail, stage: Stage) -> Passed {
     at_step(trail, stage, proof(trail, stage))
 }
 
-/// Returns a stage with the step that shows that it is passed.
+/// Builds a stage from the trace step that proves it was passed.
 fn at_step(trail: &Trail, stage: Stage, step: Option<&TrailStep>) -> Passed {
     let began = trail.steps.first().map_or(0, |first| first.at_ns);
     let leader_record = first(trail, TrailKind::Appended).and_then(|appended| appended.record);
@@ -276,13 +272,13 @@ fn standing(trail: &Trail, stage: Stage, has_proof: bool) -> Standing {
     }
 }
 
-/// Returns the step that shows that a stage is passed.
+/// Finds the trace step that proves a stage was passed.
 fn proof(trail: &Trail, stage: Stage) -> Option<&TrailStep> {
     match stage {
         Stage::Request => first(trail, TrailKind::Sent).or(trail.steps.first()),
         Stage::Forwarded => first(trail, TrailKind::Forwarded),
-        // A follower proposes by passing it on; the leader has made it an entry when it writes it
-        // to its log or sends it to a peer, whichever comes first.
+        // A follower only forwards a proposal. The entry exists once the leader writes it to its log or sends it to a
+        // peer, whichever comes first.
         Stage::Entry => trail.steps.iter().find(|step| is_entry(step)),
         Stage::Record => first(trail, TrailKind::Appended),
         Stage::Synced => {
@@ -298,7 +294,8 @@ fn proof(trail: &Trail, stage: Stage) -> Option<&TrailStep> {
     }
 }
 
-/// A learner that has forwarded a write answers when it has applied it itself, so that step counts while it can come.
+/// Finds the apply step. A learner responds to a forwarded write only after applying it, so the learner's step is used
+/// as long as it can still happen.
 fn applied(trail: &Trail) -> Option<&TrailStep> {
     let any = first(trail, TrailKind::Applied);
     let Some(forwarded) = first(trail, TrailKind::Forwarded) else { return any };
@@ -315,7 +312,7 @@ fn forwarded_to(trail: &Trail) -> Option<Node> {
     leader.filter(|_| leader != receiver(trail))
 }
 
-/// Returns the server that received the request, or the one that it is on its way to.
+/// Returns the server that the request was sent to.
 fn receiver(trail: &Trail) -> Option<Node> {
     let received = first(trail, TrailKind::Received).and_then(|step| step.node);
     received.or_else(|| first(trail, TrailKind::Sent)?.peer)

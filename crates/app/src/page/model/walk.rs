@@ -1,4 +1,4 @@
-//! A walk along the way of a request, stage by stage: by clicks, or slowly by itself.
+//! The user's position in the write path, which advances by clicks or automatically.
 
 use std::rc::Rc;
 
@@ -7,38 +7,37 @@ use files::report::Piece;
 use super::scene::Scene;
 use super::trail::{Passed, Stage, beside, looked_at, stages_at};
 
-/// What the visitor chose.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Walk {
-    /// The stage, by its place, and its event.
+    /// The selected stage's index and event.
     pub(crate) chosen: Option<(usize, u64)>,
     /// Whether that event has been shown.
     pub(crate) has_arrived: bool,
-    /// Whether the walk goes on by itself.
+    /// Whether the selection advances automatically.
     pub(crate) is_playing: bool,
     /// The request's record in the log, once the worker has found it.
     pub(crate) record: Option<Rc<Piece>>,
 }
 
-/// The stages at the moment that is shown.
+/// The write path at the current point in time.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Way {
     pub(crate) stages: Vec<Passed>,
-    /// The one whose moment this is.
+    /// The stage at the current event.
     pub(crate) at: Option<usize>,
-    /// The one before it …
+    /// The previous stage.
     pub(crate) back: Option<usize>,
-    /// … and after it.
+    /// The next stage.
     pub(crate) on: Option<usize>,
-    /// Whether the walk led here, rather than a step in time.
+    /// Whether the user got here through the write path, not by stepping events.
     pub(crate) is_walked: bool,
 }
 
 impl Walk {
-    /// Finds the way in a picture.
+    /// Extracts the write path from a frame.
     pub(crate) fn way(&self, scene: &Scene) -> Way {
         let mut stages = stages_at(scene.trail.as_deref(), scene.whole_trail.as_deref());
-        // The way of a compaction is long, and its record is like any other.
+        // A compaction has many stages, so omit those it shares with every write.
         stages.retain(|one| {
             one.compacts.is_none() || !matches!(one.stage, Stage::Record | Stage::Synced)
         });
@@ -50,7 +49,7 @@ impl Walk {
         Way { stages, at, back, on, is_walked: is_walked && at.is_some() }
     }
 
-    /// Ends the walk when the visitor leaves its moment in another way.
+    /// Clears the selection when the user moves to another event by other means.
     pub(crate) fn follow(&mut self, scene: &Scene) {
         if self.chosen.is_some_and(|(_, event)| scene.stands_at(event)) {
             self.has_arrived = true;

@@ -1,4 +1,4 @@
-//! What Welcome says about its cluster, and how fast that cluster runs. Both follow from the frames.
+//! Derives Welcome's caption and playback speed from the frames.
 
 use sim::scenario::Node;
 use sim::view::{Ending, NodeView};

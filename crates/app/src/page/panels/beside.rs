@@ -1,4 +1,4 @@
-//! Two runs side by side at the same virtual time: their servers, their logs, and what their clients received.
+//! Shows two runs side by side at the same virtual time, with their servers, logs and client responses.
 
 use std::rc::Rc;
 

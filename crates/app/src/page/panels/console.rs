@@ -1,5 +1,6 @@
-//! The console: a transcript over a prompt. Lines are sent as they come; the worker answers in its
-//! own time, and nothing typed meanwhile is lost.
+//! The console: a transcript and a prompt.
+//!
+//! Commands are sent immediately and answered asynchronously. The user can keep typing while a command is pending.
 
 use std::rc::Rc;
 
@@ -23,13 +24,11 @@ use crate::protocol::{Command, Usage};
 use super::text::{ToHtml as _, option, with_code};
 use super::watches::watches;
 
-/// What the console shows.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    /// What was asked and said.
     pub(crate) transcript: Rc<Transcript>,
     pub(crate) clients: Rc<ClientsView>,
-    /// Whether time runs: only then does an answer come.
+    /// Whether the run is playing. Responses arrive only while it plays.
     pub(crate) playing: bool,
     /// A story shows only the commands of clients.
     #[prop_or_default]
@@ -61,13 +60,13 @@ pub(crate) fn Console(props: &Props) -> Html {
     }
 }
 
-/// Draws the beginning of the last output, for the foot while the console is closed.
+/// Draws the start of the last output, shown in the footer while the console is closed.
 pub(crate) fn last_answer(transcript: &Transcript, is_playing: bool) -> Html {
     let last = transcript.exchanges.back().filter(|_| transcript.has_asked);
     html! { <output class="last exchange">{ last.map(|exchange| reply(exchange, is_playing)) }</output> }
 }
 
-/// How the operations of all clients ended so far.
+/// Summarizes the outcomes of all client operations.
 fn outcomes(clients: &ClientsView) -> Html {
     let kinds = [
         ("agreed", "✓", clients.acknowledged, words::ACKNOWLEDGED),
@@ -96,7 +95,7 @@ fn use_scroll_to_end(list: &NodeRef, changed: (usize, usize, Option<u32>)) {
 #[derive(Properties, PartialEq)]
 struct SaidProps {
     exchange: Exchange,
-    /// An answer is there, or time brings one.
+    /// Whether the response has arrived or will arrive as the run plays.
     will_end: bool,
 }
 
@@ -122,7 +121,7 @@ fn reply(exchange: &Exchange, will_end: bool) -> Html {
         let said = if will_end { words::WAITING } else { words::WAITING_PAUSED };
         return html! { <div class="waiting">{ said.html() }</div> };
     };
-    // Some acts are answered by themselves.
+    // Some commands only echo themselves as output.
     let output = answer.output.to_string();
     let said = output.trim_end();
     let said = if said == exchange.line.trim() { words::DONE.spoken() } else { said };
@@ -137,7 +136,7 @@ fn reply(exchange: &Exchange, will_end: bool) -> Html {
 #[derive(Properties, PartialEq)]
 pub(crate) struct PromptProps {
     pub(crate) transcript: Rc<Transcript>,
-    /// What can be typed.
+    /// The syntax of the available commands.
     pub(crate) verbs: Rc<Vec<Usage>>,
     pub(crate) servers: Rc<Vec<Node>>,
     /// Keys that completion can offer.
@@ -170,7 +169,7 @@ pub(crate) fn Prompt(props: &PromptProps) -> Html {
     }
 }
 
-/// The field has what was typed; the page's state follows it, on a slow machine only after the next key.
+/// Handles a key press. Reads the text from the field, because on a slow machine the page state can lag by a keystroke.
 fn pressed(actions: &Actions, props: &PromptProps) -> Callback<KeyboardEvent> {
     let (actions, transcript) = (actions.clone(), Rc::clone(&props.transcript));
     let verbs = Rc::clone(&props.verbs);
@@ -192,7 +191,7 @@ fn pressed(actions: &Actions, props: &PromptProps) -> Callback<KeyboardEvent> {
                 field.set_value(&recalled(&transcript, Transcript::newer));
                 dispatch(&actions, PageEvent::Newer)
             }
-            // With nothing to offer it goes on to the next control.
+            // Without completions, Tab moves the focus as usual.
             "Tab" if !event.shift_key() && !typed.is_empty() => {
                 if let Some(completed) = completion::tab(&typed, &verbs, &servers, &keys) {
                     field.set_value(&completed);
@@ -211,7 +210,7 @@ fn pressed(actions: &Actions, props: &PromptProps) -> Callback<KeyboardEvent> {
     })
 }
 
-/// The line that the prompt has next.
+/// Returns the history entry to put at the prompt.
 fn recalled(transcript: &Transcript, recall: fn(&mut Transcript)) -> String {
     let mut next = transcript.clone();
     recall(&mut next);
@@ -239,7 +238,7 @@ fn run(actions: &Actions, at: Option<Node>, text: &str) -> bool {
     true
 }
 
-/// A paste of several lines runs them in order; one line is pasted as everywhere.
+/// Runs a multi-line paste line by line. A single line is pasted normally.
 fn pasted(actions: &Actions, at: Option<Node>) -> Callback<Event> {
     let actions = actions.clone();
     Callback::from(move |event: Event| {
@@ -254,7 +253,7 @@ fn pasted(actions: &Actions, at: Option<Node>) -> Callback<Event> {
     })
 }
 
-/// Which server the prompt speaks to.
+/// Draws the selector for the prompt's target server.
 fn spoken_to(actions: &Actions, at: Option<Node>, servers: &Rc<Vec<Node>>) -> Html {
     let (actions, named) = (actions.clone(), Rc::clone(servers));
     let change = Callback::from(move |event: Event| {
@@ -275,7 +274,7 @@ fn spoken_to(actions: &Actions, at: Option<Node>, servers: &Rc<Vec<Node>>) -> Ht
     }
 }
 
-/// What could stand at the cursor.
+/// Draws the completions.
 fn offers(actions: &Actions, props: &PromptProps) -> Html {
     let draft = &props.transcript.draft;
     if draft.is_empty() {

@@ -1,4 +1,4 @@
-//! The foot of the workbench: the prompt, and four drawers of which at most one is open.
+//! The workbench footer: the prompt and four drawers, of which at most one is open.
 
 use std::rc::Rc;
 

@@ -1,5 +1,6 @@
-//! The past, newest first: the latest events, and before them the marks of the run's line, which also reach back
-//! past a reload.
+//! The Events drawer, newest first.
+//!
+//! It lists the recent events, followed by older timeline markers, which also survive a reload.
 
 use std::rc::Rc;
 
@@ -17,19 +18,16 @@ use crate::page::words::quantity::time;
 use super::place::linked;
 use super::source::{Room, source};
 
-/// How many marks are listed before the latest events.
+/// Maximum number of older markers listed.
 const MARKS_MAX: usize = 100;
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// Newest last.
     pub(crate) log: Rc<Vec<LogLine>>,
-    /// The line of the run.
     pub(crate) timeline: Rc<Timeline>,
 }
 
-/// The list.
 #[component]
 pub(crate) fn EventLog(props: &Props) -> Html {
     let actions = use_actions();

@@ -1,17 +1,17 @@
-//! Shapes: what a role, a message or a button looks like without any colour.
+//! SVG shapes for roles, messages and buttons. Each is recognizable without color.
 
 use yew::prelude::*;
 
 use crate::page::model::scene::Part;
 pub(crate) use crate::page::words::Icon;
 
-/// A drawing as markup: a tenth of the code that its elements would take. Only numbers and the page's own words may be in
-/// it, since nothing is escaped.
+/// Renders SVG from raw markup, which takes a tenth of the code of Yew elements. Nothing is escaped, so pass only
+/// numbers and built-in text.
 pub(crate) fn drawn(markup: String) -> Html {
     Html::from_html_unchecked(markup.into())
 }
 
-/// A path of a drawing.
+/// Formats an SVG path.
 pub(crate) fn path(class: &str, shape: &str) -> String {
     format!("<path class=\"{class}\" d=\"{shape}\"/>")
 }
@@ -58,7 +58,7 @@ fn circle(r: f64) -> String {
     format!("M-{r} 0a{r} {r} 0 1 0 {d} 0a{r} {r} 0 1 0 -{d} 0", d = r * 2.0)
 }
 
-/// A role's glyph among words.
+/// Draws a role's glyph inline with text.
 pub(crate) fn role_inline(part: Part) -> Html {
     html! {
         <svg class={classes!("glyph-inline", part.class())} viewBox="-8 -8 16 16" aria-hidden="true">
@@ -68,13 +68,12 @@ pub(crate) fn role_inline(part: Part) -> Html {
 }
 
 impl Icon {
-    /// The picture.
     pub(crate) fn draw(self) -> Html {
         let (lines, solid) = self.strokes();
         html! { <svg class="icon" viewBox="0 0 16 16" aria-hidden="true"><path d={lines} /><path class="solid" d={solid} /></svg> }
     }
 
-    /// What is drawn as lines, and what is filled.
+    /// Returns the stroked path and the filled path.
     fn strokes(self) -> (&'static str, &'static str) {
         match self {
             Icon::Open => ("M2 12.8V3.4h4l1.4 1.8H14v7.6z", ""),
@@ -84,7 +83,7 @@ impl Icon {
     }
 }
 
-/// The name's own picture: three servers, one of them leads.
+/// Draws the logo: three servers, one of them the leader.
 pub(crate) fn mark() -> Html {
     html! {
         <svg viewBox="0 0 32 32" aria-hidden="true">

@@ -31,7 +31,8 @@ pub(crate) struct Cluster {
     rows: Rc<[Row]>,
     /// The first server of each side after the first.
     cuts: Vec<Node>,
-    /// The leader, unless another server is in a later term already: then its log decides nothing.
+    /// The leader, unless another server is already in a later term, in which case the leader's log is not
+    /// authoritative.
     leader: Option<Node>,
     pub(crate) focus: Focus,
     /// The servers in whose logs the entry of `focus` is highlighted.
@@ -125,7 +126,7 @@ impl Cluster {
                     ("applied same".to_owned(), format!("<i>{word}</i>"))
                 }
                 Cell::Entries { terms: (from, term), last, state } => {
-                    // A server that is down applies nothing, which is no news.
+                    // A stopped server applies nothing, so do not highlight its unapplied entries.
                     let state = if state == EntryState::Committed && part.is_gone() {
                         EntryState::Applied
                     } else {
@@ -181,7 +182,7 @@ impl Cluster {
         groups
     }
 
-    /// Draws how an election would end for a server, by the logs alone.
+    /// Draws the predicted election result for a server, based only on the logs.
     fn election(&self, node: Node) -> Option<Html> {
         let candidate = self.log(Some(node))?;
         let groups = self.grouped(&|log| log.is_voter.then(|| log.last()));

@@ -1,4 +1,4 @@
-//! What the page draws.
+//! The UI components.
 
 mod beside;
 pub(crate) mod cards;

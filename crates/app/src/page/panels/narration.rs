@@ -1,4 +1,4 @@
-//! A story as one line over the workbench or an embedded frame: its sentence, and *Next* or the answers to its question.
+//! A one-line story view for the workbench and embedded frames: the sentence, and *Next* or the question's answers.
 
 use sim::view::NarrationView;
 use yew::prelude::*;

@@ -57,7 +57,7 @@ fn deletion_warning(actions: &Actions) -> Html {
     )
 }
 
-/// A sentence with what can be done about it.
+/// Draws a notice with its action buttons.
 pub(crate) fn notice(kind: &'static str, said: impl Into<Html>, acts: Html) -> Html {
     html! {
         <div class="notice" data-kind={kind} role={if kind == "broken" { "alert" } else { "status" }}>
@@ -143,17 +143,17 @@ fn storage(actions: &Actions, status: &StorageStatus) -> Html {
     notice("undecided", said, acts)
 }
 
-/// One session that cannot be opened keeps nobody from another.
+/// Offers the other sessions when one session cannot be opened.
 fn others(actions: &Actions) -> Html {
     act(actions, words::OTHER_SESSIONS, false, sessions::show)
 }
 
-/// Stores the session that is on the stage.
+/// Stores the current run as a session.
 fn keep(actions: &Actions) {
     actions.try_to(|id| Command::Keep { id });
 }
 
-/// What an operator does whose other members are lost.
+/// Offers the operator's remedy for a cluster whose other members are lost.
 fn force(actions: &Actions) {
     actions.perform("kill n1".to_owned());
     actions.perform("restart n1 force-new-cluster".to_owned());

@@ -1,5 +1,4 @@
-//! A place in a log, as a file and the offset of a byte, is a link that opens the log of its server at the record
-//! there.
+//! Turns a log position (file and byte offset) into a link that opens the server's log at that record.
 
 use std::ops::Range;
 
@@ -12,7 +11,7 @@ use crate::page::model::inspected::{Panel, RecordPick};
 use crate::page::model::page::PageEvent;
 use crate::page::words;
 
-/// Draws a place; a file that is no part of a log is named without a link.
+/// Draws a position. Files that are not log segments get no link.
 pub(crate) fn place(actions: &Actions, node: Node, file: &str, offset: u64) -> Html {
     let name = words::place(file, offset);
     match RecordPick::in_file(file, offset) {
@@ -21,7 +20,7 @@ pub(crate) fn place(actions: &Actions, node: Node, file: &str, offset: u64) -> H
     }
 }
 
-/// Draws what a server says. Servers write the place of a fault into the message with which they exit.
+/// Draws a server's message, linking the log position that exit messages contain.
 pub(crate) fn linked(actions: &Actions, node: Node, said: &Phrase) -> Html {
     let message = said.to_string();
     let place = place_in(said.english())
@@ -47,7 +46,7 @@ fn link(actions: &Actions, node: Node, record: RecordPick, name: &str) -> Html {
     html! { <button class="link" onclick={go}>{ name }</button> }
 }
 
-/// Finds the first place in a log that a server's message names, with its file.
+/// Finds the first log position in a server's message, and its file.
 fn place_in(message: &str) -> Option<(RecordPick, &str)> {
     let places =
         [" at offset ", ": offset "].into_iter().flat_map(|said| message.match_indices(said));
@@ -60,7 +59,8 @@ fn place_in(message: &str) -> Option<(RecordPick, &str)> {
     })
 }
 
-/// Finds where a message in any language names a place: from its file to its offset, if that comes after it.
+/// Finds the span of a position in a message in any language: from the file name to the offset, if the offset follows
+/// it.
 fn named(message: &str, file: &str, offset: u64) -> Option<Range<usize>> {
     let (start, offset) = (message.find(file)?, offset.to_string());
     let end = start + file.len();

@@ -17,51 +17,48 @@ use crate::page::actions::language::use_language;
 
 use super::size::watch;
 
-/// Browsers end between 17 and 33 million pixels.
+/// Browsers limit an element's height to between 17 and 33 million pixels.
 const LENGTH_MAX: f64 = 15_000_000.0;
-/// Height of a row until one is there to be measured.
+/// The row height assumed until a row can be measured.
 const ROW: f64 = 28.0;
 
-/// Rows more than a screen holds.
+/// Extra rows rendered beyond the viewport.
 const FEW: f64 = 4.0;
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) class: &'static str,
     pub(crate) label: Text,
-    /// How many rows there are in all …
+    /// The total number of rows.
     pub(crate) total: u64,
-    /// … the number of the first one that is there …
+    /// The index of the first loaded row.
     pub(crate) first: u64,
-    /// … and how many are.
+    /// The number of loaded rows.
     pub(crate) rows: usize,
-    /// Rows in a line.
+    /// Rows per line.
     #[prop_or(1)]
     pub(crate) line: u32,
-    /// Whether the list stays at its end while rows come; `None` for one that does not grow.
+    /// Whether the list scrolls to new rows. `None` for a list that does not grow.
     #[prop_or_default]
     pub(crate) follows: Option<bool>,
-    /// A row that must be in sight when it becomes another one.
+    /// A row to scroll into view whenever this value changes.
     #[prop_or_default]
     pub(crate) at: Option<u64>,
-    /// Called with the part that is wanted.
+    /// Called with the window of rows to load.
     pub(crate) ask: Callback<Window>,
     #[prop_or_default]
     pub(crate) onkeydown: Callback<KeyboardEvent>,
-    /// The rows, with whatever head they have.
+    /// The rows and their header, if any.
     pub(crate) children: Html,
 }
 
-/// The list.
 #[component]
 pub(crate) fn Scroll(props: &Props) -> Html {
     use_language();
     use_scroll(props)
 }
 
-/// The same as a part of the component that calls it: its rows are drawn together with all else there, so that no
-/// screen shows two moments at once.
+/// The hook form of the list. Its rows render with the calling component, so the screen never mixes two frames.
 #[hook]
 pub(crate) fn use_scroll(props: &Props) -> Html {
     let (list, part) = (use_node_ref(), use_node_ref());
@@ -106,22 +103,22 @@ pub(crate) fn use_scroll(props: &Props) -> Html {
     }
 }
 
-/// Lines that so many rows fill.
+/// Returns the number of lines needed for these rows.
 #[expect(clippy::cast_precision_loss, reason = "rows are counted in memory, far below 2^53")]
 fn lines(rows: u64, line: u32) -> f64 {
     rows.div_ceil(line.into()) as f64
 }
 
-/// Where the rows that are there were laid.
+/// The result of the last layout.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 struct Laid {
     first: f64,
     rows: f64,
-    /// Pixels from the top of all.
+    /// Offset of the rendered rows from the top of the list, in pixels.
     top: f64,
-    /// How far the list was scrolled then.
+    /// The scroll position at that time.
     scrolled: f64,
-    /// How high it was; 0 while it is hidden.
+    /// The viewport height at that time, or 0 while hidden.
     screen: f64,
 }
 
@@ -134,13 +131,13 @@ impl Laid {
     }
 }
 
-/// The list as it is on the screen.
+/// The list's current geometry.
 #[derive(Clone)]
 struct Sight {
     list: NodeRef,
     part: NodeRef,
     laid: Rc<Cell<Laid>>,
-    /// Rows in a line; all that follows counts lines.
+    /// Rows per line. The following fields count lines.
     line: f64,
     total: f64,
     first: f64,
@@ -159,19 +156,19 @@ impl Sight {
         Some((list, part, ruler))
     }
 
-    /// Lays the rows where they belong; what is on the screen keeps its place.
+    /// Positions the rows without moving those that are already visible.
     fn lay(&self) {
         let Some((list, part, ruler)) = self.measured() else { return };
         let (before, follows) = (self.laid.get(), self.follows == Some(true));
         let was_at = scroll_top(&list);
         if follows && before.is_left(was_at, scroll_end(&list), ruler) {
-            // The browser reports it a little later.
+            // The browser's scroll event arrives slightly later.
             return self.scrolled();
         }
         if let Some(length) = list.first_element_child() {
             set_style(length.unchecked_ref(), "height", &format!("{}px", ruler.length()));
         }
-        // Some lists are as high as their lines.
+        // Some lists take their height from the line count.
         set_style(&list, "--lines", &self.total.to_string());
         let ruler = Ruler { screen: list.client_height().into(), ..ruler };
         if ruler.screen < 1.0 {
@@ -193,7 +190,7 @@ impl Sight {
             // There may be room for more rows than were asked for.
             self.scrolled();
         }
-        // A window begins with a multiple of eight rows, so that some more may come.
+        // A window starts at a multiple of eight rows, so allow for extra rows.
         let enough = on_screen + FEW + 1.0 + 8.0 / self.line;
         if follows && (self.rows > enough || self.rows < on_screen.min(self.total)) {
             self.ask_newest(on_screen);
@@ -205,7 +202,7 @@ impl Sight {
         let on_screen = ruler.screen / ruler.row;
         let at = ruler.row_on_screen(self.laid.get(), scroll_top(&list));
         if row < at || row + 2.0 > at + on_screen {
-            // A table's head takes the room of one row.
+            // A table header is as high as one row.
             let at = (row + 1.0 - on_screen / 2.0).min(row).max(0.0);
             // With the old position, this counts as scrolling up, so a list that follows does not jump back to its end.
             let scrolled = self.laid.get().scrolled;
@@ -219,7 +216,7 @@ impl Sight {
         let Some((list, _, ruler)) = self.measured() else { return };
         let (scrolled, laid) = (scroll_top(&list), self.laid.get());
         if (ruler.screen - laid.screen).abs() >= 1.0 {
-            // It is laid again as soon as its size is known.
+            // Layout runs again once the size is known.
             return;
         }
         let is_at_end = scrolled > scroll_end(&list) - ruler.row / 2.0;
@@ -240,7 +237,7 @@ impl Sight {
         }
     }
 
-    /// Rows that pass by are many: no more of them than are seen.
+    /// Requests only the visible number of rows, since new rows can arrive quickly.
     fn ask_newest(&self, on_screen: f64) {
         self.ask.emit(Window::newest(self.rows_of(on_screen + FEW)));
     }
@@ -257,23 +254,23 @@ impl Sight {
     }
 }
 
-/// Rows and pixels.
+/// Converts between rows and pixels.
 #[derive(Debug, Clone, Copy, PartialEq)]
 struct Ruler {
     total: f64,
     /// Height of a row.
     row: f64,
-    /// Height of what is seen of the list.
+    /// Height of the viewport.
     screen: f64,
 }
 
 impl Ruler {
-    /// What the scroll bar measures.
+    /// Returns the scrollable content height.
     fn length(self) -> f64 {
         (self.total * self.row).min(LENGTH_MAX)
     }
 
-    /// How far the list can be scrolled.
+    /// Returns the maximum scroll position.
     fn way(self) -> f64 {
         (self.length() - self.screen).max(0.0)
     }
@@ -292,7 +289,7 @@ impl Ruler {
         if rows > 0.0 { (row / rows).min(1.0) * self.way() } else { 0.0 }
     }
 
-    /// The first row on the screen: as it was laid, or as the scroll bar has it where nothing was.
+    /// Returns the first visible row, from the last layout or else from the scroll position.
     fn row_on_screen(self, laid: Laid, scrolled: f64) -> f64 {
         let below = scrolled - laid.top;
         if below > -self.screen && below < laid.rows * self.row {
@@ -316,9 +313,9 @@ fn set_scroll_top(list: &HtmlElement, scrolled: f64) {
     list.set_scroll_top(scrolled.round() as i32);
 }
 
-/// Not by the attribute, which a strict Content-Security-Policy forbids.
+/// Sets a style property. The Content-Security-Policy forbids the `style` attribute.
 fn set_style(element: &HtmlElement, property: &str, value: &str) {
-    // All of them can be set.
+    // These properties are all writable.
     let _ = element.style().set_property(property, value);
 }
 
@@ -340,7 +337,7 @@ mod tests {
         let ruler = Ruler { total: 3_000_000.0, row: 28.0, screen: 560.0 };
         assert!(ruler.length() <= LENGTH_MAX && ruler.length() > LENGTH_MAX - 1.0, "it is cut");
         assert!((ruler.row_at(ruler.way()) - 2_999_980.0).abs() < 1e-3);
-        // Scrolled by a hand's breadth, the next rows come, and not some far away.
+        // A short scroll must load adjacent rows, not distant rows.
         let at = ruler.scrolled_to(1_000_000.0);
         let laid =
             Laid { first: 999_980.0, rows: 60.0, top: at - 560.0, scrolled: at, screen: 560.0 };

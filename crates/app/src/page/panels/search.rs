@@ -1,4 +1,4 @@
-//! A search through other runs, from a broken promise or an unmet expectation: what it is at, what it found.
+//! Shows the progress and result of a search that starts from a violated invariant or a failed expectation.
 
 use phrase::Text;
 use sim::hunt::{Fate, steepest};
@@ -38,7 +38,7 @@ pub(crate) fn beside_fix(actions: &Actions, class: &'static str) -> Html {
     )
 }
 
-/// What is said of it over the stage.
+/// Draws the search's status above the cluster view.
 pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
     let RunSearch { name, question, found } = search;
     let end = |word: Text, left: Option<RunSearch>| {
@@ -74,7 +74,7 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
     notice("plain", &said, html! { <>{ way }{ end(words::DISMISS, None) }</> })
 }
 
-/// Lines that are no comments.
+/// Returns the lines that are not comments.
 fn steps(scenario: &str) -> usize {
     scenario.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).count()
 }

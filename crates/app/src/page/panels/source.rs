@@ -1,4 +1,4 @@
-//! Names of the real server's functions, as links to their lines. They are drawn once a visitor has asked for them.
+//! Draws links to the upstream functions, if the user has enabled source links.
 
 use std::rc::Rc;
 
@@ -11,14 +11,14 @@ use crate::page::words;
 
 use super::text::{button, within};
 
-/// The table, while it is shown.
+/// The source link table, while links are enabled.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Sources(pub(crate) Option<Rc<Vec<Source>>>);
 
-/// How much there is room for.
+/// How much detail to show.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Room {
-    /// The function that does the work.
+    /// Only the main function.
     Name,
     /// All functions of a row, or the button that shows them.
     Line,

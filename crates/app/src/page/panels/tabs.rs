@@ -1,4 +1,4 @@
-//! The tabs of the server panel, and arrow keys for any other list that is one stop of the tab key.
+//! The server panel's tabs, and arrow key navigation for any list that has a single tab stop.
 
 use phrase::Text;
 use wasm_bindgen::JsCast;
@@ -10,20 +10,19 @@ use crate::page::model::inspected::Panel;
 use crate::page::model::page::PageEvent;
 use crate::page::panels::text::ToHtml as _;
 
-/// What is offered.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// Class name of the row.
     pub(crate) class: &'static str,
     /// In their order.
     pub(crate) panels: &'static [Panel],
-    /// The one that is shown.
+    /// The selected panel.
     pub(crate) shown: Panel,
-    /// What the row is about.
+    /// The tab list's accessible name.
     pub(crate) label: Text,
 }
 
-/// A row of tabs; arrow keys go along it.
+/// Draws a row of tabs with arrow key navigation.
 #[component]
 pub(crate) fn Tabs(props: &Props) -> Html {
     let actions = use_actions();
@@ -53,8 +52,8 @@ fn next(panels: &[Panel], shown: Panel, key: &str) -> Option<Panel> {
     }
 }
 
-/// Arrow keys go along the items (`li` or `tr`) of a list, from button to button. One that can be chosen
-/// (`aria-pressed`) is chosen by that; the list gives it alone the `tabindex` 0.
+/// Moves the focus between the buttons of a list's items (`li` or `tr`) with the arrow keys. A selectable button
+/// (`aria-pressed`) is also selected. The list gives `tabindex` 0 only to the selected button.
 pub(crate) fn go_along(event: &KeyboardEvent) {
     let step = match event.key().as_str() {
         "ArrowRight" | "ArrowDown" => Element::next_element_sibling,
@@ -69,7 +68,7 @@ pub(crate) fn go_along(event: &KeyboardEvent) {
     };
     event.prevent_default();
     let next: HtmlElement = next.unchecked_into();
-    // An element that is on the page can be focused.
+    // Focusing an attached element cannot fail.
     let _ = next.focus();
     if next.has_attribute("aria-pressed") {
         next.click();
@@ -88,7 +87,7 @@ fn Tab(props: &TabProps) -> Html {
     let (actions, engine) = (use_actions(), use_engine());
     let panel = props.panel;
     let button = use_node_ref();
-    // Focus goes along with the arrows, not with a choice that came from elsewhere.
+    // Move the focus only for arrow keys, not when the selection changes by other means.
     {
         let button = button.clone();
         use_effect_with(props.shown, move |shown| {
@@ -97,7 +96,7 @@ fn Tab(props: &TabProps) -> Html {
             };
             let active = button.owner_document().and_then(|document| document.active_element());
             if active.is_some_and(|active| active.parent_element() == button.parent_element()) {
-                // An element that is on the page can be focused.
+                // Focusing an attached element cannot fail.
                 let _ = button.focus();
             }
         });

@@ -1,4 +1,4 @@
-//! Small pieces that many panels draw.
+//! Small markup helpers shared by the panels.
 
 use phrase::{Phrase, Text};
 use yew::prelude::*;
@@ -26,7 +26,7 @@ impl ToHtml for Phrase {
     }
 }
 
-/// Sets what stands between backticks as code.
+/// Renders text between backticks as code.
 pub(crate) fn with_code(text: &str) -> Html {
     let part = |(n, part): (usize, &str)| match n % 2 {
         0 => html! { part },
@@ -35,7 +35,7 @@ pub(crate) fn with_code(text: &str) -> Html {
     text.split('`').enumerate().map(part).collect()
 }
 
-/// Draws an element around something. Each `html!` with a tag is code of its own, so plain ones share this.
+/// Wraps content in an element. Each `html!` tag generates code, so plain elements share this function.
 pub(crate) fn within(tag: &'static str, class: &'static str, inside: impl Into<Html>) -> Html {
     fn draw(tag: &'static str, class: &'static str, inside: Html) -> Html {
         let mut element = VTag::new(tag);
@@ -48,12 +48,12 @@ pub(crate) fn within(tag: &'static str, class: &'static str, inside: impl Into<H
     draw(tag, class, inside.into())
 }
 
-/// Draws an element around several things.
+/// Wraps several children in an element.
 pub(crate) fn around(tag: &'static str, class: &'static str, parts: Vec<Html>) -> Html {
     within(tag, class, parts.into_iter().collect::<Html>())
 }
 
-/// Draws a button with a word on it.
+/// Draws a button with a text label.
 pub(crate) fn button(class: &'static str, word: Text, onclick: Callback<MouseEvent>) -> Html {
     html! { <button {class} {onclick}>{ word.html() }</button> }
 }
@@ -72,7 +72,7 @@ pub(crate) fn option(value: &str, label: &str, selected: bool) -> Html {
     html! { <option key={format!("{selected} {value}")} value={value.to_owned()} {selected}>{ label }</option> }
 }
 
-/// Draws a sentence with something at its [`SLOT`], wherever its language has that.
+/// Draws a sentence with markup at its [`SLOT`], whose position depends on the language.
 pub(crate) fn slotted(sentence: &str, inside: Html) -> Html {
     let (before, after) = sentence.split_once(SLOT).unwrap_or((sentence, ""));
     [with_code(before), inside, with_code(after)].into_iter().collect()

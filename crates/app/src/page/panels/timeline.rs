@@ -1,4 +1,4 @@
-//! The whole run as one line: any moment by pointer or key, and marks for what happened.
+//! The timeline: a slider over the whole run, with markers for notable events.
 
 use sim::hunt::{FUTURES, Moment};
 use sim::timeline::{Mark, MarkKind};
@@ -13,23 +13,22 @@ use crate::protocol::{Command, Span};
 
 use super::text::around;
 
-/// Marks that are drawn: of those that would lie over each other, the one that matters most.
+/// The number of marker positions. If markers share a position, only the most important is drawn.
 const PLACES: u64 = 160;
 
 /// Labels of the scale, at most.
 const TICKS: u64 = 10;
 
-/// What is shown.
 pub(crate) struct Shown<'a> {
     /// The run and its branches.
     pub(crate) timeline: &'a Timeline,
-    /// How many futures of its moments ended like the run.
+    /// For sampled points in time, how many alternative runs ended in the same failure.
     pub(crate) curve: &'a [Moment],
-    /// How far it goes.
+    /// The run's time range.
     pub(crate) span: Span,
     /// The time that is on the clock.
     pub(crate) now_ns: u64,
-    /// The moment.
+    /// The current event number.
     pub(crate) event: u64,
 }
 
@@ -70,14 +69,14 @@ fn scale(first_ns: u64, newest_ns: u64) -> Html {
     around("g", "", (first_ns.div_ceil(step)..=newest_ns / step).map(tick).collect())
 }
 
-/// How far a time is between two others, as a length in the drawing.
+/// Returns a time's horizontal position between two other times.
 fn share(at_ns: u64, first_ns: u64, newest_ns: u64) -> String {
     let length = u128::from(newest_ns.saturating_sub(first_ns).max(1));
     let hundredths = u128::from(at_ns.saturating_sub(first_ns)) * 10_000 / length;
     format!("{}.{:02}%", hundredths / 100, hundredths % 100)
 }
 
-/// The curve between two moments.
+/// Draws the curve between two points.
 fn stretch(pair: &[Moment], first_ns: u64, newest_ns: u64) -> Html {
     let x = |moment: &Moment| share(moment.at_ns, first_ns, newest_ns);
     let y = |moment: &Moment| format!("{}%", 100 - 100 * moment.alike / FUTURES);
@@ -85,7 +84,7 @@ fn stretch(pair: &[Moment], first_ns: u64, newest_ns: u64) -> Html {
     html! { <line class="curve" x1={x(from)} y1={y(from)} x2={x(to)} y2={y(to)} /> }
 }
 
-/// The marks that are drawn: one a place.
+/// Returns the markers to draw, one per position.
 fn drawn(marks: &[Mark], first_ns: u64, newest_ns: u64) -> Vec<&Mark> {
     let width = (newest_ns.saturating_sub(first_ns) / PLACES).max(1);
     let place = |mark: &Mark| mark.at_ns.saturating_sub(first_ns) / width;
@@ -131,7 +130,7 @@ fn draw(actions: &Actions, mark: &Mark, first_ns: u64, newest_ns: u64) -> Html {
     }
 }
 
-/// Goes to the time under the pointer, on a press and while it is held.
+/// Seeks to the time under the pointer, on press and while dragging.
 fn pointed(
     actions: &Actions,
     first_ns: u64,
@@ -140,12 +139,12 @@ fn pointed(
 ) -> Callback<PointerEvent> {
     let actions = actions.clone();
     Callback::from(move |event: PointerEvent| {
-        // The listener is at the root of the page, whatever element it is written on.
+        // Yew handles all events at the root, so the current target is not this element.
         let pointed = event.target().and_then(|target| target.dyn_into::<Element>().ok());
         let track = pointed.and_then(|pointed| pointed.closest(".track").ok().flatten());
         let Some(track) = track.filter(|_| event.buttons() & 1 == 1) else { return };
         if is_press {
-            // Without it the pointer has to stay on the line.
+            // If capture fails, dragging works only while the pointer stays on the timeline.
             let _ = track.set_pointer_capture(event.pointer_id());
         }
         let rectangle = track.get_bounding_client_rect();

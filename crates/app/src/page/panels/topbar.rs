@@ -1,4 +1,4 @@
-//! The top bar of every layout: where the user is, where to go, and the menus of the cluster and of the page.
+//! The top bar of every layout: the current location, navigation links, the cluster menu and the page menu.
 
 use std::rc::Rc;
 
@@ -21,7 +21,6 @@ use super::glyph::mark;
 use super::menu::{action_button, action_item, dropping, heading, item, menu};
 use super::text::{around, button, link, within};
 
-/// What the bar shows.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// None over a data directory.

@@ -1,5 +1,4 @@
-//! The way of the last write, from the request to the reply; each step leads to the place in the
-//! panels where it can be seen.
+//! The Write path drawer: the stages of the last request, each linked to the panel that shows it.
 
 use std::rc::Rc;
 
@@ -18,12 +17,11 @@ use super::glyph::Icon;
 use super::text::{around, with_code, within};
 use super::walk::caption;
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    /// The last console request's way.
+    /// The trace of the console's last request.
     pub(crate) trail: Option<Rc<Trail>>,
-    /// Its stages.
+    /// The request's stages.
     pub(crate) way: Rc<Way>,
     /// How the user steps through them.
     pub(crate) walk: Walk,
@@ -56,7 +54,7 @@ pub(crate) fn WritePath(props: &Props) -> Html {
     }
 }
 
-/// Draws the buttons that walk a way.
+/// Draws the buttons that step through the stages.
 fn controls(actions: &Actions, way: &Way, is_playing: bool) -> Html {
     let to = |word: Text, label: Option<Text>, place: Option<usize>, plays: bool| {
         let go =
@@ -96,7 +94,7 @@ fn step(
     }
 }
 
-/// Between any two stages of a compaction after which a disk has something else: the power goes there.
+/// Offers a crash after each compaction stage that changes the disk.
 fn crash(actions: &Actions, passed: &Passed) -> Html {
     let after = words::crash_after(passed.stage)
         .filter(|_| passed.compacts.is_some() && passed.is_passed());

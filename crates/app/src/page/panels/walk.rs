@@ -1,4 +1,4 @@
-//! What happens at the step of the write path that the user has gone to, with the bytes that exist by then.
+//! Explains the selected step of the write path, and shows the record bytes that exist at that step.
 
 use files::report::Piece;
 use sim::view::RequestKind;
@@ -10,10 +10,10 @@ use crate::page::panels::source::{Room, source};
 use crate::page::panels::text::within;
 use crate::page::words::{self, EngineText};
 
-/// Bytes of a record that are shown; its panel has all.
+/// Maximum number of record bytes shown. The log panel shows them all.
 const BYTES_MAX: usize = 112;
 
-/// Draws it, if the visitor walks.
+/// Draws the explanation if a step is selected.
 pub(super) fn caption(
     engine: &EngineText,
     kind: RequestKind,

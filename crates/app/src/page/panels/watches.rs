@@ -1,4 +1,4 @@
-//! Watches of the console, live: what each one hears, and why it ended.
+//! Shows the console's watches: the events that each has received, and why it ended.
 
 use sim::view::{ClientsView, WatcherView};
 use yew::prelude::*;

@@ -1,4 +1,4 @@
-//! Texts and pictures of buttons, and what the help says of their keys.
+//! Button labels and icons, and the help text for their shortcuts.
 
 use phrase::{Phrase, Text, say, text};
 
@@ -32,12 +32,12 @@ pub(crate) const SOURCE_SHOW: Text = text!("Show source links");
 pub(crate) const SOURCE_HIDE: Text = text!("Hide source links");
 pub(crate) const SOURCE_HELP: Text = text!("show or hide source links");
 
-/// Says that a file of the site is not what it should be.
+/// The error for a corrupt site file.
 pub(crate) fn damaged_file(file: &str) -> Phrase {
     say!("The file {file} is damaged.")
 }
 
-/// Says that a file of the site did not come.
+/// The error for a site file that failed to load.
 pub(crate) fn not_loaded(file: &str, why: &str) -> Phrase {
     say!("The file {file} could not be loaded: {why}")
 }
@@ -56,14 +56,14 @@ pub(crate) const MARKED_HELP: Text = text!("select it for a partition");
 pub(crate) const HEAL_HELP: Text = text!("heal the network");
 pub(crate) const CONSOLE_HELP: Text = text!("type a command");
 
-/// A button's picture.
+/// A button's icon.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Icon {
     /// A folder.
     Open,
     /// A cross.
     Close,
-    /// A ring with a gap and a bar in it, as on a switch.
+    /// The power symbol.
     Power,
 }
 

@@ -1,4 +1,4 @@
-//! The texts of the Directory layout. The verdict and its picture come from the reader.
+//! UI text for the Directory layout. The verdict and its diagram come from the reader.
 
 use files::report::NoteKind;
 use phrase::{Phrase, Text, say, text};
@@ -15,7 +15,7 @@ pub(crate) const SAMPLES_TEXT: Text = text!("Or try a sample that a simulated se
 pub(crate) const PRIVATE: Text = text!("Nothing leaves this tab.");
 pub(crate) const PRIVATE_TEXT: Text = text!("Your files are not uploaded or changed.");
 pub(crate) const BACK_TO_CLUSTER: Text = text!("Back to the cluster");
-/// Engines and states of the samples, each as in the names of their files and in words.
+/// The samples' engines and states, each as a file name part and a label.
 pub(crate) const SAMPLE_ENGINES: [(&str, &str); 2] = [("etcd", "etcd"), ("zookeeper", "ZooKeeper")];
 pub(crate) const SAMPLE_STATES: [(&str, Text); 3] = [
     ("flipped", text!("One flipped bit")),
@@ -74,7 +74,8 @@ pub(crate) fn file_size(written: &Written) -> String {
     format!("{kind}, {}", size(written.bytes))
 }
 
-/// The file is there, and whether all is in it. One note can be about many records, so that notes are not counted.
+/// Reports that the file is ready and whether it is complete. Notes are not counted, since one note can cover many
+/// records.
 pub(crate) fn written(written: &Written) -> Text {
     if written.notes.iter().any(|note| note.kind == NoteKind::NotKept) {
         text!("The new files are ready. Some of the data is not in them: see the list.")
@@ -85,7 +86,7 @@ pub(crate) fn written(written: &Written) -> Text {
 
 pub(crate) const READER_CLOSED: Text = text!("it was closed, or another file was opened");
 
-/// Stands over the choice among the directories of an archive.
+/// The heading for choosing among an archive's directories.
 pub(crate) fn several(name: &str, directories: usize) -> String {
     said!("{name} holds {directories} data directories.")
 }
@@ -95,27 +96,27 @@ pub(crate) fn files(number: usize) -> String {
     said!("{number} files")
 }
 
-/// Refuses a folder that is too large.
+/// The error for a folder with too many files.
 pub(crate) fn too_many_files(most: usize) -> Phrase {
     say!("more than {most} files and folders")
 }
 
-/// Says what the browser said of a file.
+/// The error for a file that the browser could not read.
 pub(crate) fn unreadable(path: &str, why: &str) -> Phrase {
     say!("{path} cannot be read: {why}")
 }
 
-/// Says why there is no reader.
+/// The error for a reader that failed to start.
 pub(crate) fn reader_not_started(why: &str) -> Phrase {
     say!("the reader could not be started: {why}")
 }
 
-/// Says why there is no reader any more.
+/// The error for a reader that crashed.
 pub(crate) fn reader_stopped(why: &Phrase) -> Phrase {
     say!("the reader stopped: {why}")
 }
 
-/// Says why a file does not open.
+/// The error for a file that cannot be opened.
 pub(crate) fn refused_file(name: &str, why: &dyn phrase::Say) -> Phrase {
     say!("{name}: {why}")
 }

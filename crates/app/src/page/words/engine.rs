@@ -1,6 +1,6 @@
-//! Words that each engine has for itself: a row an engine.
+//! Engine-specific UI text, with one table row per engine.
 //!
-//! What is the same for all of them, such as "crash" or "synced", is in [`words`](super) itself.
+//! Text that all engines share, such as "crash" or "synced", is in [`words`](super).
 
 use phrase::{Text, text};
 use sim::scenario::Node;
@@ -14,44 +14,44 @@ use crate::page::model::trail::Stage;
 use super::scenarios::{ENSEMBLE_SETTINGS, RAFT_SETTINGS, Setting};
 use super::walk;
 
-/// A row.
+/// One engine's UI text.
 #[derive(Debug)]
 pub(crate) struct EngineText {
     /// The engine.
     pub(crate) facts: &'static Engine,
-    /// As people write it.
+    /// The display name.
     pub(crate) name: &'static str,
-    /// Names of those panels that are called otherwise elsewhere.
+    /// Panel names that differ from the defaults.
     panel_names: &'static [(Panel, Text)],
-    /// Parts of a server that are called otherwise elsewhere.
+    /// Role names that differ from the defaults.
     part_names: &'static [(Part, Text)],
-    /// Writes an entry's number as people read it.
+    /// Formats an entry's number.
     number_text: fn(u64) -> String,
-    /// What an entry's number is called over a column.
+    /// The column heading for entry numbers.
     pub(crate) number_name: Text,
-    /// Stages of a write that are called otherwise elsewhere.
+    /// Write path stage names that differ from the defaults.
     stage_names: &'static [(Stage, Text)],
     /// What a write is applied to, where it has no revision.
     pub(crate) applied_to: Option<Text>,
-    /// A write to begin with.
+    /// An example write command.
     pub(crate) first_write: &'static str,
-    /// In the console before the first line.
+    /// The empty console's placeholder.
     pub(crate) console_hello: Text,
-    /// In place of a write's way before the first write.
+    /// The empty write path's placeholder.
     pub(crate) trail_empty: Text,
-    /// Of a server without power.
+    /// Shown for a server that is powered off.
     pub(crate) log_is_left: Text,
-    /// What the console's lasting business with servers is called.
+    /// The engine's term for the console's long-lived streams.
     pub(crate) watches: Text,
-    /// Names one of them by the command that began it.
+    /// Names a stream from the command that opened it.
     pub(crate) watch: fn(&str) -> &str,
-    /// What happens at each stage of a write; its server is named.
+    /// Describes a write path stage on the named server.
     stage_text: fn(Stage, &str) -> Option<String>,
-    /// What the laboratory is, for its page of help.
+    /// The product description in the help.
     pub(crate) about: Text,
-    /// Shapes of servers there.
+    /// The help's legend of server shapes.
     pub(crate) shapes: &'static [(Part, Text)],
-    /// Shapes of messages: class, whether it is an answer, letter, word.
+    /// The help's legend of messages: CSS class, whether it is a reply, letter and label.
     pub(crate) messages: &'static [(&'static str, bool, char, Text)],
 }
 
@@ -80,7 +80,7 @@ pub(crate) fn record_text(node: Node) -> String {
 pub(crate) static FORMS: [(&EngineText, &[Setting]); 2] =
     [(&TEXTS[0], &RAFT_SETTINGS), (&TEXTS[2], &ENSEMBLE_SETTINGS)];
 
-/// A ZooKeeper server alone. An ensemble has most of its texts.
+/// Text for standalone ZooKeeper. Ensembles reuse most of it.
 const STANDALONE: EngineText = EngineText {
     facts: &ENGINES[1],
     name: "ZooKeeper",
@@ -225,12 +225,12 @@ impl EngineText {
         TEXTS.iter().find(|text| text.facts == engine).unwrap_or(&TEXTS[0])
     }
 
-    /// Returns how people write the engine that a scenario names.
+    /// Returns the display name for an engine's scenario name.
     pub(crate) fn name_of(engine: &str) -> &'static str {
         TEXTS.iter().find(|text| text.facts.name == engine).map_or("", |text| text.name)
     }
 
-    /// Its name with the release that is followed: `etcd 3.4.34`.
+    /// Returns the name and the simulated release: `etcd 3.4.34`.
     pub(crate) fn release(&self, version: Option<&str>) -> String {
         version.map_or_else(|| self.name.to_owned(), |version| format!("{} {version}", self.name))
     }
@@ -253,7 +253,7 @@ impl EngineText {
         })
     }
 
-    /// A server's part in the cluster.
+    /// Returns a server's role name.
     pub(crate) fn part(&self, part: Part) -> Text {
         named(self.part_names, &part).unwrap_or(match part {
             Part::Leader => text!("leader"),
@@ -268,7 +268,7 @@ impl EngineText {
         })
     }
 
-    /// Writes the number of a log's entry as people read it.
+    /// Formats a log entry's number.
     pub(crate) fn number(&self, number: u64) -> String {
         (self.number_text)(number)
     }
@@ -283,7 +283,7 @@ impl EngineText {
         }
     }
 
-    /// Names the time of one leader: `term 2`.
+    /// Names a term or an epoch: `term 2`.
     pub(crate) fn term_named(&self, term: u64) -> String {
         if self.is_raft() { said!("term {term}") } else { said!("epoch {term}") }
     }
@@ -316,7 +316,7 @@ impl EngineText {
         self.facts.consensus == Consensus::Raft
     }
 
-    /// A stage of the way of a write.
+    /// Returns the name of a write path stage.
     pub(crate) fn stage(&self, stage: Stage) -> Text {
         named(self.stage_names, &stage).unwrap_or(match stage {
             Stage::Request => text!("Request"),
@@ -336,7 +336,7 @@ impl EngineText {
         (self.stage_text)(stage, server)
     }
 
-    /// A server as it is heard.
+    /// Returns a server's accessible label.
     pub(crate) fn server_label(
         &self,
         name: &str,

@@ -1,4 +1,4 @@
-//! Texts of the ensemble panels: titles, columns and sentences of the tables, with ZooKeeper's own names.
+//! UI text for the ensemble panels: table titles, columns and explanations, using ZooKeeper's terms.
 
 use phrase::{Phrase, Text, text};
 use sim::view::{Remark, SheetKind};

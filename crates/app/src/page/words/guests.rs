@@ -1,4 +1,4 @@
-//! Texts for a cluster that serves external clients, and the cluster view's tags of connections, sessions and leases.
+//! UI text for a live cluster with external clients, and for the connection, session and lease tags.
 
 use phrase::{Phrase, Text, say, text};
 use sim::view::{LeaseView, ProgramView, SessionView};
@@ -34,7 +34,7 @@ pub(crate) fn id_end(id: i64) -> String {
     format!("…{:04x}", id & 0xffff)
 }
 
-/// Says how long a lease lasts, and what ends with it.
+/// Describes a lease's duration and the keys attached to it.
 pub(crate) fn lease_holds(
     LeaseView { left_ms, keys: (key, total), .. }: &LeaseView,
 ) -> Vec<String> {
@@ -45,7 +45,7 @@ pub(crate) fn lease_holds(
         .collect()
 }
 
-/// Says what ends with a session.
+/// Describes a session's ephemeral nodes.
 pub(crate) fn session_holds(session: &SessionView) -> Vec<String> {
     let owns = session
         .ephemerals
@@ -58,7 +58,7 @@ pub(crate) fn session_holds(session: &SessionView) -> Vec<String> {
     owns.into_iter().chain(watches).collect()
 }
 
-/// `/lock +2`.
+/// Names the first item and counts the rest: `/lock +2`.
 fn first_of(first: &str, total: u64) -> String {
     let first = shortened(first, 12);
     if total > 1 { format!("{first} +{}", total - 1) } else { first }

@@ -1,4 +1,4 @@
-//! Names of columns, facts and lists in the panels of a server and of a directory.
+//! Column headings and labels for the server and directory panels.
 
 use phrase::{Phrase, Text, text};
 use sim::scenario::Node;
@@ -7,7 +7,7 @@ use sim::view::{EntryState, EntryView, RaftView};
 use super::quantity::{count, size};
 use super::{SLOT, entry_word};
 
-/// Between a name and what is said of it.
+/// Separates a label from its value.
 pub(crate) const COLON: Text = text!("after a name" => ": ");
 pub(crate) const TIME: Text = text!("Time");
 pub(crate) const KEYS: Text = text!("Keys");
@@ -57,7 +57,7 @@ pub(crate) const WRONG: Text = text!("wrong");
 pub(crate) const DAMAGE_AT: Text = text!("damage:");
 pub(crate) const EXITED: Text = text!("exited:");
 
-/// `revision` and its number in the [`SLOT`], with the last one where that is another.
+/// Formats `revision` with its number in the [`SLOT`], and the latest revision if that differs.
 pub(crate) fn at_revision(last: Option<i64>) -> String {
     match last {
         Some(last) => said!("revision {SLOT} of {last}"),
@@ -65,7 +65,7 @@ pub(crate) fn at_revision(last: Option<i64>) -> String {
     }
 }
 
-/// The same for a transaction.
+/// Formats a transaction in the [`SLOT`], and the latest transaction if that differs.
 pub(crate) fn after_transaction(last: Option<&str>) -> String {
     match last {
         Some(last) => said!("after transaction {SLOT} of {last}"),
@@ -73,7 +73,7 @@ pub(crate) fn after_transaction(last: Option<&str>) -> String {
     }
 }
 
-/// Counts keys in the [`SLOT`], and those that once were.
+/// Counts live keys in the [`SLOT`], and deleted keys.
 pub(crate) fn keys_counted(deleted: u64) -> String {
     if deleted == 0 {
         said!("keys {SLOT}")
@@ -92,12 +92,12 @@ pub(crate) fn extent(length: u64, offset: u64) -> String {
     said!("the length of a record" => "{} at offset {}", size(length), offset)
 }
 
-/// Names a picture of bytes as it is heard.
+/// Returns the accessible label of a hex dump.
 pub(crate) fn bytes(number: usize) -> String {
     said!("{number} bytes")
 }
 
-/// Ends a list that leaves some out.
+/// Ends a truncated list.
 pub(crate) fn more(hidden: u64) -> String {
     said!("and {} more", count(hidden))
 }
@@ -117,12 +117,12 @@ pub(crate) fn next_segment(bytes: u64) -> String {
     said!("next: {}", size(bytes))
 }
 
-/// Stands in place of the numbers of a raft log without entries.
+/// Shown instead of the index range when the raft log is empty.
 pub(crate) fn log_empty(after: u64) -> String {
     said!("log empty after {after}")
 }
 
-/// Gives the numbers that a raft log is known by.
+/// Returns a raft log's key indices.
 pub(crate) fn log_facts(raft: &RaftView) -> [(Text, String); 5] {
     let snapshot = match (raft.being_saved, raft.snapshot_index) {
         (Some(index), _) => said!("{index}, being saved"),
@@ -143,18 +143,18 @@ pub(crate) fn in_term(index: u64, term: u64) -> String {
     said!("{index} in term {term}")
 }
 
-/// Describes a cell of the raft log as it is heard.
+/// Returns the accessible label of a raft log cell.
 pub(crate) fn entry_label(entry: &EntryView, is_covered: bool) -> String {
     let label = cell_label(&in_term(entry.index, entry.term), &entry.summary, entry.state);
     if is_covered { said!("{label}, covered by the snapshot") } else { label }
 }
 
-/// Describes a cell of any log as it is heard.
+/// Returns the accessible label of any log cell.
 pub(crate) fn cell_label(number: &str, summary: &Phrase, state: EntryState) -> String {
     said!("{number}: {summary}, {state}", state = entry_word(state))
 }
 
-/// Describes the sentinel as it is heard.
+/// Returns the accessible label of the sentinel.
 pub(crate) fn sentinel_label(raft: &RaftView) -> String {
     said!("{}: {}", super::SENTINEL, in_term(raft.sentinel_index, raft.sentinel_term))
 }
@@ -170,12 +170,12 @@ pub(crate) fn snapshot_due(since: u64, next: u64) -> String {
     said!("{since} transactions since the last snapshot; the next is due after at most {next}")
 }
 
-/// Says what a snapshot of a tree has.
+/// Describes how far a snapshot reaches.
 pub(crate) fn up_to(zxid: u64) -> String {
     said!("up to {zxid:#x}")
 }
 
-/// Says how a watch of the console stands.
+/// Describes a console watch's status.
 pub(crate) fn watch_state(ended: Option<String>, is_connected: bool, server: Node) -> String {
     match ended {
         Some(why) => said!("ended: {why}"),

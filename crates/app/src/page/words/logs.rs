@@ -1,4 +1,4 @@
-//! Words of all logs side by side, and of two runs beside each other.
+//! UI text for the Logs panel and for the comparison of two runs.
 
 use phrase::{Text, text};
 use sim::scenario::Node;
@@ -39,7 +39,7 @@ pub(crate) const BESIDE_TEXT: Text =
 pub(crate) const BESIDE_BEHIND: Text = text!("Replaying the second run…");
 pub(crate) const BESIDE_END: Text = text!("Back to one run");
 
-/// Describes a log as it is heard.
+/// Returns a log's accessible description.
 pub(crate) fn log_outline(log: &LogView) -> String {
     let ((last, term), committed) = (log.last(), log.committed);
     if log.is_damaged {
@@ -53,7 +53,7 @@ pub(crate) fn could_win(candidate: Node) -> String {
     said!("Could {candidate} win an election?")
 }
 
-/// Says whether a server could win by the logs alone: as a fact, as a word, and why.
+/// Predicts from the logs only whether a server could win an election. Returns the result, a label and the reason.
 pub(crate) fn election(
     candidate: Node,
     is_voter: bool,
@@ -94,7 +94,7 @@ pub(crate) fn side_name(side: &SideView, other: &SideView) -> String {
     }
 }
 
-/// Says what the clients of a run have heard, and how its promises stand.
+/// Summarizes a run's client responses and invariant status.
 pub(crate) fn side_facts(side: &SideView) -> [String; 2] {
     let [acknowledged, failed, unknown] = side.operations.map(count);
     let broken = if side.broken.is_empty() {

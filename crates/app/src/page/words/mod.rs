@@ -1,10 +1,10 @@
-//! Every text of the page itself, in English; `languages/` has a file for each other language.
+//! All of the UI's own text, in English. `languages/` has a catalog for each other language.
 //!
-//! A text is a constant [`Text`], or a function that writes a whole sentence in the visitor's language with `said!`. What
-//! the page keeps for later is a [`Phrase`], so that it follows a change of language. Simulator and readers send theirs as
-//! phrases too. Texts that each engine has for itself are in the table of [`engine`].
+//! Each text is either a constant [`Text`] or a function that formats a whole sentence in the user's language with
+//! `said!`. Text that is stored for later is a [`Phrase`], so that it follows a language change. The simulator and the
+//! reader also send phrases. Engine-specific text is in [`engine`].
 
-/// Writes a sentence in the visitor's language; takes what `say!` takes.
+/// Formats a sentence in the user's language. Takes the same arguments as `say!`.
 macro_rules! said {
     ($($sentence:tt)*) => { phrase::say!($($sentence)*).into_spoken() };
 }
@@ -190,7 +190,7 @@ pub(crate) fn place(file: &str, offset: u64) -> String {
     said!("{} at offset {offset}", file.rsplit('/').next().unwrap_or(file))
 }
 
-/// Stands in a sentence for something that a panel draws there, such as a link.
+/// A placeholder that a panel replaces with markup, such as a link.
 pub(crate) const SLOT: char = '\u{fffc}';
 
 /// Says who wrote a record, at the place of the [`SLOT`], and how long it is.
@@ -203,7 +203,7 @@ pub(crate) fn list(names: &[impl ToString]) -> String {
     Phrase::list(names.iter().map(ToString::to_string)).into_spoken()
 }
 
-/// Puts whole sentences one after the other, without the empty ones.
+/// Joins sentences, skipping empty ones.
 pub(crate) fn sentences(sentences: &[String]) -> String {
     Phrase::sentences(sentences.iter().filter(|one| !one.is_empty())).into_spoken()
 }
@@ -230,17 +230,17 @@ pub(crate) fn mark(kind: MarkKind) -> &'static str {
     }
 }
 
-/// What a click on a time does.
+/// The tooltip of a clickable time.
 pub(crate) fn go_to(number: u64) -> String {
     said!("Go to event {}", count(number))
 }
 
-/// Over the column of another branch.
+/// The column heading for the other branch.
 pub(crate) fn there(branch: &str, number: u64) -> String {
     said!("{branch}, event {}", count(number), branch = branch_name(branch))
 }
 
-/// Names a branch. One that the visitor has not named is stored with the name that the simulator gave it.
+/// Names a branch. A branch that the user has not renamed is stored under the simulator's default name.
 pub(crate) fn branch_name(name: &str) -> String {
     match name.strip_prefix("branch ").and_then(|number| number.parse::<u32>().ok()) {
         Some(number) => said!("branch {number}"),
@@ -249,14 +249,14 @@ pub(crate) fn branch_name(name: &str) -> String {
     }
 }
 
-/// Gives the words with which a search for a moment may begin, each with what the simulator calls it.
+/// The keywords that start a timeline search, each with the simulator's English equivalent.
 pub(crate) const FIND_BY: [(Text, &str); 3] = [
     (text!("to find" => "revision"), "revision"),
     (text!("to find" => "event"), "event"),
     (text!("to find" => "entry"), "index"),
 ];
 
-/// What a branch consists of.
+/// Summarizes a branch.
 pub(crate) fn branch(branch: &BranchView) -> String {
     let began = branch.began.map(|began| said!("from event {}", count(began)));
     let actions = match branch.actions {
@@ -271,7 +271,7 @@ pub(crate) fn event(number: u64) -> String {
     said!("event {}", count(number))
 }
 
-/// What a watch has heard.
+/// Counts a watch's events.
 pub(crate) fn events(number: u64) -> String {
     if number == 1 { said!("1 event") } else { said!("{} events", count(number)) }
 }
@@ -297,7 +297,7 @@ pub(crate) fn theme(theme: Theme) -> Text {
     }
 }
 
-/// The heading over the way of the last request.
+/// The write path's heading.
 pub(crate) fn trail(kind: RequestKind) -> Text {
     match kind {
         RequestKind::Write => text!("Write path"),
@@ -309,7 +309,7 @@ pub(crate) fn trail(kind: RequestKind) -> Text {
 pub(crate) const STAGE_BEFORE: Text = text!("Previous step");
 pub(crate) const STAGE_AFTER: Text = text!("Next step");
 
-/// How a request fared, for the style sheet.
+/// Returns the CSS class for a stage's status.
 pub(crate) fn standing(standing: Standing) -> &'static str {
     match standing {
         Standing::Ahead => "ahead",
@@ -319,7 +319,7 @@ pub(crate) fn standing(standing: Standing) -> &'static str {
     }
 }
 
-/// What is known of a stage, in a few words.
+/// Summarizes a stage in a few words.
 pub(crate) fn stage_fact(engine: &EngineText, passed: &Passed) -> String {
     let fact = match (passed.stage, passed.standing) {
         (_, Standing::Ahead) => Some("…".to_owned()),
@@ -355,7 +355,7 @@ pub(crate) fn stage_fact(engine: &EngineText, passed: &Passed) -> String {
     fact.unwrap_or_default()
 }
 
-/// What became of a request.
+/// Describes a request's outcome.
 fn ending(ending: Ending) -> Text {
     match ending {
         Ending::Acknowledged => text!("acknowledged"),
@@ -390,7 +390,7 @@ pub(crate) const ACKNOWLEDGED: Text = text!("acknowledged");
 pub(crate) const FAILED: Text = text!("failed");
 pub(crate) const UNKNOWN: Text = text!("unknown");
 
-/// How far an entry of the raft log has come.
+/// Describes a raft log entry's state.
 pub(crate) fn entry_state(state: EntryState) -> Text {
     match state {
         EntryState::Unstable => text!("unstable: in memory only"),
@@ -401,7 +401,7 @@ pub(crate) fn entry_state(state: EntryState) -> Text {
     }
 }
 
-/// How far a transaction has come.
+/// Describes a transaction's state.
 pub(crate) fn transaction_state(state: EntryState) -> Text {
     if state == EntryState::Appended {
         text!("appended: not yet synced")
@@ -427,7 +427,7 @@ pub(crate) const RAFT_LOG: Text = text!("Raft log");
 pub(crate) const TRANSACTIONS: Text = text!("Transactions");
 pub(crate) const NO_TRANSACTIONS: Text = text!("log empty after 0x0");
 
-/// How far an entry has come, in one word.
+/// Describes an entry's state in one word.
 pub(crate) fn entry_word(state: EntryState) -> Text {
     match state {
         EntryState::Unstable => text!("unstable"),
@@ -445,7 +445,7 @@ pub(crate) fn prompt(at: Option<Node>) -> String {
 
 pub(crate) const PROMPT_TITLE: Text = text!("Server that receives client commands");
 pub(crate) const PROMPT_INPUT: Text = text!("Command");
-/// Of an act that has nothing else to say.
+/// The output of a command that has no other output.
 pub(crate) const DONE: Text = text!("done");
 pub(crate) const WAITING: Text = text!("waiting for the cluster…");
 pub(crate) const WAITING_PAUSED: Text = text!("sent; time is paused: press Step or Play");
@@ -460,7 +460,7 @@ pub(crate) const RELOAD: Text = text!("Reload");
 
 pub(crate) const DELETED: Text = text!("deleted");
 pub(crate) const NO_KEYS: Text = text!("No keys yet.");
-/// Of an opened directory, at the revision that is looked at.
+/// Shown when a directory has no keys at the selected revision.
 pub(crate) const NO_KEYS_THERE: Text = text!("No keys at this revision.");
 pub(crate) const NO_RECORDS: Text = text!("No records yet.");
 pub(crate) const NO_SESSIONS: Text = text!("No sessions. A client's first command begins one.");
@@ -483,7 +483,7 @@ pub(crate) fn session_at(server: Node) -> String {
     said!("at {server}")
 }
 
-/// Says who counts the time of an ensemble's sessions.
+/// Names the server that tracks an ensemble's session timeouts.
 pub(crate) fn session_clock(leader: Option<Node>) -> String {
     match leader {
         Some(leader) => said!("The leader {leader} counts the time of all sessions."),
@@ -493,7 +493,7 @@ pub(crate) fn session_clock(leader: Option<Node>) -> String {
     }
 }
 
-/// How long a session lasts if its client is not heard of.
+/// The time until a session expires if its client stays silent.
 pub(crate) fn session_left(left: &str, timeout: &str) -> String {
     said!("{left} left of {timeout}")
 }
@@ -503,7 +503,7 @@ pub(crate) fn compacted(revision: i64) -> String {
     said!("compacted below {revision}")
 }
 
-/// Says what the laboratory is, and of which version.
+/// Describes the product and its version.
 pub(crate) fn about(engine: &EngineText) -> String {
     sentences(&[engine.about.to_string(), said!("Version {}.", env!("CARGO_PKG_VERSION"))])
 }
@@ -515,14 +515,14 @@ pub(crate) const HELP_COLOURS: Text = text!(
     "Green: committed or healthy. Amber: undecided. Red: failed. Blue: your selection and requests."
 );
 
-/// Above the keys of a directory whose log no server reads.
+/// Shown above the keys of a directory whose log is unreadable.
 pub(crate) fn without_log(why: &Phrase) -> String {
     said!(
         "The log cannot be read: {why}. These keys come from the database file; newer writes that are only in the log are missing."
     )
 }
 
-/// Below the bytes of something longer.
+/// Shown below a truncated hex dump.
 pub(crate) fn first_bytes(shown: usize) -> String {
     said!("These are its first {shown} bytes.")
 }

@@ -1,5 +1,5 @@
-//! Texts for the storage panels: the current numbers, and the names that the source code uses for what is shown.
-//! Names between backticks are set as code.
+//! UI text for the storage panels, with current values and upstream identifiers. Text between backticks is rendered as
+//! code.
 
 use std::cmp::Ordering;
 
@@ -19,7 +19,7 @@ pub(crate) const EXPLAIN: Text = text!("Explain");
 pub(crate) const SENTINEL: Text =
     text!("ents[0], the sentinel: index and term of the entry before the first one");
 pub(crate) const COVERED: Text = text!("covered by the snapshot");
-/// Ends the look at a chosen entry.
+/// The button that deselects an entry and follows the log again.
 pub(crate) const FOLLOW: Text = text!("Jump to newest");
 pub(crate) const SNAPSHOT_NOW: Text = text!("Snapshot now");
 pub(crate) const SNAPSHOT_TITLE: Text =
@@ -37,7 +37,7 @@ fn entries(number: u64) -> String {
     if number == 1 { said!("1 entry") } else { said!("{} entries", count(number)) }
 }
 
-/// What the log lost last.
+/// Describes the most recently removed entries.
 pub(crate) fn dropped(dropped: &DroppedView) -> String {
     let DroppedView { by, first, last, .. } = dropped;
     let went = entries(last + 1 - first);
@@ -56,7 +56,7 @@ pub(crate) fn dropped(dropped: &DroppedView) -> String {
     }
 }
 
-/// The raft log in memory at this moment.
+/// Explains the current in-memory raft log.
 pub(crate) fn explain_log(raft: &RaftView) -> Vec<String> {
     let RaftView { sentinel_index: sentinel, sentinel_term: term, .. } = *raft;
     let RaftView { first_index: first, last_index: last, snapshot_index: snapshot, .. } = *raft;
@@ -108,7 +108,7 @@ pub(crate) fn explain_log(raft: &RaftView) -> Vec<String> {
     vec![place, never_empty, unstable, durable, covered, next, empty]
 }
 
-/// What a start makes of a crash right after a stage of a compaction; nothing where the disk is as before.
+/// Explains what startup does after a crash at this compaction stage. Empty if the stage does not change the disk.
 pub(crate) fn crash_after(stage: Stage) -> Option<Text> {
     match stage {
         Stage::Committed => Some(text!(
@@ -137,12 +137,12 @@ pub(crate) const EARLIER: Text = text!("Earlier revisions");
 pub(crate) const LATEST: Text = text!("Back to the newest revisions");
 pub(crate) const DEFRAG_TITLE: Text = text!("Rewrite the database without its free pages");
 
-/// A revision by itself.
+/// Names one revision.
 pub(crate) fn revision(revision: i64) -> String {
     said!("revision {revision}")
 }
 
-/// The button that compacts the history: it says its line, once the line over the picture was moved.
+/// The button that compacts the history. It shows its command once the user has moved the chart's line.
 pub(crate) fn compact_at(line: Option<&str>) -> String {
     line.unwrap_or("compact").to_owned()
 }
@@ -152,7 +152,7 @@ fn revisions(number: u64) -> String {
     if number == 1 { said!("1 revision") } else { said!("{} revisions", count(number)) }
 }
 
-/// A key's revisions as they are read out.
+/// Returns the accessible description of a key's revisions.
 pub(crate) fn changes(row: &KeyHistory) -> String {
     let change = |at: &ChangeView| {
         let revision = at.revision;
@@ -224,7 +224,7 @@ pub(crate) fn handle(at: i64, compacted: i64) -> String {
     }
 }
 
-/// How far the compaction has come.
+/// Describes a compaction's progress.
 pub(crate) fn compaction(compaction: Option<&CompactionView>) -> String {
     let Some(compaction) = compaction else {
         return said!("No compaction since this server started.");
@@ -253,7 +253,7 @@ pub(crate) fn compaction(compaction: Option<&CompactionView>) -> String {
     sentences(&[said!("`compact {revision}`: {stage}."), queue])
 }
 
-/// The room that a database takes.
+/// Describes the database size.
 pub(crate) fn room(room: &RoomView) -> String {
     let RoomView { size_bytes, in_use_bytes, free_pages, quota_bytes, .. } = *room;
     said!(
@@ -272,12 +272,12 @@ fn quota(bytes: u64) -> String {
     unit.map_or_else(|| size(bytes), |(unit, name)| format!("{} {name}", bytes / unit))
 }
 
-/// The button that gives free pages back.
+/// The button that defragments the database.
 pub(crate) fn defrag(room: &RoomView) -> String {
     format!("defrag: −{}", size(room.size_bytes - room.in_use_bytes))
 }
 
-/// The keys and their revisions at this moment.
+/// Explains the current keys and revisions.
 pub(crate) fn explain_keys(store: &StoreView, history: &HistoryView) -> Vec<String> {
     let floor = store.compact_revision;
     let readable = if floor > 0 {
@@ -302,7 +302,7 @@ pub(crate) fn explain_keys(store: &StoreView, history: &HistoryView) -> Vec<Stri
             "Since 3.4.34, a tombstone at exactly R is kept, so that a watch from R still gets the delete event. Older releases remove it: try a cluster with `version=3.4.33`."
         ),
     ];
-    // Of an opened directory the pages are another picture.
+    // An opened directory shows its pages in another tab.
     if room.size_bytes > 0 {
         said.push(said!(
             "The file stays at {}, and its {} free pages are reused. Only `defrag` shrinks it.",
@@ -334,7 +334,7 @@ pub(crate) const TEAR: (Text, Text) = (
     text!("Torn write and power cut"),
     text!("Cut the power: each unsynced sector has a 50% chance to survive"),
 );
-/// Each with its class in the style sheet.
+/// The page uses, each with its CSS class.
 pub(crate) const PAGE_USES: [(PageUse, &str); 5] = [
     (PageUse::Meta, "meta"),
     (PageUse::Branch, "branch"),
@@ -343,7 +343,7 @@ pub(crate) const PAGE_USES: [(PageUse, &str); 5] = [
     (PageUse::Free, "free"),
 ];
 
-/// What a server's disk is called once it is open.
+/// The title of a server's disk in the Directory layout.
 pub(crate) fn disk_of(node: Node) -> String {
     said!("disk of {node}")
 }
@@ -385,7 +385,7 @@ pub(crate) fn pages(pages: &PagesView) -> String {
     )
 }
 
-/// The data directory: of a running server with the snapshots that its log names.
+/// Explains the data directory. For a running server, this includes the snapshots that its log refers to.
 pub(crate) fn explain_directory(records: u64, snapshots: Option<&[SnapshotMark]>) -> Vec<String> {
     let records = count(records);
     let (ticks, begins) = match snapshots {
@@ -437,12 +437,12 @@ pub(crate) const STEP_BACK: Text = text!("a step" => "Back");
 pub(crate) const STEP_ON: Text = text!("a step" => "Next");
 pub(crate) const STEP_DECISION: Text = text!("Next decision");
 
-/// Where a walk through a start has come.
+/// The position in the startup steps.
 pub(crate) fn step_of(number: u64, total: u64) -> String {
     said!("step {} of {}", count(number + 1), count(total))
 }
 
-/// The log in memory after a step, as it is heard.
+/// Returns the accessible description of the in-memory log after a step.
 pub(crate) fn memory_after(after: &RebuiltLog) -> String {
     let (sentinel, term) = after.sentinel;
     match (after.entries.first(), after.entries.last()) {
@@ -453,7 +453,7 @@ pub(crate) fn memory_after(after: &RebuiltLog) -> String {
     }
 }
 
-/// How a server starts, with what it has after a step.
+/// Explains startup, and the server's state after a step.
 pub(crate) fn explain_recovery(after: &RebuiltLog) -> Vec<String> {
     let (sentinel, _) = after.sentinel;
     let begins = if sentinel > 0 {

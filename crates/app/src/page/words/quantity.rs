@@ -1,4 +1,4 @@
-//! Numbers as the page shows them: always as wide as the one before, so that nothing jumps.
+//! Formats numbers with a stable width, so that the layout does not jump as they change.
 
 /// `2.314 s`, `12 min 02.314 s`: virtual time to the millisecond.
 pub(crate) fn time(ns: u64) -> String {
@@ -21,7 +21,7 @@ pub(crate) fn span(ns: u64) -> String {
     }
 }
 
-/// `1 204 306`: thousands apart by a thin space.
+/// `1 204 306`: thousands separated by a thin space.
 pub(crate) fn count(number: u64) -> String {
     let digits = number.to_string();
     let mut shown = String::with_capacity(digits.len() + digits.len() / 3 * 3);

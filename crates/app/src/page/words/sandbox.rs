@@ -16,7 +16,7 @@ pub(crate) const ENTRY_SIZE: Text = text!("6 bytes per entry while index and ter
 pub(crate) const REMOVED: Text = text!("entries" => "removed:");
 pub(crate) const SANDBOX_NEW: &str = "NewMemoryStorage";
 
-/// A method, its name, and its parameters, each with a number to begin with.
+/// A method with its name and its parameters, each with an initial value.
 pub(crate) type Signature = (Method, &'static str, &'static [(&'static str, &'static str)]);
 
 pub(crate) const METHODS: [Signature; 8] = [

@@ -1,4 +1,4 @@
-//! Texts about scenarios: the settings of a new cluster, the editor, and the translation of stories.
+//! UI text for scenarios: the new cluster form, the editor and story translation.
 
 use phrase::{Text, looked_up, text};
 
@@ -32,7 +32,7 @@ pub(crate) const SCENARIO_FILE: &str = "scenario.scn";
 /// Ends the title of a scenario without its bug.
 pub(crate) const FIXED: &str = ", fixed";
 
-/// Writes a scenario without its bug: what a correct cluster does.
+/// Returns a scenario's text without its injected bug.
 pub(crate) fn fixed(scenario: &Scenario) -> String {
     let heading = [format!("# {}{FIXED}", scenario.title), format!("# {}", FIXED_SAYS.english())];
     let lines = heading.iter().map(String::as_str).chain(scenario.without_bug());
@@ -47,13 +47,13 @@ pub(crate) fn minutes(minutes: u32) -> String {
 /// A setting of a new cluster.
 #[derive(Debug)]
 pub(crate) struct Setting {
-    /// As a scenario has it.
+    /// The key in a `cluster` line.
     pub(crate) key: &'static str,
-    /// As people say it.
+    /// The display name.
     pub(crate) name: Text,
-    /// What it does.
+    /// The description.
     pub(crate) says: Text,
-    /// Names and values to choose from, the first one to begin with; if there is only one, any other can be typed.
+    /// Labels and values, with the default first. With only one option, the user can type any value.
     pub(crate) options: &'static [(Text, &'static str)],
 }
 
@@ -188,7 +188,7 @@ pub(super) static ENSEMBLE_SETTINGS: [Setting; 8] = [
     SEED,
 ];
 
-/// Translates a sentence of the gallery; that of any other scenario stays as its author wrote it.
+/// Translates a sentence of a gallery story. Other scenarios are left untranslated.
 pub(crate) fn story(sentence: &str) -> &str {
     if sentence == FIXED_SAYS.english() {
         FIXED_SAYS.spoken()
@@ -205,7 +205,7 @@ pub(crate) fn story_title(title: &str) -> String {
     }
 }
 
-/// Translates the label of a row of the real servers' functions.
+/// Translates a label in the source link table.
 pub(crate) fn source_label(label: &str) -> &str {
     looked_up("source", label)
 }

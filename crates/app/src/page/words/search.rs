@@ -1,4 +1,4 @@
-//! Words of a search through other runs.
+//! UI text for searches through alternative runs.
 
 use phrase::{Text, text};
 use sim::hunt::{FUTURES, Moment};
@@ -7,7 +7,7 @@ use super::quantity::{count, time};
 use super::sentences;
 
 pub(crate) const EXPECTATIONS: Text = text!("What this scenario expects");
-/// A promise that was broken more than once.
+/// Describes the first of an invariant's several violations.
 pub(crate) fn broken_first(times: u64) -> String {
     said!("This is the first of {} violations.", count(times))
 }
@@ -23,7 +23,7 @@ pub(crate) const STOP: Text = text!("Stop");
 pub(crate) const GO_THERE: Text = text!("Go there");
 pub(crate) const OPEN_FEWEST: Text = text!("Open it");
 
-/// How far a search is.
+/// Describes a search's progress.
 pub(crate) fn searching(name: &str, runs: u32, lines: Option<usize>) -> String {
     let runs = count(u64::from(runs));
     match lines {
@@ -32,7 +32,7 @@ pub(crate) fn searching(name: &str, runs: u32, lines: Option<usize>) -> String {
     }
 }
 
-/// Where the futures changed.
+/// Describes the point at which the failure became likely.
 pub(crate) fn cause(name: &str, before: &Moment, after: &Moment) -> String {
     let (from, to) = (before.alike, after.alike);
     let (event, earlier, at) = (count(after.event), time(before.at_ns), time(after.at_ns));
@@ -44,7 +44,7 @@ pub(crate) fn cause(name: &str, before: &Moment, after: &Moment) -> String {
     sentences(&[said!("{name}: {from} of {FUTURES} earlier reruns fail in the same way."), since])
 }
 
-/// No moment stands out.
+/// Reports that no single point in time explains the failure.
 pub(crate) fn no_cause(name: &str, moments: &[Moment]) -> String {
     match moments.first() {
         None => {
@@ -61,7 +61,7 @@ pub(crate) fn no_cause(name: &str, moments: &[Moment]) -> String {
     }
 }
 
-/// What is left.
+/// Describes the shrunk scenario.
 pub(crate) fn fewest(name: &str, lines: usize) -> String {
     said!("{name}: the minimal reproduction has {lines} steps.")
 }

@@ -1,4 +1,4 @@
-//! Words of the card with the sessions of this browser.
+//! UI text for the sessions dialog.
 
 use phrase::{Text, text};
 
@@ -33,7 +33,7 @@ pub(crate) fn name(entry: &Entry) -> String {
     if entry.name.is_empty() { unnamed(entry.number) } else { entry.name.clone() }
 }
 
-/// What is known of a session, at a time in milliseconds.
+/// Summarizes a session. The current time is in milliseconds.
 pub(crate) fn session(one: &StoredSession, now_ms: f64) -> String {
     let entry = &one.entry;
     let engine = Some(EngineText::name_of(&entry.engine)).filter(|name| !name.is_empty());
@@ -62,7 +62,7 @@ fn ago(then_ms: u64, now_ms: f64) -> Option<String> {
     })
 }
 
-/// What goes with a session.
+/// Warns what deleting a session removes.
 pub(crate) fn doomed(one: &StoredSession) -> String {
     let (name, size) = (name(&one.entry), size(one.entry.bytes));
     said!("Delete “{name}” ({size}) and all its branches? This cannot be undone.",)

@@ -1,4 +1,4 @@
-//! Words of the share card, and what is pasted elsewhere: a link in Markdown, the text of an issue, a frame.
+//! UI text for the Share dialog, and its output formats: Markdown, issue text and an iframe.
 
 use phrase::{Text, text};
 use sim::view::Condition;
@@ -49,7 +49,7 @@ pub(crate) fn unmet(expected: &str, found: &str) -> String {
     said!("Expected: {expected}. Found: {found}")
 }
 
-/// A server that stopped by itself.
+/// Describes a server that exited with an error.
 pub(crate) fn exited(name: &str, reason: &str) -> String {
     said!("{name} exited: {reason}")
 }
@@ -57,12 +57,12 @@ pub(crate) fn exited(name: &str, reason: &str) -> String {
 pub(crate) const FULL_PAGE: Text =
     text!("Open this run in Quorarium, with every server's log, disk and keys");
 
-/// The run as it was when its link was made, in words.
+/// A description of the run at the time its link was created.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct RunReport {
     /// Title of the scenario, or the cluster.
     pub(crate) title: String,
-    /// The moment.
+    /// The point in time.
     pub(crate) at: String,
     /// What went wrong so far.
     pub(crate) wrong: Vec<String>,
@@ -103,12 +103,12 @@ pub(crate) fn markdown(RunReport { title, at, .. }: &RunReport, address: &str) -
     )
 }
 
-/// Writes an address so that it does not end the brackets around it.
+/// Escapes a URL for use inside Markdown parentheses.
 fn in_brackets(address: &str) -> String {
     address.replace('(', "%28").replace(')', "%29")
 }
 
-/// Writes the run as a frame of another page.
+/// Formats the run as an `<iframe>`.
 pub(crate) fn frame(RunReport { title, .. }: &RunReport, address: &str) -> String {
     let code = |sign| format!("&#{};", u32::from(sign));
     let html = |text: &str| escaped(text, "&<>\"'", code);
@@ -119,7 +119,7 @@ pub(crate) fn frame(RunReport { title, .. }: &RunReport, address: &str) -> Strin
     )
 }
 
-/// Gives the address of the same run for a frame: the browser knows it by `embed=1`.
+/// Adds `embed=1` to a run's URL.
 fn embedded(address: &str) -> String {
     let (page, hash) = address.split_once('#').unwrap_or((address, ""));
     let sign = if page.contains('?') { '&' } else { '?' };
@@ -135,7 +135,7 @@ pub(crate) fn issue(seen: &RunReport, address: &str, scenario: &str) -> String {
     let wrong = &seen.wrong;
     let wrong =
         if wrong.is_empty() { SEEN_HERE.to_string() } else { format!("- {}", wrong.join("\n- ")) };
-    // A scenario can have such a line as well.
+    // The scenario may itself contain a code fence.
     let longest =
         scenario.lines().map(|line| line.len() - line.trim_start_matches('`').len()).max();
     let fence = "`".repeat(longest.unwrap_or(0).max(2) + 1);

@@ -1,4 +1,4 @@
-//! Where the session is kept, and how it began.
+//! UI text for the storage status and for how a session opened.
 
 use phrase::{Text, text};
 
@@ -7,7 +7,7 @@ use crate::protocol::{MemoryReason, Opening, Recovery, StorageStatus};
 use super::quantity::time;
 use super::{LIVE, sentences};
 
-/// Where the session is kept: a word for the chip, a sentence for its title, a state for its colour.
+/// Returns the storage status as a chip label, a tooltip and a CSS class.
 pub(crate) fn storage(status: &StorageStatus) -> (String, String, &'static str) {
     match status {
         StorageStatus::Persistent { stalled: true, .. } => (
@@ -58,7 +58,7 @@ fn memory(why: MemoryReason) -> Text {
     }
 }
 
-/// What a visitor must decide or know about storage, with the acts that are offered.
+/// Returns the storage notice, if one is needed, with the actions that it offers.
 pub(crate) fn storage_notice(status: &StorageStatus) -> Option<Text> {
     match status {
         StorageStatus::HeldByOtherTab => Some(text!(
@@ -101,7 +101,7 @@ pub(crate) const SAFARI_DELETES: Text = text!(
 pub(crate) const FORCE: Text = text!("Restart n1 with --force-new-cluster");
 pub(crate) const KEEP: Text = text!("Save it again");
 
-/// How the session began, when that is worth a sentence.
+/// Returns the notice about how the session opened, if one is needed.
 pub(crate) fn opening(opening: &Opening) -> Option<String> {
     match opening {
         Opening::Fresh | Opening::Scenario | Opening::Waiting => None,

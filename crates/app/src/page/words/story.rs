@@ -1,4 +1,4 @@
-//! Texts of the gallery and of a story's layout. The sentences of a story are in its scenario.
+//! UI text for the gallery and the story layout. A story's own sentences are in its scenario.
 
 use phrase::{Phrase, Text, say, text};
 

@@ -1,4 +1,4 @@
-//! Texts beside ZooKeeper's transactions, files, tree and sessions, with the names in its source.
+//! UI text for ZooKeeper's transactions, files, tree and sessions, using upstream identifiers.
 
 use phrase::{Text, text};
 use sim::view::{QueueView, RebuiltTree, SegmentView};
@@ -60,7 +60,7 @@ pub(crate) const RESTORE_EXPLAINED: [Text; 3] = [
     ),
 ];
 
-/// Gives the places that a transaction passes, each with how many are there, for the [`SLOT`].
+/// Returns the stages of the transaction queue, each with a count for the [`SLOT`].
 pub(crate) fn queue(queue: QueueView) -> [(String, u64); 2] {
     [
         (said!("{SLOT} queued for the next batch"), queue.queued),

@@ -39,17 +39,17 @@ pub(crate) const SAVES_FIRST: Text = text!(
     "Simulated in the order of 3.4.20. Since 3.4.21, `WAL.Save` comes first here (`shouldWaitWALSync`)."
 );
 
-/// Names a turn.
+/// Names a loop iteration.
 pub(crate) fn turn(turn: &TurnView) -> String {
     format!("Ready {}", turn.number)
 }
 
-/// Place among [`turn_steps`] of the one that takes time.
+/// Returns the index in [`turn_steps`] of the step that is waiting.
 pub(crate) fn waiting_step(turn: &TurnView) -> usize {
     3 + usize::from(turn.is_leader)
 }
 
-/// Gives the steps of a turn in the order in which they are done: the name in the source, and what there is to do.
+/// Returns an iteration's steps in order, each with its upstream name and its work.
 pub(crate) fn turn_steps(turn: &TurnView) -> Vec<(&'static str, Option<String>)> {
     let range = |(first, last): (u64, u64)| {
         if first == last { first.to_string() } else { format!("{first}–{last}") }
@@ -116,7 +116,7 @@ pub(crate) fn member(member: &MemberView, leader: Option<Node>) -> Vec<String> {
     cells
 }
 
-/// Says how far a server has come.
+/// Describes a server's progress.
 pub(crate) fn indices(commit: u64, applied: u64, consistent: u64) -> String {
     said!("commit {commit} · applied {applied} · consistent index {consistent}")
 }

@@ -29,7 +29,7 @@ pub(crate) fn stage_text(engine: &EngineText, passed: &Passed) -> String {
     }
 }
 
-/// Says how much of a record a stage has made.
+/// Describes which part of a record exists at a stage.
 pub(crate) fn wrapped(bytes: u64, record: u64) -> String {
     if bytes < record {
         said!("{bytes} of the record's {record} bytes")

@@ -1,4 +1,4 @@
-//! Texts of Welcome. Those that name the engine are in `engine`.
+//! UI text for Welcome. Text that names the engine is in `engine`.
 
 use phrase::{Text, text};
 use sim::scenario::Node;

@@ -1,4 +1,4 @@
-//! The damage byte for byte, and a flipped bit bit for bit.
+//! Draws the damage as a hex dump, and a flipped bit in binary.
 
 use std::ops::Range;
 

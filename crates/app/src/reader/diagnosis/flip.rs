@@ -22,7 +22,7 @@ const AROUND_BYTES: u64 = 32;
 /// Printable bytes in a row that count as text where no field says so.
 const TEXT_BYTES_MIN: usize = 5;
 
-/// A bit that a checksum identifies, or a comparison of the database with the log.
+/// A flipped bit, located by a checksum or by comparing the database with the log.
 #[derive(Debug)]
 pub(in crate::reader) struct Flip {
     damage: DamageAt,

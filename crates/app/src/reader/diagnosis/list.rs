@@ -1,4 +1,4 @@
-//! Everything that `verify` found, as a list below the picture.
+//! Lists all findings of `verify` below the damage diagram.
 
 use files::report::{Finding, Findings, Verdict};
 use phrase::{Phrase, say};

@@ -1,4 +1,4 @@
-//! The log as a row of boxes: the records around the damage, or the last records.
+//! Draws the log as a row of boxes: the records around the damage, or the last records.
 
 use files::report::{Findings, Follows};
 use phrase::{Phrase, say};

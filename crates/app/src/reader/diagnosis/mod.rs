@@ -1,7 +1,7 @@
-//! The verdict on a directory in one sentence, and a picture of the damage.
+//! Produces a directory's one-sentence verdict and the diagram of its damage.
 //!
-//! The sentence names the main finding, then what a server does: "Entry 5 is damaged, and etcd refuses to start." It
-//! states only what `verify` found. In particular, it predicts a repair without loss only if the directory passes
+//! The sentence names the main finding and then the server's behavior: "Entry 5 is damaged, and etcd refuses to start."
+//! It states only what `verify` found. In particular, it predicts a lossless repair only if the directory passes
 //! `verify` once the flipped bit is restored.
 
 mod bytes;

@@ -1,4 +1,4 @@
-//! The branches of a run: what the user does with them, what the store keeps, and what the page's timeline shows.
+//! Branch operations, their stored form, and the timeline data for the UI.
 
 use phrase::{Say as _, say, text};
 use sim::timeline::{Beside, MAIN, Mark};
@@ -6,10 +6,10 @@ use sim::timeline::{Beside, MAIN, Mark};
 use super::Run;
 use crate::protocol::{Answer, BranchAct, BranchView, Event, Other, Refusal};
 
-/// Characters of a branch's name.
+/// Maximum length of a branch name in characters.
 const BRANCH_NAME_MAX: usize = 60;
 
-/// Changes when there is news for the page's timeline.
+/// A value that changes whenever the UI needs new timeline data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Told {
     on: u32,
@@ -19,7 +19,7 @@ pub(super) struct Told {
 }
 
 impl Run {
-    /// Does something with a branch.
+    /// Applies an operation to a branch.
     pub fn branch_out(&mut self, branch: u32, act: BranchAct) -> Result<Answer, Refusal> {
         if act == BranchAct::Compare
             && let Some((event, differences)) = self.timeline.compare(branch)
@@ -54,7 +54,7 @@ impl Run {
         self.at_newest = None;
     }
 
-    /// Shows another run beside this one from now on, or none.
+    /// Shows a second run beside this run, or hides it.
     pub fn show_beside(&mut self, other: Option<Other>) -> Result<Answer, Refusal> {
         let beside = other.map(|other| match other {
             Other::Branch(id) => {
@@ -69,7 +69,7 @@ impl Run {
         Ok(Answer::Done)
     }
 
-    /// The branches beside the run, for the store.
+    /// Encodes the other branches for the store.
     pub fn kept_branches(&self) -> Vec<u8> {
         let on = self.timeline.branch();
         let others = self.timeline.kept();
@@ -79,7 +79,7 @@ impl Run {
         postcard::to_allocvec(&(&on.name, on.began, others)).expect("plain data")
     }
 
-    /// The console's lines of the open branch and of those beside it, for the store.
+    /// Encodes the console transcripts of all branches for the store.
     pub fn kept_lines(&self) -> Vec<u8> {
         let on = self.branch();
         let all = self.timeline.branches().iter();
@@ -88,7 +88,7 @@ impl Run {
         self.journal.encode(&ids)
     }
 
-    /// Brings back what the store has of them; whether it can be read.
+    /// Restores the stored branches, and returns whether they could be decoded.
     pub fn bring_back(&mut self, branches: &[u8]) -> bool {
         if branches.is_empty() {
             return true;
@@ -99,7 +99,7 @@ impl Run {
         true
     }
 
-    /// What the page's timeline shows, if there is news.
+    /// Returns the timeline data if it has changed.
     pub fn timeline_news(&mut self) -> Option<Event> {
         if !self.has_timeline_news() {
             return None;
@@ -120,7 +120,7 @@ impl Run {
         Some(Event::Timeline { branches: branches.collect(), on: on.id, marks: self.marks() })
     }
 
-    /// Whether there is.
+    /// Returns whether the timeline data has changed.
     pub fn has_timeline_news(&self) -> bool {
         self.told != Some(self.to_tell())
     }
@@ -135,7 +135,7 @@ impl Run {
         }
     }
 
-    /// What happened in the run, oldest first.
+    /// Returns the run's timeline markers, oldest first.
     pub fn marks(&self) -> Vec<Mark> {
         self.timeline.branch().marks().iter().map(|mark| Mark::clone(mark)).collect()
     }

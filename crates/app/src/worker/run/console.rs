@@ -1,4 +1,4 @@
-//! Console lines and actions. They take place at the time on the clock, and a client command waits for its answer.
+//! Executes console lines and actions at the displayed time. A client command waits for its response.
 
 use phrase::{Say as _, Text};
 use sim::console::{self, Entered};
@@ -9,7 +9,7 @@ use sim::world::{Performed, World};
 use super::{Reply, Run};
 use crate::protocol::{Answer, ConsoleAnswer, Refusal, RequestId, Usage};
 
-/// A console line without an answer so far.
+/// A console line that is waiting for its response.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Ask {
     id: RequestId,
@@ -18,8 +18,7 @@ pub(super) struct Ask {
 }
 
 impl Run {
-    /// Takes up a console line, typed at a server's prompt if there is one; an answer that is there at once is
-    /// given.
+    /// Executes a console line, optionally directed at a server. Returns the response if it is available immediately.
     pub fn console(
         &mut self,
         id: RequestId,
@@ -59,11 +58,11 @@ impl Run {
         }
     }
 
-    /// The world's clock shows what the user sees: what is done now takes place then.
+    /// Advances the world's clock to the displayed time, so that the action happens when the user sees it.
     fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
         let (now_ns, branch) = (self.playhead.now_ns(), self.branch());
         let said = self.timeline.act(|world| {
-            // Servers of a fresh world get their power before a client comes.
+            // In a new world, power on the servers before any client request.
             if world.event() == 0 {
                 world.settle();
             }
@@ -76,7 +75,7 @@ impl Run {
         said
     }
 
-    /// While time stands still, an action still takes place, a nanosecond later.
+    /// Executes an action even while paused, one nanosecond later.
     fn carry_out(&mut self, performed: Performed) {
         if let Some(script) = &mut self.script {
             script.leave_out(performed);
@@ -97,7 +96,7 @@ impl Run {
         self.asks.iter().any(|ask| ask.drive)
     }
 
-    /// Whether a line that moves time while the run is paused has no answer yet.
+    /// Returns whether a command that advances a paused run is still waiting for its response.
     pub(super) fn waits_for_answer(&self) -> bool {
         self.asks.iter().any(|ask| ask.drive && self.answer(ask).is_none())
     }
@@ -116,7 +115,7 @@ impl Run {
         }
     }
 
-    /// Console lines that will never be answered: their world leaves the stage.
+    /// Fails the pending console lines, because their world is being closed.
     pub fn abandon(&mut self, why: Text) -> Vec<Reply> {
         let gone = || Refusal::NotPossible { message: why.say() };
         let ids = self.asks.drain(..).map(|ask| ask.id).chain(self.mode.end_seek());
@@ -133,7 +132,7 @@ pub(super) fn printed(answer: console::Answer) -> ConsoleAnswer {
     ConsoleAnswer { ok, output, error, node, took_ns }
 }
 
-/// The line as the world takes it: a client command typed at a server's prompt goes to that server.
+/// Directs a client command to the server selected at the prompt.
 fn addressed(engine: &'static Engine, at: Option<Node>, line: String) -> String {
     let verb = line.split_whitespace().next().and_then(|name| find_verb(engine, name));
     match (at, verb) {
@@ -144,7 +143,7 @@ fn addressed(engine: &'static Engine, at: Option<Node>, line: String) -> String 
     }
 }
 
-/// All that can be typed where servers run this engine, by name.
+/// Returns this engine's commands, sorted by name.
 pub fn usages(engine: &'static Engine) -> Vec<Usage> {
     let usage = |verb: &sim::scenario::Verb| Usage {
         name: verb.name.to_owned(),
@@ -155,7 +154,7 @@ pub fn usages(engine: &'static Engine) -> Vec<Usage> {
     usages
 }
 
-/// A line that the language does not know.
+/// Converts a syntax error.
 pub fn syntax(error: &sim::scenario::ParseError) -> Refusal {
     Refusal::Syntax { line: error.line, column: error.column, message: error.message() }
 }

@@ -1,4 +1,4 @@
-//! Following a cluster that runs elsewhere: its actions come in pieces, and console lines go to it.
+//! Makes a run mirror a live cluster: applies its actions in batches, and forwards console lines to it.
 
 use phrase::say;
 use sim::scenario::Scenario;
@@ -7,11 +7,11 @@ use super::{Reply, Run, syntax};
 use crate::protocol::{Answer, Refusal, RequestId, Speed};
 use crate::worker::live::Live;
 
-/// A run that follows a cluster at its pace or faster is at most so far behind it.
+/// The maximum lag of a mirror that plays at the cluster's speed or faster.
 const LAG_NS: u64 = 300_000_000;
 
 impl Run {
-    /// Takes the next actions of a cluster that runs elsewhere. A run that does not follow one is left alone.
+    /// Applies the live cluster's next actions. Does nothing if the run is not following a cluster.
     pub fn follow(&mut self, piece: &str, begins: bool) -> Result<Answer, Refusal> {
         if begins {
             // Lines that the user types come back as actions of that cluster, and would be shown twice.
@@ -35,7 +35,7 @@ impl Run {
         answer
     }
 
-    /// Pauses, and follows that cluster no longer. Lines that were not sent are refused.
+    /// Pauses and stops following. Unsent commands are rejected.
     pub fn unfollow(&mut self) -> Vec<Reply> {
         let Some(live) = self.live.take() else { return Vec::new() };
         self.pause();
@@ -44,7 +44,7 @@ impl Run {
         live.outbox.into_iter().map(|(id, _)| (id, Err(refusal.clone()))).collect()
     }
 
-    /// Queues a line for the cluster that is followed; returns whether there is one.
+    /// Queues a command for the live cluster. Returns false if the run is not following one.
     pub fn forwards(&mut self, id: RequestId, line: &str) -> bool {
         self.live.as_mut().map(|live| live.outbox.push((id, line.to_owned()))).is_some()
     }

@@ -1,4 +1,4 @@
-//! What the page is shown of the moment that is looked at, and the link to that moment.
+//! Builds frames, summaries and links for the displayed point in time.
 
 use files::report::Piece;
 use phrase::{Phrase, Say as _, say};
@@ -13,11 +13,11 @@ use crate::protocol::{
     Answer, Caption, Frame, NodeState, Playback, ROWS_MAX, Refusal, Selection, SessionState, Span,
 };
 
-/// Later moments have no link: replaying that many events would take minutes.
+/// Later events cannot be linked, because replaying to them would take minutes.
 pub const MOMENT_MAX: u64 = 20_000_000;
 
 impl Run {
-    /// What the panels look at.
+    /// Sets the data that frames contain.
     pub fn select(&mut self, selection: &Selection) {
         let window = |window: Window| Window { rows: window.rows.min(ROWS_MAX), ..window };
         self.query = Query {
@@ -40,7 +40,7 @@ impl Run {
         (1..=self.world().spec().nodes).map(Node).find(|node| node.to_string() == name)
     }
 
-    /// One picture, encoded.
+    /// Builds and encodes a frame.
     pub fn frame(&mut self, stalled: bool) -> Vec<u8> {
         self.frames = self.frames.wrapping_add(1);
         let mut view: View = self.viewer.view(self.timeline.shown(), &self.query);
@@ -58,7 +58,7 @@ impl Run {
         frame.encode().expect("a picture is plain data")
     }
 
-    /// How time runs.
+    /// Returns the playback state.
     pub fn playback(&self, stalled: bool) -> Playback {
         let speed = self.playhead.speed();
         let replaying_to = match self.mode.goal() {
@@ -78,7 +78,7 @@ impl Run {
         Playback { playing, speed, stalled, behind, replaying_to, span }
     }
 
-    /// What a server has on its disk at the moment that is looked at.
+    /// Returns a server's disk contents at the displayed point in time.
     pub fn disk(&self, node: Node) -> Result<Answer, Refusal> {
         let refused = |message: Phrase| Refusal::NotPossible { message };
         if !(1..=self.world().spec().nodes).contains(&node.0) {
@@ -88,14 +88,14 @@ impl Run {
         contents.map_err(|error| refused(say!("the disk of {node} cannot be read: {error}")))
     }
 
-    /// Finds the first log record of the request whose way is shown. The newest moment has it before an earlier one does.
+    /// Finds the traced request's first log record. When viewing the past, only the latest world may have it.
     pub fn record(&self) -> Option<Box<Piece>> {
         let trail = self.world().trails().of(self.trail()?.request)?;
         let (node, place) = trail.steps.iter().find_map(|step| step.node.zip(step.record))?;
         Viewer::new().record(self.world(), node, place, trail.index?).map(Box::new)
     }
 
-    /// All that the run knows of a request's way, where an earlier moment is looked at.
+    /// Returns a request's complete trace when viewing the past.
     fn whole_trail(&self, trail: Option<&Trail>) -> Option<Trail> {
         let trails = self.world().trails();
         let whole = match trail {
@@ -106,7 +106,7 @@ impl Run {
         whole.cloned()
     }
 
-    /// The session in short.
+    /// Returns a summary of the session.
     pub fn state(&self) -> SessionState {
         let View { cluster, .. } = Viewer::new().view(self.shown(), &Query::default());
         let nodes = cluster.nodes.into_iter().map(|node| {
@@ -133,22 +133,22 @@ impl Run {
         }
     }
 
-    /// The way of the console's last request.
+    /// Returns the trace of the console's last request.
     pub fn trail(&self) -> Option<&Trail> {
         self.shown().trails().last()
     }
 
-    /// 16 hexadecimal digits.
+    /// Returns the fingerprint as 16 hexadecimal digits.
     pub fn fingerprint(&self) -> String {
         format!("{:016x}", self.shown().fingerprint())
     }
 
-    /// The link to this moment.
+    /// Returns a link to the displayed point in time.
     pub fn link(&self) -> Result<String, Refusal> {
         self.link_with(String::new())
     }
 
-    /// The link to this moment, with what the sender has on the screen.
+    /// Returns a link that also restores the sender's layout and selection.
     pub fn share(&self, screen: String) -> Result<String, Refusal> {
         self.link_with(Caption { screen, ..Caption::default() }.encode())
     }
@@ -170,7 +170,7 @@ impl Run {
     }
 }
 
-/// Adds the sender's words to a link.
+/// Adds a caption to a link.
 pub fn captioned(link: &str, caption: Caption) -> Result<Answer, Refusal> {
     let link = Link::decode(link).and_then(|link| {
         let screen = Caption::decode(&link.view).screen;

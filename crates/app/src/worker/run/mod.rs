@@ -1,16 +1,16 @@
-//! A run that is being played. Nothing here knows of storage or of a browser.
+//! Plays a run. This module is independent of storage and of the browser.
 //!
-//! | module | job |
+//! | module | contents |
 //! |---|---|
-//! | `mode` | whether time runs, and why |
-//! | `playback` | playing and pausing, stops and questions; one turn of the worker |
-//! | `seek` | going to another moment |
-//! | `story` | going to a step of a story, at once or as an animation |
+//! | `mode` | whether the run is paused, playing or seeking |
+//! | `playback` | play, pause, story stops and questions; one turn of the worker |
+//! | `seek` | seeking to another point in time |
+//! | `story` | going to a story step, immediately or animated |
 //! | `script` | console lines for the commands of a scenario or link |
-//! | `console` | console lines and actions, and the answers that they wait for |
-//! | `follow` | following a cluster that runs elsewhere |
-//! | `branches` | branches, and the run that is shown beside this one |
-//! | `frame` | what the page is shown, and links |
+//! | `console` | console lines, actions and their pending responses |
+//! | `follow` | mirroring a live cluster |
+//! | `branches` | branches and the side-by-side run |
+//! | `frame` | frames and links |
 
 mod branches;
 mod console;
@@ -43,36 +43,36 @@ use super::live::Live;
 use super::playhead::Playhead;
 use crate::protocol::{Answer, Refusal, RequestId, Speed};
 
-/// An answer for the page.
+/// A reply to the UI.
 pub type Reply = (RequestId, Result<Answer, Refusal>);
 
-/// A timeline of worlds, and where in it the user is.
+/// A timeline of worlds, and the user's position in it.
 pub struct Run {
     /// The console's lines.
     pub journal: Journal,
     timeline: Timeline,
     /// The run that is shown beside this one.
     beside: Option<Box<Beside>>,
-    /// Set while the run follows a cluster elsewhere.
+    /// Set while the run mirrors a live cluster.
     live: Option<Live>,
     viewer: Viewer,
     query: Query,
     playhead: Playhead,
     mode: Mode,
-    /// How time ran when the user left the newest moment.
+    /// The playback mode when the user left the latest event.
     at_newest: Option<Until>,
-    /// How time continues after the open question.
+    /// The playback mode to resume after the open question.
     after_question: Until,
-    /// What the user answered to the scenario's questions, up to the moment that is looked at.
+    /// The user's answers to the scenario's questions, up to the displayed point in time.
     guesses: Vec<Guess>,
-    /// Set while the way to a step of the story is played.
+    /// Set while a story step is being animated.
     animation: Option<Animation>,
     /// Set if the console shows the commands of the run's scenario.
     script: Option<Script>,
     asks: Vec<Ask>,
-    /// To those who asked in a branch that is not open any more.
+    /// Replies to requests from a branch that is no longer open.
     unanswered: Vec<Reply>,
-    /// What the page knows of the timeline.
+    /// The timeline state last sent to the UI.
     told: Option<Told>,
     frames: u32,
 }
@@ -106,27 +106,27 @@ impl Run {
         Self { script: Some(Script::default()), ..Self::new(World::of_scenario(scenario), false) }
     }
 
-    /// The newest moment: what a store keeps.
+    /// Returns the world at the latest event, which is what the store persists.
     pub fn world(&self) -> &World {
         self.timeline.newest()
     }
 
-    /// The moment that is looked at.
+    /// Returns the world at the displayed point in time.
     pub fn shown(&self) -> &World {
         self.timeline.shown()
     }
 
-    /// Which of the user's branches is open.
+    /// Returns the current branch.
     pub fn branch(&self) -> u32 {
         self.timeline.branch().id
     }
 
-    /// What its servers run.
+    /// Returns the run's engine.
     pub fn engine(&self) -> &'static Engine {
         self.world().spec().engine.engine()
     }
 
-    /// The world, for the store that follows its disks.
+    /// Returns the world mutably, so that the store can collect its disk changes.
     pub fn world_mut(&mut self) -> &mut World {
         self.timeline.newest_mut()
     }

@@ -1,4 +1,4 @@
-//! Whether the time of a run moves, and why.
+//! The playback mode of a run: paused, playing or seeking.
 
 use sim::scenario::Node;
 use sim::timeline::Wanted;
@@ -28,23 +28,23 @@ pub(super) struct Play {
     pub(super) until: Until,
     /// The last turn ran out of time before it reached the playhead.
     pub(super) is_behind: bool,
-    /// Nothing can be seen in this turn, so time passes quickly.
+    /// This turn has nothing visible, so time is fast-forwarded.
     pub(super) is_quick: bool,
 }
 
-/// A moment to go to.
+/// The target of a seek.
 #[derive(Debug, Clone)]
 pub(super) struct Goal {
     /// The request that is answered on arrival.
     pub(super) id: Option<RequestId>,
     pub(super) moment: Wanted,
-    /// It ends as soon as the run has more marks than these.
+    /// The seek ends early once the run has more markers than this.
     pub(super) marks: usize,
-    /// Whether a question on the way ends it.
+    /// Whether a story question ends the seek early.
     pub(super) is_asked: bool,
-    /// It ends as soon as this server's loop is not at this step any more.
+    /// The seek ends early once this server's loop leaves this step.
     pub(super) turn: Option<(Node, Option<u64>)>,
-    /// Set if the user has pressed play on the way.
+    /// Set if the user pressed play during the seek.
     pub(super) then: Option<Until>,
 }
 
@@ -63,7 +63,7 @@ impl Mode {
         })
     }
 
-    /// Plays, or pauses for `None`. A goal is reached first.
+    /// Plays, or pauses for `None`. A seek in progress finishes first.
     pub(super) fn set(&mut self, until: Option<Until>) {
         match self {
             Mode::Seeking(goal) => goal.then = until,
@@ -71,7 +71,7 @@ impl Mode {
         }
     }
 
-    /// How time runs now, or after the goal.
+    /// Returns the playback mode, which for a seek is the mode that follows it.
     pub(super) fn until(&self) -> Option<Until> {
         match self {
             Mode::Paused => None,

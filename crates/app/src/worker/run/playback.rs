@@ -1,19 +1,19 @@
-//! Playing and pausing, with the stops and questions of a story.
+//! Plays and pauses a run, honoring a story's stops and questions.
 //!
-//! A turn runs events until the playhead is reached or the caller's time is over, so that no world, however busy, hangs the
+//! A turn executes events until it reaches the playhead or its time budget ends, so a busy world cannot block the
 //! worker.
 
 use super::mode::{Mode, Play, Until};
 use super::{Reply, Run};
 use crate::protocol::Speed;
 
-/// Events between two looks at the clock and at the console's answers.
+/// Events between checks of the clock and of pending console responses.
 const EVENTS_PER_LOOK: u32 = 16;
 
-/// Events of before the session was opened that one turn plays again.
+/// Events from before the session was opened that each turn replays.
 const RECALLED_A_TURN: u32 = 64;
 
-/// On the way to a stop, time in which nothing can be seen passes this many times faster.
+/// The speedup for idle periods on the way to a stop.
 pub(super) const QUIET_PACE: u32 = 10;
 
 impl Run {
@@ -26,7 +26,7 @@ impl Run {
         self.beside.as_ref().is_some_and(|beside| beside.is_behind(self.clock_ns()))
     }
 
-    /// Lets time run.
+    /// Resumes the run.
     pub fn play(&mut self, speed: Option<Speed>) {
         self.end_animation();
         if let Some(speed) = speed.filter(|speed| speed.den > 0) {
@@ -35,19 +35,19 @@ impl Run {
         self.mode.set(Some(Until::Question));
     }
 
-    /// Lets time run to the next stop of the story.
+    /// Plays to the story's next stop.
     pub fn play_to_stop(&mut self) {
         self.mode.set(Some(Until::Stop));
     }
 
-    /// Stops time, at the moment that is on the clock.
+    /// Pauses at the displayed time.
     pub fn pause(&mut self) {
         self.end_animation();
         self.mode.set(None);
     }
 
-    /// Takes the answer to the question at which time stands, by its place, or nothing if it is skipped. Time goes on:
-    /// to the next stop, unless it ran freely.
+    /// Records the answer to the current question, by index, or `None` to skip it. The run then plays to the next stop,
+    /// or without stops if it did so before.
     pub fn predict(&mut self, answer: Option<usize>) {
         let open = self.shown().question(self.clock_ns(), &self.guesses);
         let Some((stop, _)) = open.filter(|(_, count)| answer.is_none_or(|one| one < *count))
@@ -58,12 +58,12 @@ impl Run {
         self.mode.set(Some(self.after_question));
     }
 
-    /// Stops of the story that are reached.
+    /// Returns the number of story stops reached.
     fn stops(&self) -> usize {
         self.shown().stops(self.clock_ns())
     }
 
-    /// When the next question comes, as far as that is known.
+    /// Returns the time of the next question, if known.
     pub(super) fn question_ns(&self) -> Option<u64> {
         self.shown().next_question_ns(self.clock_ns(), &self.guesses)
     }
@@ -72,7 +72,7 @@ impl Run {
         self.shown().question(self.clock_ns(), &self.guesses).is_some()
     }
 
-    /// Real time has passed: runs the events that are due, until `out_of_time`. Returns the answers that came.
+    /// Executes the events that are due after some real time, until `out_of_time`. Returns the resulting replies.
     pub fn turn(&mut self, elapsed_ns: u64, out_of_time: &mut dyn FnMut() -> bool) -> Vec<Reply> {
         let mut replies = std::mem::take(&mut self.unanswered);
         let stops = self.stops();
@@ -98,7 +98,7 @@ impl Run {
         replies
     }
 
-    /// Moves the playhead of a run that plays, at most to where time stops.
+    /// Advances the playhead of a playing run, but not past the next forced pause.
     fn advance(&mut self, elapsed_ns: u64) {
         let Mode::Playing(play) = self.mode else { return };
         if self.is_beside_behind() {
@@ -118,7 +118,8 @@ impl Run {
         }
     }
 
-    /// Pauses at a stop or a question, and keeps the playhead with the events. The turn began with `stops` behind it.
+    /// Pauses at a stop or a question, and keeps the playhead in step with the events. `stops` is the count at the
+    /// start of the turn.
     fn end_turn(&mut self, finished: bool, stops: usize) {
         if let Mode::Playing(play) = self.mode {
             if finished && (play.until == Until::Stop && self.stops() > stops || self.is_asked()) {
@@ -133,7 +134,7 @@ impl Run {
         }
     }
 
-    /// A part of what happened before the session was opened is played again beside what happens now.
+    /// Replays part of the history from before the session was opened, in the background.
     fn recall(&mut self) {
         for _ in 0..RECALLED_A_TURN {
             if !self.timeline.recall() {
@@ -142,12 +143,12 @@ impl Run {
         }
     }
 
-    /// Whether that goes on.
+    /// Returns whether that replay is still in progress.
     pub fn is_recalling(&self) -> bool {
         self.timeline.is_recalling()
     }
 
-    /// Runs a few events. Returns whether there was nothing more to do.
+    /// Executes a few events. Returns true if nothing more is due.
     fn look(&mut self, replies: &mut Vec<Reply>) -> bool {
         let mut finished = false;
         for _ in 0..EVENTS_PER_LOOK {
@@ -164,7 +165,7 @@ impl Run {
         finished
     }
 
-    /// Whether the last event is one to look at: the playhead goes back to it.
+    /// Returns whether the last event should be shown, and if so moves the playhead back to it.
     fn is_held_up(&mut self, stops: usize) -> bool {
         let (to_stop, is_quick) = match self.mode {
             Mode::Paused => (false, false),

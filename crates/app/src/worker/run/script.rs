@@ -1,6 +1,6 @@
-//! Console lines for the commands of a scenario or link, so that a reader sees what was run and what it returned.
+//! Writes a scenario's or link's commands and their responses to the console.
 //!
-//! The responses come from the replay. A link does not carry them, so a sender cannot forge one.
+//! The responses come from the replay. A link does not contain them, so a sender cannot forge one.
 
 use sim::console::answer_of;
 use sim::scenario::{Action, Statement};
@@ -30,7 +30,7 @@ impl Script {
     fn news(&mut self, world: &World) -> Vec<ConsoleLine> {
         let mut lines = Vec::new();
         let mut add = |at, line: String, at_ns, answer| {
-            // The page numbers its requests from 1.
+            // Count down, since the UI's request IDs count up from 1.
             self.lines += 1;
             let id = RequestId::MAX - self.lines;
             lines.push(ConsoleLine { id, at, line, at_ns, answer: Some(answer) });

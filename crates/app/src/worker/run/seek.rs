@@ -1,4 +1,4 @@
-//! Going to another moment: an event, the next mark, or the next turn of a server's loop. Each pauses the run first.
+//! Seeks to an event, the next marker, or the next iteration of a server's loop. Every seek pauses the run first.
 
 use phrase::say;
 use sim::scenario::Node;
@@ -8,7 +8,7 @@ use super::mode::{Goal, Mode, Until};
 use super::{Reply, Run};
 use crate::protocol::{Answer, Refusal, RequestId, STEP_EVENTS_MAX};
 
-/// Virtual time after which nobody waits any longer for something to happen.
+/// A seek gives up after this much virtual time without reaching its target.
 const QUIET_NS: u64 = 60_000_000_000;
 
 impl Run {
@@ -17,7 +17,7 @@ impl Run {
         self.mode.goal().is_some()
     }
 
-    /// Pauses and goes a number of events further.
+    /// Pauses and advances by a number of events.
     pub fn step(&mut self, id: RequestId, count: u32) {
         let count = u64::from(count.min(STEP_EVENTS_MAX));
         self.travel(Some(id), self.shown().event() + count);
@@ -26,19 +26,19 @@ impl Run {
         }
     }
 
-    /// Pauses and goes to an event, back or on.
+    /// Pauses and seeks backward or forward to an event.
     pub fn travel(&mut self, id: Option<RequestId>, event: u64) {
         self.look_for(id, Wanted::Event(event));
     }
 
-    /// Pauses and goes to a moment; whether there is such a one.
+    /// Pauses and seeks to the point that a query describes. Returns whether it exists.
     pub fn look_for(&mut self, id: Option<RequestId>, wanted: Wanted) -> bool {
         let Some(moment) = self.timeline.look_for(wanted) else { return false };
         self.set_out(Goal { id, ..Goal::at(moment) });
         true
     }
 
-    /// Pauses and goes on to the next thing that happens.
+    /// Pauses and advances to the next marker.
     pub fn next_mark(&mut self) {
         let (marks, event) = (self.timeline.branch().marks(), self.shown().event());
         if let Some(next) = marks.iter().find(|mark| mark.event > event) {
@@ -51,7 +51,7 @@ impl Run {
         self.set_out(Goal { marks, is_asked: true, ..Goal::at(moment) });
     }
 
-    /// Pauses and goes on until a turn of a server's loop begins or ends.
+    /// Pauses and advances until an iteration of a server's loop begins or ends.
     pub fn next_turn(&mut self, node: Node) {
         let (moment, turn) =
             (Wanted::Time(self.shown().now_ns() + QUIET_NS), Some((node, self.turns(node))));
@@ -68,7 +68,7 @@ impl Run {
             && goal.turn.is_none_or(|(node, turns)| self.turns(node) == turns)
     }
 
-    /// The question that comes before the next event on the way to a goal.
+    /// Returns the story question that precedes the next event of a seek, if any.
     pub(super) fn question_before(&self, goal: &Goal) -> Option<u64> {
         let at_ns = self.question_ns().filter(|_| goal.is_asked)?;
         let is_next = self.shown().next_event_ns().is_none_or(|next_ns| next_ns > at_ns);
@@ -83,7 +83,7 @@ impl Run {
         self.playhead.move_to(self.shown().now_ns());
     }
 
-    /// Goes back to the newest moment, and on if time ran there.
+    /// Returns to the latest event, and resumes if the run was playing there.
     pub fn return_to_newest(&mut self) {
         self.timeline.look_at_newest();
         self.playhead.move_to(self.world().now_ns());
@@ -91,7 +91,7 @@ impl Run {
         self.mode = Mode::of(self.at_newest.take());
     }
 
-    /// Refuses the request that waits for another moment.
+    /// Rejects the request that is waiting for the current seek.
     fn give_up_goal(&mut self) {
         let id = self.mode.end_seek();
         let message = || say!("another moment was asked for meanwhile");

@@ -1,7 +1,7 @@
-//! Going to a step of a story: at once, or as an animation that lasts between two and five seconds.
+//! Goes to a story step, either immediately or with an animation of two to five seconds.
 //!
-//! An animation skips to the time of the step's `meanwhile` line. A copy of the world runs ahead to measure the way
-//! from there, which gives the speed. A step without that line is reached at once.
+//! An animation first skips to the time of the step's `meanwhile` line. A copy of the world then runs ahead to measure
+//! the remaining virtual time, which determines the speed. A step without that line is reached immediately.
 
 use sim::timeline::Wanted;
 use sim::world::World;
@@ -11,15 +11,15 @@ use super::mode::Until;
 use super::playback::QUIET_PACE;
 use crate::protocol::Speed;
 
-/// Real time that an animation is planned for: enough to read its sentence, and not more than a lecture can wait.
+/// The planned duration of an animation is long enough to read its sentence and short enough for a lecture.
 const SHORTEST_NS: u64 = 2_500_000_000;
 const LONGEST_NS: u64 = 3_800_000_000;
 /// Real time after which an animation jumps to its end, on a machine that cannot keep the speed.
 const DEADLINE_NS: u64 = 4_600_000_000;
-/// Most events that are measured. The worker does nothing else meanwhile, so a longer way is not animated.
+/// Maximum number of events to measure. Measuring blocks the worker, so longer steps are not animated.
 const EVENTS_MAX: u32 = 50_000;
 
-/// The way to a step, while it is played.
+/// A step animation in progress.
 pub(super) struct Animation {
     number: usize,
     /// Real time until the deadline.
@@ -88,7 +88,7 @@ fn length(world: &World, number: usize, mut from_ns: u64) -> Option<u64> {
     None
 }
 
-/// Returns the default speed, or the nearest speed at which a way of this length fits the limits.
+/// Returns the default speed, or the nearest speed at which this much virtual time fits the duration limits.
 fn speed(length_ns: u64) -> Speed {
     let real_ns =
         length_ns.saturating_mul(Speed::DEFAULT.den.into()).clamp(SHORTEST_NS, LONGEST_NS);

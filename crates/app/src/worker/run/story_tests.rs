@@ -1,4 +1,4 @@
-//! Steps of stories and the console lines of scenarios, played in turns of 12 ms.
+//! Tests story steps and scenario console lines, played in turns of 12 ms.
 
 use sim::scenario::Scenario;
 use sim::view::{NarrationView, View};

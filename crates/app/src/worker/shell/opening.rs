@@ -1,4 +1,4 @@
-//! Sessions come and go: a first visit, the stored session, a link, a scenario, a fresh start.
+//! Opens and closes sessions: the first visit, stored sessions, links, scenarios and new clusters.
 
 use std::rc::Rc;
 
@@ -22,16 +22,16 @@ use crate::worker::run::{MOMENT_MAX, Run, syntax, usages};
 use crate::worker::session::Session;
 use crate::worker::welcome::{FIRST, welcome};
 
-/// A tab that was just reloaded still holds its lock for a moment.
+/// After a reload, the previous page holds its lock briefly, so retry.
 const LOCK_TRIES: u32 = 20;
 const LOCK_EVERY_MS: i32 = 75;
 
-/// Why a command has not brought a session onto the stage.
+/// Why a command did not open a session.
 #[derive(Debug)]
 pub(super) enum NotOpened {
-    /// There is none, or it may not be opened.
+    /// The session does not exist or cannot be opened.
     Refused(Refusal),
-    /// Its servers are not part of this program.
+    /// The session's engine is not built into this worker.
     LeftOut,
 }
 
@@ -41,7 +41,7 @@ impl From<Refusal> for NotOpened {
     }
 }
 
-/// A session whose servers are not part of this program.
+/// The error for a session whose engine is not built into this worker.
 struct LeftOut;
 
 impl From<LeftOut> for NotOpened {
@@ -50,7 +50,7 @@ impl From<LeftOut> for NotOpened {
     }
 }
 
-/// A stored session that can come onto the stage.
+/// A stored session that is ready to open.
 struct Found {
     store: Store,
     session: Session,
@@ -85,14 +85,14 @@ impl Shell {
         self.come_home(Ask::IfAvailable).await
     }
 
-    /// What a new visitor sees, without a store.
+    /// Opens the default cluster in memory.
     pub(super) fn welcome_in_memory(self: &Rc<Self>, why: MemoryReason) {
         let run = Run::new(world_of(FIRST), true);
         self.stage(Session::in_memory(run, why), Opening::Fresh);
     }
 
     pub(super) async fn load(self: &Rc<Self>, text: String) -> Result<Answer, NotOpened> {
-        // A mail breaks long links.
+        // Email clients wrap long links.
         let first = text.split_whitespace().next().unwrap_or_default();
         let is_link = first.contains("#s1=") || text.trim() == first && first.contains('#');
         if is_link {
@@ -115,8 +115,8 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// A saved session, in memory; the stored one is not touched. One of data directories stands still once its servers
-    /// begin to boot.
+    /// Opens a session file in memory, leaving the stored session untouched. A session made from data directories
+    /// pauses as its servers start to boot.
     pub(super) async fn open_file(
         self: &Rc<Self>,
         file: Vec<u8>,
@@ -138,7 +138,7 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// A link's run, paused at its moment; the stored session is not touched.
+    /// Opens a link's run, paused at its point in time, leaving the stored session untouched.
     pub(super) async fn visit(self: &Rc<Self>, link: &Link) {
         let mut run = Run::of_scenario(&link.scenario);
         run.travel(None, link.moment);
@@ -159,7 +159,7 @@ impl Shell {
         self.staged(Opening::Link { differs, caption });
     }
 
-    /// Whether the visitor does not wait for this session any more.
+    /// Returns whether the user has since requested another session.
     fn is_another_wanted(&self) -> bool {
         let leaves = |command: &Command| {
             matches!(
@@ -179,13 +179,13 @@ impl Shell {
         self.session.borrow().as_ref().is_some_and(|session| session.run().is_travelling())
     }
 
-    /// Leaves the session on the stage and opens the page's stored one.
+    /// Closes the current session and opens the tab's stored session.
     pub(super) async fn come_home(self: &Rc<Self>, ask: Ask) -> Result<Answer, NotOpened> {
         self.close().await;
         let number = self.find_home().await;
         match self.stored_session(number, ask).await {
             Ok(found) => self.enter(found?),
-            // There is no session until the visitor chooses what to do.
+            // No session is open until the user decides how to continue.
             Err(status) => {
                 self.say(&Event::Storage(status));
                 self.say(&Event::Opened(Opening::Waiting));
@@ -194,7 +194,7 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// The stored session that the page had on its stage, or else the one that was used last in this browser.
+    /// Finds the stored session that this tab last had open, or else the most recently used session.
     async fn find_home(&self) -> u32 {
         let had = self.home.get();
         let home = match registry::list().await {
@@ -202,7 +202,7 @@ impl Shell {
                 let is_there = |number: &u32| list.iter().any(|entry| entry.number == *number);
                 had.filter(is_there).or(list.first().map(|entry| entry.number))
             }
-            // The session's own database says what is wrong.
+            // Opening the session's own database will report the error.
             Err(_) => had,
         };
         let home = home.unwrap_or(1);
@@ -210,7 +210,7 @@ impl Shell {
         home
     }
 
-    /// Opens another stored session; the one on the stage goes only when that is there.
+    /// Opens another stored session. The current session is closed only if that succeeds.
     pub(super) async fn open_session(
         self: &Rc<Self>,
         number: u32,
@@ -231,7 +231,7 @@ impl Shell {
     ) -> Result<Result<Found, LeftOut>, StorageStatus> {
         let (database, lock) = self.open_database(number, ask).await?;
         let (writer, revived) = match database.claim(stored).await {
-            // There is no room to note the new writer. The session opens, and its next slice says so.
+            // There is no space to record the new writer. The session opens, and its next slice reports the error.
             Err(StorageStatus::Full { .. }) => {
                 let records = database.read().await?;
                 let writer = records.writer.as_deref().map(Writer::decode).transpose();
@@ -251,20 +251,20 @@ impl Shell {
         Ok(Ok(Found { store, session, opening }))
     }
 
-    /// A stored session comes onto the stage.
+    /// Makes a stored session the current session.
     fn enter(self: &Rc<Self>, Found { store, session, opening }: Found) {
         self.settle(store);
         self.stage(session, opening);
     }
 
-    /// The session on the stage has this store from now on.
+    /// Attaches this store to the current session.
     fn settle(&self, store: Store) {
         self.home.set(Some(store.number));
         self.say(&Event::Home(store.number));
         *self.store.borrow_mut() = Some(store);
     }
 
-    /// Stores the session on the stage beside the others. One that was deleted gets its old place, if that is empty.
+    /// Stores the current run as a new session. A deleted session reuses its number if that is still free.
     pub(super) async fn keep(self: &Rc<Self>) -> Result<Answer, NotOpened> {
         let deleted = StorageStatus::InMemory { why: MemoryReason::Deleted };
         let was_deleted = self.session.borrow().as_ref().is_some_and(|it| it.status() == deleted);
@@ -282,8 +282,8 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// Starts a fresh session beside the stored ones, or in memory where none can be stored. If it `forgets`, it takes
-    /// the place of the one on the stage, or of the one that could not be opened.
+    /// Starts a new stored session, or an in-memory session if storage is unavailable. With `forgets`, it replaces the
+    /// current session or the session that failed to open.
     pub(super) async fn begin(
         self: &Rc<Self>,
         cluster: Option<String>,
@@ -294,7 +294,7 @@ impl Shell {
         let mut place = None;
         if let Some(home) = self.home.get().filter(|_| forgets && !is_in_memory) {
             if let Err(refusal) = self.delete(home).await {
-                // It comes back, or says again why it cannot.
+                // Reopen the previous session, or report again why that fails.
                 self.commands.borrow_mut().push_front(Command::Return { id: 0 });
                 return Err(refusal);
             }
@@ -308,7 +308,7 @@ impl Shell {
             }
             Err(status) => {
                 if place.is_some() {
-                    // The one before is gone: another one opens, or it is said why not.
+                    // The previous session is gone. Open another session, or report why that fails.
                     self.commands.borrow_mut().push_front(Command::Return { id: 0 });
                 }
                 return Err(status.into());
@@ -323,7 +323,7 @@ impl Shell {
         Ok(Answer::Done)
     }
 
-    /// A store without a session: at this place if there is none, and otherwise at a new one.
+    /// Creates an empty store under this session number if it is free, or else under a new number.
     async fn new_store(self: &Rc<Self>, place: Option<u32>) -> Result<Store, StorageStatus> {
         if self.is_embedded.get() {
             let message = say!("a page inside another one stores nothing");
@@ -333,7 +333,7 @@ impl Shell {
         let mut taken: Vec<u32> = list.iter().map(|entry| entry.number).collect();
         let mut number = place.unwrap_or_else(|| sessions::free(&taken));
         loop {
-            // Another tab may have begun one there meanwhile.
+            // Another tab may have created a session with this number meanwhile.
             match self.stored_session(number, Ask::IfAvailable).await {
                 Ok(Ok(Found { store, opening: Opening::Fresh, .. })) => return Ok(store),
                 Ok(_) | Err(StorageStatus::HeldByOtherTab | StorageStatus::Damaged { .. }) => {}
@@ -383,7 +383,7 @@ impl Shell {
         None
     }
 
-    /// Another tab took the lock of a session.
+    /// Handles another tab stealing a session's lock.
     fn taken_over(self: &Rc<Self>, number: u32) {
         if IS_DEAD.get() || self.number() != Some(number) {
             return;
@@ -395,7 +395,7 @@ impl Shell {
         self.carry_out();
     }
 
-    /// The session leaves the stage, with all that it did in the store.
+    /// Closes the session after storing all its changes.
     pub(super) async fn close(self: &Rc<Self>) {
         if let Some(session) = self.session.borrow_mut().as_mut() {
             session.run_mut().pause();
@@ -409,7 +409,7 @@ impl Shell {
         self.discard();
     }
 
-    /// The session leaves the stage as it is.
+    /// Closes the session without waiting for the store.
     pub(super) fn discard(&self) {
         if let Some(session) = self.session.borrow_mut().as_mut() {
             session.leave();
@@ -445,7 +445,7 @@ impl Shell {
     }
 }
 
-/// What a fresh session begins with: a welcome by its name, or a cluster's line.
+/// Returns a new session's scenario, from a preset name or a `cluster` line.
 fn welcome_of(cluster: Option<&str>) -> Result<&str, NotOpened> {
     let Some(line) = cluster.filter(|cluster| cluster.contains(' ')) else {
         return cluster.map_or(Some(FIRST), welcome).ok_or(NotOpened::LeftOut);
@@ -468,7 +468,7 @@ fn stored(records: &Records) -> Result<Option<Result<Revived, LeftOut>>, Storage
     Ok(stored.map(|stored| known(revive(stored))).transpose()?)
 }
 
-/// The session of a file, or why there is none.
+/// Decodes a session file.
 fn read_file(file: &[u8]) -> Result<Result<Revived, LeftOut>, Phrase> {
     let records = file::unpack(file).map_err(|error| error.say())?;
     let stored = Stored::from_records(&records).map_err(|damage| damage.say())?;
@@ -476,7 +476,7 @@ fn read_file(file: &[u8]) -> Result<Result<Revived, LeftOut>, Phrase> {
     known(revive(stored)).map_err(|error| error.say())
 }
 
-/// That its servers are not part of this program is no fault of a session.
+/// Distinguishes a missing engine from an error in the session.
 fn known(revived: Result<Revived, ReviveError>) -> Result<Result<Revived, LeftOut>, ReviveError> {
     match revived {
         Err(ReviveError::Head(HeadError::LeftOut)) => Ok(Err(LeftOut)),
@@ -484,7 +484,7 @@ fn known(revived: Result<Revived, ReviveError>) -> Result<Result<Revived, LeftOu
     }
 }
 
-/// A session for a store that has none, and so no slice.
+/// Creates a session for an empty store.
 fn fresh_session(welcome: &str) -> Session {
     let world = world_of(welcome);
     let keeper = Keeper::new(Backlog::fresh(0, world.spec().nodes), &world);

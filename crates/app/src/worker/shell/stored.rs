@@ -1,4 +1,4 @@
-//! The list of this browser's sessions, and what is done with one that need not be on the stage.
+//! Lists this browser's stored sessions, and operates on them whether or not they are open.
 
 use std::rc::Rc;
 
@@ -14,11 +14,11 @@ use crate::store::lock::{Ask, held};
 use crate::store::sessions::{self, Entry};
 use crate::store::{Records, StoreError, registry};
 
-/// Real time between two entries of a session in the list, milliseconds.
+/// Milliseconds between updates of the current session's list entry.
 const ENLIST_EVERY_MS: f64 = 60_000.0;
 
 impl Shell {
-    /// Notes in the list that the stored session on the stage is in use; a new one comes with its name.
+    /// Updates the current session's list entry. A new session also gets its name.
     pub(super) fn enlist(&self, name: Option<String>) {
         let (number, session) = (self.number(), self.session.borrow());
         let Some((number, session)) = number.zip(session.as_ref()) else { return };
@@ -34,11 +34,11 @@ impl Shell {
             (entry.opened_ms, entry.bytes) = (now_ms, bytes);
             engine.clone_into(&mut entry.engine);
         };
-        // Without its entry the session is stored all the same.
+        // The session is stored even if this update fails.
         spawn_local(async move { drop(registry::change(number, Box::new(change)).await) });
     }
 
-    /// Bytes on the disks of the session on the stage.
+    /// Returns the size of the current session's disks.
     fn bytes(&self) -> u64 {
         let session = self.session.borrow();
         let machines = session.as_ref().map_or(&[][..], |it| it.run().world().machines());
@@ -63,7 +63,7 @@ impl Shell {
         Ok(Answer::Sessions(found))
     }
 
-    /// Does something with a stored session.
+    /// Applies an operation to a stored session.
     pub(super) async fn do_with(
         self: &Rc<Self>,
         number: u32,
@@ -82,7 +82,7 @@ impl Shell {
             }
             SessionAct::Delete => {
                 if self.number() == Some(number) {
-                    // Another one is opened next. Nobody asked for that, and nobody has this id.
+                    // Open another session next. No request is waiting for this ID.
                     self.commands.borrow_mut().push_front(Command::Return { id: 0 });
                 }
                 self.delete(number).await?;

@@ -1,6 +1,6 @@
-//! Names of files of a log.
+//! Parses log file names.
 
-/// Finds the number of a segment in the name of its file: `0000000000000001-0000000000000a3f.wal` or `log.1f`.
+/// Parses the segment number from a file name such as `0000000000000001-0000000000000a3f.wal` or `log.1f`.
 pub(crate) fn segment(file: &str) -> Option<u64> {
     let name = file.rsplit('/').next().unwrap_or(file);
     let number = match name.strip_suffix(".wal") {

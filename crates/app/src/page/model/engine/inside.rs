@@ -1,5 +1,5 @@
-//! What only servers of one engine have, taken apart like the rest of a [`Scene`](crate::page::model::scene::Scene): a
-//! piece that did not change is the same piece as before.
+//! The engine-specific part of a [`Scene`](crate::page::model::scene::Scene). Unchanged parts keep their pointers
+//! between frames.
 
 use std::rc::Rc;
 
@@ -19,17 +19,17 @@ pub(crate) enum Inside {
     Zookeeper(Zookeeper),
 }
 
-/// What a server of etcd has.
+/// An etcd server's details.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Etcd {
     pub(crate) raft: Rc<RaftView>,
     pub(crate) turns: Rc<LoopView>,
     pub(crate) store: Rc<StoreView>,
-    /// Its last start, step by step.
+    /// The steps of the last startup.
     pub(crate) recovery: Option<Rc<RecoveryView>>,
 }
 
-/// What a server of ZooKeeper has.
+/// A ZooKeeper server's details.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Zookeeper {
     pub(crate) transactions: Rc<TransactionsView>,
@@ -42,7 +42,7 @@ pub(crate) struct Zookeeper {
 }
 
 impl Inside {
-    /// Takes a picture apart; what is as it was in `before` is shared with it.
+    /// Splits a frame's data into parts, reusing the unchanged parts of `before`.
     pub(crate) fn after(before: Option<&Inside>, picture: Picture) -> Inside {
         let started = before.and_then(Inside::recovery);
         match picture {
@@ -89,14 +89,14 @@ impl Inside {
         }
     }
 
-    /// Returns the server's last start, if it is known.
+    /// Returns the server's last startup, if known.
     pub(crate) fn recovery(&self) -> Option<&Rc<RecoveryView>> {
         let (Inside::Etcd(Etcd { recovery, .. }) | Inside::Zookeeper(Zookeeper { recovery, .. })) =
             self;
         recovery.as_ref()
     }
 
-    /// Returns the sessions of its clients, where an engine has such.
+    /// Returns the client sessions, if the engine has sessions.
     pub(crate) fn sessions(&self) -> Option<&[SessionView]> {
         match self {
             Inside::Etcd(_) => None,
@@ -104,7 +104,7 @@ impl Inside {
         }
     }
 
-    /// Returns the number of the first row that is there of a tab's list.
+    /// Returns the index of the first loaded row in a tab's list.
     pub(crate) fn first_row(&self, tab: Panel) -> u64 {
         match self {
             _ if tab == Panel::Recovery => self.recovery().map_or(0, |recovery| recovery.first),
@@ -125,7 +125,7 @@ impl Inside {
         }
     }
 
-    /// Returns the revisions of the keys, where an engine has such.
+    /// Returns the key history, if the engine has revisions.
     pub(crate) fn history(&self) -> Option<&HistoryView> {
         self.etcd()?.store.history.as_ref()
     }

@@ -1,8 +1,7 @@
-//! What the page knows of an engine before any picture of its servers: a row for each, and another one where its
-//! servers can run both alone and together.
+//! Static UI properties of each engine. An engine has two rows if it can run both standalone and replicated.
 //!
-//! Its texts are in `words`, in a table with the same rows. What a picture has of its servers alone is in [`inside`],
-//! what people type in a shell in front of a command in [`shell`], and how files of a log are named in [`files`].
+//! `words` has a parallel table with the UI text. [`inside`] holds engine-specific frame data, [`shell`] strips shell
+//! prefixes from commands, and [`files`] parses log file names.
 
 pub(crate) mod files;
 pub(crate) mod inside;
@@ -10,37 +9,36 @@ pub(crate) mod shell;
 
 use super::inspected::Panel;
 
-/// An engine.
+/// One row of the engine table.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Engine {
     /// Name in scenarios.
     pub(crate) name: &'static str,
-    /// What the server panel can show.
+    /// The panels available for a server.
     pub(crate) inside: &'static [Panel],
-    /// How many of them are tabs. The others are in the menu *Internals*.
+    /// How many panels are tabs. The rest are in the *Internals* menu.
     pub(crate) tabs: usize,
-    /// Folder of its log in a data directory.
+    /// The log's folder within a data directory.
     pub(crate) log_folder: &'static str,
-    /// First and last field of a log record that hold the request, and the same for the entry around it.
+    /// The first and last log record fields that hold the request, and likewise for the enclosing entry.
     pub(crate) wrapped: [(&'static str, &'static str); 2],
-    /// How its servers agree.
     pub(crate) consensus: Consensus,
     /// The client commands that write.
     pub(crate) writes: &'static [&'static str],
 }
 
-/// How the servers of a cluster agree on what is written.
+/// The replication protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Consensus {
-    /// They elect a leader for a term, which commits what a majority has.
+    /// The leader of a term commits entries that a majority has stored.
     Raft,
-    /// A server alone decides.
+    /// A single server, without replication.
     Standalone,
-    /// They elect a leader, which begins an epoch, synchronises the others, and commits what a quorum has.
+    /// The leader starts an epoch, synchronizes its followers, and commits proposals that a quorum has stored.
     Zab,
 }
 
-/// All engines; the first one is that of a fresh session.
+/// All engines. New sessions use the first by default.
 pub(crate) static ENGINES: [Engine; 3] = [
     Engine {
         name: "etcd",
@@ -79,18 +77,16 @@ pub(crate) static ENGINES: [Engine; 3] = [
     },
 ];
 
-/// A cluster with which a session can begin.
+/// A preset cluster for a new session.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Welcome {
-    /// As the worker knows it.
+    /// The preset's name in the worker.
     pub(crate) name: &'static str,
-    /// What its servers run.
     pub(crate) engine: &'static Engine,
-    /// How many there are.
     pub(crate) servers: usize,
 }
 
-/// Those that are offered.
+/// The presets in the cluster menu.
 pub(crate) static WELCOMES: [Welcome; 4] = [
     Welcome { name: "etcd", engine: &ENGINES[0], servers: 3 },
     Welcome { name: "zookeeper", engine: &ENGINES[1], servers: 1 },
@@ -99,7 +95,7 @@ pub(crate) static WELCOMES: [Welcome; 4] = [
 ];
 
 impl Engine {
-    /// Finds an engine by its name in scenarios; the first one if there is none of that name.
+    /// Finds an engine by its scenario name. Falls back to the first engine.
     pub(crate) fn of(name: &str, is_ensemble: bool) -> &'static Engine {
         let is_it = |engine: &&Engine| engine.name == name && engine.is_ensemble() == is_ensemble;
         ENGINES.iter().find(is_it).unwrap_or(&ENGINES[0])

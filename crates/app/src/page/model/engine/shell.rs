@@ -1,12 +1,12 @@
-//! Lines from a shell: the programs of engines stand in front of their commands there.
+//! Accepts commands pasted from a shell, by stripping the client program and its options.
 
-/// Programs that people type in front of a command elsewhere.
+/// Client programs that may precede a command.
 const PROGRAMS: [&str; 4] = ["etcdctl", "zkCli.sh", "zkcli", "./zkCli.sh"];
-/// Their options that are two words.
+/// Options whose value is a separate word.
 const IN_TWO_WORDS: [&str; 8] =
     ["--endpoints", "--cacert", "--cert", "--key", "--user", "--write-out", "-w", "-server"];
 
-/// Finds what a line from a shell asks a server: of `$ etcdctl --endpoints=:2379 put a b` the `put a b`.
+/// Extracts the command from a shell line: `$ etcdctl --endpoints=:2379 put a b` yields `put a b`.
 pub(crate) fn command_in(line: &str) -> &str {
     let mut rest = line.trim_start_matches(['$', ' ']);
     rest = rest.strip_prefix("ETCDCTL_API=3").unwrap_or(rest).trim_start();

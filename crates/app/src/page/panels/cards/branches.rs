@@ -1,4 +1,4 @@
-//! The branches of the run: to open, name, compare and delete them.
+//! The branches dialog: open, rename, compare and delete branches.
 
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -44,7 +44,7 @@ struct BranchProps {
     is_on: bool,
 }
 
-/// Draws a branch; to delete it takes a second click, since nothing brings it back.
+/// Draws a branch. Deletion cannot be undone, so it needs a second click.
 #[component]
 fn Branch(props: &BranchProps) -> Html {
     let (actions, is_asked) = (use_actions(), use_state(|| false));
@@ -94,8 +94,7 @@ struct NameProps {
     name: String,
 }
 
-/// Draws a branch's name, to be changed. It is drawn again only when the branch has another one, so that what is being
-/// typed stays while time runs.
+/// Draws a branch's editable name. It renders only when the name changes, so playback does not reset the user's typing.
 #[component]
 fn BranchName(props: &NameProps) -> Html {
     let (actions, id, name) = (use_actions(), props.id, props.name.clone());

@@ -1,4 +1,4 @@
-//! Help: keys, shapes, colours.
+//! The help dialog: shortcuts, shapes and colors.
 
 use yew::prelude::*;
 
@@ -9,7 +9,6 @@ use crate::page::panels::text::ToHtml as _;
 use crate::page::panels::topbar::project;
 use crate::page::words::{self, EngineText};
 
-/// Draws the page of help.
 pub(super) fn help(engine: &EngineText) -> Html {
     html! {
         <>

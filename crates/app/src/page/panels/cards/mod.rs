@@ -1,4 +1,4 @@
-//! Cards over the page: one that the visitor opened, or why the engine stopped.
+//! Modal dialogs: the one that the user opened, or the report of a worker panic.
 
 mod branches;
 mod help;
@@ -21,7 +21,7 @@ use crate::page::words::{self, EngineText};
 use super::scenarios::{Editor, Fresh};
 use sessions::List;
 
-/// Draws what lies over the page.
+/// Draws the current dialog, if any.
 pub(crate) fn over(actions: &Actions, page: &Page) -> Html {
     html! {
         <>
@@ -31,7 +31,7 @@ pub(crate) fn over(actions: &Actions, page: &Page) -> Html {
     }
 }
 
-/// Draws the card that the visitor opened.
+/// Draws the dialog that the user opened.
 fn opened(actions: &Actions, page: &Page, card: &Card) -> Html {
     let engine = EngineText::of(page.engine);
     let (title, class, inside) = match card {
@@ -71,8 +71,8 @@ struct FrameProps {
     children: Html,
 }
 
-/// Draws a card. It takes the focus when it opens and gives it back when it closes. What lies below it is
-/// inert meanwhile (see `app`), and Escape closes it.
+/// Draws a dialog's frame. It takes the focus on opening and restores it on closing. The page behind it is inert (see
+/// `app`), and Escape closes it.
 #[component]
 fn Frame(props: &FrameProps) -> Html {
     let actions = use_actions();
@@ -83,7 +83,7 @@ fn Frame(props: &FrameProps) -> Html {
             let before = card.cast::<HtmlElement>().and_then(|card| take_focus(&card));
             move || {
                 if let Some(before) = before {
-                    // What has left the page meanwhile is not focused, and that is fine.
+                    // This does nothing if the element has been removed meanwhile.
                     let _ = before.focus();
                 }
             }
@@ -102,15 +102,15 @@ fn Frame(props: &FrameProps) -> Html {
     }
 }
 
-/// Focuses a card; returns what had the focus before.
+/// Focuses a dialog and returns the previously focused element.
 fn take_focus(card: &HtmlElement) -> Option<HtmlElement> {
     let before = card.owner_document().and_then(|document| document.active_element());
-    // An element that is on the page can be focused.
+    // Focusing an attached element cannot fail.
     let _ = card.focus();
     before.and_then(|before| before.dyn_into().ok())
 }
 
-/// Draws why the engine stopped, which is a bug of ours: what the panic said, and the link that replays the run.
+/// Draws the panic message and a link that reproduces the panic.
 fn stopped(message: &str, link: Option<&str>) -> Html {
     html! {
         <Frame title={words::STOPPED_TITLE}>

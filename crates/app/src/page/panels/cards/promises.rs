@@ -1,4 +1,4 @@
-//! The invariants: whether they hold, where one was violated, and which were not exercised.
+//! Lists the invariants: which hold, where they were violated, and which were not exercised.
 
 use sim::check::{Promise, PromiseGroup, PromiseInfo, State, Violation};
 use sim::hunt::Fate;
@@ -75,7 +75,7 @@ fn violations(actions: &Actions, engine: &EngineText, scene: &Scene) -> Html {
     )
 }
 
-/// Draws what was broken, what the scenario expected, then every promise by group.
+/// Draws the violations, the scenario's expectations, and all invariants by group.
 pub(crate) fn list(actions: &Actions, engine: &EngineText, scene: &Scene) -> Html {
     let Scene { promises, expectations, .. } = scene;
     html! {

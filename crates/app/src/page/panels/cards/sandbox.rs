@@ -82,7 +82,7 @@ fn form(state: &State, (method, name, parameters): Signature) -> Html {
         let call = sandbox.run(method, numbers(&event.target_unchecked_into()));
         state.set((sandbox, Some((name, call))));
     });
-    // As markup, so that what was typed stays when the array is drawn again.
+    // Use raw markup, so that rendering the array again does not reset the fields.
     let field = |(label, value): &(&str, &str)| {
         let title = words::WANTS_A_NUMBER;
         drawn(format!(
@@ -93,7 +93,7 @@ fn form(state: &State, (method, name, parameters): Signature) -> Html {
     html! { <form aria-label={name} onsubmit={call}>{ within("button", "mono", name) }{ for parameters.iter().map(field).chain(hint) }</form> }
 }
 
-/// Reads the fields of a form, which the browser has checked; 0 for those that it lacks.
+/// Reads a form's fields, which the browser has validated. Missing fields are 0.
 fn numbers(form: &Element) -> [u32; 3] {
     let field = |at| {
         form.query_selector_all("input")

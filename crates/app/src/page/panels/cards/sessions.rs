@@ -1,4 +1,4 @@
-//! The card with the sessions of this browser: to open, name, save and delete them, and to begin another one.
+//! The sessions dialog: create, open, rename, save and delete the sessions in this browser.
 
 use std::rc::Rc;
 
@@ -17,12 +17,11 @@ use crate::protocol::{Place, SessionAct, StoredSession};
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) sessions: Rc<Sessions>,
-    /// Whether the run on the stage is stored nowhere.
+    /// Whether the current run is unsaved.
     pub(crate) in_memory: bool,
 }
 
-/// Draws what is in the card. It is a component, since a name that is being typed must not be drawn again with each
-/// picture.
+/// Draws the dialog's content. It is a separate component so that new frames do not reset a name being typed.
 #[component]
 pub(crate) fn List(props: &Props) -> Html {
     let actions = use_actions();
@@ -53,8 +52,8 @@ pub(crate) fn List(props: &Props) -> Html {
     }
 }
 
-/// Draws a session, or what is asked before it is deleted. Both have the same controls in the same places, so that the
-/// focus stays: from *Delete* it comes to the way back.
+/// Draws a session or its deletion prompt. Both have matching controls, so the focus moves from *Delete* to the cancel
+/// button.
 fn row(actions: &Actions, one: &StoredSession, is_doomed: bool) -> Html {
     let number = one.entry.number;
     let act = |act: SessionAct| {

@@ -1,4 +1,4 @@
-//! Ways to send the run on: as a link, in Markdown, as the text of an issue, inside another page.
+//! The Share dialog, which offers the run as a link, Markdown, issue text or an iframe.
 
 use std::rc::Rc;
 
@@ -17,7 +17,7 @@ use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, RunReport};
 use crate::protocol::{Answer, Caption, Command};
 
-/// Draws the link and what can be made of it, or why there is none.
+/// Draws the link and its formats, or the error.
 pub(super) fn share(actions: &Actions, share: &Share) -> Html {
     let inside = match share {
         Share::Asked(_) => html! { <p role="status">{ words::SHARE_WAIT.html() }</p> },
@@ -41,7 +41,7 @@ pub(super) fn share(actions: &Actions, share: &Share) -> Html {
     }
 }
 
-/// Where it will be pasted.
+/// A format for sharing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Form {
     Link,
@@ -74,11 +74,11 @@ struct Props {
     hash: AttrValue,
     /// Whether what was copied last is in the clipboard, once that is known.
     copied: Option<bool>,
-    /// What the link leads to.
+    /// The description of the linked run.
     report: RunReport,
 }
 
-/// Draws the ways to choose from, and the text of one.
+/// Draws the format selector and the selected format's text.
 #[component]
 fn Shared(props: &Props) -> Html {
     let actions = use_actions();

@@ -1,4 +1,4 @@
-//! The keys of a directory, now or as of a revision.
+//! The Keys tab of a data directory, at the latest or an earlier revision.
 
 use std::rc::Rc;
 
@@ -71,7 +71,7 @@ fn head(actions: &Actions, directory: &Directory, keys: &Keys) -> Html {
     }
 }
 
-/// The revisions of the keys as a picture, with its steps, or as numbers.
+/// Draws the switch between the revision chart and revision numbers.
 fn choice(actions: &Actions, has_numbers: bool, history: &HistoryView, keys: &Keys) -> Html {
     let reader = actions.reader().clone();
     let choose = Callback::from(move |_| reader.dispatch(ReadingEvent::Numbers(!has_numbers)));
@@ -83,7 +83,7 @@ fn choice(actions: &Actions, has_numbers: bool, history: &HistoryView, keys: &Ke
     }
 }
 
-/// What the picture asks for.
+/// Returns the chart's callbacks.
 fn asks(actions: &Actions, keys: &Keys) -> Asks {
     let (reader, revision, prefix) = (actions.reader().clone(), keys.revision, keys.prefix.clone());
     let (shown, past) = (Window { first: keys.first, rows: ROWS }, keys.past);
@@ -129,7 +129,7 @@ fn table(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Html {
     }
 }
 
-/// Opens and closes a key; one that opens is asked for with its whole values.
+/// Expands or collapses a key. Expanding requests its full values.
 fn toggle(actions: &Actions, directory: &Directory, keys: &Rc<Keys>) -> Callback<String> {
     let (reader, keys, open) =
         (actions.reader().clone(), keys.clone(), directory.open_keys.clone());

@@ -24,10 +24,8 @@ use crate::reader::protocol::Server;
 use super::glyph::Icon;
 use super::text::{ToHtml as _, around, button, with_code, within};
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    /// The directory.
     pub(crate) reading: Rc<Reading>,
 }
 
@@ -41,7 +39,7 @@ pub(crate) fn ReadingCard(props: &Props) -> Html {
         let screen = screen.clone();
         use_effect_with(covers, move |_| {
             if let Some(screen) = screen.cast::<HtmlElement>() {
-                // An element that is on the page can be focused.
+                // Focusing an attached element cannot fail.
                 let _ = screen.focus();
             }
         });
@@ -68,7 +66,7 @@ pub(crate) fn ReadingCard(props: &Props) -> Html {
     }
 }
 
-/// Draws a button whose word a narrow screen leaves out.
+/// Draws a button whose label is hidden on narrow screens.
 fn icon_button(icon: Icon, word: Text, onclick: Callback<MouseEvent>) -> Html {
     html! { <button class="plain" aria-label={word.spoken()} {onclick}>{ icon.draw() }{ within("span", "word", word) }</button> }
 }
@@ -103,7 +101,7 @@ fn refused(actions: &Actions, name: &str, why: &Phrase) -> Html {
     }
 }
 
-/// A choice among the directories of a cluster that came together.
+/// Lets the user pick one of several data directories in the selection.
 fn several(actions: &Actions, name: &str, folders: &[String]) -> Html {
     let choice = |folder: &String| {
         let (reader, chosen) = (actions.reader().clone(), folder.clone());
@@ -147,7 +145,7 @@ fn choice(actions: &Actions) -> Html {
     }
 }
 
-/// Draws the ways to the sample directories of an engine.
+/// Draws the links to an engine's sample directories.
 fn samples(actions: &Actions, (engine, name): (&'static str, &'static str)) -> Html {
     let sample = |(state, word)| {
         button(
@@ -260,7 +258,7 @@ fn looks(actions: &Actions, directory: &Directory) -> Html {
         let tabs = tab.and_then(|tab| tab.parent_element()).map(|tabs| tabs.children());
         let tab = tabs.and_then(|tabs| tabs.item(u32::try_from(next).unwrap_or(0)));
         if let Some(tab) = tab.and_then(|tab| tab.dyn_into::<HtmlElement>().ok()) {
-            // An element that is on the page can be focused.
+            // Focusing an attached element cannot fail.
             let _ = tab.focus();
         }
     });

@@ -1,4 +1,4 @@
-//! The nodes of a ZooKeeper directory, now or after an older transaction.
+//! The node tree of a ZooKeeper data directory, at the latest or an earlier transaction.
 
 use sim::view::Window;
 use yew::prelude::*;
@@ -75,7 +75,7 @@ fn table(actions: &Actions, directory: &Directory, nodes: &Nodes) -> Html {
     }
 }
 
-/// A node, and its stat if it is open.
+/// Draws a node, with its stat if it is expanded.
 fn row(node: &NodeRow, is_open: bool, toggle: &Callback<String>) -> Html {
     let path = node.path.clone();
     let click = toggle.reform(move |_: MouseEvent| path.clone());

@@ -1,5 +1,5 @@
-//! Files other than the log, piece by piece: pages of a database with the key-value pairs on them, and the message of a
-//! `.snap` file, next to their bytes.
+//! Shows non-log files piece by piece next to their bytes: database pages with their key-value pairs, and `.snap`
+//! messages.
 
 use std::rc::Rc;
 
@@ -22,15 +22,14 @@ use crate::reader::protocol::{Pieces, Question, stop};
 
 use super::records::Row;
 
-/// Where a file is opened.
+/// The initial window.
 const BEGINNING: Window = Window { first: 0, rows: ROWS };
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
-    /// Files that can be looked into.
+    /// Files that can be inspected.
     pub(super) files: Vec<String>,
-    /// A window of the pieces of one of them.
+    /// The loaded pieces of the selected file.
     pub(super) window: Option<Rc<Pieces>>,
     /// The piece that is shown.
     pub(super) piece: Option<Rc<(u64, Piece)>>,

@@ -1,4 +1,4 @@
-//! The records of a log, a window of them, next to the bytes of one.
+//! Shows a window of log records next to the selected record's bytes.
 
 use std::rc::Rc;
 
@@ -25,14 +25,13 @@ use crate::page::words::quantity::size;
 use crate::page::words::{self, EngineText};
 use crate::reader::protocol::{Question, Records, Server, stop};
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     /// Records of the whole log; `None` without a log.
     pub(super) total: Option<u64>,
     pub(super) window: Rc<Records>,
     pub(super) record: Option<Rc<(u64, WalRow)>>,
-    /// Whose log it is.
+    /// The kind of server that wrote the log.
     pub(super) server: Server,
 }
 
@@ -114,7 +113,7 @@ fn segment_head(window: &Records, n: usize) -> Html {
     }
 }
 
-/// The words of what wrote a directory.
+/// Returns the UI text for the engine that wrote a directory.
 fn engine(server: Server) -> &'static EngineText {
     let name = match server {
         Server::Etcd => "etcd",
@@ -127,11 +126,11 @@ fn engine(server: Server) -> &'static EngineText {
 pub(super) struct RowProps {
     pub(super) number: u64,
     pub(super) piece: Piece,
-    /// The index of a record of the log, and whether its checksum is right; nothing for another piece.
+    /// For a log record, its index and whether its checksum is valid.
     #[prop_or_default]
     pub(super) log: Option<(String, bool)>,
     pub(super) picked: bool,
-    /// Whether Tab leads to it; up and down lead to the others.
+    /// Whether this row is the list's tab stop. Arrow keys reach the other rows.
     pub(super) is_stop: bool,
     /// Called with the number.
     pub(super) pick: Callback<u64>,
@@ -161,12 +160,12 @@ pub(super) fn Row(props: &RowProps) -> Html {
     }
 }
 
-/// A field that takes a transaction with Enter, as zkCli writes it or as a decimal number.
+/// Draws an input for a zxid, in zkCli's notation or decimal, submitted with Enter.
 pub(super) fn transaction_field(label: Text, value: String, take: impl Fn(u64) + 'static) -> Html {
     field(label, value, "text", move |text| transaction(text).map(&take).is_some())
 }
 
-/// A number as people type it; 0 for nothing.
+/// Parses a typed zxid. Empty input is 0.
 pub(super) fn transaction(text: &str) -> Option<u64> {
     match text.strip_prefix("0x") {
         Some(hex) => u64::from_str_radix(hex, 16).ok(),
@@ -175,7 +174,7 @@ pub(super) fn transaction(text: &str) -> Option<u64> {
     }
 }
 
-/// A field that takes a number with Enter.
+/// Draws a number input, submitted with Enter.
 pub(super) fn number_field(label: Text, value: i64, take: impl Fn(u64) + 'static) -> Html {
     let value = if value > 0 { value.to_string() } else { String::new() };
     field(label, value, "numeric", move |text| {
@@ -184,8 +183,8 @@ pub(super) fn number_field(label: Text, value: i64, take: impl Fn(u64) + 'static
     })
 }
 
-/// A field that gives its text with Enter; `take` says whether it is one. `mode` is the keyboard that a
-/// phone shows.
+/// Draws an input submitted with Enter. `take` returns whether the text is valid. `mode` selects the on-screen
+/// keyboard.
 pub(super) fn field(
     label: Text,
     value: String,

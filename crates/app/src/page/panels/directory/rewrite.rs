@@ -1,4 +1,4 @@
-//! The Export tab, and what it shares with a repair: the new file to download, and the list of what is not in it.
+//! The Export tab, and the parts it shares with repair: the download button and the list of omitted data.
 
 use files::report::{Note, NoteKind};
 use phrase::Text;
@@ -70,19 +70,18 @@ pub(super) fn notes(written: &Written) -> Html {
     around("ul", "notes", written.notes.iter().map(line).collect())
 }
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
-    /// Whose directory it is.
+    /// The kind of server that wrote the directory.
     pub(super) server: Server,
-    /// Whether it has a log: a snapshot file has none, and is best made a directory.
+    /// False for a snapshot file, which is best exported as a directory.
     pub(super) has_log: bool,
-    /// Whether a repair may have more of its state.
+    /// Whether a repair might recover more data.
     pub(super) is_damaged: bool,
     pub(super) exported: Making,
 }
 
-/// The few choices that an export has.
+/// Draws the export options.
 #[component]
 pub(super) fn Export(props: &Props) -> Html {
     let actions = use_actions();
@@ -136,7 +135,7 @@ pub(super) fn Export(props: &Props) -> Html {
     }
 }
 
-/// What a field has; 0 for nothing. The browser lets only numbers through that fit.
+/// Parses a field, which the browser has validated. Empty input is 0.
 fn typed(field: &NodeRef) -> u64 {
     let field = field.cast::<HtmlInputElement>();
     field.and_then(|field| transaction(&field.value())).unwrap_or(0)
@@ -156,7 +155,7 @@ fn number((name, text): (Text, Text), pattern: &'static str, field: NodeRef) -> 
     }
 }
 
-/// The form for what is open.
+/// Draws the export form for the open directory.
 pub(super) fn export(directory: &Directory) -> Html {
     let Directory { description, exported, diagnosis, .. } = directory;
     let is_damaged = diagnosis.as_ref().is_some_and(|it| it.needs_repair);

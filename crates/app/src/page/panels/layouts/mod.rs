@@ -1,4 +1,4 @@
-//! The layouts: which panels a screen has, and where they stand. `www/css` has a style sheet for each.
+//! The layouts, which arrange the panels on the screen. Each has a style sheet in `www/css`.
 
 mod gallery;
 mod story;

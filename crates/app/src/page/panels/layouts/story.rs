@@ -1,6 +1,6 @@
-//! A story: its steps, one sentence, the cluster view and one panel.
+//! The story layout: the steps, one sentence, the cluster view and one panel.
 //!
-//! Once an injected bug has violated an invariant, a step about the logs shows the same run without the bug beside it.
+//! Once an injected bug has violated an invariant, steps about the logs also show the same run without the bug.
 
 use sim::view::NarrationView;
 use web_sys::{ScrollIntoViewOptions, ScrollLogicalPosition};

@@ -1,5 +1,5 @@
-//! The workbench: the cluster view, one panel, the time bar, the prompt and four drawers. And its smaller form for a
-//! frame in another page.
+//! The workbench layout (cluster view, one panel, time bar, prompt and four drawers), and its reduced form for
+//! embedding.
 
 use yew::prelude::*;
 

@@ -1,4 +1,4 @@
-//! Where the caret is in a text area: its units are those of UTF-16.
+//! Caret helpers for the editor's text area. The browser counts positions in UTF-16 code units.
 
 use std::ops::Range;
 
@@ -12,11 +12,11 @@ pub(super) fn before(area: &HtmlTextAreaElement) -> String {
     text[..end].to_owned()
 }
 
-/// Selects a part of what stands there, given in bytes.
+/// Selects a byte range of the text.
 pub(super) fn select(area: &HtmlTextAreaElement, part: Range<usize>) {
     let text = area.value();
     let units = |end: usize| u32::try_from(text[..end].encode_utf16().count()).unwrap_or(u32::MAX);
-    // The area is still there, or nobody looks.
+    // Failure is harmless: it means the text area is gone.
     let _ = area.focus();
     let _ = area.set_selection_range(units(part.start), units(part.end));
 }
@@ -31,7 +31,7 @@ fn byte_at(text: &str, unit: u32) -> usize {
     found.map_or(text.len(), |(byte, _)| byte)
 }
 
-/// The command in the line before the caret, as far as it is typed: without its time.
+/// Returns the command typed before the caret, without its timestamp.
 pub(super) fn command(before: &str) -> &str {
     let line = before.rsplit('\n').next().unwrap_or_default().trim_start();
     match line.split_once(char::is_whitespace) {

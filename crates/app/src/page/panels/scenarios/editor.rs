@@ -1,4 +1,4 @@
-//! The run as a scenario: a text to read, change, run and save.
+//! The scenario editor, where the user can read, edit, run and save the current run as text.
 
 use std::rc::Rc;
 
@@ -22,9 +22,9 @@ use super::caret;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    /// What the visitor has written; if nothing, the run is shown as it is now.
+    /// The user's edits. `None` shows the current run.
     pub(crate) draft: Option<Rc<str>>,
-    /// What can be written.
+    /// The syntax of the available commands.
     pub(crate) verbs: Rc<Vec<Usage>>,
     pub(crate) servers: Rc<Vec<Node>>,
 }
@@ -90,13 +90,13 @@ pub(crate) fn Editor(props: &Props) -> Html {
     }
 }
 
-/// What stands in the area is the draft, and its line is looked at for what could follow.
+/// Stores the text as the draft, and updates the completions for the caret's line.
 fn wrote(actions: &Actions, area: &HtmlTextAreaElement, typed: &UseStateHandle<String>) {
     typed.set(caret::command(&caret::before(area)).to_owned());
     actions.dispatch(PageEvent::Draft(Some(area.value().into())));
 }
 
-/// Puts an offered word in the place of the one before the caret.
+/// Replaces the word before the caret with a completion.
 fn insert(
     actions: &Actions,
     area: &HtmlTextAreaElement,
@@ -111,8 +111,7 @@ fn insert(
     wrote(actions, area, typed);
 }
 
-/// Runs what is written, from the beginning or at once to the line with the caret. What is wrong with it is
-/// selected.
+/// Runs the text from the start, or jumps straight to the caret's line. Selects the error if there is one.
 fn run(
     actions: &Actions,
     place: &NodeRef,
@@ -125,7 +124,7 @@ fn run(
         let (loaded, before) = (text.clone(), caret::before(&area));
         match actions.request(|id| Command::Load { id, text: loaded }).await {
             Ok(_) => {
-                // From now on it is the run.
+                // The draft is now the current run.
                 actions.dispatch(PageEvent::Draft(None));
                 actions.dispatch(PageEvent::Done(|card| matches!(card, Card::Editor)));
                 if let Some(text) = caret::time(&text, &before).filter(|_| to_here) {

@@ -1,4 +1,4 @@
-//! A new cluster: each setting with what it means.
+//! The dialog for a new cluster, with an explanation of each setting.
 
 use phrase::Text;
 use wasm_bindgen::JsCast;
@@ -10,23 +10,23 @@ use crate::page::model::page::PageEvent;
 use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, FORMS};
 
-/// What is chosen.
+/// The form's values.
 #[derive(Clone)]
 struct Chosen {
-    /// The place of its engine in [`FORMS`].
+    /// The engine's index in [`FORMS`].
     form: usize,
     /// A value for each of that engine's settings.
     values: Vec<String>,
 }
 
 impl Chosen {
-    /// What a form offers first.
+    /// Returns a form's default values.
     fn first(form: usize) -> Chosen {
         let values = FORMS[form].1.iter().map(|setting| setting.options[0].1.to_owned());
         Chosen { form, values: values.collect() }
     }
 
-    /// The cluster's line of the scenario language.
+    /// Returns the `cluster` line for these values.
     fn line(&self) -> String {
         let (engine, settings) = FORMS[self.form];
         let set = settings.iter().zip(&self.values).filter(|(_, value)| !value.is_empty());
@@ -34,7 +34,7 @@ impl Chosen {
         std::iter::once(format!("cluster {}", engine.facts.name)).chain(settings).collect()
     }
 
-    /// The same after the control at a place has got a value: the first one is that of the engine.
+    /// Returns the values after one control has changed. Control 0 selects the engine.
     fn with(&self, place: usize, value: &str) -> Chosen {
         let Some(setting) = place.checked_sub(1) else {
             return Chosen::first(usize::from(value == FORMS[1].0.facts.name));
@@ -92,7 +92,7 @@ fn row(
         };
         handle.set(handle.with(place, &value));
     });
-    // A control of another form is another element: a browser keeps what was chosen in one.
+    // Give each form its own elements, because the browser keeps a control's selection.
     let key = if place == 0 { 0 } else { place * FORMS.len() + chosen.form };
     html! {
         <key={key}>

@@ -1,4 +1,4 @@
-//! Dialogs that make a run: the settings of a new cluster, and the open run as a scenario to edit.
+//! Dialogs that create a run: the new cluster form and the scenario editor.
 
 mod caret;
 mod editor;

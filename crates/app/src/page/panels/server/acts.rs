@@ -1,4 +1,4 @@
-//! Below a picture of a server: what can be done to what it shows, and what is seen of it in words.
+//! The action buttons and the explanation below a server panel.
 
 use phrase::Text;
 use yew::prelude::*;
@@ -7,19 +7,19 @@ use crate::page::actions::Actions;
 use crate::page::panels::text::{ToHtml as _, with_code};
 use crate::page::words;
 
-/// Draws a button that runs a line in the console, where its answer is; without a line there is nothing to do.
+/// Draws a button that runs a command in the console. Without a command it is disabled.
 pub(super) fn doing(actions: &Actions, word: &str, title: Text, line: Option<String>) -> Html {
     let (actions, is_idle) = (actions.clone(), line.is_none());
     let click = Callback::from(move |_| line.iter().for_each(|line| actions.console(None, line)));
     html! { <button disabled={is_idle} title={title.spoken()} onclick={click}>{ word }</button> }
 }
 
-/// Draws sentences about a picture, for those who open them.
+/// Draws a collapsible explanation of a panel.
 pub(crate) fn explained(sentences: &[impl ToString]) -> Html {
     explained_with(&sentences.iter().map(ToString::to_string).collect::<Vec<_>>(), html! {})
 }
 
-/// Draws them with something to do after them.
+/// Draws an explanation followed by a button.
 pub(super) fn explained_with(sentences: &[String], after: Html) -> Html {
     html! {
         <details class="explain">

@@ -1,5 +1,6 @@
-//! The data directory as one picture: each segment of the log with a tick a record, the snapshots that it names, and
-//! the pages of the database. Whatever is pointed at opens its bytes.
+//! An overview of a server's data directory: log segments with a tick per record, snapshots and database pages.
+//!
+//! Clicking an element shows its bytes.
 
 use phrase::Text;
 use sim::scenario::Node;
@@ -20,9 +21,9 @@ use crate::page::words;
 
 use super::acts::{doing, explained};
 
-/// Width of a segment in the units of its drawing.
+/// Width of a segment in SVG units.
 const WIDTH: u64 = 1000;
-/// Cells of pages in a line.
+/// Page cells per line.
 const CELLS: usize = 56;
 /// Width of a cell with its gap.
 const CELL: usize = 11;
@@ -50,8 +51,8 @@ pub(super) fn directory(
     }
 }
 
-/// The log: segments, the file that becomes the next one, and the snapshots that records name. `pick` is called with
-/// the byte that is pointed at.
+/// Draws the segments, the preallocated next segment and the snapshots that records refer to. `pick` receives the
+/// clicked byte.
 pub(crate) fn log(
     segments: &[SegmentView],
     shown: &DirectoryView,
@@ -115,11 +116,11 @@ fn segment(
     }
 }
 
-/// The record that has the byte under the pointer.
+/// Finds the record under the pointer.
 fn pointed(segment: &SegmentView, pick: &Callback<RecordPick>) -> Callback<MouseEvent> {
     let (pick, seq, span) = (pick.clone(), segment.seq, span(segment));
     Callback::from(move |event: MouseEvent| {
-        // A listener's own element is not the current target: Yew hears all events at the root.
+        // Yew handles all events at the root, so the current target is not this element.
         let under = event.target().and_then(|target| target.dyn_into::<Element>().ok());
         let drawing = under.and_then(|under| under.closest(".segment").ok().flatten());
         let Some(area) = drawing.map(|drawing| drawing.get_bounding_client_rect()) else { return };
@@ -135,7 +136,7 @@ fn part(whole: u64, share: f64) -> u64 {
     (whole as f64 * share.clamp(0.0, 1.0)) as u64
 }
 
-/// A `.snap` file; it leads to the record that names it.
+/// Draws a `.snap` file, linked to its snapshot record.
 fn snapshot(mark: &SnapshotMark, pick: &Callback<RecordPick>) -> Html {
     let SnapshotMark { segment, offset, index, has_file } = *mark;
     let place = RecordPick { segment, offset };
@@ -145,8 +146,7 @@ fn snapshot(mark: &SnapshotMark, pick: &Callback<RecordPick>) -> Html {
     }
 }
 
-/// The pages of a database. `open` is called with the number of the one that is pointed at; cells that are `damaged`
-/// are crossed out.
+/// Draws the database pages. `open` receives the clicked page number. Cells in `damaged` are crossed out.
 pub(crate) fn database(pages: &PagesView, damaged: &[usize], open: &Callback<u64>) -> Html {
     let at = |cell: usize| (cell % CELLS * CELL, cell / CELLS * CELL);
     let path = |is_for: PageUse| {

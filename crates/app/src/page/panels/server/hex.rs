@@ -14,17 +14,16 @@ const LINE: usize = 8;
 /// A disk writes one sector atomically, so a write tears at a multiple of this.
 const SECTOR_BYTES: u64 = 512;
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// The record, or another piece of a file.
     pub(crate) piece: Piece,
-    /// The checksum of a record, and whether it fits the records before it; nothing for another piece.
+    /// A record's checksum, and whether it matches the CRC chain. `None` for other pieces.
     #[prop_or_default]
     pub(crate) crc: Option<(u32, bool)>,
 }
 
-/// A record beside its bytes.
+/// Draws a record's fields beside its bytes.
 #[component]
 pub(crate) fn Record(props: &Props) -> Html {
     use_language();
@@ -71,7 +70,7 @@ pub(crate) struct BytesProps {
     pub(crate) light: Callback<Option<usize>>,
 }
 
-/// Bytes, eight to a line.
+/// Draws a hex dump with eight bytes per line.
 #[component]
 pub(crate) fn Bytes(props: &BytesProps) -> Html {
     use_language();

@@ -1,4 +1,4 @@
-//! The selected server: who it is, and the looks inside. What all engines have is here, the rest in a folder for each.
+//! The server panel: the selected server's identity and tabs. Engine-specific tabs are in one folder per engine.
 
 mod acts;
 mod directory;
@@ -39,14 +39,13 @@ use recovery::Recovery;
 pub(crate) use strip::{struck, style};
 use wal::Wal;
 
-/// What the panel shows.
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    /// The server as on the stage.
+    /// The server's summary, as in the cluster view.
     pub(crate) node: Option<Rc<NodeView>>,
-    /// The server in depth, once a picture has it.
+    /// The server's details, once a frame contains them.
     pub(crate) depth: Option<Depth>,
-    /// What is looked at.
+    /// The user's selection.
     pub(crate) inspected: Inspected,
     /// The logs of all servers, while they are shown.
     pub(crate) logs: Option<Cluster>,
@@ -81,7 +80,6 @@ pub(crate) fn point(cluster: &mut Cluster, page: &Page) {
     }
 }
 
-/// The panel.
 #[component]
 pub(crate) fn Server(props: &Props) -> Html {
     let (actions, engine, tab) = (use_actions(), use_engine(), props.inspected.tab);

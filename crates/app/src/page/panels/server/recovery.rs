@@ -1,4 +1,4 @@
-//! A server's last start, step by step: what it read and decided, and what it had in memory after that.
+//! The Recovery panel: the steps of a server's last startup, and its in-memory state after each step.
 
 use std::rc::Rc;
 
@@ -77,7 +77,7 @@ struct StepsProps {
 #[component]
 fn Steps(props: &StepsProps) -> Html {
     let (actions, recovery) = (use_actions(), &props.recovery);
-    // The one that the tab key leads to is among those that are there.
+    // The tab stop must be a rendered row.
     let last = recovery.first + recovery.steps.len().saturating_sub(1) as u64;
     let stop = props.shown.clamp(recovery.first, last);
     let step = |(number, step): (u64, &StepView)| {
@@ -97,7 +97,7 @@ fn Steps(props: &StepsProps) -> Html {
     }
 }
 
-/// As the style sheet calls it.
+/// Returns the CSS class.
 fn kind(kind: StepKind) -> &'static str {
     match kind {
         StepKind::Found => "found",

@@ -1,4 +1,4 @@
-//! Entries of a log as a strip of cells, the newest last; facts above it, and one entry in detail below.
+//! Draws log entries as a strip of cells, with a summary above and the selected entry's details below.
 
 use phrase::Text;
 use sim::view::EntryState;
@@ -17,7 +17,6 @@ use crate::protocol::Command;
 /// Entries in a line of the strip, as in the style sheet.
 const LINE: u32 = 8;
 
-/// What is shown.
 pub(super) struct Strip {
     pub(super) label: Text,
     /// How many entries there are.
@@ -27,9 +26,9 @@ pub(super) struct Strip {
     pub(super) cells: Vec<Cell>,
     /// Index of the entry whose details are shown.
     pub(super) shown: u64,
-    /// Number of the entry that was chosen.
+    /// Number of the selected entry.
     pub(super) picked: Option<u64>,
-    /// Whether the strip stays at its end while entries come.
+    /// Whether the strip scrolls to new entries.
     pub(super) follows: bool,
 }
 
@@ -39,20 +38,20 @@ pub(super) struct Cell {
     pub(super) state: EntryState,
     /// Whether a snapshot covers it.
     pub(super) is_covered: bool,
-    /// Its place in memory, if that is known.
+    /// The position in the in-memory array, if known.
     pub(super) at: String,
-    /// Its index as people read it.
+    /// The formatted index.
     pub(super) number: String,
-    /// What stands below that.
+    /// The text below the index.
     pub(super) below: String,
-    /// All of it in words.
+    /// The accessible label.
     pub(super) label: String,
 }
 
-/// Gives the list of the cells.
+/// Returns the list of cells.
 pub(super) fn list(actions: &Actions, strip: Strip) -> Props {
     let Strip { label, total, first, cells, shown, picked, follows } = strip;
-    // The one that the tab key leads to is among those that are there.
+    // The tab stop must be a rendered cell.
     let ends = [cells.first(), cells.last()].map(|cell| cell.map_or(0, |cell| cell.index));
     let stop = shown.clamp(ends[0], ends[1]);
     Props {
@@ -87,7 +86,7 @@ fn cell(cell: Cell, shown: u64, stop: u64, is_picked: bool) -> Html {
     }
 }
 
-/// Chooses the cell that is clicked.
+/// Returns the handler that selects the clicked cell.
 fn picking(actions: &Actions) -> Callback<MouseEvent> {
     let actions = actions.clone();
     Callback::from(move |event: MouseEvent| {
@@ -100,7 +99,7 @@ fn picking(actions: &Actions) -> Callback<MouseEvent> {
     })
 }
 
-/// Gives the name of a state in the style sheet.
+/// Returns a state's CSS class.
 pub(crate) fn style(state: EntryState) -> &'static str {
     match state {
         EntryState::Unstable | EntryState::Uncommitted => "unstable",
@@ -116,7 +115,7 @@ pub(crate) fn struck(entries: &[(u64, u64)]) -> String {
     entries.iter().map(cell).collect()
 }
 
-/// Draws what the cells of some states mean.
+/// Draws the legend for these states.
 pub(super) fn legend(states: &[EntryState], with_covered: bool) -> Html {
     let covered = format!("<span><i class=\"covered\"></i>{}</span>", words::COVERED);
     let states = states.iter().map(|state| {
@@ -130,7 +129,7 @@ pub(super) fn legend(states: &[EntryState], with_covered: bool) -> Html {
     drawn(format!("<div class=\"legend-row\" aria-hidden=\"true\">{all}</div>"))
 }
 
-/// Draws what stands above the strip.
+/// Draws the summary above the strip.
 pub(super) fn facts(facts: &[(Text, String)]) -> Html {
     html! {
         <dl class="facts">
@@ -139,7 +138,7 @@ pub(super) fn facts(facts: &[(Text, String)]) -> Html {
     }
 }
 
-/// Draws an entry in detail, with the way to the moment at which it was appended.
+/// Draws an entry's details, with a button that seeks to when it was appended.
 pub(super) fn detail(actions: &Actions, index: u64, rows: &[(Text, String)]) -> Html {
     let actions = actions.clone();
     let go = Callback::from(move |_| {

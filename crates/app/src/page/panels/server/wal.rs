@@ -20,13 +20,12 @@ use super::directory::directory;
 pub(crate) use super::directory::{database, log};
 use super::hex::Record;
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) node: Node,
     pub(super) wal: Rc<WalView>,
     pub(super) picked: Option<RecordPick>,
-    /// Whether the list stays at its end while records come.
+    /// Whether the list scrolls to new records.
     pub(super) follows: bool,
 }
 
@@ -54,7 +53,7 @@ struct ListProps {
     /// Number of the record whose bytes are shown.
     shown: u64,
     picked: bool,
-    /// Whether the list stays at its end while records come.
+    /// Whether the list scrolls to new records.
     follows: bool,
 }
 
@@ -134,7 +133,7 @@ impl RowFacts {
 struct RowProps {
     facts: RowFacts,
     picked: bool,
-    /// Whether Tab leads to it; up and down lead to the others.
+    /// Whether this row is the list's tab stop. Arrow keys reach the other rows.
     is_stop: bool,
 }
 
@@ -155,7 +154,7 @@ fn Row(props: &RowProps) -> Html {
     }
 }
 
-/// A checksum's mark.
+/// Draws the mark for a valid or invalid checksum.
 pub(crate) fn crc(ok: bool) -> Html {
     if ok {
         html! { <span class="crc-ok" title={words::CRC_FITS.spoken()}>{ "✓" }</span> }

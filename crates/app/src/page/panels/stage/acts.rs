@@ -54,12 +54,12 @@ pub(super) fn acts(
 struct Props {
     class: &'static str,
     label: String,
-    /// The middle, as shares of the stage's width and height.
+    /// The center, as fractions of the view's width and height.
     at: Point,
     children: Html,
 }
 
-/// Buttons that lie over the drawing.
+/// Draws buttons on top of the cluster view.
 #[component]
 fn Placed(props: &Props) -> Html {
     let (_, element) = (use_actions(), use_node_ref());

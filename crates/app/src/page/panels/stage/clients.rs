@@ -1,4 +1,4 @@
-//! Clients on the stage: the console, and a tag for each load that runs.
+//! Draws clients in the cluster view: the console and a tag for each running load.
 
 use std::rc::Rc;
 
@@ -11,7 +11,6 @@ use crate::page::words;
 
 use super::ring::Ring;
 
-/// What is drawn.
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) ring: Rc<Ring>,
@@ -26,7 +25,7 @@ pub(super) struct Props {
 pub(super) fn Clients(props: &Props) -> Html {
     use_language();
     let at = props.ring.client(0);
-    // The line would cross the wall of a partition, which does not hold clients back.
+    // Omit a line that would cross a partition wall, since partitions do not block clients.
     let server = props
         .contact
         .filter(|_| props.ring.zones.is_empty())

@@ -1,7 +1,7 @@
-//! How large the stage is on this screen.
+//! Measures the cluster view.
 //!
-//! On a stage that is larger than a desk's, everything is drawn larger instead of further apart: there a
-//! length of 1 is more than a CSS pixel.
+//! On screens larger than a typical desktop, the drawing is scaled up instead of spread out, so one unit is more than
+//! one CSS pixel.
 
 use web_sys::Element;
 use yew::prelude::*;
@@ -10,7 +10,7 @@ use crate::page::panels::size::watch;
 
 use super::geometry::Extent;
 
-/// The extent of an element, and again whenever it changes.
+/// Returns an element's size, and renders again whenever it changes.
 #[hook]
 pub(super) fn use_extent(place: &NodeRef) -> Extent {
     let extent = use_state_eq(Extent::default);

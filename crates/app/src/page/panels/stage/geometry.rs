@@ -12,12 +12,11 @@ pub(crate) struct Point {
 }
 
 impl Point {
-    /// The place on the way to `to`, at 0 here and at 1 there.
+    /// Interpolates linearly: 0 is this point and 1 is `to`.
     pub(crate) fn towards(self, to: Point, share: f64) -> Point {
         Point { x: self.x + (to.x - self.x) * share, y: self.y + (to.y - self.y) * share }
     }
 
-    /// How far it is to `to`.
     pub(crate) fn distance(self, to: Point) -> f64 {
         let (across, down) = (to.x - self.x, to.y - self.y);
         (across * across + down * down).sqrt()
@@ -27,9 +26,7 @@ impl Point {
 /// A width and a height.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Extent {
-    /// Width.
     pub(crate) width: f64,
-    /// Height.
     pub(crate) height: f64,
 }
 
@@ -64,13 +61,13 @@ impl Area {
         }
     }
 
-    /// The same without a strip at the top and at the bottom.
+    /// Returns the rectangle without a strip at the top and at the bottom.
     pub(super) fn without(self, top: f64, bottom: f64) -> Area {
         let (Point { x, y }, Extent { width, height }) = (self.corner(), self.extent);
         Area::between(x, y + top, x + width, y + height - bottom)
     }
 
-    /// How far a point is outside.
+    /// Returns the distance from the rectangle to a point outside it.
     pub(super) fn distance(self, from: Point) -> f64 {
         let across = (from.x - self.middle.x).abs() - self.extent.width / 2.0;
         let down = (from.y - self.middle.y).abs() - self.extent.height / 2.0;
@@ -84,7 +81,7 @@ impl Area {
     }
 }
 
-/// Places around an ellipse with these half axes, at equal distances along it, from the top clockwise.
+/// Returns evenly spaced points on an ellipse with these semi-axes, clockwise from the top.
 pub(super) fn around(servers: usize, across: f64, down: f64) -> Vec<Point> {
     const STEPS: u32 = 90;
     let point = |step: u32| {
@@ -108,7 +105,7 @@ pub(super) fn real(count: usize) -> f64 {
     f64::from(u32::try_from(count).unwrap_or(u32::MAX))
 }
 
-/// The browser has them; bringing our own would cost the page 10 KB.
+/// Uses the browser's trigonometry, which saves 10 KB of download.
 #[cfg(target_arch = "wasm32")]
 fn cosine_and_sine(angle: f64) -> (f64, f64) {
     (js_sys::Math::cos(angle), js_sys::Math::sin(angle))

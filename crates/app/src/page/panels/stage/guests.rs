@@ -1,5 +1,6 @@
-//! Sessions, connections of programs and leases on the stage: a tag with the time that is left, a line to its server,
-//! and what it holds. As many are drawn as there is room for.
+//! Draws sessions, external connections and leases in the cluster view, as many as fit.
+//!
+//! Each is a tag with its remaining time, a line to its server, and the keys or nodes it owns.
 
 use sim::scenario::Node;
 use sim::view::{LeaseView, ProgramView, SessionClient, SessionView};
@@ -17,13 +18,13 @@ struct Guest {
     name: String,
     holds: Vec<String>,
     server: Option<Node>,
-    /// The time that is left, and all of it.
+    /// The remaining and the total time.
     time: (u64, u64),
     is_gone: bool,
 }
 
-/// Draws clients below the console, and leases below the loads. Where clients have sessions, these stand for their
-/// connections; in an ensemble each stands next to its server, if there is room.
+/// Draws clients below the console and leases below the loads. A session represents its client's connection. In an
+/// ensemble, it is drawn next to its server if there is room.
 pub(super) fn guests(ring: &Ring, scene: &Scene, is_ensemble: bool) -> Html {
     let (mut all, mut rows) = (Vec::new(), (0..).map(|row| ring.guest(row)));
     let (mut seats, mut drawn) = (Vec::new(), Vec::new());
@@ -86,7 +87,7 @@ fn lease(lease: &LeaseView) -> Guest {
     }
 }
 
-/// Draws a guest. What it holds is written from its left edge to the right, or from its right edge to the left.
+/// Draws one tag. Its text extends to the right or to the left.
 fn tag(ring: &Ring, at: Point, guest: &Guest, runs_right: bool) -> Html {
     let (left, whole) = guest.time;
     let server = guest.server.and_then(|node| ring.rim(node.index(), at));

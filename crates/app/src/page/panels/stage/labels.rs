@@ -13,7 +13,7 @@ use super::ring::{Ring, label_lines};
 
 /// Height of a line of a label.
 const LINE: f64 = 14.0;
-/// The narrowest stage that has room for Welcome's labels.
+/// The minimum view width for Welcome's labels.
 const LABELLED_WIDTH: f64 = 600.0;
 
 /// Labels the leader, an election timer and the messages of three servers.

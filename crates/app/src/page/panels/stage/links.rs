@@ -1,5 +1,4 @@
-//! Lines between servers: thin where they hear each other, broken with a cross where they do not. And the votes of an
-//! ensemble's election, as arrows.
+//! Draws the links between servers (thin if connected, crossed out if cut) and an ensemble's votes as arrows.
 
 use std::rc::Rc;
 
@@ -12,15 +11,14 @@ use crate::page::actions::language::use_language;
 use super::geometry::Point;
 use super::ring::Ring;
 
-/// What is drawn.
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) ring: Rc<Ring>,
-    /// One group or none: the network is whole.
+    /// The partition's sides. Fewer than two means no partition.
     pub(super) groups: Rc<Vec<Vec<Node>>>,
 }
 
-/// More servers than this, and only what is cut is drawn.
+/// With more servers than this, only cut links are drawn.
 const MESH_MAX: usize = 9;
 
 #[component]
@@ -35,7 +33,7 @@ pub(super) fn Links(props: &Props) -> Html {
     }
 }
 
-/// Draws an arrow from each server that looks for a leader to the one that it votes for.
+/// Draws an arrow from each LOOKING server to the server that it votes for.
 pub(super) fn votes(ring: &Ring, nodes: &[NodeView]) -> Html {
     let arrow = |node: &NodeView| {
         let vote = node

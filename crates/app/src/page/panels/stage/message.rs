@@ -1,4 +1,4 @@
-//! A message that the visitor picked up: what is in it, and what can be done with it.
+//! Shows the selected message's contents and the actions on it.
 
 use phrase::Text;
 use sim::view::{Endpoint, MessageView};
@@ -11,7 +11,7 @@ use crate::page::panels::source::{Room, source};
 use crate::page::panels::text::ToHtml as _;
 use crate::page::words::{self, EngineText};
 
-/// Draws it over the top of the cluster view.
+/// Draws the selected message at the top of the cluster view.
 pub(super) fn picked(actions: &Actions, engine: &EngineText, message: &MessageView) -> Html {
     let MessageView { id, from, to, kind, term, label, is_held, .. } = message;
     let is_between_servers = matches!((from, to), (Endpoint::Node(_), Endpoint::Node(_)));
@@ -26,7 +26,7 @@ pub(super) fn picked(actions: &Actions, engine: &EngineText, message: &MessageVi
             if is_between_servers {
                 if !is_held { { act(words::HOLD, "hold") } }
                 { act(words::DELIVER, "deliver") }
-                // A connection loses no single packet, and doubles none.
+                // A TCP connection cannot lose or duplicate a single packet.
                 { act(if is_ensemble { words::BREAK } else { words::LOSE }, "lose") }
                 if !is_ensemble { { act(words::DOUBLE, "duplicate") } }
             }

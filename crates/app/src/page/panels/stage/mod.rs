@@ -38,7 +38,7 @@ use ring::{Detail, Ring};
 /// What the view is for, which decides what can be done in it.
 #[derive(Clone, PartialEq)]
 pub(crate) enum Purpose {
-    /// Servers have actions, and a click picks up a message.
+    /// Servers have actions, and a click selects a message.
     Work(Box<Controls>),
     /// A click on a server selects it.
     Story,
@@ -53,7 +53,7 @@ pub(crate) struct Controls {
     /// Servers that the next partition cuts off.
     pub(crate) marked: Set<Node>,
     pub(crate) possible: Possible,
-    /// The message that was picked up.
+    /// The selected message.
     pub(crate) picked: Option<MessageView>,
 }
 
@@ -132,7 +132,7 @@ struct ServersProps {
     marked: Set<Node>,
 }
 
-/// A list of which one is selected: one stop of the tab key, arrows inside.
+/// Draws the servers as a single-select list with one tab stop and arrow key navigation.
 #[component]
 fn Servers(props: &ServersProps) -> Html {
     let (actions, engine) = (use_actions(), use_engine());

@@ -1,9 +1,9 @@
-//! Where everything that moves is now: messages between frames, timers between ticks.
+//! Interpolates messages between frames and timers between ticks.
 //!
-//! The worker sends pictures now and then; the screen draws sixty times a second. [`Motion`] keeps a
-//! display time that runs at the speed of the world, a little behind the newest picture, so that a
-//! message glides instead of jumping and is still there to land when a picture no longer has it.
-//! Virtual times are nanoseconds, real ones the milliseconds of `performance.now()`.
+//! The worker sends frames irregularly, while the screen repaints 60 times a second. [`Motion`] keeps a display time
+//! that advances at the playback speed, slightly behind the newest frame. Messages therefore move smoothly, and can
+//! finish their flight after they have left the frames. Virtual times are in nanoseconds, and real times are
+//! `performance.now()` milliseconds.
 
 use std::cell::{RefCell, RefMut};
 use std::rc::Rc;
@@ -12,29 +12,29 @@ use sim::view::{ClusterView, Endpoint, LossView, MessageClass, MessageView, Time
 
 use crate::protocol::Playback;
 
-/// Real time that the display stays behind the newest picture.
+/// How far the display lags behind the newest frame, in real time.
 const LAG_MS: f64 = 60.0;
-/// Real time after which the display no longer catches up gently but jumps.
+/// If the display is off by more than this real time, it jumps instead of catching up gradually.
 const JUMP_MS: f64 = 400.0;
-/// Share of the distance to the wanted time that one drawing closes.
+/// The fraction of the remaining gap that each repaint closes.
 const PULL: f64 = 0.12;
-/// More messages are not drawn: a stage with so many shows nothing any more.
+/// Maximum number of messages drawn. More would be unreadable.
 const FLIGHTS_MAX: usize = 400;
-/// Virtual time between two pictures of a run that is watched, at most.
+/// The maximum virtual time between frames that still counts as continuous playback.
 const SEEN_NS: u64 = 2_000_000_000;
-/// Real time for which a lost message is seen, while time runs.
+/// How long a lost message stays visible during playback, in real time.
 const LOST_MS: f64 = 900.0;
-/// Virtual time for which a lost message is seen, while time stands.
+/// How long a lost message stays visible while paused, in virtual time.
 const LOST_NS: f64 = 50e6;
-/// Where a message ends that a cut link does not take, as a share of its way.
+/// The fraction of its path that a message travels on a cut link.
 const REFUSED: f64 = 0.25;
 
-/// The motion of a page, as the components hold it: always the same one.
+/// The page's single [`Motion`], shared by the components.
 #[derive(Clone, Default)]
 pub(crate) struct SharedMotion(Rc<RefCell<Motion>>);
 
 impl SharedMotion {
-    /// The motion, to read or to move on.
+    /// Borrows the motion mutably.
     pub(crate) fn hold(&self) -> RefMut<'_, Motion> {
         self.0.borrow_mut()
     }
@@ -46,7 +46,7 @@ impl PartialEq for SharedMotion {
     }
 }
 
-/// A message on its way.
+/// A message in flight.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Flight {
     /// Unique in a run.
@@ -57,31 +57,31 @@ pub(crate) struct Flight {
     pub(crate) to: Endpoint,
     /// How it is drawn.
     look: Look,
-    /// What is written next to it.
+    /// The text next to the message.
     pub(crate) caption: String,
-    /// When it left.
+    /// The send time.
     sent_ns: u64,
-    /// When it arrives, if nothing stops it.
+    /// The scheduled arrival time.
     arrives_ns: u64,
-    /// When it was gone from the world before that.
+    /// When the message left the world, if that was before its scheduled arrival.
     gone_ns: Option<u64>,
-    /// It was lost: for so many milliseconds more that can be seen.
+    /// For a lost message, the milliseconds for which it stays visible.
     lost_ms: Option<f64>,
 }
 
-/// How a message is drawn: a shape and a letter, and a colour that repeats what they say.
+/// A message's shape, letter and color. The color is redundant, for accessibility.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Look {
     /// Class name in `stage.css`, and its shape.
     pub(crate) class: &'static str,
-    /// Its letter.
+    /// The letter inside the shape.
     pub(crate) letter: char,
-    /// Whether it answers: hollow.
+    /// Replies are drawn hollow.
     pub(crate) reply: bool,
 }
 
 impl Look {
-    /// What is left of a message that does not arrive.
+    /// The appearance of a lost message.
     pub(crate) const LOST: Look = Look { class: "lost", letter: '✕', reply: false };
 
     /// The look of a message.
@@ -103,20 +103,20 @@ impl Look {
     }
 }
 
-/// The display's own time and what flies in it.
+/// The display time and the messages in flight at that time.
 #[derive(Debug, Default)]
 pub(crate) struct Motion {
     display_ns: f64,
     newest_ns: u64,
     received_ms: f64,
     drawn_ms: f64,
-    /// Virtual nanoseconds in a real millisecond; 0 while time stands.
+    /// Virtual nanoseconds per real millisecond, or 0 while paused.
     rate: f64,
     flights: Vec<Flight>,
 }
 
 impl Motion {
-    /// Takes in a picture that arrived at `now_ms`.
+    /// Applies a frame that arrived at `now_ms`.
     pub(crate) fn observe(&mut self, cluster: &ClusterView, playback: Playback, now_ms: f64) {
         if cluster.now_ns < self.newest_ns || self.newest_ns == 0 {
             self.flights.clear();
@@ -125,7 +125,7 @@ impl Motion {
         let before_ns = std::mem::replace(&mut self.newest_ns, cluster.now_ns);
         self.received_ms = now_ms;
         self.rate = rate(playback);
-        // Who jumps to a later moment has not seen what was lost meanwhile.
+        // After a jump forward, do not show the messages lost in between.
         let since_ns = before_ns.max(cluster.now_ns.saturating_sub(SEEN_NS));
         for loss in cluster.losses.iter().filter(|loss| loss.at_ns > since_ns) {
             self.note_loss(loss);
@@ -136,7 +136,7 @@ impl Motion {
         }
     }
 
-    /// Moves the display's time to the drawing at `now_ms`.
+    /// Advances the display time for a repaint at `now_ms`.
     pub(crate) fn advance(&mut self, now_ms: f64) {
         let passed_ms = (now_ms - self.drawn_ms).clamp(0.0, JUMP_MS);
         self.drawn_ms = now_ms;
@@ -159,12 +159,12 @@ impl Motion {
         self.display_ns
     }
 
-    /// Whether the next drawing would differ from this one.
+    /// Returns whether the next repaint would change anything.
     pub(crate) fn moves(&self) -> bool {
         self.rate > 0.0 || self.display_ns < nanoseconds(self.newest_ns)
     }
 
-    /// Messages that have left by the display's time, and how far they are, from 0 to 1.
+    /// Returns the messages sent by the display time, each with its progress from 0 to 1.
     pub(crate) fn flying(&self) -> impl Iterator<Item = (&Flight, f64)> {
         self.flights.iter().filter_map(|flight| {
             let share = flight.share(self.display_ns);
@@ -178,14 +178,14 @@ impl Motion {
         if is_over && flight.lost_ms.is_some() { Look::LOST } else { flight.look }
     }
 
-    /// How long a message takes on the screen, in real time; for ever while time stands.
+    /// Returns a message's flight duration in real time, which is infinite while paused.
     pub(crate) fn visible_ms(&self, flight: &Flight) -> f64 {
         nanoseconds(flight.arrives_ns.saturating_sub(flight.sent_ns)) / self.rate
     }
 
     fn note(&mut self, message: &MessageView) {
         if let Some(known) = self.flights.iter_mut().find(|flight| flight.id == message.id) {
-            // Somebody may hold it, or let it go.
+            // The user may have held or released the message.
             known.arrives_ns = message.arrives_ns;
             return;
         }
@@ -215,7 +215,7 @@ impl Motion {
             (flight.gone_ns, flight.lost_ms) = (Some(loss.at_ns), Some(LOST_MS));
         } else if self.flights.len() < FLIGHTS_MAX {
             self.flights.push(Flight {
-                // Those of messages count up from 1, those of clients from 2⁶².
+                // Server message IDs count up from 1 and client message IDs from 2⁶², so count down from the top.
                 id: u64::MAX - loss.at_ns * 64 - u64::from(loss.to.0),
                 from: Endpoint::Node(loss.from),
                 to: Endpoint::Node(loss.to),
@@ -229,8 +229,7 @@ impl Motion {
         }
     }
 
-    /// What is no longer in the world before its time ended on its way: somebody let it arrive, or its servers
-    /// lost their power.
+    /// Marks messages that left the world early, because the user delivered them or their servers crashed.
     fn note_gone(&mut self, cluster: &ClusterView) {
         for flight in &mut self.flights {
             let early = flight.arrives_ns > cluster.now_ns && flight.gone_ns.is_none();
@@ -242,7 +241,7 @@ impl Motion {
 }
 
 impl Flight {
-    /// Whether it is still to be drawn after so many more milliseconds.
+    /// Returns whether the message is still visible after these additional milliseconds.
     fn stays(&mut self, display_ns: f64, passed_ms: f64) -> bool {
         if nanoseconds(self.gone_ns.unwrap_or(self.arrives_ns)) > display_ns {
             return true;
@@ -261,12 +260,12 @@ impl Flight {
             return if display_ns >= nanoseconds(lost_ns) { REFUSED } else { -1.0 };
         }
         let seen_ns = display_ns.min(nanoseconds(lost_ns));
-        // One that nobody took is seen in front of the server, not in it.
+        // An undelivered message stops in front of the server.
         ((seen_ns - nanoseconds(self.sent_ns)) / nanoseconds(way_ns)).min(0.92)
     }
 }
 
-/// How much of a countdown has run out at a display time, from 0 to 1; ticks come every `tick_ns`.
+/// Returns the elapsed fraction of a timer at a display time. Ticks occur every `tick_ns`.
 pub(crate) fn run_out(timer: Timer, next_tick_ns: u64, tick_ns: u64, display_ns: f64) -> f64 {
     if timer.timeout == 0 || tick_ns == 0 {
         return 0.0;

@@ -1,7 +1,7 @@
-//! What moves: messages and timers, drawn sixty times a second past the virtual DOM.
+//! Animates messages and timers at 60 frames per second, bypassing the virtual DOM.
 //!
-//! The component renders two empty groups once. A drawing reuses the elements of the last one,
-//! moves them by their own transform objects, and touches an attribute only when it changed.
+//! The component renders two empty groups once. Each repaint reuses the previous elements, moves them through their
+//! transform objects, and sets an attribute only if it has changed.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -27,14 +27,13 @@ use super::geometry::{Extent, Point};
 use super::motion::{Look, Motion, SharedMotion, run_out};
 use super::ring::Ring;
 
-/// What is drawn.
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) ring: Rc<Ring>,
     pub(super) motion: SharedMotion,
     pub(super) nodes: Rc<Vec<NodeView>>,
     pub(super) tick_ns: u64,
-    /// The servers: messages pass below their labels, timers stand on their discs.
+    /// The servers. Messages pass below their labels, and timers are drawn over their discs.
     pub(super) children: Html,
 }
 
@@ -65,7 +64,7 @@ pub(super) fn Moving(props: &Props) -> Html {
     }
 }
 
-/// Who stands where, as the last rendering said.
+/// The servers' positions from the last render.
 struct Cast {
     ring: Rc<Ring>,
     nodes: Rc<Vec<NodeView>>,
@@ -92,7 +91,7 @@ type Callbacks = Rc<RefCell<Option<Closure<dyn FnMut(f64)>>>>;
 impl Drop for Running {
     fn drop(&mut self) {
         if let Some(frame) = self.frame.borrow_mut().take() {
-            // The window that gave the number takes it back.
+            // Cancelling cannot fail for a handle from this window.
             let _ = self.window.cancel_animation_frame(frame);
         }
     }
@@ -131,21 +130,22 @@ struct Easel {
     timers: Element,
     messages: Element,
     arcs: Vec<Arc>,
-    /// By flight.
+    /// The message elements, by flight ID.
     tokens: Map<u64, Token>,
     spare: Vec<Token>,
-    /// Which drawing this is; what the last one did not touch has landed.
+    /// The repaint counter. A message that the last repaint did not touch has arrived.
     drawing: u32,
-    /// Whether the visitor asked for less motion: then messages stand halfway, and timers go by ticks.
+    /// The reduced-motion preference. If it is set, messages rest halfway and timers advance by whole ticks.
     less_motion: Option<MediaQueryList>,
 }
 
-/// Where nothing moves, a message that is there for a shorter time would only flash. At the usual speed they take longer.
+/// With reduced motion, shorter flights are hidden because they would only flash. Flights at the default speed are
+/// longer.
 const FLASH_MS: f64 = 60.0;
 
-/// The room of a caption. A message has its letter alone while it is so near to one with a caption, or to its servers.
+/// The size of a caption. A message this close to another caption or to its servers shows only its letter.
 const CAPTION: Extent = Extent { width: 116.0, height: 26.0 };
-/// More captions at once cannot be read.
+/// More simultaneous captions would be unreadable.
 const CAPTIONS_MAX: usize = 8;
 
 impl Easel {
@@ -205,7 +205,7 @@ impl Easel {
         }
     }
 
-    /// A message keeps its element for its whole flight; landed ones give theirs to the next.
+    /// A message keeps its element during its flight. Elements of arrived messages are reused.
     fn draw_messages(&mut self, cast: &Cast, motion: &Motion, still: bool) {
         self.drawing = self.drawing.wrapping_add(1);
         let drawing = self.drawing;
@@ -277,13 +277,13 @@ fn server(endpoint: Endpoint) -> Option<usize> {
 
 /// The attribute by which a click finds its message.
 const FLIGHT: &str = "data-flight";
-/// How far from a message a click may be, in pixels: it is small, and it moves.
+/// Click tolerance in pixels, since messages are small and move.
 const REACH: f64 = 16.0;
-/// The same within a server, which is what most clicks there mean: a message sits on its rim as it leaves.
+/// The click tolerance inside a server's disc, where most clicks are meant for the server.
 const REACH_AT_SERVER: f64 = 9.0;
 
-/// Picks up the message at the pointer, and stops time, or it would be gone at once. Messages take no clicks
-/// themselves: servers below them do.
+/// Selects the message at the pointer and pauses, since the message would otherwise disappear. Messages do not receive
+/// pointer events; the servers below them do.
 pub(super) fn picking(actions: &Actions) -> Callback<MouseEvent> {
     let actions = actions.clone();
     Callback::from(move |event: MouseEvent| {
@@ -406,7 +406,7 @@ impl Token {
             self.letter.set_text_content(Some(look.letter.encode_utf8(&mut [0; 4])));
             self.look = Some(look);
         }
-        // Refused only for a read-only list, which this is not.
+        // This fails only for a read-only list.
         let _ = self.transform.set_translate(at.x as f32, at.y as f32);
     }
 
@@ -425,6 +425,6 @@ impl Token {
 }
 
 fn set(element: &Element, name: &str, value: &str) {
-    // Refused only for names that are no names.
+    // This fails only for an invalid attribute name.
     let _ = element.set_attribute(name, value);
 }

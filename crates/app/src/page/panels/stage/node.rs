@@ -1,4 +1,4 @@
-//! A server on the stage: a disc with the glyph of its role, its name, and what it stands for.
+//! Draws a server in the cluster view: a disc with its role's glyph, its name and its status.
 
 use sim::scenario::Node;
 use sim::view::NodeView;
@@ -12,7 +12,7 @@ use crate::page::words::EngineText;
 use super::geometry::Point;
 use super::ring::Detail;
 
-/// As much of a server as its disc shows; timers are drawn elsewhere, sixty times a second.
+/// The server state that the disc shows. Timers are animated separately.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Standing {
     node: Node,
@@ -39,7 +39,6 @@ impl Standing {
     }
 }
 
-/// What is drawn.
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) standing: Standing,
@@ -78,7 +77,7 @@ pub(super) fn ServerDisc(props: &Props) -> Html {
     }
 }
 
-/// Discs below this radius have room for a number alone; then the disc itself takes the shape.
+/// Smaller discs fit only a number, so the disc itself takes the role's shape.
 const TINY: f64 = 18.0;
 
 fn disc(props: &Props) -> Html {

@@ -1,29 +1,31 @@
-//! Where servers stand: on an ellipse that fills the stage, the first at the top, then clockwise. In a partition, each
-//! side has a zone of the stage with an ellipse or a row.
+//! Lays out the servers in the cluster view.
 //!
-//! Lengths are CSS pixels, unless the stage is larger than a desk's (`stage/extent.rs`). Text has one size,
-//! so that it is the discs and the amount of text that adapt: no server covers another one's name.
+//! Servers are placed clockwise from the top, on an ellipse that fills the view. During a partition, each side gets a
+//! zone with its own ellipse or row.
+//!
+//! Lengths are CSS pixels, except on very large screens (see `stage/extent.rs`). The font size is fixed, so the disc
+//! size and the amount of text adapt to keep labels from overlapping.
 
 use sim::scenario::Node;
 
 use super::geometry::{Area, Extent, Point, around, real};
 
-/// How much of a server there is room to write.
+/// How much text is shown for each server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Detail {
     /// Name, role, term, commit.
     Full,
     /// Name and role.
     Short,
-    /// Name alone; the rest is in the panel and in the label.
+    /// Only the name. The panel and the accessible label have the rest.
     Name,
 }
 
 impl Detail {
-    /// From the most to the least.
+    /// From the most text to the least.
     const ALL: [Detail; 3] = [Detail::Full, Detail::Short, Detail::Name];
 
-    /// Height of what is written below a disc's rim, with the gap above it.
+    /// Returns the height of the text below a disc, including the gap.
     fn below(self) -> f64 {
         match self {
             Detail::Full => 46.0,
@@ -32,23 +34,23 @@ impl Detail {
         }
     }
 
-    /// Width of what is written below a disc.
+    /// Returns the width of the text below a disc.
     fn width(self) -> f64 {
         if self == Detail::Name { 0.0 } else { 120.0 }
     }
 
-    /// With a smaller disc less is written.
+    /// Returns the smallest disc radius for this level of detail.
     fn radius_min(self) -> f64 {
         if self == Detail::Name { RADIUS_MIN } else { 24.0 }
     }
 }
 
-/// The places of all servers on a stage.
+/// The positions of all servers.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Ring {
     /// In the order of their numbers.
     pub(crate) places: Vec<Point>,
-    /// Of each server's disc.
+    /// The radius of each server's disc.
     pub(crate) radius: f64,
     /// What fits below the discs.
     pub(crate) detail: Detail,
@@ -61,35 +63,34 @@ pub(crate) struct Ring {
 
 /// A partition with more sides is drawn as one ring with crosses on its links.
 const ZONES_MAX: usize = 3;
-/// A narrower stage has its zones above each other, and its toolbar at the bottom.
+/// A narrower view stacks its zones vertically and puts the toolbar at the bottom.
 const NARROW: f64 = 560.0;
-/// A lower stage has no room for the toolbar above the servers.
+/// A shorter view has no room for the toolbar above the servers.
 const LOW: f64 = 470.0;
 /// From a zone to the wall, and to the edge of the stage.
 const GAP: f64 = 14.0;
 /// The height of a zone's label.
 const ZONE_LABEL: f64 = 30.0;
-/// The room of the selected server's buttons.
+/// The size of the selected server's toolbar.
 const TOOLBAR: Extent = Extent { width: 220.0, height: 42.0 };
-/// A disc is never larger.
 const RADIUS_MAX: f64 = 50.0;
-/// A disc is never smaller: there is a number in it.
+/// The smallest disc that fits a number.
 const RADIUS_MIN: f64 = 10.0;
 /// From a disc to the outside of its timer.
 const RIM: f64 = 6.5;
-/// From a disc to the outside of the ring that selects it.
+/// From a disc to the outside of its selection ring.
 const HALO: f64 = 12.0;
 /// The extent of a client's tag.
 const TAG: Extent = Extent { width: 60.0, height: 22.0 };
 
-/// The same with two lines below it.
+/// The size of a tag with two lines of text below it.
 pub(super) const GUEST: Extent = Extent { width: 100.0, height: 56.0 };
 
-/// The same with one line.
+/// The size of a tag with one line of text below it.
 const SEAT: Extent = Extent { width: 92.0, height: 42.0 };
 
 impl Ring {
-    /// Places the servers: with as much text as can be read, on discs as large as that allows.
+    /// Places the servers, preferring more text first and larger discs second.
     pub(crate) fn new(
         servers: usize,
         groups: &[Vec<Node>],
@@ -173,7 +174,7 @@ impl Ring {
         height >= above + words + apart && width >= 2.0 * beside
     }
 
-    /// Whether no server covers anything of another one.
+    /// Returns whether no two servers overlap.
     fn is_clear(&self) -> bool {
         (0..self.places.len()).all(|one| {
             (0..one).all(|other| {
@@ -184,7 +185,7 @@ impl Ring {
         })
     }
 
-    /// Whether no server covers anything of an area.
+    /// Returns whether no server overlaps an area.
     fn is_clear_of(&self, area: Area) -> bool {
         !(0..self.places.len()).any(|server| self.covers(server, area))
     }
@@ -194,7 +195,7 @@ impl Ring {
         area.distance(self.places[server]) < self.radius + HALO || self.words(server).overlaps(area)
     }
 
-    /// The labels of a server.
+    /// Returns the area of a server's labels.
     fn words(&self, server: usize) -> Area {
         let (width, height) = (self.detail.width(), self.detail.below());
         Area::new(self.outside(server, self.radius + height / 2.0), Extent { width, height })
@@ -206,8 +207,8 @@ impl Ring {
         Point { x, y: if self.is_above[server] { y - distance } else { y + distance } }
     }
 
-    /// Finds the middle of a server's buttons: beyond its labels, or else beside it. Between the servers they would hide
-    /// the messages.
+    /// Finds the center of a server's toolbar: beyond its labels, or else beside it. Between the servers, it would hide
+    /// messages.
     pub(super) fn toolbar(&self, server: usize, has_client: bool) -> Option<Point> {
         let place = *self.places.get(server).filter(|_| self.stage.width >= NARROW)?;
         let beyond = self.radius + self.detail.below().max(HALO) + TOOLBAR.height / 2.0 + 2.0;
@@ -216,7 +217,7 @@ impl Ring {
         let has_room_beside =
             self.zones.is_empty() && x.min(self.stage.width - x) > TOOLBAR.width / 2.0;
         let top = self.zones.first().map_or(0.0, |zone| zone.corner().y + ZONE_LABEL);
-        // The buttons are a little lower than their room.
+        // The toolbar is slightly shorter than its reserved space.
         let tops = top - 4.0..=self.stage.height - TOOLBAR.height + 4.0;
         let fits = |at: &Point| {
             let buttons = Area::new(*at, Extent { height: TOOLBAR.height - 8.0, ..TOOLBAR });
@@ -230,12 +231,12 @@ impl Ring {
             .find(fits)
     }
 
-    /// The middle of the buttons where no server has room for them.
+    /// Returns the toolbar's fallback position, used when it fits next to no server.
     pub(super) fn dock(&self) -> Point {
         Point { x: self.stage.width / 2.0, y: self.stage.height - TOOLBAR.height / 2.0 - 2.0 }
     }
 
-    /// Converts a point into shares of the stage's width and height.
+    /// Converts a point into fractions of the view's width and height.
     pub(super) fn share(&self, at: Point) -> Point {
         Point { x: at.x / self.stage.width, y: at.y / self.stage.height }
     }
@@ -260,7 +261,7 @@ impl Ring {
         })
     }
 
-    /// Where a client stands: the console at the upper left, loads below each other at the right.
+    /// Returns a client's position: the console at the upper left, loads stacked at the right.
     pub(crate) fn client(&self, client: u32) -> Point {
         let inset = if self.stage.width < NARROW { 0.0 } else { 16.0 };
         let y = 16.0 + if self.zones.is_empty() { inset } else { GAP + ZONE_LABEL + 4.0 };
@@ -268,14 +269,14 @@ impl Ring {
         match client {
             0 => Point { x, y },
             load => {
-                // Behind the last place that fits they stand on each other.
+                // Tags that do not fit overlap in the last position.
                 let lowest = (self.stage.height - 16.0).max(y);
                 Point { x: self.stage.width - x, y: (y + 34.0 * f64::from(load - 1)).min(lowest) }
             }
         }
     }
 
-    /// Where the guest of a row stands: below the console, and on top of each other where the stage ends.
+    /// Returns the position of a tag in the column below the console. Tags that do not fit overlap at the bottom.
     pub(crate) fn guest(&self, row: u32) -> Point {
         let console = self.client(0);
         Point {
@@ -284,7 +285,7 @@ impl Ring {
         }
     }
 
-    /// Whether a guest's tag and the lines below it are on the stage, and clear of all servers.
+    /// Returns whether a tag and its text fit in the view without overlapping a server.
     pub(crate) fn has_room(&self, at: Point) -> bool {
         let inwards = (self.stage.width / 2.0 - at.x).signum() * (GUEST.width - TAG.width) / 2.0;
         let middle = Point { x: at.x + inwards, y: at.y + (GUEST.height - TAG.height) / 2.0 };
@@ -292,8 +293,8 @@ impl Ring {
             && self.is_clear_of(Area::new(middle, GUEST))
     }
 
-    /// Finds a free place for a guest, and whether its words run to the right: next to its server, on the side that faces
-    /// away from the others if that has room, else in a row with the console. A place is the middle of the tag.
+    /// Finds a free center for a tag, and whether its text extends to the right. Prefers the outer side of its server,
+    /// and falls back to the console's row.
     pub(crate) fn seat(&self, server: Option<usize>, taken: &[Point]) -> Option<(Point, bool)> {
         let mut seats = Vec::new();
         if let Some(place) = server.and_then(|server| self.places.get(server)) {

@@ -1,5 +1,5 @@
-//! The raft log as the array that it is: the sentinel, then a cell an entry with its position, the newest last.
-//! Below it are the cells that went last.
+//! Draws the raft log as its `ents` array: the sentinel, then one cell per entry. Recently removed entries appear
+//! below.
 
 use phrase::Text;
 use sim::scenario::Node;
@@ -16,7 +16,7 @@ use crate::page::panels::server::strip::{Cell, Strip, legend, struck, style};
 use crate::page::panels::text::{ToHtml as _, button, with_code};
 use crate::page::words;
 
-/// Returns the strip of the log's cells. `follows`: whether it stays at its end while entries come.
+/// Returns the strip of log cells. If `follows` is set, it scrolls to new entries.
 pub(super) fn strip(raft: &RaftView, picked: Option<u64>, follows: bool) -> Strip {
     Strip {
         label: words::RAFT_LOG,
@@ -59,7 +59,7 @@ fn sentinel(raft: &RaftView) -> Html {
     }
 }
 
-/// Returns the place in the array of the storage, or in that of what is not stored yet.
+/// Returns an entry's position in the storage array or in the unstable array.
 fn position(raft: &RaftView, entry: &EntryView) -> String {
     match entry.index.checked_sub(raft.unstable_offset) {
         Some(place) => format!("u[{place}]"),
@@ -67,7 +67,7 @@ fn position(raft: &RaftView, entry: &EntryView) -> String {
     }
 }
 
-/// Returns a cell that nobody chooses, as markup; the sentinel has no state.
+/// Returns the markup of a cell that cannot be selected. The sentinel has no state.
 fn cell(index: u64, term: u64, state: Option<EntryState>) -> String {
     let (class, at) = match state {
         Some(state) => (format!("entry\" data-state=\"{}", style(state)), ""),
@@ -78,7 +78,7 @@ fn cell(index: u64, term: u64, state: Option<EntryState>) -> String {
     )
 }
 
-/// Draws the cells that went last, seen going, and why.
+/// Draws the most recently removed entries and the reason for their removal.
 pub(super) fn went(dropped: &DroppedView) -> Html {
     let cells = struck(&dropped.entries);
     html! {
@@ -89,7 +89,7 @@ pub(super) fn went(dropped: &DroppedView) -> Html {
     }
 }
 
-/// Draws what can be done to the log, and what is seen of it in words.
+/// Draws the log's actions and explanation.
 pub(super) fn acts(
     actions: &Actions,
     node: Node,
@@ -113,7 +113,7 @@ pub(super) fn acts(
     }
 }
 
-/// Draws the log in memory, as far as it was read.
+/// Draws the in-memory log as far as startup has read it.
 pub(crate) fn rebuilt(after: &RebuiltLog) -> Html {
     let RebuiltLog { sentinel: (index, term), entries, .. } = after;
     let applied = after.consistent_index.map_or_else(|| "–".to_owned(), |index| index.to_string());

@@ -1,5 +1,4 @@
-//! The key-value state: every key with its revisions ([`revisions`]), what it was before, and the room that all of it
-//! takes ([`room`]).
+//! The Keys panel: each key with its revisions ([`revisions`]) and earlier values, and the database size ([`room`]).
 
 use std::rc::Rc;
 
@@ -61,20 +60,20 @@ pub(super) fn Keys(props: &Props) -> Html {
     }
 }
 
-/// What the picture of keys and revisions asks for.
+/// Callbacks of the revision chart.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Asks {
-    /// Another part of the keys.
+    /// Loads another window of keys.
     pub(crate) rows: Callback<Window>,
-    /// A key to be opened or closed.
+    /// Expands or collapses a key.
     pub(crate) toggle: Callback<String>,
-    /// The line of a compaction at a revision, or everything as of now.
+    /// Previews a compaction at a revision, or ends the preview.
     pub(crate) cut: Callback<Option<i64>>,
-    /// Revisions up to this one.
+    /// Shows revisions up to this revision.
     pub(crate) until: Callback<Option<i64>>,
 }
 
-/// To earlier revisions, and back to the newest.
+/// Draws the buttons that page to earlier revisions and back to the newest.
 pub(crate) fn steps(history: &HistoryView, asks: &Asks) -> Html {
     let earlier = revisions::earlier(history);
     html! {
@@ -87,7 +86,7 @@ pub(crate) fn steps(history: &HistoryView, asks: &Asks) -> Html {
     }
 }
 
-/// Draws the compaction that the line stands for.
+/// Draws the previewed compaction.
 fn compacting(actions: &Actions, store: &StoreView, history: &HistoryView) -> Html {
     let at = history.at;
     let line = (at > store.compact_revision).then(|| format!("compact {at}"));
@@ -99,7 +98,7 @@ pub(crate) struct RevisionsProps {
     /// Keys with their history.
     pub(crate) store: Rc<StoreView>,
     pub(crate) open: Set<String>,
-    /// Whether a key that is open shows whole values.
+    /// Whether an expanded key shows its full values.
     #[prop_or_default]
     pub(crate) show_more: bool,
     /// The key that a story highlights.
@@ -108,7 +107,7 @@ pub(crate) struct RevisionsProps {
     pub(crate) asks: Asks,
 }
 
-/// Draws keys × revisions, and what becomes of the key that is pointed at.
+/// Draws the revision chart, and explains the effect on the key under the pointer.
 #[component]
 pub(crate) fn Revisions(props: &RevisionsProps) -> Html {
     use_language();
@@ -131,7 +130,7 @@ pub(crate) fn Revisions(props: &RevisionsProps) -> Html {
     }
 }
 
-/// Reports which row is pointed at or has the focus.
+/// Draws the table, and reports the hovered or focused row.
 fn table(props: &RevisionsProps, history: &HistoryView, light: Callback<usize>) -> Html {
     let RevisionsProps { store, open, show_more, asks, .. } = props;
     let pointed = move |target: Option<web_sys::EventTarget>| {
@@ -154,13 +153,13 @@ fn table(props: &RevisionsProps, history: &HistoryView, light: Callback<usize>) 
     }
 }
 
-/// Draws how many keys there are, and how many more once were.
+/// Draws the number of live and deleted keys.
 pub(crate) fn how_many(store: &StoreView) -> Html {
     counted(&words::keys_counted(store.deleted), count(store.total - store.deleted))
 }
 
-/// Keys, and the history of those that are open. Those without one open too if they show more of
-/// themselves then. With their revisions as a picture, the numbers of the last one are left out.
+/// Draws the keys, with the history of expanded keys. A key without history can still expand if that shows more of it.
+/// Revision numbers are omitted while the chart is shown.
 pub(crate) fn rows(
     keys: &[KeyView],
     history: Option<(&RevisionsProps, &HistoryView)>,
@@ -192,7 +191,7 @@ pub(crate) fn rows(
 
 #[derive(Properties, PartialEq)]
 struct KeyProps {
-    /// Its place among those that are there.
+    /// The index among the loaded rows.
     row: usize,
     view: KeyView,
     strip: Option<Strip>,
@@ -227,7 +226,7 @@ fn Key(props: &KeyProps) -> Html {
     }
 }
 
-/// Opens and closes a key, when there is more of it.
+/// Returns the handler that expands or collapses a key, if it has more to show.
 fn toggle(KeyProps { view, open, show_more, toggle, .. }: &KeyProps) -> Html {
     if view.earlier.is_empty() && !show_more {
         return html! { <span class="pick alone">{ &view.key }</span> };
@@ -254,7 +253,7 @@ fn earlier(revision: &KeyRevision, props: &KeyProps) -> Html {
     }
 }
 
-/// Draws a value. What is cut for want of room is shown on hover, unless the key opens.
+/// Draws a value. Truncated text appears on hover, unless the key can expand.
 fn value(value: Option<&String>, opens: bool) -> Html {
     let inside = match value {
         Some(value) => html! { value },

@@ -1,4 +1,4 @@
-//! What only servers of etcd show: the raft log, keys with their revisions, the loop.
+//! The etcd-specific panels: the raft log, keys and revisions, and the `Ready` loop.
 
 mod ents;
 pub(crate) mod keys;

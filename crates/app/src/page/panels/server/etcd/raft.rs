@@ -1,4 +1,4 @@
-//! The raft log: what this server believes, its entries ([`ents`]), and one of them in detail.
+//! The Raft panel: the server's raft state, its entries ([`ents`]) and the selected entry's details.
 
 use std::rc::Rc;
 
@@ -21,7 +21,7 @@ use super::ents;
 const STATES: [EntryState; 4] =
     [EntryState::Applied, EntryState::Committed, EntryState::Appended, EntryState::Unstable];
 
-/// What stands above the strip.
+/// The raft state shown above the strip.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Facts {
     part: Part,
@@ -64,7 +64,7 @@ pub(super) struct Props {
     pub(super) raft: Rc<RaftView>,
     pub(super) facts: Facts,
     pub(super) picked: Option<u64>,
-    /// Whether the strip stays at its end while entries come.
+    /// Whether the strip scrolls to new entries.
     pub(super) follows: bool,
 }
 
@@ -88,7 +88,7 @@ pub(super) fn Raft(props: &Props) -> Html {
     }
 }
 
-/// Draws the numbers that the log is known by.
+/// Draws the log's index range.
 fn range(raft: &RaftView) -> Html {
     if raft.last_index < raft.first_index {
         return html! { <h3>{ words::log_empty(raft.sentinel_index) }</h3> };

@@ -1,7 +1,7 @@
-//! Keys × revisions: a row a key, a column a revision, and the line of a compaction across them.
+//! The revision chart: one row per key, one column per revision, and a vertical line that previews a compaction.
 //!
-//! A row has puts, tombstones, a ring around what a reader at the line needs, and a bracket under each generation. The
-//! line is moved by a range input over the columns, so that pointer, keys and screen readers all move it.
+//! A row shows puts, tombstones, a ring around the version visible at the line, and a bracket under each generation. A
+//! range input over the columns moves the line, so it works with a pointer, the keyboard and screen readers.
 
 use sim::view::{Fate, HistoryView, KeyHistory};
 use wasm_bindgen::JsCast;
@@ -21,7 +21,7 @@ const PAGE: usize = 12;
 /// Width of a digit in those numbers, rounded up.
 const DIGIT: usize = 7;
 
-/// The revisions of a key as a drawing.
+/// One key's revisions, as SVG markup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Strip(String);
 

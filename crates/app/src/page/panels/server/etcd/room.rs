@@ -1,4 +1,4 @@
-//! Below the keys: the compaction that runs or was the last, and the room that the database takes.
+//! Shows the current or last compaction and the database size, below the keys.
 
 use sim::scenario::Node;
 use sim::view::{HistoryView, RoomView};
@@ -10,7 +10,7 @@ use crate::page::panels::server::acts::doing;
 use crate::page::panels::text::with_code;
 use crate::page::words;
 
-/// Both, and what `defrag` would give back.
+/// Draws the compaction, the size, and the space that `defrag` would free.
 pub(super) fn room(actions: &Actions, node: Node, history: &HistoryView) -> Html {
     let room = &history.room;
     let line = (room.free_pages > 0).then(|| format!("on {node} defrag"));
@@ -26,7 +26,7 @@ pub(super) fn room(actions: &Actions, node: Node, history: &HistoryView) -> Html
     }
 }
 
-/// In use, free, and the quota where it is in reach.
+/// Draws the used and free space, and the quota if it is close.
 fn bar(room: &RoomView) -> Html {
     let is_near = room.size_bytes > room.quota_bytes / 10;
     let whole =

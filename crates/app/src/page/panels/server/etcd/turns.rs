@@ -1,4 +1,4 @@
-//! The Ready loop: the last turns side by side, each with its steps in order, and the members below.
+//! The Ready loop panel: the steps of recent iterations side by side, with the members below.
 
 use std::cmp::Ordering;
 

@@ -1,4 +1,4 @@
-//! The protocol of an ensemble: the tables that the worker has filled, each with its title and its sentences.
+//! The ensemble panels, which render the protocol tables computed by the worker, with titles and explanations.
 
 use phrase::Phrase;
 use sim::view::{Sheet, SheetKind, Tone};

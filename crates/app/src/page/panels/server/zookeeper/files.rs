@@ -1,4 +1,4 @@
-//! The newest file of the log with its reserved rest, the transactions on their way into it, and faults of its disk.
+//! Shows the newest log file with its preallocated space, the transactions queued for it, and the disk fault menu.
 
 use sim::scenario::Node;
 use sim::view::{QueueView, WalView};
@@ -10,7 +10,7 @@ use crate::page::panels::server::explained;
 use crate::page::panels::text::{slotted, within};
 use crate::page::words;
 
-/// Transactions that are drawn in one place of the queue.
+/// Maximum number of transactions drawn per queue stage.
 const DRAWN_MAX: usize = 12;
 
 pub(crate) fn files(actions: &Actions, node: Node, wal: &WalView, waiting: QueueView) -> Html {

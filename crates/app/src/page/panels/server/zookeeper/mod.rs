@@ -1,5 +1,4 @@
-//! What only servers of ZooKeeper show: transactions and snapshots, the tree of nodes, sessions, and the protocol of an
-//! ensemble.
+//! The ZooKeeper-specific panels: transactions, snapshots, the node tree, sessions and the ensemble protocol.
 
 mod ensemble;
 mod files;

@@ -1,4 +1,4 @@
-//! The sessions of a ZooKeeper server or ensemble: who has them, when they expire, and what they own.
+//! The Sessions panel: each session's client, expiry, ephemeral nodes and watches.
 
 use phrase::Text;
 use sim::view::{SessionView, SessionsView};
@@ -76,7 +76,7 @@ fn time_left(left_ms: u64, timeout_ms: u64) -> Html {
     }
 }
 
-/// Paths under a title, each with a word beside it or without.
+/// Draws a titled list of paths, each with an optional annotation.
 fn paths(title: Text, paths: &[(&String, &str)], total: u64) -> Html {
     if total == 0 {
         return Html::default();

@@ -1,4 +1,4 @@
-//! The snapshots of a ZooKeeper server: what a boot reads before the transactions behind it.
+//! Lists a ZooKeeper server's snapshots, from which startup restores the tree before replaying the log.
 
 use sim::view::{SnapshotView, SnapshotsView};
 use yew::prelude::*;

@@ -1,4 +1,4 @@
-//! The transactions in the log of a server, and one of them in detail.
+//! The Transactions panel: a server's logged transactions and the selected transaction's details.
 
 use std::rc::Rc;
 
@@ -12,18 +12,17 @@ use crate::page::panels::server::strip::{self, Cell, Strip};
 use crate::page::words;
 use crate::page::words::quantity::size;
 
-/// What is shown.
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) transactions: Rc<TransactionsView>,
-    /// The server's part in its cluster.
+    /// The server's role.
     pub(super) mode: Text,
-    /// Whether transactions are committed in a step of their own.
+    /// Whether committing is a separate step from logging.
     pub(super) is_ensemble: bool,
     /// The last transaction that it applied.
     pub(super) applied: u64,
     pub(super) picked: Option<u64>,
-    /// Whether the strip stays at its end while transactions come.
+    /// Whether the strip scrolls to new transactions.
     pub(super) follows: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The nodes of a ZooKeeper server as an indented list, each with its stat when it is open.
+//! The Tree panel: a ZooKeeper server's nodes as an indented list. An expanded node shows its stat.
 
 use ordered::Set;
 use sim::view::{TreeView, ZnodeView};
@@ -12,7 +12,7 @@ use crate::page::panels::text::{columns, counted};
 use crate::page::words;
 use crate::page::words::quantity::count;
 
-/// Deeper nodes stand below this one.
+/// Deeper nodes are not indented further.
 const DEPTH_MAX: usize = 8;
 
 /// Draws the tree; nodes in `open` show their stat. The node `key` is highlighted, or its parent if it is gone.
@@ -72,7 +72,7 @@ fn row(node: &ZnodeView, is_open: bool, pointed: Option<&str>, toggle: &Callback
     }
 }
 
-/// By the names of zkCli.
+/// Draws a node's stat with zkCli's field names.
 fn details(node: &ZnodeView) -> Html {
     let zxid = |number: u64| format!("{number:#x}");
     let facts = [
