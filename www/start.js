@@ -10,13 +10,13 @@ function language() {
   try {
     wanted.unshift(localStorage.getItem("quorarium-language") ?? "");
   } catch {
-    // No storage: the browser decides.
+    // Storage is blocked, so use the browser's languages.
   }
   const near = (want) => tags.find((tag) => tag === want) ?? tags.find((tag) => tag.split("-")[0] === want.split("-")[0]);
   return wanted.map(near).find(Boolean) ?? root.lang;
 }
 
-// Title, card and address follow `lang`: each language has a document, from which they are taken.
+// Updates the title, link preview tags and URL when `lang` changes, by copying them from that language's document.
 let written = root.lang;
 async function follow() {
   const tag = root.lang;
@@ -40,7 +40,7 @@ if (meta(root.lang)) {
   document.head.append(Object.assign(document.createElement("link"), words));
 }
 
-// The worker downloads while the page does. The page takes it over, with the events that it has sent by then.
+// Start the worker early, so that it downloads in parallel. The UI later takes it over, with its queued events.
 try {
   const [worker, early] = [new Worker(meta("worker"), { type: "module" }), []];
   worker.onmessage = worker.onerror = (event) => early.push(event);

@@ -3,5 +3,5 @@ try {
   const theme = localStorage.getItem("quorarium-theme");
   if (theme === "light" || theme === "dark") document.documentElement.dataset.theme = theme;
 } catch {
-  // No storage: the system's theme.
+  // Storage is blocked, so use the system theme.
 }

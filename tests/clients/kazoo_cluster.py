@@ -1,4 +1,4 @@
-"""A plugin for pytest: kazoo's tests use the server that runs, in place of an ensemble of their own."""
+"""A pytest plugin that makes kazoo's tests use the running server instead of starting an ensemble."""
 
 from types import SimpleNamespace
 

@@ -1,4 +1,4 @@
-// Puts, linearizable reads and watch events a second at 127.0.0.1:2379, through etcd's own client.
+// Measures puts, linearizable reads and watch events per second at 127.0.0.1:2379, using etcd's Go client.
 package main
 
 import (

@@ -1,4 +1,4 @@
-"""Fresh servers on their usual ports of 127.0.0.1, real or simulated, for the length of a `with` block."""
+"""Context managers that run a new real or simulated server on its default port of 127.0.0.1."""
 
 import contextlib
 import socket
@@ -11,7 +11,7 @@ PORTS = {"etcd": 2379, "zookeeper": 2181}
 
 
 def real(engine):
-    """One server of Debian's. Its files are in memory, so that a sync takes no time."""
+    """Runs Debian's server. Its files are in memory, so fsync takes no time."""
     if engine == "etcd":
         return running(engine, ["etcd"], "")
     main = "org.apache.zookeeper.server.ZooKeeperServerMain"

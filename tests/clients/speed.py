@@ -1,4 +1,4 @@
-"""Measures a real etcd and ours with the same client, load.go.
+"""Benchmarks real etcd and `quorarium serve` with the same client, load.go.
 
 usage: python3 tests/clients/speed.py QUORARIUM
 

@@ -1,4 +1,4 @@
-"""Runs the test suites of public clients against a real server and against ours.
+"""Runs the test suites of public clients against a real server and against `quorarium serve`.
 
 usage: python3 tests/clients/suites.py QUORARIUM [SUITE]...
 

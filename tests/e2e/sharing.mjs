@@ -15,7 +15,7 @@ cluster etcd nodes=3 seed=1
 6s      end
 `;
 
-/** After the leader crashes, either follower can win. In this scenario the other one does. */
+/** After the leader crashes, either follower can win. This scenario expects the follower that loses. */
 const OTHER = `# Who follows
 cluster etcd nodes=3 seed=2 latency=10ms
 3s      crash n1

@@ -42,7 +42,7 @@ impl Line {
         }
     }
 
-    /// Returns the queued requests that expect a reply.
+    /// Returns the ID of the first queued command that opens a session and expects a reply.
     pub(super) fn asked(&self) -> Option<RequestId> {
         self.waiting.borrow().iter().find_map(|command| {
             let (Command::Load { id, .. }

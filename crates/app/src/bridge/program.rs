@@ -7,6 +7,7 @@ use super::{pack, spawn};
 
 /// An event from a web worker.
 pub enum Heard {
+    /// The worker posted a message.
     Message(MessageEvent),
     /// The worker crashed or failed to load.
     Error(ErrorEvent),

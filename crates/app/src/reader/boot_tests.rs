@@ -22,7 +22,7 @@ const CLUSTER: &str = "cluster etcd nodes=3 seed=7 segment=16KB snapshot-count=6
 6s put greeting hello
 ";
 
-/// The files of these servers, each in a folder of its own; the members have names and URLs of other machines.
+/// Returns these servers' files, one folder each. The members have the names and URLs of other machines.
 fn files_of(world: &World, nodes: &[u32]) -> Vec<DataFile> {
     let files = |node: &u32| {
         let directory = DataDir::from_disk(&world.machine(Node(*node)).disk, DATA_DIR);
@@ -47,7 +47,7 @@ fn session(files: &[DataFile]) -> Bootable {
     }
 }
 
-/// The world as the stage has it, after a few seconds.
+/// Boots the session and returns its world after a few seconds.
 pub(super) fn revived(session: &Bootable) -> World {
     let records = file::unpack(&session.file).expect("our own file");
     let stored = Stored::from_records(&records).expect("it is whole").expect("it is there");
@@ -179,7 +179,7 @@ fn servers_on_the_stage_boot_what_real_ones_boot() {
         if !broken.is_empty() {
             different.push(format!("{name}: {broken:?}"));
         }
-        // A removed member starts, and stops once it knows that.
+        // A removed member starts, and exits when it learns of its removal.
         let is_removed = verdict.reason == etcd::server::REMOVED;
         if failed.is_some() != (verdict.verdict == Verdict::Refuses || is_removed) {
             different.push(format!("{name}: verify {:?}; stage {failed:?}", verdict.reason));

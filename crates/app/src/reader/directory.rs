@@ -13,6 +13,7 @@ use super::protocol::{Description, Question, Rewrite, Told};
 use super::rewrite::Rewritten;
 use super::zookeeper::Zookeeper;
 
+/// Dispatches queries to the engine that wrote the directory.
 #[derive(Debug)]
 pub enum Directory {
     /// An etcd data directory, snapshot or database file.

@@ -18,6 +18,7 @@ pub struct Dropped {
 }
 
 impl Dropped {
+    /// Creates a file that reads its bytes from `source` on demand.
     pub fn new(path: impl Into<String>, source: impl PageSource + 'static) -> Dropped {
         Dropped { path: path.into(), source: Box::new(source) }
     }

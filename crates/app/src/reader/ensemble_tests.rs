@@ -34,7 +34,8 @@ fn booted(files: &[DataFile]) -> Result<Bootable, Phrase> {
     Ok(*session)
 }
 
-/// They elect, take a write, and then all have it and every persistent node of the directory that had come furthest.
+/// The servers must elect a leader and accept a write. Each must then have that write and every persistent node of the
+/// most advanced directory.
 fn agreed(name: &str, files: &[DataFile]) -> (World, Phrase) {
     let session = booted(files).unwrap_or_else(|why| panic!("{name}: {why}"));
     let mut world = revived(&session);

@@ -1,4 +1,4 @@
-//! Tests that an open directory's views match those of the running server that wrote it.
+//! Tests that an open directory is displayed like the running server that wrote it.
 
 use etcd::datadir::{DataDir, DataFile};
 use sim::engine::etcd::DATA_DIR;
@@ -65,7 +65,7 @@ fn revisions_are_drawn_as_those_of_the_server_that_wrote_them() {
         let expected = etcd(live(&world, past)).store.history.expect("it has keys");
         let found = keys(&mut directory, past).store.history.expect("those of now are drawn");
         assert!(found.rows.iter().any(|row| !row.changes.is_empty()), "{found:?}");
-        // What runs in a server, and the room that it has, are not in its files.
+        // A server's running operations and its quota are not stored in its files.
         let HistoryView { compaction, room, .. } = found;
         assert_eq!(found, HistoryView { compaction, room, ..expected }, "{past:?}");
     }
@@ -99,7 +99,7 @@ fn the_log_is_drawn_as_that_of_the_server_and_a_tick_leads_to_its_record() {
     let found = records(&mut directory, u64::MAX);
     let shown = wal.segments.len().min(found.segments.len());
     assert!(shown > 1, "{:?}", wal.segments);
-    // What an open directory has is on the disk.
+    // Everything in an open directory is already on disk.
     let synced = |segment: &SegmentView| {
         let ticks = segment.ticks.iter().map(|tick| TickView { synced: true, ..*tick }).collect();
         SegmentView { ticks, ..segment.clone() }

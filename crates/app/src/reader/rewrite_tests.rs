@@ -73,7 +73,7 @@ fn every_damaged_directory_of_a_real_server_boots_after_the_repair_and_loses_not
         assert_eq!(made.name, case.replace(".tar.gz", "-repaired.tar.gz"));
         let found = verdict(&reopened(&made));
         assert_eq!((found.verdict, found.lost_total), (Verdict::Boots, 0), "{case}: {found:?}");
-        // A `.snap` file or segment that is gone and that no server needs stays gone.
+        // A missing `.snap` file or segment that no server needs is not recreated.
         let is_gone = |damage: &Finding| damage.title.starts_with("missing file: ");
         assert!(found.damage.iter().all(is_gone), "{case}: {found:?}");
     }

@@ -13,7 +13,7 @@ use super::tests::{Written, archive};
 
 const SAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/samples.tgz");
 
-/// Each ends with a write that is not synced yet, and long enough to reach into a second sector.
+/// Each scenario ends with an unsynced write that is long enough to reach into a second sector.
 const SCENARIOS: [(&str, &str); 2] = [
     (
         "etcd",

@@ -391,8 +391,8 @@ fn of_several_directories_one_can_be_chosen() {
 
 const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/e2e/fixtures");
 
-/// What the end-to-end tests drop on the page: whole, and with one bit flipped in the log.
-/// `cargo test -p quorarium-app --lib fixtures -- --ignored` writes them again.
+/// Generates the end-to-end test fixtures: an intact directory, and a directory with a flipped bit in its log. Run
+/// `cargo test -p quorarium-app --lib fixtures -- --ignored` to regenerate them.
 #[test]
 #[ignore = "writes files into the repository"]
 fn the_fixtures_of_the_page_are_written() {

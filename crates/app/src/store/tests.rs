@@ -49,7 +49,7 @@ fn as_model(stored: &Stored) -> Model {
     }
 }
 
-/// A small generator with a fixed seed: the same story at every run.
+/// A small random generator with a fixed seed, so that the tests are repeatable.
 struct Dice(u64);
 
 impl Dice {

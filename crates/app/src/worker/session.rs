@@ -345,7 +345,7 @@ impl Session {
         }
     }
 
-    /// Queues replies until the store has caught up.
+    /// Sends replies. In a stored session, they are held until the store has caught up.
     fn answer(&mut self, replies: Vec<Reply>) {
         for (id, result) in &replies {
             self.run.journal.answered(*id, result);

@@ -32,7 +32,7 @@ struct Tab {
     replies: BTreeMap<RequestId, Result<Answer, Refusal>>,
     statuses: Vec<StorageStatus>,
     acknowledged_shown: u64,
-    /// The clock, as the last picture had it.
+    /// The clock in the last frame.
     shown_ns: u64,
     /// The console's lines, as the page has them.
     lines: Vec<ConsoleLine>,
@@ -64,7 +64,7 @@ impl Tab {
         tab
     }
 
-    /// The next visit, from what the store has.
+    /// Simulates the next visit, from the stored records.
     fn reopened(shelf: Shelf) -> Tab {
         let revived = revive(shelf.read()).expect("the session goes on");
         Tab::of(Session::kept(revived.run, revived.keeper), shelf)
@@ -190,7 +190,7 @@ fn nothing_is_shown_as_acknowledged_before_its_slice_completed() {
     assert_eq!(tab.acknowledged_shown, 1, "and the picture shows it");
 }
 
-/// Kills the tab again and again under load, with slices ending whenever they like.
+/// Repeatedly kills the tab under load, while slices complete at random times.
 fn survive(seed: u64, lose_actions: bool) {
     let mut dice = seed;
     let mut roll = |sides: u64| {
@@ -216,7 +216,7 @@ fn survive(seed: u64, lose_actions: bool) {
         }
         let is_known = |id| matches!(tab.replies.get(id), Some(Ok(Answer::Console(a))) if a.ok);
         acknowledged.extend(asked.iter().filter(|(id, ..)| is_known(id)).map(|(_, a, b)| (*a, *b)));
-        // The tab dies here; slices on their way may or may not have arrived.
+        // The tab dies here. Slices in flight may or may not have been stored.
         for _ in 0..roll(3) {
             if let Some((slice, _)) = tab.pending.pop_front() {
                 tab.shelf.commit(&slice);
@@ -331,7 +331,7 @@ fn a_session_of_an_earlier_format_keeps_its_data() {
     assert_eq!(tab.output("get key/7"), "key/7\n7");
     let id = tab.ask(|id| Command::Link { id });
     assert!(matches!(tab.answer(id), Err(Refusal::NotPossible { .. })), "there is no link");
-    // From then on it is one of this format, and still none that could be replayed.
+    // The session now has the current format, but still cannot be replayed.
     tab.output("put key/7 again");
     let mut tab = Tab::reopened(tab.shelf);
     tab.play(150);
@@ -366,7 +366,7 @@ fn a_saved_session_goes_on_elsewhere_with_its_link() {
     tab.play(150);
     assert_eq!(tab.output("get greeting"), "greeting\nhello");
 
-    // Stored from now on, it is whole after the next visit.
+    // Once stored, the session is complete on the next visit.
     let keeper = Keeper::anew(0, tab.session.run().world());
     tab.session.keep_from_now_on(keeper);
     tab.output("put greeting again");
@@ -455,7 +455,7 @@ fn a_slice_that_the_browser_aborts_is_tried_again() {
         tab.turn();
     }
     tab.refuse_one(StoreError::Aborted { message: "a whim".into() });
-    // The one behind it fails along with it, and that is no news.
+    // The next slice fails too, which is not reported again.
     tab.refuse_one(StoreError::OutOfOrder { expected: 9, found: 8 });
     assert!(tab.answer(id).is_ok(), "the next one holds it all");
     let mut tab = Tab::reopened(tab.shelf);
@@ -542,7 +542,7 @@ fn what_is_done_takes_place_at_the_moment_on_the_clock() {
     tab.play(1);
     let restarted = tab.session.run().world().recorded_lines().last().expect("it is recorded");
     let Statement::At(at_ns, _) = &restarted.statement else { panic!("{restarted:?}") };
-    // Three turns may lie between two pictures.
+    // Up to three turns may pass between two frames.
     let shown = before_ns..before_ns + 4 * TURN_NS / 1_000;
     assert!(shown.contains(at_ns), "{at_ns}, while the clock showed {shown:?}");
     let machine = &tab.session.run().world().machines()[0];
@@ -592,7 +592,7 @@ fn steps_and_seeks_end_where_they_should() {
     assert_eq!(tab.session.run().shown().event(), 1, "and back");
 }
 
-/// The narration of the last picture.
+/// The narration in the last frame.
 fn told(tab: &mut Tab) -> NarrationView {
     let frame = tab.session.run_mut().frame(false);
     let frame: Frame<View> = Frame::decode(&frame).expect("a picture");
@@ -698,7 +698,7 @@ fn who_acts_in_the_past_keeps_both_runs_over_a_reload() {
     tab.ask(|id| Command::Branch { id, branch: 1, act: BranchAct::Rename("other".into()) });
     tab.play(5);
 
-    // What is stored stays as it is over a visit that leaves the branches alone.
+    // A visit that does not touch the branches leaves their stored form unchanged.
     let mut tab = Tab::reopened(tab.shelf);
     tab.play(5);
     let mut tab = Tab::reopened(tab.shelf);

@@ -167,7 +167,7 @@ pub(crate) fn use_title(name: String) {
     });
 }
 
-/// Returns whether to warn that this browser deletes saved clusters, as all WebKit browsers do.
+/// Returns whether to warn that this browser deletes saved clusters, as all browsers with Safari's engine do.
 pub(crate) fn warns_of_deletion() -> bool {
     let vendor = Reflect::get(&window().navigator(), &"vendor".into())
         .ok()

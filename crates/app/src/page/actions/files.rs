@@ -124,8 +124,7 @@ async fn inside(folder: &FileSystemDirectoryEntry) -> Result<Vec<FileSystemEntry
     let mut entries = Vec::new();
     loop {
         let batch = Promise::new(&mut |done, failed| {
-            // If this call throws, the promise stays pending. An exhausted reader does not throw; it returns an empty
-            // batch.
+            // An exception here is ignored. At the end of the folder, the reader returns an empty batch.
             let _ = reader.read_entries_with_callback_and_callback(&done, &failed);
         });
         let batch = Array::from(&JsFuture::from(batch).await?);

@@ -453,7 +453,7 @@ impl Page {
         }
     }
 
-    /// Returns whether the current run is not one of the user's own.
+    /// Returns whether the current run was opened from a link or a scenario and has not been saved.
     pub(crate) fn visiting(&self) -> bool {
         matches!(self.storage, Some(StorageStatus::InMemory { why: MemoryReason::Visiting }))
     }

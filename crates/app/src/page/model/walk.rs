@@ -37,7 +37,7 @@ impl Walk {
     /// Extracts the write path from a frame.
     pub(crate) fn way(&self, scene: &Scene) -> Way {
         let mut stages = stages_at(scene.trail.as_deref(), scene.whole_trail.as_deref());
-        // A compaction has many stages, so omit those it shares with every write.
+        // A compaction has many stages, so omit the `Record` and `Synced` stages, which are the same for any write.
         stages.retain(|one| {
             one.compacts.is_none() || !matches!(one.stage, Stage::Record | Stage::Synced)
         });

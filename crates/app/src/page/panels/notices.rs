@@ -153,7 +153,7 @@ fn keep(actions: &Actions) {
     actions.try_to(|id| Command::Keep { id });
 }
 
-/// Offers the operator's remedy for a cluster whose other members are lost.
+/// Restarts n1 with `force-new-cluster`, as an operator would after losing the other members.
 fn force(actions: &Actions) {
     actions.perform("kill n1".to_owned());
     actions.perform("restart n1 force-new-cluster".to_owned());

@@ -74,7 +74,7 @@ pub(crate) fn said(actions: &Actions, search: &RunSearch) -> Html {
     notice("plain", &said, html! { <>{ way }{ end(words::DISMISS, None) }</> })
 }
 
-/// Returns the lines that are not comments.
+/// Counts the lines that are neither empty nor comments.
 fn steps(scenario: &str) -> usize {
     scenario.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).count()
 }

@@ -44,7 +44,7 @@ pub(crate) fn turn(turn: &TurnView) -> String {
     format!("Ready {}", turn.number)
 }
 
-/// Returns the index in [`turn_steps`] of the step that is waiting.
+/// Returns the index in [`turn_steps`] of the step that takes time.
 pub(crate) fn waiting_step(turn: &TurnView) -> usize {
     3 + usize::from(turn.is_leader)
 }

@@ -58,7 +58,7 @@ impl Run {
         }
     }
 
-    /// Advances the world's clock to the displayed time, so that the action happens when the user sees it.
+    /// Runs `act` on the world at the displayed time.
     fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
         let (now_ns, branch) = (self.playhead.now_ns(), self.branch());
         let said = self.timeline.act(|world| {

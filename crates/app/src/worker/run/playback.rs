@@ -165,7 +165,7 @@ impl Run {
         finished
     }
 
-    /// Returns whether the last event should be shown, and if so moves the playhead back to it.
+    /// Returns whether the last event reached a stop or ended an idle period. If so, moves the playhead back to it.
     fn is_held_up(&mut self, stops: usize) -> bool {
         let (to_stop, is_quick) = match self.mode {
             Mode::Paused => (false, false),

@@ -25,7 +25,7 @@ fn run() -> Run {
     Run::of_scenario(&Scenario::parse(STORY).unwrap())
 }
 
-/// Runs turns until time stands; returns the real time in milliseconds.
+/// Runs turns until the run pauses, and returns the real time in milliseconds.
 fn settle(run: &mut Run) -> u64 {
     let turns = (1..1_000).find(|_| {
         run.turn(TURN_NS, &mut || false);

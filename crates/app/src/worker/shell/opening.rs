@@ -366,7 +366,7 @@ impl Shell {
         }
     }
 
-    /// The stored session on the stage.
+    /// Returns the current session's number, if it is stored.
     pub(super) fn number(&self) -> Option<u32> {
         self.store.borrow().as_ref().map(|store| store.number)
     }
