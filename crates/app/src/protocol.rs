@@ -410,7 +410,7 @@ pub struct Usage {
 pub enum BranchAct {
     /// Switches to the branch, at its latest event.
     Open,
-    /// Renames the branch.
+    /// Sets a new name.
     Rename(String),
     /// Deletes the branch, unless it is the current branch.
     Delete,
@@ -425,7 +425,7 @@ pub enum SessionAct {
     Open,
     /// Opens a session that another tab holds. That tab continues in memory and shows a notice.
     TakeOver,
-    /// Renames the branch.
+    /// Sets a new name.
     Rename(String),
     /// Asks for [`Answer::File`]: the session as it is stored.
     Save,
@@ -436,7 +436,7 @@ pub enum SessionAct {
 /// A session of this browser.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredSession {
-    /// The query.
+    /// The session's entry in the session list.
     pub entry: Entry,
     /// Where it is open.
     pub place: Place,
@@ -573,7 +573,7 @@ pub enum Opening {
     Waiting,
 }
 
-/// What a stored session held when it was opened.
+/// A summary of a stored session at the time it was opened.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recovery {
     /// Servers that boot.

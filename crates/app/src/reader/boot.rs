@@ -232,7 +232,7 @@ fn copy(file: &DataFile, path: &str, disk: &mut Disk) -> Result<(), Phrase> {
     Ok(())
 }
 
-/// What a session's file is made from.
+/// The inputs for building a session file.
 struct Disks {
     head: Vec<u8>,
     disks: Vec<Disk>,

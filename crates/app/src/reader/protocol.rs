@@ -32,7 +32,7 @@ pub enum Question {
     },
     /// One record with its bytes.
     Record {
-        /// The record's position in the log, counted from 0.
+        /// The position in the list, counted from 0.
         number: u64,
     },
     /// Finds the first entry or snapshot record at or after a raft index.
@@ -107,7 +107,7 @@ pub enum Question {
     Piece {
         /// Path in the directory.
         file: String,
-        /// The record's position in the log, counted from 0.
+        /// The position in the list, counted from 0.
         number: u64,
     },
 }
@@ -153,7 +153,7 @@ pub enum Told {
     Records(Records),
     /// A record with its bytes.
     Record {
-        /// The record's position in the log, counted from 0.
+        /// The position in the list, counted from 0.
         number: u64,
         /// The record's row, including bytes and fields.
         row: Box<WalRow>,
@@ -178,7 +178,7 @@ pub enum Told {
     Pieces(Pieces),
     /// A piece with its first bytes.
     Piece {
-        /// The record's position in the log, counted from 0.
+        /// The position in the list, counted from 0.
         number: u64,
         /// The piece, including bytes and fields.
         piece: Box<Piece>,

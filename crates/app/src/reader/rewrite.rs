@@ -100,7 +100,7 @@ pub(super) fn export_etcd(
     Ok(Rewritten::new(name, "exported", exported.into()))
 }
 
-/// Repairs a ZooKeeper directory.
+/// Exports a ZooKeeper directory's state.
 pub(super) fn export_zookeeper(
     name: &str,
     directory: &zookeeper::datadir::DataDir,

@@ -60,7 +60,7 @@ pub enum Store {
 }
 
 impl Store {
-    /// Every kind of note.
+    /// Every object store.
     pub const ALL: [Self; 4] = [Self::Meta, Self::Slices, Self::Pages, Self::Actions];
 
     /// Returns the object store's name in IndexedDB.

@@ -54,7 +54,7 @@ fn way(actions: &Actions) -> Way {
     page.scene.as_ref().map(|scene| page.walk.way(scene)).unwrap_or_default()
 }
 
-/// Goes to the next step after a while. After the last step the run returns to its newest moment.
+/// Advances to the next step after a delay. After the last step, the run returns to its latest event.
 #[hook]
 pub(crate) fn use_pace(page: &Page, actions: &Actions) {
     let scene = page.scene.as_ref().filter(|_| page.walk.is_playing);

@@ -21,7 +21,7 @@ pub(crate) type Column = (u64, u64);
 pub(crate) enum Cell {
     /// A snapshot covers it.
     Compacted,
-    /// It ends with the sentinel, which has this term.
+    /// The column ends with the sentinel, which has this term.
     Sentinel(u64),
     /// Entries, with the first and last term, and the last entry's index and state.
     Entries { terms: (u64, u64), last: u64, state: EntryState },

@@ -132,7 +132,7 @@ pub(crate) struct Page {
     pub(super) offered: [bool; Drawer::ALL.len()],
     /// The user's place in the story.
     pub(crate) story: Story,
-    /// What Welcome has seen of its cluster.
+    /// The progress of Welcome's cluster.
     pub(crate) tour: Tour,
     /// The selection in the server panel.
     pub(crate) inspected: Inspected,
@@ -289,7 +289,7 @@ pub(crate) enum PageEvent {
     OpeningRead,
     /// A request was rejected, for this reason.
     Refused(Phrase),
-    /// The refusal was read.
+    /// The user dismissed the notice about a rejected request.
     RefusalRead,
     /// Another layout shows the open run.
     Go(Layout),

@@ -135,7 +135,7 @@ pub(crate) struct Passed {
 }
 
 impl Passed {
-    /// Returns the stage's key in the source link table.
+    /// Returns the key in the source link table.
     pub(crate) fn source(&self) -> &'static str {
         match (self.stage, self.compacts) {
             (Stage::Request, Some(_)) => "@compact",

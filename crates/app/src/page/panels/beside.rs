@@ -77,7 +77,7 @@ pub(crate) fn note(actions: &Actions, scene: &Scene) -> Option<Html> {
     Some(super::notices::notice("plain", text, end))
 }
 
-/// An engine without a picture of its logs has a line for each server.
+/// For an engine without a Logs panel, draws one line per server.
 fn logs(
     engine: &EngineText,
     columns: &[Column],

@@ -38,7 +38,7 @@ pub(crate) fn time_bar(actions: &Actions, page: &Page) -> Html {
     }
 }
 
-/// Says why time does not run at the chosen speed.
+/// Explains why the run is not playing at the selected speed.
 fn note(playback: Playback) -> Option<String> {
     match playback {
         Playback { stalled: true, .. } => Some(words::STALLED.to_string()),

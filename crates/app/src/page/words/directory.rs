@@ -68,7 +68,7 @@ pub(crate) const BUMP: (Text, Text) = (
 
 pub(crate) const OPEN_MADE: Text = text!("Open it");
 
-/// Gives the type and size of a new file.
+/// Returns the type and size of a new file.
 pub(crate) fn file_size(written: &Written) -> String {
     let kind = if written.name.ends_with(".tar.gz") { ".tar.gz" } else { ".db" };
     format!("{kind}, {}", size(written.bytes))

@@ -31,7 +31,7 @@ pub(crate) struct EngineText {
     pub(crate) number_name: Text,
     /// Write path stage names that differ from the defaults.
     stage_names: &'static [(Stage, Text)],
-    /// What a write is applied to, where it has no revision.
+    /// The label for the apply target of an engine without revisions.
     pub(crate) applied_to: Option<Text>,
     /// An example write command.
     pub(crate) first_write: &'static str,
@@ -71,7 +71,7 @@ pub(crate) const TO_DISK: [Text; 3] = [
 ];
 pub(crate) const FLIPPED_SAMPLE: &str = "etcd-flipped";
 
-/// Says whose record Welcome shows.
+/// Names the server whose record Welcome shows.
 pub(crate) fn record_text(node: Node) -> String {
     said!("The bytes on {node}’s disk, in etcd’s write-ahead log format.")
 }
@@ -288,7 +288,7 @@ impl EngineText {
         if self.is_raft() { said!("term {term}") } else { said!("epoch {term}") }
     }
 
-    /// Says where an entry of the log is: `5 in term 2`.
+    /// Describes where an entry of the log is: `5 in term 2`.
     pub(crate) fn entry_at(&self, index: u64, term: Option<u64>) -> String {
         let index = self.number(index);
         match self.term(term) {
@@ -297,7 +297,7 @@ impl EngineText {
         }
     }
 
-    /// Gives a term that is known, where the number of an entry does not contain it.
+    /// Formats the term, if it is known and is not part of the entry's number.
     fn term(&self, term: Option<u64>) -> Option<u64> {
         term.filter(|term| *term > 0 && self.is_raft())
     }
@@ -331,7 +331,7 @@ impl EngineText {
         })
     }
 
-    /// Says what a server does at a stage of a write.
+    /// Describes what a server does at a stage of a write.
     pub(crate) fn stage_text(&self, stage: Stage, server: &str) -> Option<String> {
         (self.stage_text)(stage, server)
     }

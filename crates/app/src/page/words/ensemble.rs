@@ -41,7 +41,7 @@ pub(crate) const MOVES_EXPLAINED: [Text; 3] = [
 const VOTE_COLUMNS: [Text; 4] =
     [text!("voter"), text!("1. epoch"), text!("2. last zxid"), text!("3. server ID")];
 
-/// Gives the class of a table in the style sheet, its title, and the names of its columns.
+/// Returns the class of a table in the style sheet, its title, and the names of its columns.
 pub(crate) fn sheet(kind: SheetKind) -> (&'static str, Text, &'static [Text]) {
     match kind {
         SheetKind::Phases => (

@@ -8,7 +8,7 @@ pub(crate) const LIVE: Text = text!(
 );
 pub(crate) const NO_LAB: Text = text!("no quorarium lab --clients answers at this address");
 
-/// Says why the page has stopped following.
+/// Explains why the UI stopped following the live cluster.
 pub(crate) fn not_followed(why: &Phrase) -> Phrase {
     say!(
         "The page is disconnected from the live cluster: {why}. Further actions affect only this tab."
@@ -20,7 +20,7 @@ pub(crate) fn program(number: u32) -> String {
     said!("client {number}")
 }
 
-/// Says what a connection is used for.
+/// Describes what a connection is used for.
 pub(crate) fn program_does(program: &ProgramView) -> Vec<String> {
     let request = program.request.as_deref().map(|request| shortened(request, 20));
     request

@@ -87,7 +87,7 @@ pub(crate) fn nodes_counted() -> String {
     said!("nodes {SLOT}")
 }
 
-/// Says how long a record is, and where it begins.
+/// Describes how long a record is, and where it begins.
 pub(crate) fn extent(length: u64, offset: u64) -> String {
     said!("the length of a record" => "{} at offset {}", size(length), offset)
 }
@@ -138,7 +138,7 @@ pub(crate) fn log_facts(raft: &RaftView) -> [(Text, String); 5] {
     ]
 }
 
-/// Says where an entry of the raft log is.
+/// Describes where an entry of the raft log is.
 pub(crate) fn in_term(index: u64, term: u64) -> String {
     said!("{index} in term {term}")
 }
@@ -159,12 +159,12 @@ pub(crate) fn sentinel_label(raft: &RaftView) -> String {
     said!("{}: {}", super::SENTINEL, in_term(raft.sentinel_index, raft.sentinel_term))
 }
 
-/// Says where a log of transactions begins and ends.
+/// Describes where a log of transactions begins and ends.
 pub(crate) fn log_span(oldest: u64, newest: u64) -> String {
     said!("log {oldest:#x} … {newest:#x}")
 }
 
-/// Says when the next snapshot of a tree is due.
+/// Describes when the next snapshot of a tree is due.
 pub(crate) fn snapshot_due(since: u64, next: u64) -> String {
     let (since, next) = (count(since), count(next));
     said!("{since} transactions since the last snapshot; the next is due after at most {next}")

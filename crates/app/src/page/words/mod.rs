@@ -175,7 +175,7 @@ pub(crate) fn broken_times(times: u64) -> String {
     if times == 1 { said!("violated once") } else { said!("violated {} times", count(times)) }
 }
 
-/// What a violation involves: the entry, its revision and its requests; nothing if none of it is known.
+/// Lists a violation's entry, revision and requests. Empty if none is known.
 pub(crate) fn evidence(engine: &EngineText, broken: &Violation) -> Option<String> {
     let entry = (broken.index > 0).then(|| engine.entry(broken.index, Some(broken.term)));
     let revision = (broken.revision > 0).then(|| revision(broken.revision));
@@ -193,7 +193,7 @@ pub(crate) fn place(file: &str, offset: u64) -> String {
 /// A placeholder that a panel replaces with markup, such as a link.
 pub(crate) const SLOT: char = '\u{fffc}';
 
-/// Says who wrote a record, at the place of the [`SLOT`], and how long it is.
+/// Describes who wrote a record, at the place of the [`SLOT`], and how long it is.
 pub(crate) fn wrote(node: Node, length: u64) -> String {
     said!("{node} wrote it: {SLOT}, {length} bytes")
 }
@@ -478,7 +478,7 @@ pub(crate) fn session_client(client: &SessionClient) -> String {
     }
 }
 
-/// Says where a session of an ensemble is connected.
+/// Describes where a session of an ensemble is connected.
 pub(crate) fn session_at(server: Node) -> String {
     said!("at {server}")
 }
@@ -498,7 +498,7 @@ pub(crate) fn session_left(left: &str, timeout: &str) -> String {
     said!("{left} left of {timeout}")
 }
 
-/// Which revisions a read can still ask for.
+/// Describes the revisions that are still readable.
 pub(crate) fn compacted(revision: i64) -> String {
     said!("compacted below {revision}")
 }

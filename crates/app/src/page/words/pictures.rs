@@ -359,7 +359,7 @@ pub(crate) fn segment(segment: &SegmentView) -> String {
     }
 }
 
-/// Says how much of a file is written.
+/// Describes how much of a file is written.
 pub(crate) fn filled(file: &str, used: u64, whole: u64) -> String {
     said!("{file} · {used} of {whole}", used = size(used), whole = size(whole))
 }

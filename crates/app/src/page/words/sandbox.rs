@@ -30,13 +30,13 @@ pub(crate) const METHODS: [Signature; 8] = [
     (Method::InitialState, "InitialState", &[]),
 ];
 
-/// Says where the array begins and ends.
+/// Describes where the array begins and ends.
 pub(crate) fn sandbox_facts(ents: &[(u64, u64)], (index, term): (u64, u64)) -> String {
     let (first, last) = (ents[0].0 + 1, ents[ents.len() - 1].0);
     said!("FirstIndex {first} · LastIndex {last} · snapshot at {index}, term {term}")
 }
 
-/// Says how a call ended.
+/// Describes how a call ended.
 pub(crate) fn returned(method: &str, returned: &Returned) -> String {
     let result = match returned {
         Returned::Nil => said!("no error"),

@@ -28,7 +28,7 @@ pub(crate) fn unnamed(number: u32) -> String {
     said!("Cluster {number}")
 }
 
-/// What a session is called.
+/// Returns a session's display name.
 pub(crate) fn name(entry: &Entry) -> String {
     if entry.name.is_empty() { unnamed(entry.number) } else { entry.name.clone() }
 }

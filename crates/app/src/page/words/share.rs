@@ -64,7 +64,7 @@ pub(crate) struct RunReport {
     pub(crate) title: String,
     /// The point in time.
     pub(crate) at: String,
-    /// What went wrong so far.
+    /// The failures so far.
     pub(crate) wrong: Vec<String>,
 }
 

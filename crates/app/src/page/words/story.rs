@@ -48,7 +48,7 @@ pub(crate) fn step(number: u32) -> String {
     said!("Step {number}")
 }
 
-/// Says whether the user's answer is right.
+/// Reports whether the user's answer is right.
 pub(crate) fn judged(is_right: bool, right: &str) -> String {
     if is_right {
         said!("Correct.")

@@ -84,7 +84,7 @@ pub(crate) fn log_file(file: &SegmentView) -> String {
     said!("{}: {used} used, {rest} preallocated", file.name)
 }
 
-/// Gives the numbers of a tree that is being restored.
+/// Returns the numbers of a tree that is being restored.
 pub(crate) fn tree_facts(tree: &RebuiltTree) -> [(Text, String); 4] {
     let snapshot = tree.snapshot.map_or_else(|| said!("none"), |zxid| format!("{zxid:#x}"));
     [

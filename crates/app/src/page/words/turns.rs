@@ -96,7 +96,7 @@ fn sent(kind: &str, to: &[Node]) -> String {
     said!("a message" => "{kind} to {}", super::list(to))
 }
 
-/// Gives the cells of a member's row.
+/// Returns the cells of a member's row.
 pub(crate) fn member(member: &MemberView, leader: Option<Node>) -> Vec<String> {
     let name = member.node.map_or_else(|| format!("{:x}", member.id), |node| node.to_string());
     let role = match member.node {

@@ -9,7 +9,7 @@ use super::{EngineText, stage_fact};
 pub(crate) const WALK: Text = text!("Step through");
 pub(crate) const WALK_TITLE: Text = text!("Show each step in turn");
 
-/// Says what happens at a stage, and where.
+/// Describes what happens at a stage, and where.
 pub(crate) fn stage_text(engine: &EngineText, passed: &Passed) -> String {
     let server = passed.node.map_or_else(|| said!("a server"), |node| node.to_string());
     if let (Stage::Revision, Some(revision)) = (passed.stage, passed.compacts) {
@@ -38,7 +38,7 @@ pub(crate) fn wrapped(bytes: u64, record: u64) -> String {
     }
 }
 
-/// Says what happens at a stage on a standalone server.
+/// Describes what happens at a stage on a standalone server.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other stages are the same everywhere")]
 pub(super) fn standalone(stage: Stage, server: &str) -> Option<String> {
     Some(match stage {
@@ -58,7 +58,7 @@ pub(super) fn standalone(stage: Stage, server: &str) -> Option<String> {
     })
 }
 
-/// Says what happens at a stage in a cluster with raft.
+/// Describes what happens at a stage in a cluster with raft.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other stages are the same everywhere")]
 pub(super) fn raft(stage: Stage, server: &str) -> Option<String> {
     Some(match stage {
@@ -89,7 +89,7 @@ pub(super) fn raft(stage: Stage, server: &str) -> Option<String> {
     })
 }
 
-/// Says what happens at a stage in an ensemble.
+/// Describes what happens at a stage in an ensemble.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other stages are the same everywhere")]
 pub(super) fn ensemble(stage: Stage, server: &str) -> Option<String> {
     Some(match stage {

@@ -40,7 +40,7 @@ pub(crate) fn record_title(index: Option<u64>) -> String {
     index.map_or_else(|| said!("WAL record"), |index| said!("WAL record for entry {index}"))
 }
 
-/// Says what is happening in the cluster.
+/// Describes what is happening in the cluster.
 pub(crate) fn phase(phase: Phase) -> String {
     match phase {
         Phase::FirstElection => said!("The servers start and elect a leader."),

@@ -25,7 +25,7 @@ pub(super) fn findings(found: &Findings) -> Option<Cell> {
     }
     for (at, finding) in found.damage.iter().enumerate() {
         let mut parts = parts(finding);
-        // A single finding is already in the picture.
+        // A single finding is already in the diagram.
         if found.damage_total > 1 {
             parts.push(Cell {
                 link: Some(Link::Finding(at)),

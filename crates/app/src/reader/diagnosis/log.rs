@@ -141,7 +141,7 @@ fn highlighted(subject: &Subject<'_>, row: &WalRow) -> Cell {
     group("tile hit", vec![cell("", subject.name()), cell("", content)])
 }
 
-/// Says how far a server reads, and what follows the damage. `read` is the last of the entries from 1 up to the damage.
+/// Describes how far a server reads, and what follows the damage. `read` is the last of the entries from 1 up to the damage.
 fn captions(subject: &Subject<'_>, findings: &Findings, read: Option<u64>) -> Vec<Cell> {
     let server = server(subject.directory);
     let before = match (subject.stops, read) {

@@ -16,7 +16,7 @@ pub(super) use self::flip::Flip;
 use super::directory::Directory;
 use super::protocol::{Cell, Diagnosis, Link, Past, Question, Told};
 
-/// What the verdict on a repaired copy needs to know about the repair.
+/// The facts about a repair that the verdict on its copy needs.
 #[derive(Debug)]
 pub(super) struct Repair {
     has_losses: bool,
@@ -39,7 +39,7 @@ impl Repair {
     }
 }
 
-/// The damage that a picture shows.
+/// The damage that a diagram shows.
 #[derive(Clone, Copy)]
 struct Subject<'a> {
     directory: &'a Directory,
@@ -117,7 +117,7 @@ pub(super) fn of_copy(copy: &mut Directory, findings: &Findings, repair: &Repair
     Diagnosis { headline, explanation, picture, command, needs_repair: false, ..listed(findings) }
 }
 
-/// Returns a verdict without its sentences and its picture.
+/// Returns a verdict without its sentences and its diagram.
 fn listed(findings: &Findings) -> Diagnosis {
     Diagnosis {
         release: findings.release.clone(),
@@ -129,14 +129,14 @@ fn listed(findings: &Findings) -> Diagnosis {
     }
 }
 
-/// Returns the picture of the damage at a position in `findings.damage`.
+/// Returns the diagram of the damage at an index in `findings.damage`.
 pub(super) fn picture(directory: &Directory, findings: &Findings, finding: usize) -> Vec<Cell> {
     let flip = Flip::find(directory, findings, finding);
     let subject = Subject::new(directory, findings, finding, flip.as_ref());
     subject.map_or_else(Vec::new, |subject| subject.picture(findings))
 }
 
-/// Intact records would mislead next to a verdict of lost data or a failed start, so those verdicts have no picture.
+/// Intact records would mislead next to a verdict of lost data or a failed start, so those verdicts have no diagram.
 fn intact_log(directory: &Directory, findings: &Findings) -> Vec<Cell> {
     let log = findings.is_clean().then(|| log::figure(directory, findings, None)).flatten();
     Vec::from_iter(log)

@@ -354,8 +354,7 @@ impl Shell {
         Ok((database, lock))
     }
 
-    /// A connection in place of one that the browser closed. When there is none to be had, the next
-    /// slice says so.
+    /// Replaces a connection that the browser closed. If that fails, the next slice reports the error.
     pub(super) async fn reopen(&self) {
         let Some(number) = self.number() else { return };
         let opened = Database::open(&sessions::database(number), Durability::Relaxed).await;
