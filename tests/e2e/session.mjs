@@ -1,8 +1,9 @@
-// A visitor's own session: elect, put, get, crash, recover; the page's API.
+// Tests a user's own session (elect, put, get, crash, recover) and the JavaScript API.
 
+import { readFile } from "node:fs/promises";
 import { Visitor, check, inWindow, same, until } from "./harness.mjs";
 
-/** Runs a test with a visitor to whom the page is new. */
+/** Runs a test as a first-time user. */
 export function visit({ address }, test, options) {
   return inWindow(async (context) => {
     const visitor = await Visitor.arrive(context, address);
@@ -228,6 +229,11 @@ export const session = [
       visit(place, async (visitor) => {
         const version = await visitor.page.evaluate(() => window.quorarium.version);
         check(/^\d+\.\d+\.\d+$/.test(version), `version ${version}`);
+        const reference = await readFile(new URL("../../docs/reference/javascript-api.md", import.meta.url), "utf8");
+        const table = reference.split("\n## ").find((section) => section.startsWith("Members"));
+        const documented = [...table.matchAll(/^\| `(\w+)/gm)].map(([, name]) => name);
+        const members = await visitor.page.evaluate(() => Object.keys(window.quorarium));
+        same(documented.sort(), members.sort(), "the members in javascript-api.md");
         await visitor.leader();
         const state = await visitor.state();
         same([typeof state.event, typeof state.virtual_ns], ["bigint", "bigint"], "64-bit integers");

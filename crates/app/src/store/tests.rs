@@ -1,5 +1,5 @@
-//! The pure half of the store against a model: whatever completes, fails or is cut off, what is
-//! read back is the world as its last completed slice saw it.
+//! Model-based tests of the store's browser-independent code. After any sequence of completed, failed or interrupted
+//! slices, reading must return the world as of the last completed slice.
 
 use std::collections::BTreeMap;
 
@@ -49,7 +49,7 @@ fn as_model(stored: &Stored) -> Model {
     }
 }
 
-/// A small generator with a fixed seed: the same story at every run.
+/// A small random generator with a fixed seed, so that the tests are repeatable.
 struct Dice(u64);
 
 impl Dice {

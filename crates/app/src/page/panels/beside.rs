@@ -1,4 +1,4 @@
-//! Two runs side by side at the same virtual time: their servers, their logs, and what their clients received.
+//! Shows two runs side by side at the same virtual time, with their servers, logs and client responses.
 
 use std::rc::Rc;
 
@@ -77,7 +77,7 @@ pub(crate) fn note(actions: &Actions, scene: &Scene) -> Option<Html> {
     Some(super::notices::notice("plain", text, end))
 }
 
-/// An engine without a picture of its logs has a line for each server.
+/// For an engine without a Logs panel, draws one line per server.
 fn logs(
     engine: &EngineText,
     columns: &[Column],

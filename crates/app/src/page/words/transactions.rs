@@ -1,4 +1,4 @@
-//! Texts beside ZooKeeper's transactions, files, tree and sessions, with the names in its source.
+//! UI text for ZooKeeper's transactions, files, tree and sessions, using upstream identifiers.
 
 use phrase::{Text, text};
 use sim::view::{QueueView, RebuiltTree, SegmentView};
@@ -60,7 +60,7 @@ pub(crate) const RESTORE_EXPLAINED: [Text; 3] = [
     ),
 ];
 
-/// Gives the places that a transaction passes, each with how many are there, for the [`SLOT`].
+/// Returns the stages of the transaction queue, each with a count for the [`SLOT`].
 pub(crate) fn queue(queue: QueueView) -> [(String, u64); 2] {
     [
         (said!("{SLOT} queued for the next batch"), queue.queued),
@@ -84,7 +84,7 @@ pub(crate) fn log_file(file: &SegmentView) -> String {
     said!("{}: {used} used, {rest} preallocated", file.name)
 }
 
-/// Gives the numbers of a tree that is being restored.
+/// Returns the numbers of a tree that is being restored.
 pub(crate) fn tree_facts(tree: &RebuiltTree) -> [(Text, String); 4] {
     let snapshot = tree.snapshot.map_or_else(|| said!("none"), |zxid| format!("{zxid:#x}"));
     [
