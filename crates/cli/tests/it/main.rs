@@ -9,6 +9,7 @@ mod acceptance;
 mod acceptance_simulated;
 mod data_loss;
 mod directories;
+mod docs;
 mod hunts;
 mod lab;
 mod memory;
