@@ -1,11 +1,11 @@
-//! Writes a data directory without a log whose database has as many revisions as are asked for:
-//! what the memory and the speed of the command are measured with (docs/reference/performance.md).
+//! Generates a data directory with a large database and no WAL, for measuring the CLI's speed and memory use
+//! (docs/reference/performance.md).
 //!
 //! ```text
 //! cargo run --release -p quorarium-etcd --example large_database -- DIR REVISIONS KEYS VALUE_BYTES
 //! ```
 //!
-//! Revision r sets key r modulo KEYS. DIR must not be there.
+//! Revision r writes key r modulo KEYS. DIR must not exist.
 
 use std::error::Error;
 use std::fs::{self, File};

@@ -1,69 +1,70 @@
-//! Mistakes that etcd, or a server like it, has made, to be made again on purpose.
+//! Injected bugs: defects from etcd or similar servers that the simulator can switch on.
 //!
-//! As [`raft::Bugs`] are to the core, these are to the server around it: one condition each, at the
-//! one place of the rule; without the cargo feature `bugs` nothing is ever broken.
+//! [`raft::Bugs`] covers the raft core, and this module covers the server around it. Each bug is a single condition at
+//! the place that enforces the rule. Without the cargo feature `bugs`, no bug is ever active.
 
 use serde::{Deserialize, Serialize};
 
-/// A rule that can be broken.
+/// A bug that can be injected into the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Bug {
-    /// A follower answers an append before its own log is durable.
+    /// A follower acknowledges an append before its log is durable.
     AcknowledgeBeforeSync,
-    /// A leader serves reads by its lease, which is as good as the clocks are.
+    /// A leader serves reads based on its lease, which is safe only if the clocks are accurate.
     ReadByLease,
-    /// The log is cut at any record that does not check, not only at a torn end.
+    /// The WAL is truncated at any corrupt record, not only at a torn tail.
     CutAtAnyDamage,
     /// A new segment is written to before its name is durable (etcd 6368).
     SegmentNameNotSynced,
-    /// A failed fsync is called again, finds its pages clean and succeeds.
+    /// A failed fsync is retried. The retry succeeds because the pages were marked clean.
     SyncRetried,
-    /// A scheduled compaction is forgotten in a crash, and its revision with it (etcd 17780): in the
-    /// releases that did so, a compaction at a tombstone also removed that.
+    /// A crash loses a scheduled compaction and its revision (etcd 17780). In the affected releases, a compaction at a
+    /// tombstone's revision also removed the tombstone.
     ScheduledRevisionForgotten,
     /// A tombstone at the compact revision is removed (etcd 18089).
     TombstoneRemoved,
-    /// The consistent index is committed apart from the data that it counts (etcd 13766).
+    /// The consistent index is committed separately from the data that it covers (etcd 13766).
     IndexApartFromData,
-    /// The directory of snapshots is not synced (etcd 22340).
+    /// The snapshot directory is not synced (etcd 22340).
     SnapshotNameNotSynced,
-    /// A watcher that fell behind goes on at the present, whatever was compacted (etcd 17529).
+    /// A slow watcher resumes at the current revision, even if events that it missed were compacted (etcd 17529).
     SlowWatcherSkips,
-    /// A leader that was replaced goes on to revoke leases (etcd 15247).
+    /// A former leader keeps revoking leases (etcd 15247).
     FormerLeaderRevokes,
-    /// A boot skips entries at or below the snapshot without what they overwrite (etcd 22442).
+    /// Startup skips WAL entries at or below the snapshot index, but keeps the entries that they overwrite (etcd
+    /// 22442).
     OverwriteSkipped,
-    /// A server listens to members that were removed.
+    /// A server accepts messages from removed members.
     RemovedHeard,
     /// A compaction loses the keys that were deleted and put again at its revision (etcd 22376).
     ReplacedKeysLost,
 }
 
-/// A set of mistakes, empty unless told otherwise: the server's own and those of its core.
+/// A set of injected bugs for the server and its raft core. The default is empty.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bugs {
-    /// Those of the consensus core.
+    /// The bugs injected into the raft core.
     pub core: raft::Bugs,
     own: u32,
 }
 
 impl Bugs {
-    /// Nothing is broken.
+    /// The empty set.
     pub const NONE: Bugs = Bugs { core: raft::Bugs::NONE, own: 0 };
 
-    /// The set with this one in it.
+    /// Returns the set with `bug` added.
     #[must_use]
     pub const fn with(self, bug: Bug) -> Self {
         Self { own: self.own | 1 << bug as u32, ..self }
     }
 
-    /// The set with this one of the core in it.
+    /// Returns the set with a raft bug added.
     #[must_use]
     pub const fn with_core(self, bug: raft::Bug) -> Self {
         Self { core: self.core.with(bug), ..self }
     }
 
-    /// Whether the rule is to be broken.
+    /// Whether `bug` is active.
     pub(crate) const fn has(self, bug: Bug) -> bool {
         cfg!(feature = "bugs") && self.own & 1 << bug as u32 != 0
     }

@@ -1,11 +1,11 @@
-//! Bytes in messages.
+//! Formats bytes as hexadecimal for messages.
 
 use std::fmt::Write as _;
 
-/// Bytes that are shown: a damaged length makes a key as long as its file.
+/// The maximum number of bytes to show. A corrupt length can make a key as long as its file.
 const SHOWN: usize = 64;
 
-/// The first bytes as digits, with `…` for the rest.
+/// Formats the leading bytes as hexadecimal, and appends `…` if there are more.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     let shown = &bytes[..bytes.len().min(SHOWN)];
     let mut text = String::with_capacity(2 * shown.len());

@@ -1,29 +1,30 @@
-//! An etcd server without an operating system: its log, its files, its store and its API.
+//! A deterministic reimplementation of the etcd server: its log, files, store and API.
 //!
-//! Everything here is a function of its input. There are no threads, clocks or sockets, and the disk is a
-//! [`disk::Disk`] in memory. Files have etcd's exact bytes: a real server boots from what this crate writes, and the
-//! crate reads what a real server has written. Readers return an error that names the place for any bytes; they
-//! never panic. Rules that differ between releases are listed in `docs/reference/compatibility.md`.
+//! All behavior is a function of the input. There are no threads, clocks or sockets, and the disk is an in-memory
+//! [`disk::Disk`]. The file formats match etcd's byte for byte: real etcd starts from the files that this crate writes,
+//! and this crate reads the files that real etcd writes. Readers never panic on invalid input. They return an error
+//! with the location of the problem. `docs/reference/compatibility.md` lists the behavior that differs between
+//! releases.
 //!
-//! There are two ways in: [`server::Server`], which takes inputs and leaves effects, and [`datadir::DataDir`], which
-//! inspects, verifies, repairs and exports a data directory. The modules in reading order:
+//! There are two entry points. [`server::Server`] takes inputs and produces effects. [`datadir::DataDir`] inspects,
+//! verifies, repairs and exports a data directory. The modules, in reading order:
 //!
 //! | module | contents |
 //! |---|---|
-//! | [`proto`] | etcd's protobuf messages, as the log and the database contain them |
-//! | [`wal`], [`snap`] | the write-ahead log and `.snap` files: reading, writing, repairing |
-//! | [`v2store`], [`membership`] | the tree in a `.snap` file, and the members that it contains |
+//! | [`proto`] | etcd's protobuf messages, as stored in the log and the database |
+//! | [`wal`], [`snap`] | reading, writing and repairing the write-ahead log and `.snap` files |
+//! | [`v2store`], [`membership`] | the v2 store in a `.snap` file, and the cluster membership |
 //! | [`bolt`] | bbolt files: reading, checking, transactions, compaction |
-//! | [`mvcc`] | keys with their history: index, revisions, compactions, hashes |
-//! | [`lease`], [`watch`] | what depends on keys: leases and their expiry, watches and their events |
-//! | [`apply`] | committed entries applied to store and members |
+//! | [`mvcc`] | the multi-version store: index, revisions, compaction, hashes |
+//! | [`lease`], [`watch`] | leases and their expiry, watches and their events |
+//! | [`apply`] | applying committed entries to the store and the membership |
 //! | `auth` | users, roles, permissions and tokens |
-//! | [`request`] | the v3 API as plain data, with etcd's checks and errors |
-//! | [`server`] | the process: boot, raft's loop, requests, snapshots, corruption checks |
-//! | [`datadir`] | data directories from any source: what is in them, damaged or lost, and new ones |
-//! | [`bugs`] | known mistakes, which the simulator can switch on |
+//! | [`request`] | the v3 API as plain data, with etcd's validation and errors |
+//! | [`server`] | the server process: startup, the raft loop, requests, snapshots, corruption checks |
+//! | [`datadir`] | inspecting, verifying, repairing and exporting data directories |
+//! | [`bugs`] | injected bugs that the simulator can switch on |
 //!
-//! A server alone on its disk, whose syncs take no time, answers a put:
+//! In this example, a single-member cluster serves a put. Its fsyncs complete immediately.
 //!
 //! ```
 //! use etcd::request::{Put, Reply, Request, RequestId};

@@ -1,11 +1,12 @@
-//! Who belongs to the cluster: ids as etcd computes them, and the members as the log tells of them.
+//! Cluster membership: member and cluster IDs, and the member list that the log builds.
 //!
-//! An id is the first eight bytes of a SHA-1: a member's over its sorted peer URLs and the
-//! cluster's token, the cluster's over the ids of its first members. The log adds a member by a
-//! `ConfChange` entry with the member as JSON in its context; the member's name and client URLs
-//! follow with the v2 request `PUT /0/members/<id>/attributes` that each server publishes at its
-//! start, and the cluster's version with `PUT /0/version`. All of it is kept in the v2 store too,
-//! which is what a snapshot holds and what a server that boots from one begins with.
+//! An ID is the first eight bytes of a SHA-1 hash, as in etcd. A member ID hashes the member's sorted peer URLs and the
+//! cluster token. The cluster ID hashes the IDs of the initial members.
+//!
+//! A `ConfChange` entry adds a member, and carries the member as JSON in its context. At startup, each server publishes
+//! its name and client URLs with the v2 request `PUT /0/members/<id>/attributes`. `PUT /0/version` sets the cluster
+//! version. All of this is also kept in the v2 store, which a snapshot contains and a server restores at startup.
+//!
 //! Source: etcd release-3.4, `etcdserver/api/membership/`.
 
 use ordered::{Map, Set};
@@ -21,22 +22,22 @@ use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::request::RequestError;
 use crate::v2store::{CLUSTER_PREFIX, Node, V2Store};
 
-/// One member.
+/// A cluster member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Its id.
+    /// The member ID, which is also the raft node ID.
     pub id: u64,
-    /// Its name; empty until it has published it.
+    /// Empty until the member has published its attributes.
     pub name: String,
-    /// Where the others reach it.
+    /// The URLs that other members connect to.
     pub peer_urls: Vec<String>,
-    /// Where clients reach it; empty until it has published them.
+    /// The URLs that clients connect to. Empty until the member has published its attributes.
     pub client_urls: Vec<String>,
-    /// Whether it has no vote.
+    /// Whether the member is listed as non-voting.
     pub is_learner: bool,
 }
 
-/// The id of a member that the cluster began with.
+/// Computes the ID of an initial member.
 pub fn member_id(peer_urls: &[String], token: &str) -> u64 {
     let mut sorted: Vec<&str> = peer_urls.iter().map(String::as_str).collect();
     ordered::sort_by_key(&mut sorted, |url| *url);
@@ -44,13 +45,13 @@ pub fn member_id(peer_urls: &[String], token: &str) -> u64 {
     first_eight_of_sha1(sorted.concat().as_bytes())
 }
 
-/// The id of a member that joins at run time: the second counts, so that a member that was removed
-/// can come back under another id. The token does not.
+/// Computes the ID of a member added at runtime. The current time in seconds replaces the cluster token, so a removed
+/// member can rejoin with a new ID.
 pub fn joining_member_id(peer_urls: &[String], now_ns: u64) -> u64 {
     member_id(peer_urls, &(now_ns / 1_000_000_000).to_string())
 }
 
-/// The id of a cluster that began with these members.
+/// Computes the cluster ID from the IDs of the initial members.
 pub fn cluster_id(member_ids: &[u64]) -> u64 {
     let mut sorted = member_ids.to_vec();
     ordered::sort_by_key(&mut sorted, |id| *id);
@@ -63,7 +64,7 @@ fn first_eight_of_sha1(bytes: &[u8]) -> u64 {
     digest[..8].iter().fold(0, |id, &byte| id << 8 | u64::from(byte))
 }
 
-/// The context of a `ConfChange` entry. Field order is that of etcd's JSON.
+/// The context of a `ConfChange` entry. The field order matches etcd's JSON.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Context {
     id: u64,
@@ -79,7 +80,7 @@ struct Context {
     is_promote: bool,
 }
 
-/// What a server publishes of itself.
+/// The attributes that a server publishes at startup.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Attributes {
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -97,36 +98,36 @@ struct RaftAttributes {
     is_learner: bool,
 }
 
-/// Why the log's word on membership cannot be taken. The server stops on it, as etcd does.
+/// Invalid membership data in a log entry or snapshot. The server exits, as etcd does.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MembershipError {
     /// The JSON of a member or of its attributes cannot be read.
     #[error("failed to unmarshal {what}: {detail}")]
     BadJson {
-        /// What the JSON is of.
+        /// What the JSON describes: `member` or `attributes`.
         what: &'static str,
-        /// What the parser says.
+        /// The parser's error message.
         detail: String,
     },
-    /// A member is not what its entry says it is.
+    /// A `ConfChange` entry and its context have different member IDs.
     #[error("got different member ID: conf change {conf_change:x}, context {context:x}")]
     DifferentId {
-        /// The id in the entry.
+        /// The ID in the entry.
         conf_change: u64,
-        /// The id in its context.
+        /// The ID in its context.
         context: u64,
     },
-    /// The v2 store of a snapshot has members that are none.
+    /// A snapshot's v2 store contains an invalid member.
     #[error("{path}: {detail}")]
     BadNode {
-        /// The node.
+        /// The node's path in the v2 store.
         path: String,
         /// What is wrong with it.
         detail: String,
     },
 }
 
-/// The context with which a member joins.
+/// The `ConfChange` context that adds a member.
 pub fn join_context(member: &Member) -> String {
     let client_urls = Some(member.client_urls.clone()).filter(|urls| !urls.is_empty());
     go_json(&Context {
@@ -139,7 +140,7 @@ pub fn join_context(member: &Member) -> String {
     })
 }
 
-/// The context with which a learner gets its vote.
+/// The `ConfChange` context that promotes a learner.
 pub fn promote_context(id: u64) -> String {
     go_json(&Context {
         id,
@@ -151,7 +152,7 @@ pub fn promote_context(id: u64) -> String {
     })
 }
 
-/// The value that a member publishes.
+/// The JSON attributes that a member publishes.
 pub fn attributes(name: &str, client_urls: &[String]) -> String {
     let client_urls = Some(client_urls.to_vec()).filter(|urls| !urls.is_empty());
     go_json(&Attributes { name: name.to_owned(), client_urls })
@@ -168,8 +169,7 @@ pub const VERSION_PATH: &str = "/0/version";
 const MEMBERS_PATH: &str = "/0/members";
 const REMOVED_MEMBERS_PATH: &str = "/0/removed_members";
 
-/// JSON as Go's encoder writes it: compact, with the characters escaped that HTML and JavaScript
-/// mind.
+/// Encodes JSON as Go does: compact, with the characters that are special in HTML and JavaScript escaped.
 pub(crate) fn go_json(value: &impl Serialize) -> String {
     let json = serde_json::to_string(value).expect("plain data is JSON");
     let minded = [
@@ -184,30 +184,30 @@ pub(crate) fn go_json(value: &impl Serialize) -> String {
     })
 }
 
-/// The cluster as far as the log was applied. What it says of members and version is in `v2` too,
-/// except the name and client URLs that an entry may bring for a member that joins.
+/// The cluster membership as of the last applied entry. `v2` mirrors the members and the version, except for a name and
+/// client URLs that came with the entry that added a member.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Cluster {
     members: Map<u64, Member>,
     removed: Set<u64>,
-    /// To whom raft gives no vote. [`Member::is_learner`] says otherwise after an update.
+    /// The members that raft treats as learners. [`Member::is_learner`] can disagree after a member update.
     learners: Set<u64>,
     version: Option<String>,
     v2: Arc<V2Store>,
 }
 
 impl Cluster {
-    /// All members by id.
+    /// All members by ID.
     pub fn members(&self) -> impl Iterator<Item = &Member> {
         self.members.values()
     }
 
-    /// One member.
+    /// The member with this ID, if it exists.
     pub fn member(&self, id: u64) -> Option<&Member> {
         self.members.get(&id)
     }
 
-    /// Whether the id was removed for good.
+    /// Whether the ID belongs to a removed member. Such an ID can never be reused.
     pub fn is_removed(&self, id: u64) -> bool {
         self.removed.contains(&id)
     }
@@ -222,36 +222,38 @@ impl Cluster {
         &self.v2
     }
 
-    /// Members that are no learners, as the cluster knows them.
+    /// The members that are not listed as learners.
     pub fn voters(&self) -> impl Iterator<Item = &Member> {
         self.members.values().filter(|member| !member.is_learner)
     }
 
-    /// Whether raft gives a member a vote.
+    /// Whether raft treats the member as a voter.
     pub fn has_vote(&self, id: u64) -> bool {
         self.members.contains_key(&id) && !self.learners.contains(&id)
     }
 
-    /// Whether anybody has a vote.
+    /// Whether raft treats any member as a voter.
     pub(crate) fn has_voters(&self) -> bool {
         self.members.keys().any(|id| self.has_vote(*id))
     }
 
-    /// Whether a member is the only one with a vote.
+    /// Whether the member is the only voter.
     pub(crate) fn is_lone_voter(&self, id: u64) -> bool {
         self.has_vote(id) && self.members.keys().all(|other| *other == id || !self.has_vote(*other))
     }
 
-    /// Takes over from raft who has no vote.
+    /// Copies the set of learners from raft's configuration.
     pub(crate) fn set_learners(&mut self, learners: &[u64]) {
         self.learners = learners.iter().copied().collect();
     }
 
-    /// Why the cluster does not accept a change that was committed: the same on every member.
-    /// Removed ids never come back; only members can be changed or removed; no two members share
-    /// a peer URL; there is one learner at most.
-    /// Source: etcd release-3.4, `etcdserver/api/membership/cluster.go`
-    /// (`ValidateConfigurationChange`).
+    /// Validates a committed configuration change, and returns the reason to reject it, if any. The result is the same
+    /// on every member.
+    ///
+    /// A removed ID cannot be reused, only existing members can be updated or removed, peer URLs must be unique, and
+    /// there can be at most one learner.
+    ///
+    /// Source: etcd release-3.4, `etcdserver/api/membership/cluster.go` (`ValidateConfigurationChange`).
     pub fn judge(&self, change: &ConfChange) -> Result<Option<RequestError>, MembershipError> {
         let id = change.node_id;
         let known = self.members.get(&id);
@@ -296,7 +298,7 @@ impl Cluster {
         others.flat_map(|member| &member.peer_urls).any(|url| urls.contains(url))
     }
 
-    /// Takes a member's entry: adds it, or promotes a learner.
+    /// Applies a configuration change that adds a member or promotes a learner.
     pub fn add(&mut self, conf_change_id: u64, context: &[u8]) -> Result<(), MembershipError> {
         let context = parse_context(conf_change_id, context)?;
         if context.is_promote {
@@ -322,9 +324,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Takes new peer URLs of a member. They replace all that raft needs of it, so that a learner
-    /// counts as a voter from then on, though raft gives it no vote (issue 21694, in all releases
-    /// of 3.4).
+    /// Updates a member's peer URLs. The update replaces all raft attributes, so a learner is then listed as a voter
+    /// although raft gives it no vote (etcd issue 21694, in all 3.4 releases).
     pub fn update(&mut self, conf_change_id: u64, context: &[u8]) -> Result<(), MembershipError> {
         let context = parse_context(conf_change_id, context)?;
         if let Some(member) = self.members.get_mut(&context.id) {
@@ -335,7 +336,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Lists a member as a learner, whatever an update made of it.
+    /// Lists a member as a learner, even if an update cleared that flag.
     pub(crate) fn list_as_learner(&mut self, id: u64) {
         if let Some(member) = self.members.get_mut(&id) {
             member.is_learner = true;
@@ -343,7 +344,7 @@ impl Cluster {
         }
     }
 
-    /// Removes a member for good.
+    /// Removes a member permanently.
     pub fn remove(&mut self, id: u64) {
         self.members.remove(&id);
         self.learners.remove(&id);
@@ -353,8 +354,8 @@ impl Cluster {
         store.set(&format!("{REMOVED_MEMBERS_PATH}/{id:x}"), "");
     }
 
-    /// Takes a v2 request of the log. Those that say something about the cluster count; of the
-    /// others the v2 store takes note.
+    /// Applies a v2 request from the log. Only requests about the cluster take effect. The v2 store records that other
+    /// writes were skipped.
     pub fn apply_v2(
         &mut self,
         method: &[u8],
@@ -372,7 +373,7 @@ impl Cluster {
         }
     }
 
-    /// Takes a value that was put into the v2 store, if it says something about the cluster.
+    /// Applies a v2 put of the cluster version or of a member's attributes. Other paths are ignored.
     pub fn apply_v2_put(&mut self, path: &str, value: &str) -> Result<(), MembershipError> {
         if path == VERSION_PATH {
             self.version = Some(value.to_owned());
@@ -389,7 +390,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Takes the cluster's version or a member's attributes from a request in the form that servers write since 3.6.
+    /// Applies a request that sets the cluster version or a member's attributes, in the format that etcd writes since
+    /// 3.6.
     pub fn apply_v3(&mut self, request: &InternalRaftRequest) -> Result<(), MembershipError> {
         let text = |bytes: &Bytes| String::from_utf8_lossy(bytes).into_owned();
         if let Some(set) = &request.cluster_version_set {
@@ -404,7 +406,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Removes the keys of API 2 that a snapshot would have.
+    /// Removes the v2 API keys, so that snapshots do not contain them.
     pub(crate) fn remove_v2_keys(&mut self) {
         self.store_mut().remove_keys();
     }
@@ -420,7 +422,7 @@ impl Cluster {
     }
 }
 
-/// The cluster that a snapshot tells of.
+/// Restores the membership from a snapshot's v2 store.
 impl TryFrom<V2Store> for Cluster {
     type Error = MembershipError;
 

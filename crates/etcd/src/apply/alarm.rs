@@ -1,11 +1,12 @@
-//! Alarms: raised and cleared through the log, and what they forbid.
+//! Alarms, which log entries raise and clear, and the requests that they block.
 //!
-//! The `alarm` bucket has each raised alarm as a key, the bytes of an `AlarmMember`. An alarm of kind
-//! NOSPACE forbids what takes room, one of kind CORRUPT all that changes or compacts the store.
+//! The `alarm` bucket stores each active alarm as a key: an encoded `AlarmMember`. A NOSPACE alarm blocks requests that
+//! use space. A CORRUPT alarm blocks every request that changes or compacts the store.
 //!
-//! With both kinds raised a server follows the kind that was raised last, and none once either is
-//! cleared; but one that starts, or gets another store, follows all that stand. So members may judge
-//! the same entry differently, as real ones do.
+//! If both kinds are active, a running server enforces only the kind that was raised last, and enforces neither once
+//! one kind is cleared. A server that starts or installs a snapshot enforces all active alarms. Members can therefore
+//! disagree on whether to apply an entry, as they do in real etcd.
+//!
 //! Source: etcd release-3.4, `etcdserver/{apply,server,corrupt,api/v3alarm/alarms}.go`.
 
 use std::ops::ControlFlow;
@@ -19,19 +20,19 @@ use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::proto::rpc::{AlarmAction, AlarmMember, AlarmRequest, AlarmType};
 use crate::request::{Alarm, AlarmKind, AlarmReply, RequestError};
 
-/// What alarms forbid on this server.
+/// The requests that alarms block on this server.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Forbidden {
-    /// What takes room.
+    /// Requests that use space are blocked.
     room: bool,
-    /// Every change.
+    /// All changes are blocked.
     change: bool,
-    /// An alarm was raised in this life of the server: until one is cleared, users may do anything.
+    /// An alarm was raised since the server started. Permission checks are skipped until an alarm is cleared.
     pub(super) passes_users: bool,
 }
 
 impl Forbidden {
-    /// What all alarms that stand forbid.
+    /// Enforces all active alarms.
     pub(super) fn by_all<B: Backend>(store: &Store<B>) -> Forbidden {
         Self::by(&raised(store))
     }
@@ -42,7 +43,7 @@ impl Forbidden {
         Forbidden { room, change, passes_users: false }
     }
 
-    /// Whether a request may be applied.
+    /// Returns an error if an alarm blocks the request.
     pub(super) fn permit(self, request: &InternalRaftRequest) -> Result<(), RequestError> {
         let takes_room = request.put.is_some()
             || request.lease_grant.is_some()
@@ -58,7 +59,7 @@ impl Forbidden {
         if self.room && takes_room { Err(RequestError::NoSpace) } else { Ok(()) }
     }
 
-    /// Shows, raises or clears alarms. One that did not stand is not in the answer to its clearing.
+    /// Lists, raises or clears alarms. Clearing an inactive alarm returns an empty response.
     pub(super) fn alarm<B: Backend>(
         &mut self,
         store: &mut Store<B>,
@@ -75,7 +76,7 @@ impl Forbidden {
                 alarms.retain(|alarm| request.alarm() == AlarmType::None || alarm.kind == own.kind);
                 return AlarmReply { alarms };
             }
-            // No member and no kind: the key would be empty. etcd 3.4 exits, and 3.5 ignores the request.
+            // Without a member and a kind, the key would be empty. etcd 3.4 exits, and 3.5 ignores the request.
             AlarmAction::Activate if key.is_empty() => return AlarmReply::default(),
             AlarmAction::Activate if !stands => {
                 store.set(Bucket::Alarm, &key, Bytes::new());
@@ -96,7 +97,7 @@ impl Forbidden {
     }
 }
 
-/// All alarms that stand, by kind and member.
+/// Returns the active alarms, sorted by kind and member.
 pub(crate) fn raised<B: Backend>(store: &Store<B>) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     store.backend().scan(Bucket::Alarm, &[], None, &mut |key, _| {

@@ -1,7 +1,7 @@
-//! The requests on keys, as the state machine carries them out.
+//! Executes key-value requests on the store.
 //!
-//! Each works on an open write transaction, so that a request alone and one inside a `Txn` are the
-//! same thing. Headers have the revision alone.
+//! Writes run in an open write transaction, so a single request and an operation inside a `Txn` share the same code.
+//! Response headers contain only the revision.
 
 use std::cmp::Ordering;
 
@@ -16,7 +16,7 @@ use crate::request::{
     SortOrder, SortTarget,
 };
 
-/// Whether a put alone can be carried out, by the state before it: etcd asks for the lease first.
+/// Validates a single put against the current state. Like etcd, this checks the lease first.
 pub(super) fn check_put<B: Backend>(
     store: &Store<B>,
     lessor: &Lessor,
@@ -26,7 +26,7 @@ pub(super) fn check_put<B: Backend>(
     check_kept(store, put)
 }
 
-/// The same of a put in a transaction: there etcd asks for the lease last.
+/// Validates a put inside a transaction, where etcd checks the lease last.
 pub(super) fn check_put_in_txn<B: Backend>(
     store: &Store<B>,
     lessor: &Lessor,
@@ -47,7 +47,7 @@ fn check_kept<B: Backend>(store: &Store<B>, put: &PutRequest) -> Result<(), Requ
     if is_missing { Err(RequestError::KeyNotFound) } else { Ok(()) }
 }
 
-/// Carries out a put that was checked: what it keeps is there.
+/// Executes a validated put. The key must exist if `ignore_value` or `ignore_lease` is set.
 pub(super) fn put<B: Backend>(txn: &mut WriteTxn<'_, B>, put: PutRequest) -> PutReply {
     let mut before = None;
     if put.ignore_value || put.ignore_lease || put.prev_kv {
@@ -62,7 +62,6 @@ pub(super) fn put<B: Backend>(txn: &mut WriteTxn<'_, B>, put: PutRequest) -> Put
     PutReply { header: at(revision), prev_kv }
 }
 
-/// Deletes a range.
 pub(super) fn delete_range<B: Backend>(
     txn: &mut WriteTxn<'_, B>,
     delete: &DeleteRangeRequest,
@@ -77,7 +76,7 @@ pub(super) fn delete_range<B: Backend>(
     DeleteRangeReply { header: at(txn.revision()), deleted, prev_kvs }
 }
 
-/// Moves the compact revision and queues the walk.
+/// Advances the compact revision and queues the compaction.
 pub(super) fn compact<B: Backend>(
     store: &mut Store<B>,
     revision: i64,
@@ -86,17 +85,17 @@ pub(super) fn compact<B: Backend>(
     Ok(CompactReply { header: at(store.revision()) })
 }
 
-/// Answers a range that `read` reads.
+/// Serves a range request, using `read` to fetch the keys.
 ///
-/// As etcd does it, a limit is passed on unless an order is named or bounds on revisions are; so a
-/// target other than the key, without an order, sorts only what the limit let through.
+/// As in etcd, the limit is passed to the store unless the request has a sort order or revision bounds. A request with
+/// a sort target other than the key, but no sort order, therefore sorts only the keys within the limit.
 pub(super) fn range(
     range: &Range,
     read: impl FnOnce(&KeyRange, RangeOptions) -> Result<RangeResult, MvccError>,
 ) -> Result<RangeReply, RequestError> {
     let limit = usize::try_from(range.limit).ok().filter(|&limit| limit > 0);
     let needs_all = range.sort_order != SortOrder::None || has_bounds(range);
-    // One more than asked for tells whether there is more.
+    // Fetch one extra key to determine `more`.
     let fetch = limit.filter(|_| !needs_all).map_or(0, |limit| limit.saturating_add(1));
     let options =
         RangeOptions { revision: range.revision, limit: fetch, count_only: range.count_only };
@@ -114,7 +113,7 @@ pub(super) fn range(
     Ok(RangeReply { header: at(found.revision), kvs, more, count: count(found.count) })
 }
 
-/// Reads a range from the store as it is.
+/// Serves a range request from the store, outside a transaction.
 pub(super) fn read<B: Backend>(
     store: &Store<B>,
     request: &Range,
@@ -138,7 +137,7 @@ fn is_within(range: &Range, kv: &Row<'_>) -> bool {
         && within(kv.create_revision, range.min_create_revision, range.max_create_revision)
 }
 
-/// Keys come in ascending order; any other target is sorted, ascending unless said.
+/// Sorts by the request's target, ascending by default. The rows arrive sorted by key.
 fn sort(range: &Range, kvs: &mut [Row<'_>]) {
     let target = range.sort_target;
     match (range.sort_order, target) {
@@ -160,7 +159,7 @@ fn compare(target: SortTarget, a: &Row<'_>, b: &Row<'_>) -> Ordering {
     }
 }
 
-/// The keys of a range as they are now.
+/// Returns the keys in a range at the current revision.
 pub(super) fn current<B: Backend>(store: &Store<B>, range: &KeyRange) -> KeyValues {
     store.range(range, RangeOptions::default()).map(|found| found.kvs).unwrap_or_default()
 }

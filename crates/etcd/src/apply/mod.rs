@@ -1,13 +1,14 @@
-//! From committed entries to the state of the server: store and membership.
+//! Applies committed log entries to the store and the cluster membership.
 //!
-//! Entries come in order, each exactly once per life of the server. What the backend already has
-//! from an earlier life is told by its consistent index: an entry at or below it may change
-//! membership, never the store. Every member applies the same entries and comes to the same state,
-//! so nothing here may depend on who applies.
+//! Entries are applied in order, each exactly once per server process. The backend's consistent index shows which
+//! entries were applied before the last restart. An entry at or below that index can change the membership, but never
+//! the store. Every member must reach the same state from the same entries, so the result must not depend on which
+//! member applies them.
 //!
-//! A normal entry holds nothing (a leader's first entry of its term), a v3 request, or a v2 request
-//! (of which only those about members and the cluster's version count here). Requests about users
-//! and roles are skipped here: they and all permissions are the business of the server's Auth service.
+//! A normal entry is empty (a leader's first entry in its term), a v3 request or a v2 request. Only the v2 requests for
+//! members and the cluster version take effect. Requests for users and roles are skipped here: the server's Auth
+//! service applies them and checks all permissions.
+//!
 //! Source: etcd release-3.4, `etcdserver/{server,apply}.go`.
 
 pub(crate) mod alarm;
@@ -36,7 +37,7 @@ use crate::request::{
 };
 use crate::watch::Watches;
 
-/// Store, leases and membership, as far as entries were applied.
+/// The state machine: the store, leases and membership as of the last applied entry.
 #[derive(Debug, Clone)]
 pub struct Applier<B = MemoryBackend> {
     store: Store<B>,
@@ -45,45 +46,44 @@ pub struct Applier<B = MemoryBackend> {
     forbidden: Forbidden,
     cluster: Cluster,
     applied: EntryId,
-    /// The server's clock: only for leases, and only what a primary lessor makes of it.
+    /// The server's clock. Only the primary lessor uses it, to compute lease expiries.
     now_ns: u64,
     /// `--quota-backend-bytes`.
     quota_bytes: Option<u64>,
-    /// No client waits for answers: see [`Applier::of_log`].
+    /// No client is waiting for responses. See [`Applier::of_log`].
     is_unasked: bool,
 }
 
-/// What an entry did.
+/// The result of applying an entry.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Applied {
     /// A leader's first entry.
     Empty,
-    /// An entry whose effect on the store the backend already has, or that has none.
+    /// An entry that the backend already reflects, or that does not affect the store.
     Skipped,
-    /// A v3 request. The reply's header has the revision alone.
+    /// A v3 request. The response header contains only the revision.
     V3 {
-        /// The id that its proposer knows it by.
+        /// The ID that the proposing server waits on.
         proposal_id: u64,
-        /// What the proposer is to be told.
+        /// The response for the proposing server.
         result: Result<Reply, RequestError>,
     },
     /// A v2 request.
     V2 {
-        /// The id that its proposer knows it by.
+        /// The ID that the proposing server waits on.
         proposal_id: u64,
     },
-    /// A change of the configuration.
+    /// A configuration change.
     ConfChange {
-        /// To be handed to raft. A change that the cluster does not accept has node id 0 and
-        /// changes nothing there either.
+        /// The change to pass to raft. A rejected change has node ID 0, which raft ignores.
         change: ConfChange,
-        /// Why the cluster does not accept it.
+        /// Why the change was rejected, if it was.
         refused: Option<RequestError>,
     },
 }
 
 impl Applied {
-    /// Whether nothing of it was refused.
+    /// Whether the request or configuration change succeeded.
     pub(crate) fn is_done(&self) -> bool {
         !matches!(
             self,
@@ -92,48 +92,48 @@ impl Applied {
     }
 }
 
-/// Why an entry cannot be applied. Every member that has the entry stops at it.
+/// An entry that cannot be applied. Every member exits when it reaches the entry.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ApplyError {
-    /// The entry's data is no request and no configuration change.
+    /// The entry's data is neither a request nor a configuration change.
     #[error("entry {index}: unmarshal should never fail ({detail})")]
     Malformed {
-        /// The entry.
+        /// The entry's log index.
         index: u64,
-        /// What the decoder says.
+        /// The decoder's error message.
         detail: String,
     },
-    /// Members are not what the entry says.
+    /// The entry contains invalid membership data.
     #[error("entry {index}: {source}")]
     Membership {
-        /// The entry.
+        /// The entry's log index.
         index: u64,
-        /// What is wrong.
+        /// The underlying error.
         source: MembershipError,
     },
-    /// etcd's servers never propose such an entry and stop when they see one.
+    /// A `ConfChangeV2` entry. etcd never proposes this type and exits when it applies one.
     #[error("entry {index}: entry type should be either EntryNormal or EntryConfChange")]
     ConfChangeV2 {
-        /// The entry.
+        /// The entry's log index.
         index: u64,
     },
-    /// A request that only later releases know: a server of 3.4 stops at it.
+    /// A request type from a later release. etcd 3.4 exits when it applies the entry.
     #[error("entry {index}: panic: not implemented")]
     NotImplemented {
-        /// The entry.
+        /// The entry's log index.
         index: u64,
     },
-    /// A put keeps what a deletion in the same transaction took away. etcd's check of overlaps does
-    /// not see a deletion of all keys from one on, lets the request in, and every server stops.
+    /// A put with `ignore_value` or `ignore_lease` refers to a key that the same transaction deleted. etcd's overlap
+    /// check misses open-ended range deletions, so it accepts the request, and every server then exits.
     #[error("entry {index}: unexpected error during txn: etcdserver: key not found")]
     KeptKeyDeleted {
-        /// The entry.
+        /// The entry's log index.
         index: u64,
     },
 }
 
 impl ApplyError {
-    /// The entry.
+    /// The log index of the entry that failed.
     pub fn index(&self) -> u64 {
         match self {
             ApplyError::Malformed { index, .. }
@@ -146,7 +146,7 @@ impl ApplyError {
 }
 
 impl<B: Backend> Applier<B> {
-    /// A state machine over a restored store, to which nothing was applied in this life.
+    /// Creates a state machine from a restored store, with no entries applied yet.
     pub fn new(mut store: Store<B>) -> Self {
         let attached = store.take_attached();
         let lessor = Lessor::restore(&store, attached);
@@ -163,34 +163,33 @@ impl<B: Backend> Applier<B> {
         }
     }
 
-    /// The same for a log that is read again: as for a server that boots, no client waits for answers.
+    /// Creates a state machine for replaying a log. As during startup, no client is waiting for responses.
     pub(crate) fn of_log(store: Store<B>) -> Self {
         Self { is_unasked: true, ..Self::new(store) }
     }
 
-    /// Sets how leases are treated.
+    /// Sets the lease configuration.
     pub fn set_lease_rules(&mut self, rules: LeaseRules) {
         self.lessor.set_rules(rules);
     }
 
-    /// Sets how large the backend may become.
+    /// Sets the maximum backend size.
     pub fn set_quota(&mut self, quota_bytes: u64) {
         self.quota_bytes = Some(quota_bytes);
     }
 
-    /// Whether the backend has room for what a request may add; `true` for requests that are not
-    /// asked.
+    /// Whether the request fits within the backend quota. Returns `true` for requests that are exempt from the quota.
     pub fn has_room(&self, request: &InternalRaftRequest) -> bool {
         let Some((quota, cost)) = self.quota_bytes.zip(quota::cost(request)) else { return true };
         self.store.size_bytes().saturating_add(u64::try_from(cost).unwrap_or(u64::MAX)) < quota
     }
 
-    /// Whether nobody is asked what he may do, because an alarm was raised.
+    /// Whether permission checks are skipped because an alarm was raised.
     pub(crate) fn passes_users(&self) -> bool {
         self.forbidden.passes_users
     }
 
-    /// Tells the time, before entries are applied.
+    /// Sets the current time. Call this before applying entries.
     pub fn set_now(&mut self, now_ns: u64) {
         self.now_ns = now_ns;
     }
@@ -204,13 +203,13 @@ impl<B: Backend> Applier<B> {
         &mut self.lessor
     }
 
-    /// A state machine that goes on from a snapshot: what the log said up to `applied` is in
-    /// `cluster`, and in the store as far as its consistent index tells.
+    /// Creates a state machine from a snapshot. `cluster` reflects the log up to `applied`, and the store reflects the
+    /// log up to its consistent index.
     pub fn restored(store: Store<B>, cluster: Cluster, applied: EntryId) -> Self {
         Self { cluster, applied, ..Self::new(store) }
     }
 
-    /// Goes on from another store, as after a snapshot was received. Those who watch go on too.
+    /// Replaces the store and the membership, as when a snapshot is installed. Existing watches continue.
     pub fn replace(&mut self, mut store: Store<B>, cluster: Cluster, applied: EntryId) {
         let attached = store.take_attached();
         self.lessor.replace(Lessor::restore(&store, attached));
@@ -221,7 +220,7 @@ impl<B: Backend> Applier<B> {
         self.watches.store_replaced(before.revision());
     }
 
-    /// Who watches what.
+    /// The watch streams and their watchers.
     pub fn watches(&self) -> &Watches {
         &self.watches
     }
@@ -230,17 +229,17 @@ impl<B: Backend> Applier<B> {
         &mut self.watches
     }
 
-    /// Takes what a client says on a watch stream.
+    /// Handles a client request on a watch stream.
     pub fn watch(&mut self, now_ns: u64, stream: WatchStreamId, request: WatchRequest) {
         self.watches.request(&self.store, now_ns, stream, request);
     }
 
-    /// Brings watches forward that are behind.
+    /// Lets unsynced watchers catch up.
     pub fn tick_watches(&mut self, now_ns: u64) {
         self.watches.tick(&self.store, now_ns);
     }
 
-    /// The backend, to close its batches.
+    /// The backend, for committing its batches.
     pub(crate) fn backend_mut(&mut self) -> &mut B {
         self.store.backend_mut()
     }
@@ -260,37 +259,37 @@ impl<B: Backend> Applier<B> {
         self.applied
     }
 
-    /// Saves the consistent index and closes the open batch, before the backend is read as a file.
+    /// Saves the consistent index and commits the open batch. Call this before reading the backend as a file.
     pub fn flush(&mut self) {
         self.store.flush();
     }
 
-    /// Closes the backend's open batch.
+    /// Commits the backend's open batch.
     pub fn commit(&mut self) {
         self.store.commit();
     }
 
-    /// Begins a compaction that no entry asks for, as [`Store::compact`].
+    /// Starts a compaction without a log entry. See [`Store::compact`].
     pub(crate) fn compact(&mut self, revision: i64) -> Result<(), MvccError> {
         self.store.compact(revision)
     }
 
-    /// The revision of the compaction that is under way, if any.
+    /// The revision of the running compaction, if any.
     pub fn compaction(&self) -> Option<i64> {
         self.store.compactions().next().map(Compaction::revision)
     }
 
-    /// Goes on with the oldest compaction, as [`Store::step_compaction`].
+    /// Runs one step of the oldest compaction. See [`Store::step_compaction`].
     pub fn step_compaction(&mut self, batch: usize) -> Option<Step> {
         self.store.step_compaction(batch)
     }
 
-    /// Answers a range from the store as it is. The header has the revision alone.
+    /// Serves a range request from the local store. The response header contains only the revision.
     pub fn range(&self, range: &Range) -> Result<RangeReply, RequestError> {
         kv::read(&self.store, range)
     }
 
-    /// Answers a transaction that only reads from the store as it is.
+    /// Serves a read-only transaction from the local store.
     pub fn read_txn(&self, txn: Txn) -> Result<TxnReply, RequestError> {
         txn::read(&self.store, &txn.into())
     }
@@ -301,9 +300,9 @@ impl<B: Backend> Applier<B> {
         self.apply_for(entry, &|_| is_asked)
     }
 
-    /// The same; `is_asked` says of a proposal whether a client waits here for its answer. If not, a
-    /// transaction goes without what it reads, and with it the check that may refuse it (etcd issue
-    /// 18667).
+    /// Applies the next entry. `is_asked` returns whether a client on this server is waiting for a given proposal. If
+    /// no client is waiting, a transaction skips its range operations, and also the checks that could reject them (etcd
+    /// issue 18667).
     pub(crate) fn apply_for(
         &mut self,
         entry: &Entry,
@@ -395,7 +394,7 @@ impl<B: Backend> Applier<B> {
         }
     }
 
-    /// Carries a request out. `None` for one about users and roles, or of no kind.
+    /// Executes a request. Returns `None` for lease checkpoints, Auth requests and empty requests.
     fn carry_out(&mut self, request: InternalRaftRequest) -> Result<Option<Reply>, RequestError> {
         let reply = if let Some(put) = request.put {
             kv::check_put(&self.store, &self.lessor, &put)?;
@@ -483,14 +482,14 @@ fn text(bytes: &Bytes) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-/// Whether it is about members, the version or a downgrade, in the form that releases from 3.5 on log.
+/// Whether this is a member, cluster version or downgrade request in the format introduced in 3.5.
 pub(crate) fn is_of_later_release(request: &InternalRaftRequest) -> bool {
     request.cluster_version_set.is_some()
         || request.cluster_member_attr_set.is_some()
         || request.downgrade_info_set.is_some()
 }
 
-/// The id under which whoever proposed a request waits for its answer.
+/// The ID that the proposing server waits on.
 fn proposal_id(request: &InternalRaftRequest) -> u64 {
     let in_header = request.header.as_ref().map_or(0, |header| header.id);
     if request.id == 0 { in_header } else { request.id }

@@ -1,20 +1,19 @@
-//! Sorting in the order of a real server, down to rows that are equal.
+//! Sorts range results exactly as real etcd does, including the order of equal rows.
 //!
-//! etcd sorts with Go's `sort.Sort`, which is not stable: where rows are equal by what they are sorted by,
-//! their order follows from every step on the way. So the steps here are those of Go 1.19, with which
-//! Debian's etcd 3.4.23 is built: a pattern-defeating quicksort (Orson Peters, arXiv:2106.05123) with the same
-//! lengths, the same pivots, and the same numbers where it scatters rows. Releases before 1.19 sort by other
-//! steps, and since 1.24 others scatter by other numbers (golang/go#70144).
+//! etcd uses Go's `sort.Sort`, which is not stable, so the order of equal rows depends on every step of the algorithm.
+//! This module follows Go 1.19, which Debian's etcd 3.4.23 is built with. It is a pattern-defeating quicksort (Orson
+//! Peters, arXiv:2106.05123) with Go's thresholds, pivots and pseudorandom numbers. Go releases before 1.19 use a
+//! different algorithm, and releases since 1.24 use different pseudorandom numbers (golang/go#70144).
 //!
-//! Ranges are `from..to` of all rows; what lies before `from` is not above anything in it.
+//! `from..to` indexes the whole slice. No row before `from` is greater than a row in the range.
 
-/// Up to so many rows are sorted by insertion.
+/// Ranges of up to this many rows use insertion sort.
 const INSERTION_ROWS: usize = 12;
-/// From so many rows on, a pivot is the median of three medians, and rows out of place are moved.
+/// Ranges of at least this many rows use a median of three medians as the pivot, and have misplaced rows shifted.
 const MANY_ROWS: usize = 50;
-/// Neighbours out of order that are put right before a range counts as not nearly sorted.
+/// The maximum number of adjacent out-of-order pairs to fix in a nearly sorted range.
 const MOVED_ROWS: usize = 5;
-/// Swaps that the choice of a pivot among many rows takes when all of them descend.
+/// The number of swaps that pivot selection makes in a large descending range.
 const SWAPS_IF_DESCENDING: usize = 12;
 
 /// Sorts rows; `is_less` is a strict order.
@@ -29,7 +28,7 @@ struct Sorting<'a, T> {
     is_less: &'a dyn Fn(&T, &T) -> bool,
 }
 
-/// How rows lie, as far as the choice of a pivot tells.
+/// The order of a range, as estimated during pivot selection.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Pattern {
     Ascending,
@@ -42,7 +41,7 @@ impl<T> Sorting<'_, T> {
         (self.is_less)(&self.rows[one], &self.rows[other])
     }
 
-    /// Gives up on pivots after `bad_pivots` that cut off less than an eighth.
+    /// Falls back to heapsort after `bad_pivots` partitions that split off less than an eighth of the rows.
     fn quicksort(&mut self, mut from: usize, mut to: usize, mut bad_pivots: u32) {
         let (mut is_balanced, mut was_partitioned) = (true, true);
         while to - from > INSERTION_ROWS {
@@ -98,7 +97,7 @@ impl<T> Sorting<'_, T> {
         }
     }
 
-    /// Puts a few rows in their places; whether that sorted them all.
+    /// Moves a few misplaced rows. Returns whether the range is now sorted.
     fn sort_nearly_sorted(&mut self, from: usize, to: usize) -> bool {
         let mut at = from + 1;
         for _ in 0..MOVED_ROWS {
@@ -118,7 +117,7 @@ impl<T> Sorting<'_, T> {
         false
     }
 
-    /// Swaps three rows in the middle with others, by the numbers of a xorshift that begins with the length.
+    /// Swaps the three middle rows with pseudorandom rows, chosen by a xorshift generator seeded with the length.
     fn scatter(&mut self, from: usize, to: usize) {
         let len = to - from;
         let middle = from + len / 4 * 2;
@@ -150,7 +149,7 @@ impl<T> Sorting<'_, T> {
         (pivot, pattern)
     }
 
-    /// Which of three rows is neither the least nor the greatest.
+    /// Returns the index of the median of three rows.
     fn median(&self, [mut a, mut b, mut c]: [usize; 3], swaps: &mut usize) -> usize {
         let mut order = |low: &mut usize, high: &mut usize| {
             if self.less(*high, *low) {
@@ -164,8 +163,8 @@ impl<T> Sorting<'_, T> {
         b
     }
 
-    /// Puts what is less than the pivot before it and the others behind it: gives its new place, and whether
-    /// they lay so already.
+    /// Moves the rows that are less than the pivot in front of it. Returns the pivot's new index and whether the range
+    /// was already partitioned.
     fn partition(&mut self, from: usize, to: usize, pivot: usize) -> (usize, bool) {
         self.rows.swap(from, pivot);
         let (mut low, mut high, mut swaps) = (from + 1, to - 1, 0);
@@ -186,7 +185,8 @@ impl<T> Sorting<'_, T> {
         (high, swaps == 0)
     }
 
-    /// Puts what equals the pivot, of which nothing is less, in front: gives where the others begin.
+    /// Moves the rows equal to the pivot to the front, and returns the index of the first greater row. No row may be
+    /// less than the pivot.
     fn partition_equal(&mut self, from: usize, to: usize, pivot: usize) -> usize {
         self.rows.swap(from, pivot);
         let (mut low, mut high) = (from + 1, to - 1);
@@ -214,7 +214,7 @@ impl<T> Sorting<'_, T> {
         }
     }
 
-    /// Moves the root of a heap of `len` rows from `from` on down to where it belongs.
+    /// Sifts `root` down in the heap of `len` rows that starts at `from`.
     fn sift_down(&mut self, from: usize, mut root: usize, len: usize) {
         loop {
             let mut child = 2 * root + 1;
@@ -237,8 +237,8 @@ impl<T> Sorting<'_, T> {
 mod tests {
     use super::*;
 
-    /// The sum is that of the order in which `sort.Slice` of Go 1.19 leaves the same 500 numbers. A real server's
-    /// ranges are compared in `tests/differential.rs`.
+    /// The checksum covers the order that Go 1.19's `sort.Slice` produces for the same 500 numbers.
+    /// `tests/it/differential.rs` compares range results with real etcd.
     #[test]
     fn equal_rows_lie_as_go_leaves_them() {
         let mut rows: Vec<u64> = (0..500).collect();

@@ -1,21 +1,22 @@
-//! Room in the backend: what a request may cost, and whether that is left.
+//! Estimates how much backend space a request needs, for the quota check.
 //!
-//! A server asks before it proposes, and raises its NOSPACE alarm when there is no room. When an
-//! entry that was let in finds none, it takes effect all the same, since the other members may
-//! have room, and its proposer is told that there was none.
+//! A server checks the quota before it proposes a request, and raises its NOSPACE alarm if the request does not fit. A
+//! committed entry that exceeds the quota still takes effect, because other members may have space, but its client gets
+//! a NOSPACE error.
+//!
 //! Source: etcd release-3.4, `etcdserver/{quota,apply}.go`.
 
 use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::proto::rpc::request_op::Request as Operation;
 use crate::proto::rpc::{PutRequest, RequestOp, TxnRequest};
 
-/// What a key costs besides its bytes.
+/// Bytes charged per put, in addition to the key and value.
 const KEY_OVERHEAD: usize = 256;
-/// What a lease costs.
+/// Bytes charged per lease.
 const LEASE_OVERHEAD: usize = 64;
 
-/// Bytes that a request may add to the backend; `None` if it is not asked about room, as what adds
-/// nothing is since 3.4.20.
+/// The bytes that a request may add to the backend, or `None` if it is exempt from the quota. Since 3.4.20, requests
+/// that add nothing are exempt.
 pub(super) fn cost(request: &InternalRaftRequest) -> Option<usize> {
     if let Some(put) = &request.put {
         return Some(cost_of_put(put));
@@ -30,7 +31,7 @@ fn cost_of_put(put: &PutRequest) -> usize {
     KEY_OVERHEAD + put.key.len() + put.value.len()
 }
 
-/// The dearer of both branches; what nested transactions put is not counted.
+/// The cost of the more expensive branch. Puts in nested transactions are not counted.
 fn cost_of_txn(txn: &TxnRequest) -> usize {
     let cost = |operations: &[RequestOp]| -> usize {
         let cost_of = |operation: &RequestOp| match &operation.request {

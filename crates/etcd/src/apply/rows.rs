@@ -1,7 +1,8 @@
-//! What the backend keeps of the members, for whoever reads the file alone: a row for each member,
-//! one for each that was removed, and the cluster's version.
+//! Stores the membership in the backend: a row per member, a row per removed member, and the cluster version.
 //!
-//! Releases up to 3.5 boot from the v2 store and only write these; from 3.6 on they are what counts.
+//! Releases up to 3.5 write these rows but load the membership from the v2 store. Since 3.6, the rows are
+//! authoritative.
+//!
 //! Source: etcd release-3.4, `etcdserver/api/membership/{cluster,store}.go`.
 
 use bytes::Bytes;
@@ -12,7 +13,7 @@ use crate::mvcc::{Backend, Bucket, Store};
 const CLUSTER_VERSION: &[u8] = b"clusterVersion";
 const REMOVED: &[u8] = b"removed";
 
-/// Writes what is different from before.
+/// Writes the rows that differ between `before` and `after`.
 pub(super) fn save<B: Backend>(store: &mut Store<B>, before: &Cluster, after: &Cluster) {
     for member in after.members().filter(|member| before.member(member.id) != Some(member)) {
         store.set(Bucket::Members, &key(member.id), Bytes::from(join_context(member)));

@@ -1,4 +1,4 @@
-//! Entries in, state and answers out.
+//! Tests that apply log entries and check the resulting state and responses.
 
 use prost::Message as _;
 

@@ -1,8 +1,10 @@
-//! Transactions: compares choose branches, then all chosen operations are one revision.
+//! Executes transactions. The comparisons select the branches, and all selected operations share one revision.
 //!
-//! All compares, those of nested transactions too, look at the state before anything is done; so
-//! does the check whether each operation can be carried out. Then the operations follow in order,
-//! each seeing those before it. Source: etcd release-3.4, `etcdserver/apply.go`.
+//! All comparisons, including those in nested transactions, are evaluated against the state before the transaction. The
+//! operations are validated against that state too. They then run in order, and each operation sees the effects of the
+//! earlier ones.
+//!
+//! Source: etcd release-3.4, `etcdserver/apply.go`.
 
 use std::cell::RefCell;
 use std::cmp::Ordering;
@@ -18,7 +20,7 @@ use crate::proto::rpc::{
 };
 use crate::request::{OperationReply, RequestError, TxnReply};
 
-/// Carries a transaction out; gives the answer and what changed.
+/// Executes a transaction. Returns the response and the changes.
 pub(super) fn txn<B: Backend>(
     store: &mut Store<B>,
     lessor: &Lessor,
@@ -34,8 +36,8 @@ pub(super) fn txn<B: Backend>(
     Ok((reply, committed))
 }
 
-/// Leaves out the ranges of a transaction, but not those of transactions in it: etcd's
-/// `removeNeedlessRangeReqs`.
+/// Removes a transaction's top-level range operations, like etcd's `removeNeedlessRangeReqs`. Nested transactions are
+/// unchanged.
 pub(crate) fn leave_out_ranges(request: &mut TxnRequest) {
     let is_kept =
         |operation: &RequestOp| !matches!(operation.request, Some(Operation::RequestRange(_)));
@@ -43,7 +45,7 @@ pub(crate) fn leave_out_ranges(request: &mut TxnRequest) {
     request.failure.retain(is_kept);
 }
 
-/// Gives the keys of all puts bytes of their own.
+/// Copies the key of every put into a separate allocation.
 pub(crate) fn copy_keys(request: &mut TxnRequest) {
     for operation in request.success.iter_mut().chain(&mut request.failure) {
         match &mut operation.request {
@@ -54,7 +56,7 @@ pub(crate) fn copy_keys(request: &mut TxnRequest) {
     }
 }
 
-/// Whether a transaction, or one in it, reads a certain revision.
+/// Whether the transaction, or a nested transaction, reads at an explicit revision.
 pub(crate) fn reads_the_past(request: &TxnRequest) -> bool {
     let operations = request.success.iter().chain(&request.failure);
     operations.filter_map(|operation| operation.request.as_ref()).any(|one| match one {
@@ -64,7 +66,7 @@ pub(crate) fn reads_the_past(request: &TxnRequest) -> bool {
     })
 }
 
-/// Whether a put would find that a deletion before it has taken away what it is to keep.
+/// Whether a put with `ignore_value` or `ignore_lease` refers to a key that an earlier operation deletes.
 pub(super) fn keeps_what_it_deletes<B: Backend>(
     store: &Store<B>,
     lessor: &Lessor,
@@ -88,7 +90,7 @@ pub(super) fn keeps_what_it_deletes<B: Backend>(
     walked.is_err() && check_all(store, lessor, request, &path).is_ok()
 }
 
-/// Answers a transaction that only reads.
+/// Serves a read-only transaction.
 pub(super) fn read<B: Backend>(
     store: &Store<B>,
     request: &TxnRequest,
@@ -104,7 +106,7 @@ pub(super) fn read<B: Backend>(
     Ok(TxnReply { header: kv::at(store.revision()), succeeded, responses })
 }
 
-/// Whether a branch has a put of its own, which costs room.
+/// Whether either branch contains a top-level put, which uses space.
 pub(super) fn has_put(request: &TxnRequest) -> bool {
     let is_put =
         |operation: &RequestOp| matches!(operation.request, Some(Operation::RequestPut(_)));
@@ -115,9 +117,8 @@ fn branch(request: &TxnRequest, succeeded: bool) -> &[RequestOp] {
     if succeeded { &request.success } else { &request.failure }
 }
 
-/// Makes all compares, those of nested transactions on the way too, in the order in which they are
-/// carried out. The depth is bounded by the decoder, which follows no more than a hundred messages
-/// inside each other.
+/// Evaluates the comparisons, including those of nested transactions on the selected path, in execution order. The
+/// decoder limits the recursion depth to 100 nested messages.
 fn choose<B: Backend>(store: &Store<B>, request: &TxnRequest, path: &mut VecDeque<bool>) {
     let succeeded = request.compare.iter().all(|compare| holds(store, compare));
     path.push_back(succeeded);
@@ -128,7 +129,7 @@ fn choose<B: Backend>(store: &Store<B>, request: &TxnRequest, path: &mut VecDequ
     }
 }
 
-/// Makes a check on all chosen operations, in the order in which they are carried out.
+/// Runs a check on each selected operation, in execution order.
 fn check<'a>(
     request: &TxnRequest,
     path: &mut impl Iterator<Item = &'a bool>,
@@ -148,8 +149,8 @@ fn check<'a>(
     Ok(())
 }
 
-/// Whether all chosen operations can be carried out, by the state before the transaction. As etcd
-/// does it, all puts are looked at before the first range.
+/// Validates the selected operations against the state before the transaction. Like etcd, this checks all puts before
+/// any range.
 fn check_all<B: Backend>(
     store: &Store<B>,
     lessor: &Lessor,
@@ -170,8 +171,7 @@ fn check_all<B: Backend>(
     })
 }
 
-/// Carries out the chosen operations in order. An operation of no kind, which no server lets in,
-/// has no answer.
+/// Executes the selected operations in order. An empty operation gets no response, but servers never propose one.
 fn carry_out<B: Backend>(
     txn: &mut WriteTxn<'_, B>,
     request: TxnRequest,
@@ -196,8 +196,8 @@ fn carry_out<B: Backend>(
     reply
 }
 
-/// Whether a compare holds for every key of its range. For a range without keys it is made with
-/// a key that was never written, which has no value to compare.
+/// Whether a comparison holds for every key in its range. An empty range is compared as a key whose fields are all
+/// zero, except that a value comparison always fails.
 pub(crate) fn holds<B: Backend>(store: &Store<B>, compare: &Compare) -> bool {
     let found = kv::current(store, &KeyRange::new(&compare.key, &compare.range_end));
     if found.is_empty() {
@@ -218,7 +218,7 @@ fn holds_for(compare: &Compare, kv: &Row<'_>) -> bool {
         }
         (CompareTarget::Mod, Some(TargetUnion::ModRevision(number))) => kv.mod_revision.cmp(number),
         (CompareTarget::Lease, Some(TargetUnion::Lease(number))) => kv.lease.cmp(number),
-        // A number that is not there is zero.
+        // A missing operand counts as zero.
         (CompareTarget::Version, _) => kv.version.cmp(&0),
         (CompareTarget::Create, _) => kv.create_revision.cmp(&0),
         (CompareTarget::Mod, _) => kv.mod_revision.cmp(&0),

@@ -1,8 +1,9 @@
-//! Users, roles and permissions, as the backend keeps them and entries of the log change them.
+//! Users, roles and permissions: how the backend stores them and how log entries change them.
 //!
-//! A server judges an entry when it applies it: its header names the user, and the backend says what that user may do.
-//! An entry that is refused changes nothing. Running servers (`server::auth`) and the reader of data directories share
+//! A server authorizes an entry when it applies it. The entry's header names the user, and the backend holds the user's
+//! permissions. A rejected entry changes nothing. Running servers (`server::auth`) and the data directory tools share
 //! these rules.
+//!
 //! Source: etcd release-3.4, `auth/store.go`, `auth/range_perm_cache.go`, `etcdserver/apply_auth.go`.
 
 mod password;
@@ -16,10 +17,10 @@ pub(crate) use tokens::Tokens;
 
 use crate::request::RequestError;
 
-/// The user, and the role, that may do everything.
+/// The name of the superuser and of the role with full access.
 pub(crate) const ROOT: &str = "root";
 
-/// Why a request is refused, in etcd's words.
+/// Why a request was rejected. The messages match etcd's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum AuthError {
     #[error("etcdserver: root user does not exist")]
@@ -61,7 +62,7 @@ pub(crate) enum AuthError {
 }
 
 impl AuthError {
-    /// Fails with this error unless something holds.
+    /// Returns this error unless `holds` is true.
     pub(crate) fn unless(self, holds: bool) -> Result<(), AuthError> {
         if holds { Ok(()) } else { Err(self) }
     }

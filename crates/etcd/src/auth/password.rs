@@ -1,5 +1,5 @@
-//! Passwords that the log has in clear text, as releases of 3.4 write them: each member hashes them by
-//! itself.
+//! Hashes passwords with bcrypt. etcd 3.4 writes passwords to the log in clear text, and each member hashes them
+//! separately.
 
 use base64::Engine as _;
 use base64::alphabet::BCRYPT;
@@ -10,35 +10,35 @@ use sha2::{Digest as _, Sha256};
 
 /// The default of etcd's `--bcrypt-cost`.
 const COST: u32 = 10;
-/// What a hash may cost that is checked: twice as much for each one more.
+/// The highest bcrypt cost that is verified. Each increment doubles the time.
 const COST_MAX: u32 = 12;
 const ENGINE: GeneralPurpose = GeneralPurpose::new(&BCRYPT, NO_PAD);
-/// What bcrypt looks at, a zero at the end included.
+/// The number of bytes that bcrypt reads, including the terminating zero.
 const BYTES_MAX: usize = 72;
 
-/// A password as an entry gives it.
+/// A clear-text password from a log entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ClearText {
     pub(crate) password: Bytes,
-    /// The id of the request: no other has it.
+    /// The request's unique ID.
     pub(crate) request: u64,
 }
 
 impl ClearText {
-    /// The hash that the backend keeps. Its salt is no secret, and that of this request and user alone.
+    /// The hash to store in the backend. The salt is derived from the request ID and the user name, and is not secret.
     pub(crate) fn hashed(&self, user: &[u8]) -> Bytes {
         self.hashed_at(COST, user)
     }
 
-    /// The same with another `--bcrypt-cost`.
+    /// Hashes the password with the given `--bcrypt-cost`.
     pub(crate) fn hashed_at(&self, cost: u32, user: &[u8]) -> Bytes {
         let digest = Sha256::new().chain_update(self.request.to_be_bytes()).chain_update(user);
         let salt = digest.finalize()[..16].try_into().expect("half of 32 bytes");
         self.with(cost, salt).into()
     }
 
-    /// Whether a hash is that of this password, by the cost and the salt that stand in it; nothing if it costs
-    /// more than [`COST_MAX`].
+    /// Whether `hash` matches this password, using the cost and salt encoded in `hash`. Returns `None` if the cost
+    /// exceeds [`COST_MAX`].
     pub(crate) fn is_hashed_as(&self, hash: &[u8]) -> Option<bool> {
         let parts = || {
             let (cost, salt) =

@@ -1,7 +1,7 @@
-//! Which keys a user may read and write.
+//! Checks which keys a user may read and write.
 //!
-//! Transactions within transactions are not looked into: 3.4.23 does not either. The reader of data directories
-//! adds the checks of later releases (`datadir::users`).
+//! As in etcd 3.4.23, nested transactions are not checked. The data directory tools add the checks that later releases
+//! make (`datadir::users`).
 
 use bytes::Bytes;
 
@@ -24,7 +24,7 @@ impl<B: Backend> AuthStore<'_, B> {
         self.check(author, &|rights| covers(&rights.reads, &interval(key, range_end)))
     }
 
-    /// Whether the author may do with keys what a request does.
+    /// Checks that the author has permission for every key that the request touches.
     pub(crate) fn check_keys(
         &self,
         author: &RequestHeader,
@@ -44,7 +44,7 @@ impl<B: Backend> AuthStore<'_, B> {
         })
     }
 
-    /// What touches no key needs no user.
+    /// A request that touches no keys needs no user.
     fn check(
         &self,
         author: &RequestHeader,
@@ -61,10 +61,10 @@ impl<B: Backend> AuthStore<'_, B> {
     }
 }
 
-/// Keys from one on, up to but without another; without an end all of them.
+/// A half-open key range. An end of `None` means that the range is unbounded.
 type Interval = (Bytes, Option<Bytes>);
 
-/// What a user may do by all of its roles, each in the order of the first keys.
+/// A user's permissions across all roles. Each list is sorted by start key.
 #[derive(Default)]
 struct Rights {
     reads: Vec<Interval>,
@@ -99,7 +99,7 @@ impl Rights {
         covers(&self.writes, &all) && (!delete.prev_kv || covers(&self.reads, &all))
     }
 
-    /// Both lists of operations are looked at, whichever is carried out.
+    /// Checks both branches, regardless of which one will run.
     fn may_do(&self, txn: &TxnRequest) -> bool {
         let may_read = |key: &Bytes, end: &Bytes| covers(&self.reads, &interval(key, end));
         let operations = txn.success.iter().chain(&txn.failure);
@@ -114,7 +114,7 @@ impl Rights {
             })
     }
 
-    /// Who gives a lease another key, or ends it, decides about all keys that it has.
+    /// Attaching a key to a lease, or revoking the lease, requires write permission on all keys attached to the lease.
     fn may_change_keys_of(&self, lessor: &Lessor, lease: i64) -> bool {
         let lease = lessor.lease(lease);
         let mut keys = lease.into_iter().flat_map(|lease| lease.keys.iter());
@@ -122,7 +122,7 @@ impl Rights {
     }
 }
 
-/// The keys that a key and a range's end stand for, as in requests.
+/// Converts a request's `key` and `range_end` to an interval.
 fn interval(key: &[u8], range_end: &[u8]) -> Interval {
     let end = match range_end {
         [] => Some([key, &[0]].concat().into()),
@@ -132,7 +132,7 @@ fn interval(key: &[u8], range_end: &[u8]) -> Interval {
     (Bytes::copy_from_slice(key), end)
 }
 
-/// Whether granted intervals, which are in order, hold all of another one together.
+/// Whether the sorted `granted` intervals together cover the given interval.
 fn covers(granted: &[Interval], (from, end): &Interval) -> bool {
     let mut reached = from;
     for (first, behind) in granted {

@@ -23,13 +23,13 @@ const ENABLED: &[u8] = b"authEnabled";
 /// The users and roles in the backend of a state machine.
 pub(crate) struct AuthStore<'a, B>(pub(crate) &'a mut Applier<B>);
 
-/// What a request changed.
+/// The effect of an Auth request.
 pub(crate) enum Changed {
     Nothing,
     Enabled,
     Disabled,
-    /// A user was added or deleted, or has another password. One in clear text is not stored: hashing takes long, so the
-    /// caller decides when.
+    /// A user was added or deleted, or a password was changed. A clear-text password has not been stored yet. Hashing
+    /// is slow, so the caller decides when to do it.
     Password(Bytes, Option<ClearText>),
     Roles,
 }
@@ -41,7 +41,7 @@ impl<B: Backend> AuthStore<'_, B> {
         self.value(Bucket::Auth, ENABLED).is_some_and(|value| value[..] == [1])
     }
 
-    /// Counts changes; a server's first start makes it 1.
+    /// The auth revision, which counts changes. It is 1 after a server's first startup.
     pub(crate) fn revision(&self) -> u64 {
         let stored = self.value(Bucket::Auth, AUTH_REVISION);
         stored.and_then(|bytes| bytes[..].try_into().ok()).map_or(1, u64::from_be_bytes)
@@ -65,7 +65,7 @@ impl<B: Backend> AuthStore<'_, B> {
             .unless(ClearText { password, request: 0 }.is_hashed_as(&user.password) == Some(true))
     }
 
-    /// Whether the author may manage users, members and the backend. An old revision will do for that.
+    /// Checks that the author may manage users, members and the backend. A stale auth revision is accepted.
     pub(crate) fn check_admin(&self, author: &RequestHeader) -> Result<(), AuthError> {
         if !self.is_on() {
             return Ok(());
@@ -74,8 +74,8 @@ impl<B: Backend> AuthStore<'_, B> {
         AuthError::Denied.unless(has_role(&self.user(&author.username)?, ROOT))
     }
 
-    /// Answers a request that lists names or encoded permissions; `None` for any other. Users may look at themselves
-    /// and at their roles.
+    /// Serves a request that lists names or encoded permissions. Returns `None` for other requests. Users may read
+    /// their own account and their own roles.
     pub(crate) fn list(
         &self,
         author: &RequestHeader,
@@ -101,7 +101,7 @@ impl<B: Backend> AuthStore<'_, B> {
         Ok(Some(self.names(bucket).iter().map(|name| text(name).into()).collect()))
     }
 
-    /// Carries out what a request changes about users and roles, whoever asks.
+    /// Applies a request that changes users or roles, without checking permissions.
     pub(crate) fn change(&mut self, request: InternalRaftRequest) -> Change {
         let changed = self.change_one(request)?;
         if !matches!(changed, Changed::Nothing | Changed::Enabled) {
@@ -194,7 +194,7 @@ impl<B: Backend> AuthStore<'_, B> {
         self.role(name)?;
         self.0.backend_mut().delete(Bucket::AuthRoles, name);
         for user in self.names(Bucket::AuthUsers) {
-            // Those that do not have it stay as they are.
+            // Users without the role are unchanged.
             let _ = self.revoke_role(&user, name);
         }
         Ok(Changed::Roles)
@@ -204,7 +204,7 @@ impl<B: Backend> AuthStore<'_, B> {
         let new = grant.perm.ok_or(AuthError::PermissionNotGiven)?;
         let mut role = self.role(&grant.name)?;
         let permissions = &mut role.key_permission;
-        // Of several that begin with the key, only the first is compared.
+        // If several permissions start at this key, only the first is compared.
         let first = permissions.partition_point(|old| old.key < new.key);
         match permissions.get_mut(first) {
             Some(old) if old.key == new.key && old.range_end == new.range_end => {

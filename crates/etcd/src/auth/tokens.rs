@@ -1,7 +1,8 @@
-//! Simple tokens: letters, a dot, and the index of the entry that issued the token.
+//! Simple auth tokens. A token consists of letters, a dot and the index of the log entry that issued it.
 //!
-//! Each server keeps them in memory, from applying that entry until it has not seen the token for five minutes. So a
-//! restart or a snapshot loses them, and one server may know a token that another has forgotten.
+//! Each server keeps a token in memory from the time it applies that entry until the token has been unused for five
+//! minutes. Tokens therefore do not survive a restart and are not part of a snapshot. A token can be valid on one
+//! server and expired on another.
 
 use bytes::Bytes;
 use ordered::Map;
@@ -16,12 +17,12 @@ const LETTERS: usize = 16;
 pub(crate) struct Tokens(Map<Bytes, (Bytes, u64)>);
 
 impl Tokens {
-    /// The letters of a new token. They follow from a proposal's id, since a replay must issue the same.
+    /// The letters of a new token. They are derived from the proposal ID, so that a replay issues the same token.
     pub(crate) fn prefix(id: u64) -> Bytes {
         Sha256::digest(id.to_be_bytes())[..LETTERS].iter().map(|byte| b'a' + byte % 26).collect()
     }
 
-    /// The entry that a server must have applied to know a token; 0 if it is malformed.
+    /// The log index that a server must have applied to recognize the token, or 0 if the token is malformed.
     pub(crate) fn index_of(token: &str) -> u64 {
         token.split_once('.').and_then(|(_, index)| index.parse().ok()).unwrap_or(0)
     }
@@ -33,7 +34,7 @@ impl Tokens {
         token
     }
 
-    /// The user of a token, which is renewed by that.
+    /// Returns the token's user and renews the token.
     pub(crate) fn user(&mut self, now_ns: u64, token: &str) -> Option<Bytes> {
         let (user, expires_ns) = self.0.get_mut(token.as_bytes()).filter(|(_, ns)| now_ns < *ns)?;
         *expires_ns = now_ns + TTL_NS;

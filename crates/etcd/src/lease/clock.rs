@@ -1,17 +1,17 @@
-//! The primary lessor's clock: when each lease expires, and when its time is noted.
+//! The primary lessor's clock, which tracks when each lease expires and when its next checkpoint is due.
 
 use ordered::{SharedMap, SharedSet};
 
 use super::NANOS_PER_SECOND;
 
-/// Leases that may be revoked in a second.
+/// The maximum number of leases revoked per second.
 pub(crate) const REVOKE_RATE: usize = 1000;
-/// Leases of one second after a promotion before the others are put off.
+/// After a promotion, at most this many leases expire in one second. The rest are postponed.
 const EXPIRIES_PER_SECOND: u64 = 3 * (REVOKE_RATE as u64) / 4;
 
-/// Expiries of all leases.
+/// The expiry times of all leases.
 ///
-/// * Every lease is in `expires`, and once in `due`: at its expiry, or when it is named again.
+/// Every lease is in `expires` and appears once in `due`, either at its expiry or at the next attempt to revoke it.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Clock {
     expires: SharedMap<i64, Times>,
@@ -19,7 +19,7 @@ pub(super) struct Clock {
     checkpoints: SharedSet<(u64, i64)>,
 }
 
-/// Nanoseconds of the server's clock.
+/// Times on the server's clock, in nanoseconds.
 #[derive(Debug, Clone, Copy)]
 struct Times {
     expires: u64,
@@ -28,7 +28,7 @@ struct Times {
 }
 
 impl Clock {
-    /// Starts with leases and the seconds that each has left.
+    /// Creates a clock from lease IDs and their remaining TTLs in seconds.
     pub(super) fn new(
         leases: impl Iterator<Item = (i64, i64)>,
         now_ns: u64,
@@ -45,8 +45,7 @@ impl Clock {
         clock
     }
 
-    /// Puts leases off that would expire in the same second, if there are more of them than can be
-    /// revoked in time.
+    /// Postpones leases if more of them would expire in one second than can be revoked in that time.
     fn spread(&mut self, now_ns: u64, extension_ns: u64) {
         if self.expires.len() < REVOKE_RATE {
             return;
@@ -67,19 +66,19 @@ impl Clock {
             let by_rate_ns = NANOS_PER_SECOND * expiries / EXPIRIES_PER_SECOND;
             let delay_ns = by_rate_ns.saturating_sub(left_ns - base_ns);
             next_ns = base_ns + delay_ns;
-            // The lease's own seconds are what it has without the extension that it has already.
+            // The remaining TTL, without the extension that was already added.
             let own_ns = left_ns - extension_ns;
             self.set(id, now_ns + own_ns + delay_ns + extension_ns);
         }
     }
 
-    /// Gives a lease `ttl` seconds from now.
+    /// Schedules a lease to expire `ttl` seconds from now.
     pub(super) fn start(&mut self, id: i64, ttl: i64, now_ns: u64, checkpoint_ns: Option<u64>) {
         self.set(id, now_ns.saturating_add(seconds(ttl)));
         self.schedule_checkpoint(id, ttl, now_ns, checkpoint_ns);
     }
 
-    /// The same for a lease that is kept alive. Its next checkpoint stays when it was.
+    /// Renews a lease for `ttl` seconds from now. Its next checkpoint is unchanged.
     pub(super) fn extend(&mut self, id: i64, ttl: i64, now_ns: u64) {
         self.set(id, now_ns.saturating_add(seconds(ttl)));
     }
@@ -93,7 +92,6 @@ impl Clock {
         self.due.insert((expires_ns, id));
     }
 
-    /// Forgets a lease.
     pub(super) fn stop(&mut self, id: i64) {
         if let Some(times) = self.expires.remove(&id) {
             self.due.remove(&(times.due, id));
@@ -103,7 +101,7 @@ impl Clock {
         }
     }
 
-    /// Plans the next checkpoint of a lease that has `remaining` seconds, if it lives that long.
+    /// Schedules the next checkpoint for a lease with `remaining` seconds left, unless the lease expires first.
     pub(super) fn schedule_checkpoint(
         &mut self,
         id: i64,
@@ -127,7 +125,7 @@ impl Clock {
         self.expires.get(&id).map(|times| times.expires)
     }
 
-    /// Leases that have expired; those that are not revoked are named again after `retry_ns`.
+    /// Returns expired leases. A lease that is not revoked is returned again after `retry_ns`.
     pub(super) fn take_expired(&mut self, now_ns: u64, limit: usize, retry_ns: u64) -> Vec<i64> {
         let mut expired = Vec::new();
         while let Some(&(due_ns, id)) = self.due.first()
@@ -144,7 +142,7 @@ impl Clock {
         expired
     }
 
-    /// Leases whose checkpoint is due, with the time that they have left. Expired ones have none.
+    /// Returns the unexpired leases whose checkpoint is due, with their remaining time in nanoseconds.
     pub(super) fn take_due_checkpoints(&mut self, now_ns: u64, limit: usize) -> Vec<(i64, u64)> {
         let mut due = Vec::new();
         while let Some(&(at_ns, id)) = self.checkpoints.first()
@@ -169,7 +167,7 @@ impl Clock {
     }
 }
 
-/// Negative times do not come from a grant, which raises them to the minimum.
+/// Converts a TTL to nanoseconds. A granted TTL is never negative, because a grant raises it to the minimum.
 fn seconds(ttl: i64) -> u64 {
     u64::try_from(ttl).unwrap_or(0).saturating_mul(NANOS_PER_SECOND)
 }

@@ -1,23 +1,24 @@
-//! The lessor: leases, the keys that hang on them, and on the leader the clock that ends them.
+//! The lessor, which tracks leases and their attached keys, and expires leases on the leader.
 //!
 //! # Contract
 //!
-//! Leases are made, ended and checkpointed by entries of the log, on every member alike. Time is
-//! the leader's alone: only the *primary* lessor has expiries. A member becomes primary when it has
-//! applied the first entry of its own term, and gives each lease its whole remaining time, and an
-//! election timeout on top; it stops being primary with its leadership. What it finds expired it
-//! only names; the server proposes to revoke it, as the leader of that term, so a former leader
-//! ends nothing.
+//! Log entries grant, revoke and checkpoint leases, identically on every member. Only the *primary* lessor, on the
+//! leader, tracks expiry times. A leader becomes primary when it has applied the first entry of its term. It then gives
+//! each lease its full remaining TTL plus one election timeout. It stops being primary when it loses leadership.
+//!
+//! The lessor only reports expired leases. The server proposes their revocation as the leader of that term, so a former
+//! leader cannot revoke a lease.
 //!
 //! ```text
 //! granted ─(promote: now + remaining + election timeout)→ ticking ─(renew: now + ttl)→ ticking
 //!    ↑                                                       │ expires
 //!    └───────────(demote: no expiry)────────────────────────┤
-//!                                                   named every 3 s until revoked
+//!                                                   reported every retry_ns until revoked
 //! ```
 //!
-//! The `lease` bucket has each lease under its id, eight bytes big endian; which keys hang on it,
-//! the keys tell themselves. All times are nanoseconds of the server's clock.
+//! The `lease` bucket stores each lease under its ID (eight bytes, big-endian). Attachments are stored with the keys,
+//! not with the lease. All points in time are nanoseconds on the server's clock.
+//!
 //! Source: etcd release-3.4, `lease/{lessor,lease_queue}.go`.
 
 mod clock;
@@ -34,27 +35,25 @@ use crate::request::RequestError;
 use clock::Clock;
 use prost::Message as _;
 
-/// The longest lease, seconds.
+/// The maximum TTL, in seconds.
 pub const TTL_MAX: i64 = 9_000_000_000;
 
-/// How a server treats leases.
+/// A server's lease configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LeaseRules {
-    /// The shortest lease, seconds: one and a half election timeouts, rounded up.
+    /// The minimum TTL, in seconds: one and a half election timeouts, rounded up.
     pub ttl_min: i64,
-    /// How often the leader notes the remaining time of long leases in the log
-    /// (`--experimental-enable-lease-checkpoint`); `None` for never, the default.
+    /// How often the leader writes the remaining TTL of long leases to the log
+    /// (`--experimental-enable-lease-checkpoint`). The default, `None`, disables checkpoints.
     pub checkpoint_ns: Option<u64>,
-    /// Whether a checkpoint reaches the backend
-    /// (`--experimental-enable-lease-checkpoint-persist`).
+    /// Whether checkpoints are stored in the backend (`--experimental-enable-lease-checkpoint-persist`).
     pub persists_checkpoints: bool,
-    /// After how long an expired lease that was not revoked is named again: the longest that a proposal
-    /// is waited for.
+    /// The delay before an expired lease that was not revoked is reported again. It equals the proposal timeout.
     pub retry_ns: u64,
 }
 
 impl Default for LeaseRules {
-    /// Those of election timeouts of a second.
+    /// The settings for an election timeout of one second.
     fn default() -> Self {
         Self {
             ttl_min: 2,
@@ -68,36 +67,36 @@ impl Default for LeaseRules {
 /// A lease.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Lease {
-    /// Time to live, seconds.
+    /// The granted TTL, in seconds.
     pub ttl: i64,
-    /// What a checkpoint left of it, seconds; 0 for all.
+    /// The remaining TTL at the last checkpoint, in seconds. 0 means the full TTL.
     pub remaining_ttl: i64,
-    /// Its keys.
+    /// The attached keys.
     pub keys: SharedSet<Bytes>,
 }
 
-/// All leases of one server.
+/// All leases on one server.
 ///
-/// * A key hangs on at most one lease, and is among that lease's keys.
-/// * Without a clock no lease expires.
+/// * A key is attached to at most one lease, and appears in that lease's `keys`.
+/// * Leases do not expire without a clock.
 #[derive(Debug, Clone, Default)]
 pub struct Lessor {
     rules: LeaseRules,
     leases: SharedMap<i64, Lease>,
     keys: SharedMap<Bytes, i64>,
-    /// Only of the primary.
+    /// Present only on the primary.
     clock: Option<Clock>,
 }
 
 impl Lessor {
-    /// The leases of a backend, with the keys that `attached` names.
+    /// Loads the leases from the backend and attaches the keys in `attached`.
     pub fn restore<B: Backend>(
         store: &Store<B>,
         attached: impl IntoIterator<Item = (Bytes, i64)>,
     ) -> Self {
         let mut lessor = Self::default();
         store.backend().scan(Bucket::Lease, &[], None, &mut |_, value| {
-            // etcd stops at such a row; it cannot come from a server.
+            // etcd exits on a row that does not decode. No server writes such a row.
             if let Ok(lease) = leasepb::Lease::decode(value) {
                 let leasepb::Lease { id, ttl, remaining_ttl } = lease;
                 let lease = Lease { ttl, remaining_ttl, keys: SharedSet::new() };
@@ -111,22 +110,22 @@ impl Lessor {
         lessor
     }
 
-    /// Goes on with other leases, without a clock: a store that is replaced is not a leader's.
+    /// Replaces the leases and drops the clock. A leader's store is never replaced.
     pub(crate) fn replace(&mut self, other: Self) {
         *self = Self { rules: self.rules, ..other };
     }
 
-    /// Sets the rules.
+    /// Sets the lease configuration.
     pub fn set_rules(&mut self, rules: LeaseRules) {
         self.rules = rules;
     }
 
-    /// All leases by id.
+    /// All leases by ID.
     pub fn leases(&self) -> impl Iterator<Item = (i64, &Lease)> {
         self.leases.iter().map(|(id, lease)| (*id, lease))
     }
 
-    /// One lease.
+    /// The lease with this ID, if it exists.
     pub fn lease(&self, id: i64) -> Option<&Lease> {
         self.leases.get(&id)
     }
@@ -136,7 +135,7 @@ impl Lessor {
         self.leases.contains_key(&id)
     }
 
-    /// Makes a lease; gives the seconds that it lives.
+    /// Grants a lease and returns its TTL in seconds.
     pub fn grant<B: Backend>(
         &mut self,
         store: &mut Store<B>,
@@ -163,8 +162,7 @@ impl Lessor {
         Ok(ttl)
     }
 
-    /// Ends a lease: deletes its keys in order, as one revision, and the lease with them. Gives
-    /// what changed.
+    /// Revokes a lease and deletes its keys, in key order and in one revision. Returns the changes.
     pub fn revoke<B: Backend>(
         &mut self,
         store: &mut Store<B>,
@@ -183,7 +181,7 @@ impl Lessor {
         Ok(txn.end())
     }
 
-    /// Notes what the leader says is left of leases. Those that are gone are passed over.
+    /// Records the remaining TTLs that the leader checkpointed. Unknown leases are ignored.
     pub fn checkpoint<B: Backend>(
         &mut self,
         store: &mut Store<B>,
@@ -208,8 +206,8 @@ impl Lessor {
         }
     }
 
-    /// Follows the changes of a transaction: keys that were put hang on the lease that the put
-    /// names, and on no other; deleted ones on none.
+    /// Updates attachments after a transaction. A put attaches the key only to the lease that it specifies, and a
+    /// deletion detaches the key.
     pub fn follow(&mut self, changes: &Committed) {
         for kv in &changes.changes {
             let is_deleted = kv.create_revision == 0;
@@ -221,7 +219,7 @@ impl Lessor {
         }
     }
 
-    /// Hangs a key on a lease. If there is no such lease, the key hangs on none.
+    /// Attaches a key to a lease. If the lease does not exist, the key is left detached.
     fn attach(&mut self, key: Bytes, id: i64) {
         if self.keys.get(&key) == Some(&id) {
             return;
@@ -241,31 +239,30 @@ impl Lessor {
         }
     }
 
-    /// Starts the clock of a new leader: each lease has its remaining time and `extension_ns`.
+    /// Starts the clock on a new leader. Each lease gets its remaining TTL plus `extension_ns`.
     pub fn promote(&mut self, now_ns: u64, extension_ns: u64) {
         let ttls = self.leases.iter().map(|(id, lease)| (*id, remaining(lease)));
         self.clock = Some(Clock::new(ttls, now_ns, extension_ns, self.rules.checkpoint_ns));
     }
 
-    /// Stops the clock: the server leads no more.
+    /// Stops the clock when the server loses leadership.
     pub fn demote(&mut self) {
         self.clock = None;
     }
 
-    /// Whether the clock runs.
+    /// Whether this lessor tracks expiry times.
     pub fn is_primary(&self) -> bool {
         self.clock.is_some()
     }
 
-    /// When a lease expires; `None` if this server is not the one to know, or there is no lease.
+    /// When a lease expires. Returns `None` if this lessor is not primary or the lease does not exist.
     pub fn expires_ns(&self, id: i64) -> Option<u64> {
         self.clock.as_ref()?.expires_ns(id)
     }
 
-    /// Gives a lease its whole time again, and the seconds that it has now. The caller saw to it
-    /// that the lease has not expired yet.
+    /// Renews a lease and returns its TTL in seconds. The caller must have checked that the lease has not expired.
     ///
-    /// If a checkpoint is to be taken back through the log, the second value says so.
+    /// The second value is `true` if the caller must clear the lease's checkpoint through the log.
     pub fn renew(&mut self, id: i64, now_ns: u64) -> Option<(i64, bool)> {
         let (clock, lease) = (self.clock.as_mut()?, self.leases.get_mut(&id)?);
         let has_checkpoint = lease.remaining_ttl > 0 && self.rules.checkpoint_ns.is_some();
@@ -276,8 +273,8 @@ impl Lessor {
         Some((lease.ttl, has_checkpoint))
     }
 
-    /// Up to `limit` leases that have expired. One that is not revoked is named
-    /// again later ([`LeaseRules::retry_ns`]).
+    /// Returns up to `limit` expired leases. A lease that is not revoked is returned again after
+    /// [`LeaseRules::retry_ns`].
     pub fn take_expired(&mut self, now_ns: u64, limit: usize) -> Vec<i64> {
         let retry_ns = self.rules.retry_ns;
         self.clock
@@ -297,7 +294,7 @@ impl Lessor {
         .collect()
     }
 
-    /// Ids as `Lease.LeaseLeases` lists them: by expiry, without a clock by id.
+    /// Lease IDs in the order of `Lease.LeaseLeases`: by expiry on the primary, otherwise by ID.
     pub fn ids(&self) -> Vec<i64> {
         match &self.clock {
             Some(clock) => clock.ids_by_expiry(),
@@ -308,7 +305,7 @@ impl Lessor {
 
 pub(crate) const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
-/// Seconds that a lease has when its clock is started.
+/// The TTL, in seconds, that a lease gets when its clock starts.
 fn remaining(lease: &Lease) -> i64 {
     if lease.remaining_ttl > 0 { lease.remaining_ttl } else { lease.ttl }
 }

@@ -1,4 +1,5 @@
-//! L1, L3 and L5 of the lessor alone; the server's part is tested with servers.
+//! Tests the lessor in isolation, including invariants L1, L3 and L5 in `docs/reference/invariants.md`. The server's
+//! tests cover leases in a running cluster.
 
 use super::*;
 use crate::mvcc::{KeyRange, MemoryBackend, RangeOptions, Rules};

@@ -1,23 +1,23 @@
-//! Memory for the rows of a batch, a chunk at a time.
+//! Allocates memory for a batch's rows in chunks.
 //!
-//! In a server's backend a row stays until its batch is closed, and goes with all others of it: cut from one
-//! chunk, they need no allocation of their own. Backends in memory keep a chunk as long as one of its rows.
+//! In a server's backend, all rows of a batch are freed together when the batch is committed. Slicing them from one
+//! chunk avoids an allocation per row. In-memory backends keep a chunk alive as long as any of its rows.
 
 use bytes::{BufMut, Bytes, BytesMut};
 
 const CHUNK_BYTES: usize = 16 << 10;
 
-/// Bytes from which on a row has memory of its own: it would leave much of a chunk unused.
+/// A row of at least this size gets a separate allocation, because it could leave much of a chunk unused.
 const LARGE_BYTES: usize = CHUNK_BYTES / 4;
 
-/// What is left of the last chunk. A clone begins with a chunk of its own.
+/// The unused part of the current chunk. A clone starts a separate chunk.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Arena(BytesMut);
 
 impl Arena {
-    /// Cuts off `len` bytes, which `write` has to fill.
+    /// Allocates `len` bytes, which `write` must fill.
     ///
-    /// A chunk lives as long as anything that was cut from it.
+    /// A chunk is freed when its last slice is dropped.
     pub(super) fn cut(&mut self, len: usize, write: impl FnOnce(&mut BytesMut)) -> Bytes {
         if len >= LARGE_BYTES {
             let mut own = BytesMut::with_capacity(len);
@@ -32,7 +32,6 @@ impl Arena {
         self.0.split().freeze()
     }
 
-    /// Copies bytes.
     pub(super) fn copy(&mut self, bytes: &[u8]) -> Bytes {
         self.cut(bytes.len(), |arena| arena.put_slice(bytes))
     }

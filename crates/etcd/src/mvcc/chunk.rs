@@ -1,8 +1,8 @@
-//! Keys in order with what belongs to each, and beside them what tells the keys apart.
+//! A sorted array of keys and values, optimized for search.
 //!
-//! The bytes of a key lie anywhere in memory, and to fetch them takes longer than to compare them. So a
-//! search goes over *heads*: of each key the eight bytes behind what all keys of the chunk begin with, as
-//! numbers side by side. Only keys with the same head are compared as a whole.
+//! Key bytes are scattered in memory, and fetching them takes longer than comparing them. A search therefore uses a
+//! contiguous array of *heads*. A key's head is the eight bytes after the prefix that all keys in the chunk share, read
+//! as an integer. Whole keys are compared only if their heads are equal.
 //!
 //! ```text
 //! keys    user/0041   user/0042   user/01      all begin with "user/0"
@@ -13,10 +13,10 @@ use bytes::Bytes;
 
 use crate::bolt::head;
 
-/// Keys side by side, each once, ascending, and of each a `V`.
+/// Unique keys in ascending order, each with a value.
 ///
-/// * All keys begin with the same `shared` bytes.
-/// * `heads` has the [head] of each key behind them, and so never descends.
+/// * All keys share a prefix of `shared` bytes.
+/// * `heads` holds the [head] of each key after that prefix, so it is sorted too.
 #[derive(Debug, Clone)]
 pub(super) struct Chunk<V> {
     rows: Vec<(Bytes, V)>,
@@ -25,7 +25,7 @@ pub(super) struct Chunk<V> {
 }
 
 impl<V> Chunk<V> {
-    /// Takes ascending keys.
+    /// The keys must be in ascending order.
     pub(super) fn new(rows: Vec<(Bytes, V)>) -> Self {
         let shared = match (rows.first(), rows.last()) {
             (Some((first, _)), Some((last, _))) => shared_bytes(first, last),
@@ -35,33 +35,30 @@ impl<V> Chunk<V> {
         Self { rows, heads, shared }
     }
 
-    /// How many keys.
     pub(super) fn len(&self) -> usize {
         self.rows.len()
     }
 
-    /// The keys with what belongs to them.
     pub(super) fn rows(&self) -> &[(Bytes, V)] {
         &self.rows
     }
 
-    /// What belongs to the key at a place.
     pub(super) fn value_mut(&mut self, place: usize) -> &mut V {
         &mut self.rows[place].1
     }
 
-    /// Where a key is, or would be.
+    /// Returns the key's position, or its insertion position as the error.
     pub(super) fn find(&self, key: &[u8]) -> Result<usize, usize> {
         let Some((first, _)) = self.rows.first() else { return Err(0) };
         let rest = key.get(self.shared..).unwrap_or_default();
         let head = head(rest);
         let from = self.heads.partition_point(|other| *other < head);
-        // A key of the index is mostly there, and then nothing else has to be fetched than its own bytes.
+        // Most lookups find their key, and then only that key's bytes need to be fetched.
         if self.rows.get(from).is_some_and(|(known, _)| known == key) {
             return Ok(from);
         }
         if !key.starts_with(&first[..self.shared]) {
-            // It differs from all keys at the same byte.
+            // The key differs within the shared prefix, so it sorts before or after all keys.
             return Err(if key < first { 0 } else { self.rows.len() });
         }
         let alike = self.heads[from..].partition_point(|other| *other == head);
@@ -69,12 +66,12 @@ impl<V> Chunk<V> {
         found.map(|place| from + place).map_err(|place| from + place)
     }
 
-    /// How many keys are below.
+    /// The number of keys less than `key`.
     pub(super) fn below(&self, key: &[u8]) -> usize {
         self.find(key).unwrap_or_else(|place| place)
     }
 
-    /// Puts a key where [`Self::find`] says that it would be.
+    /// Inserts a key at the position that [`Self::find`] returned.
     pub(super) fn insert(&mut self, place: usize, key: Bytes, value: V) {
         let first = self.rows.first();
         let rest = first.and_then(|(first, _)| key.strip_prefix(&first[..self.shared]));
@@ -86,26 +83,24 @@ impl<V> Chunk<V> {
         }
     }
 
-    /// Keeps the keys in front of a place, and gives the others.
+    /// Keeps the keys before `place` and returns the rest.
     pub(super) fn split_off(&mut self, place: usize) -> Self {
         let right = self.rows.split_off(place);
         self.renew();
         Self::new(right)
     }
 
-    /// Removes what is not to stay.
     pub(super) fn retain(&mut self, stays: impl Fn(&V) -> bool) {
         self.rows.retain(|(_, value)| stays(value));
         self.renew();
     }
 
-    /// Removes the key at a place.
     pub(super) fn remove(&mut self, place: usize) {
         self.rows.remove(place);
         self.heads.remove(place);
     }
 
-    /// Finds anew what all keys begin with, and their heads.
+    /// Recomputes the shared prefix and the heads.
     fn renew(&mut self) {
         *self = Self::new(std::mem::take(&mut self.rows));
     }
@@ -117,7 +112,7 @@ impl<V> Default for Chunk<V> {
     }
 }
 
-/// With how many bytes both begin.
+/// The length of the common prefix.
 fn shared_bytes(one: &[u8], other: &[u8]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }

@@ -1,8 +1,9 @@
-//! Removing history that no reader can reach any more, in steps.
+//! Removes compacted history incrementally.
 //!
-//! First the index is walked key by key and gives the revisions that stay; then the backend is
-//! walked revision by revision and loses the others, in batches with a commit after each but the last, so
-//! that writes go on between steps. With the last, `finishedCompactRev` says that the walk is complete.
+//! A compaction first scans the index to find the revisions to keep. It then scans the backend and deletes all other
+//! revisions up to the compact revision. It deletes in batches and commits after each batch except the last, so writes
+//! can continue between steps. The last batch sets `finishedCompactRev`.
+//!
 //! Source: etcd release-3.4, `mvcc/kvstore_compaction.go`.
 
 use std::ops::ControlFlow;
@@ -12,63 +13,63 @@ use bytes::Bytes;
 use super::store::FINISHED_COMPACT_REVISION;
 use super::{Backend, Bucket, Revision, Store};
 
-/// The walk for one compaction.
+/// The state of one compaction.
 #[derive(Debug, Clone)]
 pub struct Compaction {
     revision: i64,
     phase: Phase,
-    /// Revisions at or below `revision` that stay; ascending once the index was walked.
+    /// The revisions at or below `revision` to keep. Sorted once the index scan is complete.
     kept: Vec<Revision>,
     batches: u32,
     deleted: u64,
     in_use_bytes: u64,
 }
 
-/// How far a compaction has come: for pictures of it.
+/// A compaction's progress, for display.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Progress {
-    /// The revision that stays readable.
+    /// The compact revision, which stays readable.
     pub revision: i64,
-    /// What it does.
+    /// The current stage.
     pub stage: Stage,
-    /// Revisions at or below that one which stay, as far as the index was walked.
+    /// The number of revisions to keep that the index scan has found so far.
     pub kept: u64,
     /// Batches of deletions so far.
     pub batches: u32,
-    /// Revisions that they deleted.
+    /// The number of revisions deleted so far.
     pub deleted: u64,
-    /// Bytes of the backend that were in use before.
+    /// The backend bytes in use before the compaction.
     pub in_use_bytes: u64,
 }
 
-/// What a compaction does.
+/// The stage of a compaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stage {
-    /// It has not begun.
+    /// The compaction has not started.
     Queued,
-    /// It walks over the index.
+    /// The compaction is scanning the index.
     Index,
-    /// It deletes revisions from the backend, and has come to this one.
+    /// The compaction is deleting revisions from the backend and has reached this revision.
     Backend(i64),
-    /// It is complete.
+    /// The compaction is complete.
     Finished,
 }
 
 /// What a step did.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// It walked over keys of the index, and changed nothing in the backend.
+    /// The step scanned part of the index and did not change the backend.
     Index,
-    /// It removed revisions from the backend, and closed the batch unless that was the last of them.
+    /// The step deleted revisions from the backend, and committed the batch unless this was the last step.
     Backend,
 }
 
-/// Keys of the index in one step: etcd walks all of it at once.
+/// The number of index keys to scan per step. etcd scans the whole index at once.
 const INDEX_KEYS: usize = 100_000;
 
 #[derive(Debug, Clone)]
 enum Phase {
-    /// The walk goes on at the chunk that this key belongs to.
+    /// The scan resumes at the chunk that contains this key.
     Index {
         from: Bytes,
     },
@@ -79,13 +80,13 @@ enum Phase {
 }
 
 impl Compaction {
-    /// `in_use_bytes` are those of the backend before it.
+    /// `in_use_bytes` is the backend's usage before the compaction.
     pub(super) fn new(revision: i64, in_use_bytes: u64) -> Self {
         let phase = Phase::Index { from: Bytes::new() };
         Self { revision, phase, kept: Vec::new(), batches: 0, deleted: 0, in_use_bytes }
     }
 
-    /// How far it has come.
+    /// The progress so far.
     pub fn progress(&self) -> Progress {
         let &Self { revision, batches, deleted, in_use_bytes, .. } = self;
         let stage = match &self.phase {
@@ -98,17 +99,17 @@ impl Compaction {
         Progress { revision, stage, kept, batches, deleted, in_use_bytes }
     }
 
-    /// The revision that stays readable.
+    /// The compact revision, which stays readable.
     pub fn revision(&self) -> i64 {
         self.revision
     }
 
-    /// Whether the walk is complete.
+    /// Whether the compaction is complete.
     pub fn is_finished(&self) -> bool {
         matches!(self.phase, Phase::Finished)
     }
 
-    /// Walks a part of the index, or `batch` revisions of the backend.
+    /// Scans part of the index, or `batch` revisions in the backend.
     pub(super) fn step<B: Backend>(&mut self, store: &mut Store<B>, batch: usize) -> Step {
         assert!(batch > 0, "a batch of nothing makes no progress");
         let (phase, step) = match &self.phase {

@@ -1,8 +1,9 @@
-//! `HashKV`: the checksum by which members compare their histories.
+//! `HashKV`, the checksum that members use to compare their histories.
 //!
-//! CRC-32C over the bucket's name and then key and value of every stored revision up to the one
-//! asked for, without those that a compaction is free to have removed already. Source: etcd
-//! release-3.4, `mvcc/kvstore.go` (`hashByRev`).
+//! The hash is a CRC-32C over the bucket name, followed by the key and value of every stored revision up to the
+//! requested revision. It skips revisions that a compaction may already have removed.
+//!
+//! Source: etcd release-3.4, `mvcc/kvstore.go` (`hashByRev`).
 
 use std::ops::ControlFlow;
 
@@ -12,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::store::CONSISTENT_INDEX;
 use super::{Backend, Bucket, MvccError, Revision, Rules, Store};
 
-/// The answer of `endpoint hashkv`.
+/// The result of `endpoint hashkv`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HashKv {
     /// CRC-32C.
@@ -32,7 +33,7 @@ impl<B: Backend> Store<B> {
         self.hash_kv_from_compact(revision)
     }
 
-    /// The same as releases since 3.4.27 and 3.5.10 do it, which also answer for the compact revision.
+    /// Like `hash_kv`, but also accepts the compact revision, as etcd does since 3.4.27 and 3.5.10.
     pub fn hash_kv_from_compact(&self, revision: i64) -> Result<HashKv, MvccError> {
         if revision > 0 && revision < self.compact_revision() {
             return Err(MvccError::Compacted);
@@ -48,7 +49,7 @@ impl<B: Backend> Store<B> {
         })
     }
 
-    /// Hashes the whole backend but for the consistent index, which differs between members.
+    /// Hashes the whole backend except for the consistent index, which differs between members.
     pub fn hash(&self) -> u32 {
         Bucket::ALL.iter().fold(0, |mut hash, &bucket| {
             hash = crc32c_append(hash, bucket.name().as_bytes());
@@ -74,9 +75,9 @@ impl<B: Backend> Store<B> {
 
 /// The revisions that a compaction must leave for readers at the revision that is hashed.
 pub(super) struct Kept {
-    /// Those at or below the compact revision, ascending.
+    /// The kept revisions at or below the compact revision, ascending.
     pub(super) compacted: Vec<Revision>,
-    /// Whether there are none at all, above it neither.
+    /// Whether no revisions are kept at all, even above the compact revision.
     pub(super) is_empty: bool,
 }
 
@@ -100,7 +101,7 @@ pub(super) fn of_history<B: Backend>(
     hash
 }
 
-/// Whether every member still has this revision, however far its compaction has come.
+/// Whether every member still has this revision, regardless of its compaction progress.
 fn is_hashed(key: &[u8], compact: i64, kept: &Kept, rules: Rules) -> bool {
     let Some(stored) = Revision::from_bytes(key) else { return true };
     let main = stored.revision.main;
@@ -108,7 +109,7 @@ fn is_hashed(key: &[u8], compact: i64, kept: &Kept, rules: Rules) -> bool {
     {
         return false;
     }
-    // Releases disagree on whether it was removed, so none counts it.
+    // Releases differ on whether a tombstone at the compact revision is removed, so the hash skips it.
     let at_compact = stored.tombstone && main == compact;
     !(at_compact && rules.tombstone_survives_compaction)
 }

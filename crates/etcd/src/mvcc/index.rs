@@ -1,4 +1,4 @@
-//! The index of all keys: sorted chunks of keys with their histories, and a chunk of these chunks.
+//! The in-memory index of all keys: a two-level tree of sorted chunks that maps each key to its history.
 //!
 //! ```text
 //! bounds                "user/0041"     "user/0099"        each chunk but the first has a lower bound
@@ -6,9 +6,10 @@
 //!        [a … c]    [user/0041 … 98]   [user/0099 … z]     at most 128 keys each, side by side
 //! ```
 //!
-//! Cloning it costs nothing; a clone and its original share all chunks that neither has changed
-//! since. Keys of a chunk lie together in memory, so that a walk over all of them, which compaction
-//! and hashing make, is one pass. Source: etcd release-3.4, `mvcc/index.go`, which has a B-tree.
+//! Cloning is cheap, because clones share every chunk that neither has modified. A chunk's entries are contiguous in
+//! memory, which speeds up the full scans that compaction and hashing make.
+//!
+//! Source: etcd release-3.4, `mvcc/index.go`, which uses a B-tree.
 
 use std::sync::Arc;
 
@@ -18,27 +19,26 @@ use super::chunk::Chunk;
 use super::key_index::{Cut, Found, KeyIndex};
 use super::{KeyRange, Revision, Rules};
 
-/// Keys in a chunk; one more, and it is split.
+/// The maximum number of keys in a chunk. A larger chunk is split.
 const CHUNK_KEYS: usize = 128;
 
 type Keys = Chunk<KeyIndex>;
 
-/// Every key that has a revision left.
+/// Every key that still has a revision.
 ///
-/// Chunks are in the order of their keys, and have places: the first one 0, that of the first bound 1.
-/// Each key is at or above its chunk's bound, if that has one, and below the next one's. No chunk but the
-/// first is empty.
+/// Chunks are sorted by key. `first` is at position 0, and the chunks in `others` follow from position 1. Each key is
+/// at or above its chunk's lower bound and below the next chunk's lower bound. Only the first chunk can be empty.
 #[derive(Debug, Clone, Default)]
 pub struct Index {
-    /// Has no bound. An empty one among the others would leave them nothing that all begin with, and so
-    /// nothing behind it that tells them apart at once.
+    /// The first chunk has no lower bound. Storing it in `others` under an empty key would shorten the bounds' shared
+    /// prefix to nothing, so their heads would no longer tell them apart.
     first: Arc<Keys>,
     others: Arc<Chunk<Arc<Keys>>>,
     len: usize,
 }
 
 impl PartialEq for Index {
-    /// By keys and histories, however they are cut into chunks.
+    /// Compares keys and histories, ignoring chunk boundaries.
     fn eq(&self, other: &Self) -> bool {
         self.len == other.len && self.iter().eq(other.iter())
     }
@@ -47,7 +47,7 @@ impl PartialEq for Index {
 impl Eq for Index {}
 
 impl Index {
-    /// Takes histories in the order of their keys, each key once.
+    /// Builds an index from unique keys in ascending order.
     pub fn from_sorted(keys: impl IntoIterator<Item = (Bytes, KeyIndex)>) -> Self {
         let mut keys = keys.into_iter();
         // Three quarters full, so that the first puts split nothing.
@@ -78,7 +78,7 @@ impl Index {
         self.chunks_from(0).flat_map(Chunk::rows).map(|(key, history)| (key, history))
     }
 
-    /// The place of the chunk in which a key is or would be.
+    /// The position of the chunk that contains, or would contain, the key.
     fn place_of(&self, key: &[u8]) -> usize {
         self.others.find(key).map_or_else(|place| place, |place| place + 1)
     }
@@ -115,7 +115,7 @@ impl Index {
         self.histories(range).filter_map(move |(key, history)| Some((key, history.get(at)?)))
     }
 
-    /// Notes a put; gives what the key was before.
+    /// Records a put and returns the key's previous state.
     pub fn put(&mut self, key: &Bytes, revision: Revision) -> Option<Found> {
         let place = self.place_of(key);
         let chunk = self.chunk_mut(place);
@@ -140,20 +140,20 @@ impl Index {
         }
     }
 
-    /// Notes a deletion; `false` if the key does not exist.
+    /// Records a deletion. Returns `false` if the key does not exist.
     pub fn tombstone(&mut self, key: &[u8], revision: Revision) -> bool {
         let place = self.place_of(key);
         let chunk = self.chunk(place);
         let Ok(at) = chunk.find(key) else { return false };
-        // Asked first: a chunk that a clone shares is not copied for nothing.
+        // Check first, to avoid copying a shared chunk unnecessarily.
         chunk.rows()[at].1.exists() && self.chunk_mut(place).value_mut(at).tombstone(revision)
     }
 
-    /// Compacts the chunks from that of the key `from` on, until `limit` keys were looked at, at revision
-    /// `at`; adds what stays to `kept`. Returns where to go on.
+    /// Compacts at revision `at`, starting with the chunk that contains `from` and stopping once `limit` keys have been
+    /// visited. Adds the surviving revisions to `kept`. Returns the key to resume from.
     ///
-    /// Puts may come in between: they are above `at`, so that it does not matter which side of the
-    /// walk they fall on. etcd goes over a clone of its tree and locks the tree for each key.
+    /// Puts can happen between calls. Their revisions are above `at`, so it does not matter whether the scan visits
+    /// them. etcd iterates over a clone of its tree and locks the tree for each key.
     pub fn compact(
         &mut self,
         from: &[u8],
@@ -177,7 +177,7 @@ impl Index {
         None
     }
 
-    /// Whether something is left of the chunk.
+    /// Applies the cuts. Returns `false` if the chunk became empty and was removed.
     fn cut_chunk(&mut self, place: usize, cuts: Vec<(usize, Cut)>) -> bool {
         let chunk = self.chunk_mut(place);
         let before = chunk.len();
@@ -240,7 +240,7 @@ enum End {
 }
 
 impl End {
-    /// How many keys of a chunk the end is behind.
+    /// The number of the chunk's keys that come before the end of the range.
     fn keys_within(&self, chunk: &Keys) -> usize {
         match self {
             Self::At(last) => chunk.find(last).map_or_else(|place| place, |place| place + 1),
@@ -250,8 +250,8 @@ impl End {
     }
 }
 
-/// Where to split a chunk that a key at `inserted` made too large: in the middle, or, when keys come
-/// in order, so that the left chunk stays nearly full.
+/// Where to split a chunk that overflowed after an insertion at `inserted`. The split is normally in the middle. For
+/// keys inserted in order, it leaves the left chunk nearly full.
 fn split_at(inserted: usize) -> usize {
     if inserted == CHUNK_KEYS { CHUNK_KEYS - 8 } else { CHUNK_KEYS / 2 }
 }

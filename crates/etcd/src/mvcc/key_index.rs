@@ -1,14 +1,15 @@
-//! All revisions of one key, cut into generations by its deletions.
+//! The history of one key: its revisions, divided into generations by deletions.
 //!
-//! A generation runs from a creation to the tombstone that ends it; only the last one may be open.
-//! For `put 1.0, put 2.0, tombstone 3.0, put 4.0, tombstone 5.0` a key has
+//! A generation runs from the key's creation to a tombstone. Only the last generation can be open. After
+//! `put 1.0, put 2.0, tombstone 3.0, put 4.0, tombstone 5.0`, the history is:
 //!
 //! ```text
 //! [ {1.0 2.0 3.0t}  {4.0 5.0t}  {} ]
 //! ```
 //!
-//! and after `compact 3` under the rules of 3.4.34 (the tombstone *at* the compact revision stays)
-//! `[ {3.0t} {4.0 5.0t} {} ]`, under those of 3.4.33 `[ {4.0 5.0t} {} ]`.
+//! `compact 3` leaves `[ {3.0t} {4.0 5.0t} {} ]` in 3.4.34, which keeps a tombstone *at* the compact revision. In
+//! 3.4.33 it leaves `[ {4.0 5.0t} {} ]`.
+//!
 //! Source: etcd release-3.4, `mvcc/key_index.go`.
 
 use std::borrow::Cow;
@@ -18,14 +19,14 @@ use smallvec::{SmallVec, smallvec};
 
 use super::{Revision, Rules};
 
-/// One life of a key.
+/// A key's revisions from one creation to the next deletion.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Generation {
-    /// How many changes this life has seen, compacted ones and the tombstone included.
+    /// The number of changes in this generation, including compacted changes and the tombstone.
     pub version: i64,
-    /// Where it began. Zero if the beginning was compacted before a restore.
+    /// The revision that created the key. Zero if a restore found only the generation's tombstone.
     pub created: Revision,
-    /// The changes that are still there, ascending.
+    /// The revisions that have not been compacted, ascending.
     pub revisions: SmallVec<[Revision; 4]>,
 }
 
@@ -44,25 +45,24 @@ impl Generation {
     }
 }
 
-/// What a key was at some revision.
+/// A key's state at a given revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Found {
-    /// The change that made the value.
+    /// The revision that wrote the value.
     pub modified: Revision,
-    /// The change that created the key in this life.
+    /// The revision that created the key in this generation.
     pub created: Revision,
-    /// How often it was written in this life, counted from 1.
+    /// The number of writes in this generation, starting at 1.
     pub version: i64,
 }
 
-/// The history of one key. Cloning it costs nothing.
+/// The history of one key. Cloning is cheap.
 ///
-/// * Revisions ascend through all generations.
+/// * Revisions ascend across all generations.
 /// * Every generation but the last ends with a tombstone and has at least one revision.
-/// * There is always a last generation; it is empty after a deletion.
+/// * There is always a last generation. It is empty after a deletion.
 ///
-/// A key with a single change, the common case, holds it in place: a walk over such keys touches
-/// no other memory.
+/// The common case of a single revision is stored inline, so scanning such keys touches no other memory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyIndex {
     modified: Revision,
@@ -76,7 +76,7 @@ type Generations = SmallVec<[Generation; 1]>;
 enum Lives {
     /// One open generation, whose only revision is `modified`.
     Once { created: Revision, version: i64 },
-    /// One piece of memory as long as there is one generation of few changes.
+    /// Uses a single allocation as long as there is one generation with few revisions.
     Many(Arc<Generations>),
 }
 
@@ -93,12 +93,12 @@ impl KeyIndex {
         Self::restored(revision, revision, 1)
     }
 
-    /// A key of which the oldest stored revision is `modified`, a put.
+    /// Restores a key whose oldest stored revision, `modified`, is a put.
     pub fn restored(created: Revision, modified: Revision, version: i64) -> Self {
         Self { modified, lives: Lives::Once { created, version } }
     }
 
-    /// A key of which the oldest stored revision is a tombstone.
+    /// Restores a key whose oldest stored revision is a tombstone.
     pub fn restored_tombstone(revision: Revision) -> Self {
         let ended =
             Generation { version: 1, created: Revision::default(), revisions: smallvec![revision] };
@@ -141,7 +141,7 @@ impl KeyIndex {
         self.modified
     }
 
-    /// Whether nothing is left of the key.
+    /// Whether the key has no revisions left.
     pub fn is_empty(&self) -> bool {
         match &self.lives {
             Lives::Once { .. } => false,
@@ -149,7 +149,7 @@ impl KeyIndex {
         }
     }
 
-    /// Notes a change at `revision`, which must be newer than every other.
+    /// Records a change at `revision`, which must be newer than all others.
     pub fn put(&mut self, revision: Revision) {
         assert!(
             revision > self.modified,
@@ -176,7 +176,7 @@ impl KeyIndex {
         true
     }
 
-    /// Whether the key is there now.
+    /// Whether the key currently exists.
     pub fn exists(&self) -> bool {
         match &self.lives {
             Lives::Once { .. } => true,
@@ -229,8 +229,8 @@ impl KeyIndex {
         found
     }
 
-    /// Drops everything that a reader at or above `at` cannot see, and adds what stays at or below
-    /// `at` to `kept`.
+    /// Drops the revisions that no read at or above `at` can see. Adds the surviving revision at or below `at` to
+    /// `kept`.
     pub fn compact(&mut self, at: i64, rules: Rules, kept: &mut Vec<Revision>) {
         if let Some(cut) = self.cut(at, rules, kept) {
             *self = self.after(&cut);
@@ -262,7 +262,7 @@ impl KeyIndex {
         cut_of(&self.generations(), at, rules)
     }
 
-    /// What [`Self::compact`] would do; `None` if it leaves everything as it is. What stays is added
+    /// Computes what [`Self::compact`] would remove, or `None` if it would remove nothing. Adds the surviving revision
     /// to `kept`.
     pub(super) fn cut(&self, at: i64, rules: Rules, kept: &mut Vec<Revision>) -> Option<Cut> {
         let Lives::Many(lives) = &self.lives else {
@@ -277,13 +277,13 @@ impl KeyIndex {
         (!is_untouched).then_some(Cut { generation, revision })
     }
 
-    /// The key without what lies before `cut`.
+    /// Returns the history without the revisions before `cut`.
     pub(super) fn after(&self, cut: &Cut) -> Self {
         let Lives::Many(lives) = &self.lives else { return self.clone() };
         let first = &lives[cut.generation];
         let revisions = &first.revisions[cut.revision.unwrap_or(0)..];
         let (version, created) = (first.version, first.created);
-        // The common case, made without anything in between.
+        // Fast path for the common case: one revision remains.
         if let [only] = *revisions
             && cut.generation + 1 == lives.len()
         {
@@ -301,7 +301,7 @@ impl KeyIndex {
 fn cut_of(lives: &[Generation], at: i64, rules: Rules) -> (usize, Option<usize>) {
     let is_dropped = |pair: &&[Generation]| {
         let tombstone = pair[0].last_main();
-        // The transaction that deleted the key may have put it again: then that put is what stays.
+        // If the transaction that deleted the key also put it again, keep that put.
         let is_replaced = !rules.loses_replaced_keys && pair[1].newest_until(at).is_some();
         tombstone < at || (tombstone == at && (is_replaced || !rules.tombstone_survives_compaction))
     };
@@ -309,7 +309,7 @@ fn cut_of(lives: &[Generation], at: i64, rules: Rules) -> (usize, Option<usize>)
     (generation, lives[generation].newest_until(at))
 }
 
-/// The generation that was alive at `at`: not yet ended, and already begun.
+/// The generation in which the key existed at revision `at`.
 fn generation_at(lives: &[Generation], at: i64) -> Option<&Generation> {
     let last = lives.len().checked_sub(1)?;
     for (position, generation) in lives.iter().enumerate().rev() {

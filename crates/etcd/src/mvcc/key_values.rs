@@ -1,4 +1,4 @@
-//! The keys of a range with their values: read, and in one piece of memory.
+//! The key-value pairs that a range read returns, stored in a single allocation.
 
 use std::vec;
 
@@ -8,17 +8,17 @@ use prost::{DecodeError, Message as _};
 use super::row::Row;
 use crate::proto::mvccpb::KeyValue;
 
-/// Keys with their values, in an order.
+/// An ordered list of key-value pairs.
 ///
-/// One allocation holds the bytes of all of them: they are lent, see [`Self::iter`], and a handle of its own
-/// costs something only for those that are to be kept, see [`Self::keep`].
+/// One allocation holds all keys and values. [`Self::iter`] borrows them for free, and [`Self::keep`] creates an owned
+/// handle for a pair that is needed longer.
 #[derive(Debug, Clone, Default)]
 pub struct KeyValues {
     placed: Vec<Placed>,
     bytes: Bytes,
 }
 
-/// A row, and where its key and its value lie: start and length.
+/// A row's metadata, with the start and length of its key and value.
 #[derive(Debug, Clone, Copy, Default)]
 struct Placed {
     create_revision: i64,
@@ -30,17 +30,17 @@ struct Placed {
 }
 
 impl KeyValues {
-    /// How many.
+    /// The number of pairs.
     pub fn len(&self) -> usize {
         self.placed.len()
     }
 
-    /// Whether there are none.
+    /// Whether there are no pairs.
     pub fn is_empty(&self) -> bool {
         self.placed.is_empty()
     }
 
-    /// All of them, lent.
+    /// Iterates over borrowed rows.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = Row<'_>> {
         let lent = |(start, len): (usize, usize)| &self.bytes[start..start + len];
         self.placed.iter().map(move |placed| {
@@ -50,7 +50,7 @@ impl KeyValues {
         })
     }
 
-    /// One that [`Self::iter`] lends, for as long as it is wanted: it shares the memory of all.
+    /// Converts a row from [`Self::iter`] to an owned pair that shares this list's allocation.
     pub fn keep(&self, row: Row<'_>) -> KeyValue {
         let Row { key, create_revision, mod_revision, version, value, lease } = row;
         let [key, value] = [key, value].map(|lent| self.bytes.slice_ref(lent));
@@ -59,7 +59,7 @@ impl KeyValues {
 }
 
 impl PartialEq for KeyValues {
-    /// By what they are, wherever that lies.
+    /// Compares the rows, ignoring their layout in memory.
     fn eq(&self, other: &Self) -> bool {
         self.iter().eq(other.iter())
     }
@@ -74,25 +74,25 @@ impl IntoIterator for KeyValues {
     }
 }
 
-/// Room that is made before all rows are known.
+/// The maximum number of bytes to reserve for rows that have not been read yet.
 const RESERVED_BYTES_MAX: usize = 64 << 10;
-/// By how much a row may be longer than another because its revisions and its version are.
+/// Extra bytes to reserve per row, because revisions and versions are encoded with variable length.
 const NUMBERS_BYTES: usize = 4;
 
-/// Reads rows that come in any order. Each is copied whole: in wasm a copy costs a call, however few its
-/// bytes are, and beside key and value a row has some twenty.
+/// Collects rows that arrive in any order. Each row is copied whole, because in wasm every copy costs a call, and a row
+/// has only about twenty bytes besides its key and value.
 pub(super) struct Reader {
     placed: Vec<Placed>,
     bytes: Vec<u8>,
 }
 
 impl Reader {
-    /// Makes room for `count` rows.
+    /// Reserves slots for `count` rows.
     pub(super) fn of(count: usize) -> Self {
         Self { placed: vec![Placed::default(); count], bytes: Vec::new() }
     }
 
-    /// Reads the row that is to stand at a place.
+    /// Decodes a row into slot `at`.
     pub(super) fn set(&mut self, at: usize, bytes: &[u8]) -> Result<(), DecodeError> {
         if let Some(row) = Row::read(bytes) {
             self.copy(at, row, bytes);
@@ -105,18 +105,18 @@ impl Reader {
         Ok(())
     }
 
-    /// Takes a row whose key and value lie in `bytes`.
+    /// Stores a row whose key and value are slices of `bytes`.
     fn copy(&mut self, at: usize, row: Row<'_>, bytes: &[u8]) {
         let Row { key, create_revision, mod_revision, version, value, lease } = row;
         let start = self.bytes.len();
         let place = |field: &[u8]| match field.len() {
-            // What is left out stands nowhere.
+            // An omitted field is not a slice of `bytes`.
             0 => (start, 0),
             len => (start + field.as_ptr().addr() - bytes.as_ptr().addr(), len),
         };
         let (key, value) = (place(key), place(value));
         if self.bytes.capacity() == 0 {
-            // Rows are mostly of one size, but for their numbers.
+            // Rows usually have about the same size.
             let others = self.placed.len() - 1;
             let room = (bytes.len() + NUMBERS_BYTES).saturating_mul(others);
             self.bytes.reserve_exact(bytes.len() + room.min(RESERVED_BYTES_MAX));
@@ -125,7 +125,7 @@ impl Reader {
         self.placed[at] = Placed { create_revision, mod_revision, version, lease, key, value };
     }
 
-    /// Removes the places for which no row was read.
+    /// Removes the slots that were never filled.
     pub(super) fn drop_unset(&mut self) {
         self.placed.retain(|row| row.mod_revision != 0);
     }
@@ -145,7 +145,7 @@ mod tests {
             key: Bytes::from(format!("key{number}")),
             mod_revision: number,
             value: Bytes::from(vec![7; 200]),
-            // Every third has no usual form.
+            // Every third row needs the general decoder.
             lease: if number % 3 == 0 { -1 } else { 0 },
             ..KeyValue::default()
         };

@@ -1,27 +1,28 @@
-//! The multi-version key-value store: every write makes a revision, old revisions stay readable
-//! until they are compacted.
+//! The multi-version key-value store. Every write creates a revision, and old revisions stay readable until they are
+//! compacted.
 //!
-//! Two structures hold the same history. The [`backend`] has it in full, ordered by revision: the
-//! `key` bucket maps 17-byte revisions (18 with the tombstone mark) to `mvccpb.KeyValue` bytes.
-//! The index ([`key_index`]) has, for each user key, the revisions it was written at, cut into
-//! generations by its deletions. The index is never stored: it is rebuilt from the backend.
+//! Two structures hold the history. The [`backend`] has the full data, ordered by revision: the `key` bucket maps
+//! 17-byte revisions (18 bytes with the tombstone mark) to encoded `mvccpb.KeyValue` messages. The index
+//! ([`key_index`]) maps each user key to its revisions, divided into generations by deletions. The index is not
+//! persisted. It is rebuilt from the backend.
 //!
 //! ```text
 //! index    greeting → [ {2 5 7✝} {9} ]           ✝ a tombstone ends the generation
 //! backend  2_0 KeyValue{greeting,…}  5_0 …  7_0t KeyValue{key only}  9_0 …
 //! ```
 //!
-//! * An empty store is at revision 1 and has compact revision −1; the first write is revision 2.
-//! * A write transaction that changes something takes one main revision; its changes are numbered
-//!   by sub revision from 0. A transaction that changes nothing takes none.
-//! * Reads at the compact revision are allowed, below it they are refused.
-//! * A compaction keeps the last change of each key at its revision, also where one transaction
-//!   changed the key several times.
-//! * `compact` moves the compact revision at once and queues the walk as a [`Compaction`].
+//! * An empty store is at revision 1 and has compact revision −1. The first write is revision 2.
+//! * A write transaction that changes something uses one main revision, and numbers its changes with sub revisions
+//!   from 0. A transaction that changes nothing uses no revision.
+//! * Reads at the compact revision are allowed. Reads below it are rejected.
+//! * A compaction keeps each key's last change as of the compact revision, even if one transaction changed the key
+//!   several times.
+//! * `compact` advances the compact revision immediately and queues the deletion work as a [`Compaction`].
 //!
-//! Rules that changed between releases are in [`Rules`]. Source: etcd release-3.4, `mvcc/`.
-//! Those who watch are told by [`crate::watch`], leases are kept by [`crate::lease`]; here their ids
-//! are stored.
+//! [`Rules`] holds the behavior that changed between releases. [`crate::watch`] notifies watchers. [`crate::lease`]
+//! manages leases, and this module stores only their IDs.
+//!
+//! Source: etcd release-3.4, `mvcc/`.
 
 mod arena;
 pub mod backend;
@@ -56,10 +57,10 @@ pub use write::{Committed, WriteTxn};
 
 use serde::{Deserialize, Serialize};
 
-/// Why a revision cannot be read. Every member at the same revision gives the same answer.
+/// Why a revision cannot be read. All members at the same revision return the same error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum MvccError {
-    /// The revision lies below the compact revision.
+    /// The revision is below the compact revision.
     #[error("mvcc: required revision has been compacted")]
     Compacted,
     /// The revision has not been written yet.
@@ -73,11 +74,11 @@ pub struct Rules {
     /// A tombstone at the compact revision survives the compaction, and a tombstone without a
     /// history is restored (3.4.34, 3.5.16).
     pub tombstone_survives_compaction: bool,
-    /// After a restore the revision is at least the scheduled compact revision (3.4.32, 3.5.14);
-    /// before, only the finished one counted.
+    /// After a restore, the revision is at least the scheduled compact revision (3.4.32, 3.5.14). Earlier releases use
+    /// only the finished compact revision.
     pub scheduled_revision_is_floor: bool,
-    /// A compaction loses the keys that were deleted and put again at its revision (etcd issue
-    /// 22376). Real servers do so since 3.4.34 and 3.5.16; here only the injected bug does.
+    /// A compaction loses the keys that were deleted and put again at its revision (etcd issue 22376). Real etcd has
+    /// this bug since 3.4.34 and 3.5.16. Here it occurs only as an injected bug.
     pub loses_replaced_keys: bool,
 }
 

@@ -1,21 +1,21 @@
-//! Reading a range of keys at a revision.
+//! Reads a range of keys at a revision.
 
 use bytes::Bytes;
 
 use super::{Backend, KeyValues, MvccError, Store};
 
-/// Which keys a request means, by etcd's convention for `key` and `range_end`.
+/// The keys that a request selects with `key` and `range_end`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum KeyRange {
-    /// `range_end` empty: this key alone.
+    /// `range_end` is empty: only this key.
     One(Bytes),
     /// `range_end` is `"\0"`: this key and all above.
     From(Bytes),
-    /// From the first up to but without the second.
+    /// From the first key (inclusive) to the second key (exclusive).
     Until(Bytes, Bytes),
 }
 
-/// The end of a range that holds the keys with a prefix; `"\0"` where none is behind them all.
+/// The `range_end` that selects all keys with a prefix. Returns `"\0"` if no key sorts after all of them.
 pub fn prefix_end(prefix: &[u8]) -> Bytes {
     let Some(last) = prefix.iter().rposition(|byte| *byte < u8::MAX) else {
         return Bytes::from_static(b"\0");
@@ -26,7 +26,7 @@ pub fn prefix_end(prefix: &[u8]) -> Bytes {
 }
 
 impl KeyRange {
-    /// Reads the pair of a request.
+    /// Interprets a request's `key` and `range_end`.
     pub fn new(key: &Bytes, range_end: &Bytes) -> Self {
         match &range_end[..] {
             b"" => Self::One(key.clone()),
@@ -40,7 +40,7 @@ impl KeyRange {
         Self::From(Bytes::new())
     }
 
-    /// Whether a key is in it.
+    /// Whether the range contains `key`.
     pub fn contains(&self, key: &[u8]) -> bool {
         match self {
             Self::One(one) => key == one,
@@ -55,18 +55,18 @@ impl KeyRange {
 pub struct RangeOptions {
     /// The revision to read at; 0 or less means the current one.
     pub revision: i64,
-    /// At most so many keys; 0 means all. The count is of all.
+    /// The maximum number of keys to return, or 0 for no limit. It does not affect the count.
     pub limit: usize,
-    /// Only count.
+    /// Return only the count.
     pub count_only: bool,
 }
 
-/// What a range holds.
+/// The result of a range read.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct RangeResult {
     /// In key order.
     pub kvs: KeyValues,
-    /// Keys in the range, beyond the limit too.
+    /// The number of keys in the range, ignoring the limit.
     pub count: usize,
     /// The current revision of the store.
     pub revision: i64,

@@ -1,4 +1,4 @@
-//! Rebuilding a store from its backend.
+//! Rebuilds a store from its backend.
 
 use std::ops::ControlFlow;
 
@@ -17,21 +17,21 @@ use super::{Backend, Bucket, Revision, Rules, Store};
 use crate::hex::hex;
 use crate::proto::mvccpb::KeyValue;
 
-/// What makes a backend unusable.
+/// Why a store cannot be restored from a backend.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RestoreError {
-    /// A key of the `key` bucket has no revision's form.
+    /// A key in the `key` bucket is not a valid revision.
     #[say("bucket key: {} is no revision", hex(key))]
     NotARevision {
         /// The key found.
         key: Bytes,
     },
-    /// The value of a revision is no `mvccpb.KeyValue`.
+    /// A revision's value is not a valid `mvccpb.KeyValue`.
     #[say("bucket key: failed to unmarshal mvccpb.KeyValue at {}_{}: {detail}", revision.main, revision.sub)]
     NotAKeyValue {
-        /// Where.
+        /// The revision with the invalid value.
         revision: Revision,
-        /// What the decoder says.
+        /// The decoder's error message.
         detail: String,
     },
     /// A number in the `meta` bucket has the wrong length or form.
@@ -39,13 +39,13 @@ pub enum RestoreError {
     BadMeta {
         /// The key in `meta`.
         name: String,
-        /// Its value.
+        /// The invalid value.
         value: Bytes,
     },
     /// Revisions of one key do not ascend.
     #[say("bucket key: revision {}_{} is not above the one before it", revision.main, revision.sub)]
     OutOfOrder {
-        /// The lower one.
+        /// The revision that is out of order.
         revision: Revision,
     },
 }
@@ -57,9 +57,8 @@ impl<B: Backend> Store<B> {
         Self::restore_keys(backend, rules, &|_| true)
     }
 
-    /// The same for whoever asks for some keys only: the index has no others, and takes no room for
-    /// them. Keys that ever had a lease are in it, since its end deletes them in a revision of
-    /// their own.
+    /// Like `restore`, but saves memory by indexing only the keys that `is_asked` selects. Keys that ever had a lease
+    /// are always indexed, because revoking the lease deletes them and so creates a revision.
     pub fn restore_keys(
         backend: B,
         rules: Rules,
@@ -78,18 +77,17 @@ impl<B: Backend> Store<B> {
     }
 
     fn resume_compaction(&mut self, scheduled: i64) {
-        // Only a store under the older rules can find itself below the scheduled revision; etcd
-        // logs the refusal and goes on.
+        // The store can be below the scheduled revision only under the older rules. etcd logs the error and continues.
         let _future = self.compact(scheduled);
     }
 }
 
-/// What the `meta` bucket tells.
+/// The values in the `meta` bucket.
 pub(super) struct Numbers {
     pub(super) consistent_index: u64,
-    /// Of the last compaction that is complete.
+    /// The revision of the last completed compaction.
     pub(super) finished: Option<i64>,
-    /// Of the last compaction that was begun.
+    /// The revision of the last scheduled compaction.
     pub(super) scheduled: Option<i64>,
 }
 
@@ -109,14 +107,14 @@ impl Numbers {
         revision.max(floor.unwrap_or(0))
     }
 
-    /// The compact revision at that current revision: a compaction that was begun is taken up again.
+    /// The compact revision of a store at `revision`, counting a scheduled compaction that will be resumed.
     pub(super) fn compact_revision(&self, revision: i64) -> i64 {
         let scheduled = self.scheduled.filter(|&scheduled| scheduled <= revision);
         scheduled.max(self.finished).unwrap_or(-1)
     }
 }
 
-/// What the revisions of a backend tell.
+/// The state rebuilt from the backend's revisions.
 struct Rebuilt {
     index: Index,
     newest: i64,
@@ -146,7 +144,7 @@ fn rebuild<B: Backend>(
     Ok(Rebuilt { index: Index::from_sorted(keys), newest, attached })
 }
 
-/// Reads all revisions in order, until one is wrong.
+/// Reads all revisions in order and stops at the first error.
 pub(super) fn each_row<B: Backend>(
     backend: &B,
     take: &mut dyn FnMut(StoredRevision, Row<'_>) -> Result<(), RestoreError>,
@@ -172,7 +170,7 @@ fn read_row(
     }
 }
 
-/// Whether a lease's end may delete the key: that counts even for who asks for other keys.
+/// Whether revoking a lease could delete the key. Such a key is indexed even if the caller did not select it.
 fn is_leased(keys: &Histories, row: &Row<'_>) -> bool {
     row.lease != 0 || keys.contains_key(row.key)
 }
@@ -190,10 +188,10 @@ fn decode(revision: Revision, value: &[u8]) -> Result<KeyValue, RestoreError> {
         .map_err(|error| RestoreError::NotAKeyValue { revision, detail: error.to_string() })
 }
 
-/// Histories by key, found by hash; in order only at the end.
+/// Key histories in a hash table. They are sorted once, at the end.
 type Histories = IndexMap<Bytes, KeyIndex>;
 
-/// Puts one stored revision where the live store has it.
+/// Adds one stored revision to its key's history.
 fn add(
     keys: &mut Histories,
     at: StoredRevision,
@@ -205,7 +203,7 @@ fn add(
         Some(known) if revision <= known.modified() => {
             return Err(RestoreError::OutOfOrder { revision });
         }
-        // A second tombstone in a row is reported and ignored by etcd.
+        // etcd logs and ignores a second consecutive tombstone.
         Some(known) if tombstone => _ = known.tombstone(revision),
         Some(known) => known.put(revision),
         None if !tombstone => {

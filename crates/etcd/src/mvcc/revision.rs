@@ -1,4 +1,4 @@
-//! A revision and its bytes as a key of the `key` bucket.
+//! Revisions and their encoding as keys in the `key` bucket.
 //!
 //! ```text
 //! 0        8 9        17
@@ -45,7 +45,7 @@ impl Revision {
         bytes
     }
 
-    /// Reads 17 or 18 bytes; `None` if they are no revision.
+    /// Decodes 17 or 18 bytes. Returns `None` if they are not a valid revision.
     pub fn from_bytes(bytes: &[u8]) -> Option<StoredRevision> {
         let tombstone = match bytes.len() {
             REVISION_BYTES => false,
@@ -59,7 +59,7 @@ impl Revision {
     }
 }
 
-/// A key of the `key` bucket, read.
+/// A decoded key from the `key` bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StoredRevision {
     /// The revision.

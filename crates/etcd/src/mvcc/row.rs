@@ -1,33 +1,32 @@
-//! A stored `mvccpb.KeyValue` read in place.
+//! Decodes a stored `mvccpb.KeyValue` without copying it.
 //!
-//! Servers write its fields in the order of their numbers, each at most once. Bytes of that form
-//! are read here without a copy and without an allocation; for anything else, which protobuf may
-//! still allow, the general decoder is asked.
+//! Servers write the fields in field number order, each at most once. This module reads that canonical form without
+//! allocating. Callers fall back to the general protobuf decoder for any other encoding.
 
 use prost::Message as _;
 
 use crate::proto::mvccpb::KeyValue;
 use crate::proto::usual::{lent, number};
 
-/// The fields, lent by the bytes that they stand in.
+/// A `mvccpb.KeyValue` that borrows its key and value from the encoded bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Row<'a> {
     /// The key.
     pub key: &'a [u8],
-    /// The revision that created it in this life.
+    /// The revision that created the key in this generation.
     pub create_revision: i64,
     /// The revision of this change.
     pub mod_revision: i64,
-    /// Changes in this life, from 1.
+    /// The number of writes in this generation, starting at 1.
     pub version: i64,
     /// The value.
     pub value: &'a [u8],
-    /// The lease it hangs on; 0 for none.
+    /// The ID of the attached lease, or 0 for none.
     pub lease: i64,
 }
 
 impl<'a> Row<'a> {
-    /// Reads the usual form; `None` of any other bytes.
+    /// Decodes the canonical form. Returns `None` for any other bytes.
     pub fn read(bytes: &'a [u8]) -> Option<Self> {
         let (key, rest) = lent(bytes, 0x0a)?;
         let (create_revision, rest) = number(rest, 0x10)?;
@@ -39,7 +38,7 @@ impl<'a> Row<'a> {
         rest.is_empty().then_some(row)
     }
 
-    /// Lends out the fields of a decoded one.
+    /// Borrows the fields of a decoded `KeyValue`.
     pub(super) fn of(kv: &'a KeyValue) -> Self {
         Self {
             key: &kv.key,
@@ -52,7 +51,7 @@ impl<'a> Row<'a> {
     }
 }
 
-/// Whether bytes are a `mvccpb.KeyValue` of any form.
+/// Whether the bytes are a valid `mvccpb.KeyValue`, in any encoding.
 pub(super) fn is_key_value(bytes: &[u8]) -> bool {
     Row::read(bytes).is_some() || KeyValue::decode(bytes).is_ok()
 }

@@ -1,4 +1,4 @@
-//! The store: index and backend, and the numbers that hold them together.
+//! The MVCC store, which ties together the index, the backend and the revision counters.
 //!
 //! Source: etcd release-3.4, `mvcc/kvstore.go`.
 
@@ -20,20 +20,19 @@ use super::{
 use crate::proto::mvccpb::KeyValue;
 
 pub(super) const CONSISTENT_INDEX: &[u8] = b"consistent_index";
-/// In [`Bucket::Meta`]: the revision up to which the last compaction goes that began.
+/// The key in [`Bucket::Meta`] for the revision of the last scheduled compaction.
 pub(crate) const SCHEDULED_COMPACT_REVISION: &[u8] = b"scheduledCompactRev";
-/// The same of the last one that was completed.
+/// The key in the `meta` bucket for the revision of the last completed compaction.
 pub(crate) const FINISHED_COMPACT_REVISION: &[u8] = b"finishedCompactRev";
 
-/// Changes after which a batch is closed without waiting for the commit interval.
+/// The number of changes that triggers a commit before the commit interval has elapsed.
 pub const BATCH_LIMIT: usize = 10_000;
 
-/// A key-value store with its history. Cloning it costs nothing with [`MemoryBackend`].
+/// A key-value store with its history. Cloning is cheap with [`MemoryBackend`].
 ///
-/// * `compact_revision <= revision`; the first is −1 until something was compacted.
-/// * Every revision of the index is in the backend, with the same key, unless
-///   [`Rules::loses_replaced_keys`].
-/// * The backend's consistent index is that of the last write which changed something.
+/// * `compact_revision <= revision`, and `compact_revision` is −1 until the first compaction.
+/// * Every revision in the index is in the backend with the same key, unless [`Rules::loses_replaced_keys`] is set.
+/// * The backend's consistent index comes from the last write that changed something, or from a later flush.
 #[derive(Debug, Clone)]
 pub struct Store<B = MemoryBackend> {
     backend: B,
@@ -43,16 +42,16 @@ pub struct Store<B = MemoryBackend> {
     consistent_index: u64,
     rules: Rules,
     compactions: VecDeque<Compaction>,
-    /// The last one that was completed since the store was taken up.
+    /// The last compaction completed since the store was opened.
     compacted: Option<Progress>,
     /// Keys with leases, as found by a restore.
     attached: Vec<(Bytes, i64)>,
-    /// For the rows that are written next.
+    /// Memory for new rows.
     arena: Arena,
     failed_read: FailedRead,
 }
 
-/// Set by a read that does not find a revision of the index in the backend. Reads only borrow the store.
+/// Set when a read finds a revision in the index but not in the backend. It is atomic because reads take `&self`.
 #[derive(Debug, Default)]
 struct FailedRead(AtomicBool);
 
@@ -84,7 +83,7 @@ impl<B: Backend> Store<B> {
         self.attached = attached;
     }
 
-    /// The keys that a restore found with leases, once.
+    /// Takes the keys with leases that the restore found. Later calls return nothing.
     pub fn take_attached(&mut self) -> Vec<(Bytes, i64)> {
         std::mem::take(&mut self.attached)
     }
@@ -110,8 +109,8 @@ impl<B: Backend> Store<B> {
         self.consistent_index
     }
 
-    /// Takes the raft index of the entry about to be applied. It reaches the backend with the
-    /// next write that changes something, as in etcd 3.4.
+    /// Sets the raft index of the entry about to be applied. As in etcd 3.4, the index is saved to the backend with the
+    /// next write that changes something.
     pub fn set_consistent_index(&mut self, index: u64) {
         assert!(index >= self.consistent_index, "the consistent index went back");
         self.consistent_index = index;
@@ -137,23 +136,22 @@ impl<B: Backend> Store<B> {
         self.backend.size_bytes()
     }
 
-    /// Closes the open batch, if there is anything in it.
+    /// Commits the open batch, unless it is empty.
     pub fn commit(&mut self) {
         if self.backend.pending() > 0 {
             self.backend.commit();
         }
     }
 
-    /// Saves the consistent index and closes the batch, before the backend is read as a file.
+    /// Saves the consistent index and commits the batch. Call this before reading the backend as a file.
     pub fn flush(&mut self) {
         self.save_consistent_index();
         self.backend.commit();
     }
 
-    /// Makes history below `revision` unreadable at once and queues the walk that removes it.
+    /// Makes the history below `revision` unreadable immediately, and queues the compaction that removes it.
     ///
-    /// The scheduled revision is committed before this returns, so that a restart takes the walk
-    /// up again.
+    /// This also asks the backend to commit the scheduled revision, so that the compaction resumes after a restart.
     pub fn compact(&mut self, revision: i64) -> Result<(), MvccError> {
         if revision <= self.compact_revision {
             return Err(MvccError::Compacted);
@@ -168,18 +166,18 @@ impl<B: Backend> Store<B> {
         Ok(())
     }
 
-    /// Compactions that are queued or under way, oldest first.
+    /// The queued and running compactions, oldest first.
     pub fn compactions(&self) -> impl Iterator<Item = &Compaction> {
         self.compactions.iter()
     }
 
-    /// How far the oldest of them has come; without one the last that was completed.
+    /// The progress of the oldest pending compaction or, if none is pending, of the last completed compaction.
     pub fn compaction_progress(&self) -> Option<Progress> {
         self.compactions.front().map(Compaction::progress).or(self.compacted)
     }
 
-    /// Goes on with the oldest compaction: over the index, or over `batch` stored revisions. Says
-    /// what it was.
+    /// Runs one step of the oldest compaction: part of the index, or `batch` stored revisions. Returns `None` if no
+    /// compaction is pending.
     pub fn step_compaction(&mut self, batch: usize) -> Option<Step> {
         let mut compaction = self.compactions.pop_front()?;
         let step = compaction.step(self, batch);
@@ -191,13 +189,13 @@ impl<B: Backend> Store<B> {
         Some(step)
     }
 
-    /// Sets a key of a bucket that is not the store's own, such as a lease's.
+    /// Sets a key in a bucket other than `key` and `meta`, such as `lease`.
     pub(crate) fn set(&mut self, bucket: Bucket, key: &[u8], value: Bytes) {
         assert!(!matches!(bucket, Bucket::Key | Bucket::Meta), "the store's own bucket");
         self.backend.put(bucket, key, value);
     }
 
-    /// Removes a key of a bucket that is not the store's own.
+    /// Deletes a key from a bucket other than `key` and `meta`.
     pub(crate) fn unset(&mut self, bucket: Bucket, key: &[u8]) {
         assert!(!matches!(bucket, Bucket::Key | Bucket::Meta), "the store's own bucket");
         self.backend.delete(bucket, key);
@@ -207,7 +205,7 @@ impl<B: Backend> Store<B> {
         &mut self.index
     }
 
-    /// The backend, for whoever carries its commits through.
+    /// The backend, for the caller that drives its commits.
     pub fn backend_mut(&mut self) -> &mut B {
         &mut self.backend
     }
@@ -217,7 +215,7 @@ impl<B: Backend> Store<B> {
         self.backend.put(Bucket::Meta, name, bytes);
     }
 
-    /// Stores a change under the name of its revision.
+    /// Stores a change under `name`, its encoded revision.
     pub(super) fn put_row(&mut self, name: &[u8], kv: &KeyValue) {
         let len = name.len() + kv.encoded_len();
         let mut value = self.arena.cut(len, |row| {
@@ -236,8 +234,8 @@ impl<B: Backend> Store<B> {
         }
     }
 
-    /// What is stored at revisions that the index has for live keys, in their order. They are looked up in
-    /// the order in which they lie.
+    /// Reads the rows for revisions of live keys, and returns them in the given order. The lookups run in storage
+    /// order.
     pub(super) fn stored(&self, revisions: &[Revision]) -> KeyValues {
         let order = in_order(revisions);
         let place = |at: &Revision| usize::try_from(at.sub).expect("a place in memory");
@@ -259,7 +257,7 @@ impl<B: Backend> Store<B> {
         rows.finish()
     }
 
-    /// Whether a read since the last call has missed a key that a compaction lost. A real server exits then.
+    /// Whether a read since the last call missed a key that a compaction lost. Real etcd exits in that case.
     pub(crate) fn take_failed_read(&self) -> bool {
         self.rules.loses_replaced_keys && self.failed_read.0.swap(false, Ordering::Relaxed)
     }
@@ -271,8 +269,8 @@ impl<B: Backend> Store<B> {
 }
 
 impl Store<DiskBackend> {
-    /// The revisions of the newest compactions that began and that were completed, as a start would read
-    /// them; unknown while a batch is being closed.
+    /// The scheduled and finished compact revisions that a restart would read. Returns `None` while the backend is
+    /// busy.
     pub fn durable_compactions(&self) -> Option<(i64, i64)> {
         if self.backend.busy().is_some() {
             return None;
@@ -290,8 +288,8 @@ impl Store<DiskBackend> {
     }
 }
 
-/// The revisions in the order of their main parts, with their places as sub parts: so this sort is the
-/// one that compactions have too. The order only saves work: revisions of one transaction may be in any.
+/// Sorts revisions by main revision, and stores each one's input position in `sub`. This reuses the sort code that
+/// compaction needs anyway. The order is only an optimization, so it does not matter within a transaction.
 fn in_order(revisions: &[Revision]) -> SmallVec<[Revision; 1]> {
     let placed = |(revision, at): (&Revision, i64)| Revision::new(revision.main, at);
     let mut placed: SmallVec<_> = revisions.iter().zip(0..).map(placed).collect();

@@ -1,8 +1,8 @@
-//! What a backend tells of its store without an index of all keys.
+//! Computes a store's revisions and hash from its backend, without building the key index.
 //!
-//! Two walks over the revisions. The first finds the current revision and, in a store that was
-//! compacted, the newest revision of each key; the second hashes. Memory is for those alone, a few
-//! words a key: nothing at all for a store that was never compacted.
+//! There are two passes over the revisions. The first finds the current revision and, if the store was compacted, each
+//! key's newest revision. The second computes the hash. This takes a few words of memory per key, and none per key for
+//! a store that was never compacted.
 
 use indexmap::IndexMap;
 use sha2::{Digest as _, Sha256};
@@ -13,12 +13,12 @@ use super::revision::StoredRevision;
 use super::row::Row;
 use super::{Backend, Revision, Rules};
 
-/// The numbers of a store, and its hash.
+/// A store's consistent index, revisions and hash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Survey {
     /// The raft index of the last entry whose changes the backend has.
     pub consistent_index: u64,
-    /// Current revision, compact revision, and the hash of all that is left of the history.
+    /// The current revision, the compact revision, and the hash of the remaining history.
     pub hash: HashKv,
 }
 
@@ -53,7 +53,7 @@ impl Kept {
     }
 }
 
-/// The last revision that is stored and, if they are asked for, the newest ones of all keys.
+/// Returns the last stored revision and, if `with_keys` is set, each key's newest revision.
 fn walk<B: Backend>(backend: &B, with_keys: bool) -> Result<(i64, Newest), RestoreError> {
     let mut newest = Newest::new();
     let (mut last, mut last_key) = (Revision::default(), Vec::new());
@@ -73,7 +73,7 @@ fn walk<B: Backend>(backend: &B, with_keys: bool) -> Result<(i64, Newest), Resto
     Ok((last.main.max(1), newest))
 }
 
-/// A key in sixteen bytes: keys may be long, and nobody finds two with the same ones.
+/// A 16-byte digest of a key. Keys can be long, and collisions are infeasible to find.
 fn name_of(key: &[u8]) -> [u8; 16] {
     *Sha256::digest(key).first_chunk().expect("a digest has 32 bytes")
 }
@@ -85,8 +85,8 @@ mod tests {
     use super::*;
     use crate::mvcc::{MemoryBackend, Store};
 
-    /// A survey says what the store says whose backend it is, at every step of a history with
-    /// deletions, compactions that are finished and one that is not.
+    /// The survey matches the store at every step of a history that includes deletions, finished compactions and an
+    /// unfinished compaction.
     #[test]
     fn a_survey_tells_what_the_store_tells() {
         for rules in [

@@ -1,4 +1,4 @@
-//! The store against the claims of etcd's documentation, and against a model that forgets nothing.
+//! Tests the store against etcd's documented behavior, and against a model that keeps the full history.
 
 use std::collections::BTreeMap;
 

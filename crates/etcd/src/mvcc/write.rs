@@ -1,14 +1,14 @@
-//! Write transactions: all changes of one become visible together under one main revision.
+//! Write transactions. All changes in a transaction become visible together, under one main revision.
 
 use bytes::Bytes;
 
 use super::{Backend, Bucket, KeyRange, MvccError, RangeOptions, RangeResult, Revision, Store};
 use crate::proto::mvccpb::KeyValue;
 
-/// An open write transaction. It reads what it wrote.
+/// An open write transaction. Its reads see its own writes.
 ///
-/// End it with [`WriteTxn::end`]: a transaction that is dropped instead leaves changes in the
-/// index that the revision does not cover.
+/// Always call [`WriteTxn::end`]. Dropping a transaction leaves changes in the index that are above the store's
+/// revision.
 #[must_use = "a transaction takes effect by its end"]
 pub struct WriteTxn<'a, B: Backend> {
     store: &'a mut Store<B>,
@@ -34,7 +34,7 @@ impl<B: Backend> Store<B> {
 }
 
 impl<B: Backend> WriteTxn<'_, B> {
-    /// The revision that the transaction reads at: with its own changes once there are any.
+    /// The revision that the transaction reads at. It includes the transaction's own changes, if there are any.
     pub fn revision(&self) -> i64 {
         if self.changes.is_empty() { self.begin } else { self.begin + 1 }
     }
@@ -71,13 +71,13 @@ impl<B: Backend> WriteTxn<'_, B> {
         deleted
     }
 
-    /// Removes a key of a bucket that is not the store's own, in the same batch.
+    /// Deletes a key from a bucket other than `key` and `meta`, in the same batch.
     pub(crate) fn unset(&mut self, bucket: Bucket, key: &[u8]) {
         self.store.unset(bucket, key);
     }
 
-    /// Closes the transaction. If it changed something, the revision moves on and the consistent
-    /// index is written in the same batch.
+    /// Ends the transaction. If it changed something, the revision advances and the consistent index is written in the
+    /// same batch.
     pub fn end(self) -> Committed {
         let Self { store, begin, changes } = self;
         if !changes.is_empty() {

@@ -1,4 +1,4 @@
-//! `authpb` (proto3): permissions and options of users.
+//! The `authpb` messages (proto3): users, roles and permissions.
 #![allow(
     missing_docs,
     clippy::struct_excessive_bools,
@@ -35,7 +35,7 @@ pub struct Permission {
 pub struct User {
     #[prost(bytes = "bytes", tag = "1")]
     pub name: Bytes,
-    /// A hash by bcrypt.
+    /// The bcrypt hash of the password.
     #[prost(bytes = "bytes", tag = "2")]
     pub password: Bytes,
     #[prost(string, repeated, tag = "3")]

@@ -1,4 +1,4 @@
-//! `rpc.proto` (proto3): requests that a server answers without writing them to its log.
+//! The `rpc.proto` requests (proto3) that are never written to the log in this form.
 #![allow(
     missing_docs,
     clippy::struct_excessive_bools,
@@ -29,7 +29,7 @@ pub struct MemberAddRequest {
     pub is_learner: bool,
 }
 
-/// Of `MemberRemove` and `MemberPromote`; `MoveLeader` has its target in the same place.
+/// The request for `MemberRemove` and `MemberPromote`. `MoveLeader` uses the same field number for its target.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct MemberRequest {
     #[prost(uint64, tag = "1")]
@@ -92,7 +92,7 @@ pub struct WatchRequest {
     pub request: Option<watch_request::Request>,
 }
 
-/// The choice inside a [`WatchRequest`].
+/// The `oneof` of a [`WatchRequest`].
 pub mod watch_request {
     #[derive(Clone, PartialEq, Eq, prost::Oneof)]
     pub enum Request {

@@ -1,4 +1,4 @@
-//! Between the log's messages and the types of consensus.
+//! Converts between the `raftpb` messages and the types in the `raft` crate.
 
 use bytes::Bytes;
 
@@ -92,7 +92,7 @@ impl From<raftpb::Snapshot> for raft::Snapshot {
     }
 }
 
-/// Go's `nil` for no bytes.
+/// Maps empty bytes to `None`, which corresponds to Go's `nil`.
 fn some(bytes: &Bytes) -> Option<Bytes> {
     (!bytes.is_empty()).then(|| bytes.clone())
 }

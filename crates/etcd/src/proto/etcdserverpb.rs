@@ -1,4 +1,4 @@
-//! `etcdserverpb`: what the server itself puts into the log.
+//! The `etcdserverpb` messages that a server writes to its log.
 #![allow(
     missing_docs,
     clippy::struct_excessive_bools,
@@ -30,8 +30,8 @@ pub struct Metadata {
     pub cluster_id: u64,
 }
 
-/// A request of the v2 API (proto2), still written by 3.4 for attributes of members, the
-/// cluster's version, health checks and expiry.
+/// A v2 API request (proto2). etcd 3.4 still writes these for member attributes, the cluster version, health checks and
+/// key expiry.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct Request {
     #[prost(uint64, required, tag = "1")]

@@ -1,12 +1,12 @@
-//! The fields of requests, in the order of etcd's `.proto` files.
+//! Lists the fields of each request for display, in the order of etcd's `.proto` files.
 
 use super::etcdserverpb::{InternalRaftRequest, Request};
 use super::rpc::{Compare, RangeRequest, RequestOp, compare, request_op};
 use super::text::{Compact, Field, Fields, Show, fields_of};
 use super::{authpb, etcdserverpb, membership, rpc};
 
-/// Shows messages whose fields need nothing special: how, which field, and its name in the
-/// `.proto` file where that differs from ours.
+/// Implements `Show` for messages with only ordinary fields. Each item gives the field's kind, its name, and its name
+/// in the `.proto` file if that differs.
 macro_rules! show {
     ($($message:path { $($how:ident $field:ident $($name:literal)?),+ $(,)? })+) => {
         $(impl Show for $message {
@@ -163,7 +163,7 @@ impl Show for membership::Attributes {
     }
 }
 
-/// A v2 request inside a v3 one; proto2, so that Go prints every field that is always there.
+/// A v2 request inside a v3 request. It is a proto2 message, so Go prints required fields even if they are zero.
 impl Show for Request {
     fn show(&self, out: &mut Fields) {
         out.always_number(("id", "ID"), self.id);

@@ -1,8 +1,8 @@
-//! Go's way to print quoted strings and times, as etcd's tools show them.
+//! Formats quoted strings and times as Go does, to match the output of etcd's tools.
 
 use std::fmt::Write as _;
 
-/// `%q` of the bytes, cut in the middle when they are long.
+/// Formats bytes with Go's `%q`, omitting the middle of a long value.
 pub(crate) fn excerpt(bytes: &[u8], head: usize, tail: usize) -> String {
     if bytes.len() <= head + tail {
         return quote(bytes);
@@ -11,7 +11,7 @@ pub(crate) fn excerpt(bytes: &[u8], head: usize, tail: usize) -> String {
     format!("{}...{}", quote(&bytes[..head]), quote(tail))
 }
 
-/// `%q`: printable characters as they are, control characters and broken UTF-8 escaped.
+/// Go's `%q`: keeps printable characters, and escapes control characters and invalid UTF-8.
 pub(crate) fn quote(bytes: &[u8]) -> String {
     let mut out = String::from("\"");
     for chunk in bytes.utf8_chunks() {

@@ -1,4 +1,4 @@
-//! `leasepb` (proto3): a lease as the backend keeps it.
+//! The `leasepb` message (proto3): a lease as stored in the backend.
 #![allow(missing_docs, reason = "names and numbers are those of the .proto files")]
 
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]

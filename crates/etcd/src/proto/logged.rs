@@ -1,4 +1,4 @@
-//! What a normal entry of the log asks for.
+//! Decodes and formats the request in a normal log entry.
 
 use std::fmt;
 
@@ -13,15 +13,15 @@ use super::go;
 pub enum LoggedRequest {
     /// No data: a new leader's first entry.
     Empty,
-    /// The v3 API, or the server itself.
+    /// A v3 API request, or an internal request from the server.
     V3(Box<InternalRaftRequest>),
     /// The v2 API.
     V2(Box<Request>),
 }
 
 impl LoggedRequest {
-    /// Decodes as etcd does: a v3 request, and if the bytes are none, a v2 request. It relies on
-    /// strict wire types: a v2 request has its method where a v3 one has an embedded message.
+    /// Decodes the data as a v3 request and falls back to a v2 request, as etcd does. This relies on strict wire type
+    /// checks: a v2 request's method uses the field number of an embedded message in a v3 request.
     pub fn decode(data: &Bytes) -> Result<LoggedRequest, DecodeError> {
         if data.is_empty() {
             return Ok(LoggedRequest::Empty);

@@ -1,4 +1,5 @@
-//! `membershippb` (proto3, since 3.5): what the cluster says about itself through the log.
+//! The `membershippb` messages (proto3, since 3.5), which set member attributes, the cluster version and the downgrade
+//! state through the log.
 #![allow(
     missing_docs,
     clippy::struct_excessive_bools,

@@ -1,17 +1,17 @@
-//! etcd's messages in protobuf, as its log and its database hold them.
+//! etcd's protobuf messages, as stored in its log and its database.
 //!
-//! Written by hand from etcd's `.proto` files, package by package. Two things are not what a
-//! generator would make of those files:
+//! The types are written by hand from etcd's `.proto` files, package by package. They differ from generated code in two
+//! ways:
 //!
-//! * etcd's proto2 messages always emit their plain scalars, zeros included: here they are
-//!   `required`. Only what Go holds behind a pointer or as a `nil` slice is `optional`.
-//! * Keys, values, names and paths are `bytes`: etcd takes any bytes for them.
+//! * etcd's proto2 messages always encode their plain scalars, including zeros, so those fields are `required` here.
+//!   Only fields that are pointers or `nil` slices in Go are `optional`.
+//! * Keys, values, names and paths are `bytes`, because etcd accepts any bytes in them.
 //!
-//! Of `raftpb` there is what servers store; its `Message` travels between members only, and the
-//! simulator's network carries the core's own.
+//! `raftpb` has only the messages that servers store. `raftpb.Message` is omitted because the simulated network carries
+//! the `raft` crate's message type.
 //!
-//! Decoding checks wire types strictly. That is how etcd tells a v3 request from a v2 one in the
-//! same place of its log: see [`LoggedRequest::decode`].
+//! Decoding checks wire types strictly. etcd relies on that to tell v3 requests from v2 requests in its log. See
+//! [`LoggedRequest::decode`].
 
 pub mod authpb;
 pub mod calls;

@@ -1,4 +1,4 @@
-//! `mvccpb` (proto3): one key at one revision.
+//! The `mvccpb` message (proto3): one key at one revision.
 #![allow(
     missing_docs,
     clippy::struct_excessive_bools,

@@ -1,4 +1,4 @@
-//! `raftpb` (proto2): what consensus writes.
+//! The `raftpb` messages (proto2) that raft persists.
 #![allow(
     missing_docs,
     clippy::struct_excessive_bools,
@@ -38,7 +38,7 @@ pub struct HardState {
 }
 
 impl HardState {
-    /// All fields zero: etcd never writes such a state.
+    /// Whether all fields are zero. etcd never writes an empty hard state.
     pub fn is_empty(&self) -> bool {
         *self == HardState::default()
     }

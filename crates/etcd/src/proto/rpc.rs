@@ -1,4 +1,4 @@
-//! `rpc.proto` (proto3): the requests of clients, as the log carries them.
+//! The client requests from `rpc.proto` (proto3), as stored in the log.
 #![allow(
     missing_docs,
     clippy::struct_excessive_bools,
@@ -89,7 +89,7 @@ pub struct RequestOp {
     pub request: Option<request_op::Request>,
 }
 
-/// The choice inside a [`RequestOp`].
+/// The `oneof` of a [`RequestOp`].
 pub mod request_op {
     #[derive(Clone, PartialEq, Eq, prost::Oneof)]
     pub enum Request {
@@ -137,7 +137,7 @@ pub struct Compare {
     pub target_union: Option<compare::TargetUnion>,
 }
 
-/// The choice inside a [`Compare`].
+/// The `oneof` of a [`Compare`].
 pub mod compare {
     use bytes::Bytes;
 

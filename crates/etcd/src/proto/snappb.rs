@@ -1,4 +1,4 @@
-//! `snappb` (proto2): the wrapper of a `.snap` file.
+//! The `snappb` message (proto2) that wraps the contents of a `.snap` file.
 #![allow(
     missing_docs,
     clippy::struct_excessive_bools,

@@ -1,38 +1,39 @@
-//! Whether etcd's decoder (gogo/protobuf) takes the bytes of a message, and its words when not.
+//! Checks whether etcd's decoder (gogo/protobuf) accepts a message, and reproduces its error if not.
 //!
-//! The words matter: a message that ends too early is Go's `unexpected EOF`, which etcd's log
-//! takes for a torn end and repairs; all others stop the server.
+//! The exact error matters. A truncated message gives Go's `unexpected EOF`, which etcd's WAL treats as a torn write
+//! and repairs. Any other error stops the server.
+//!
 //! Source: the code that gogo/protobuf 1.3 generates (`Unmarshal`, `skip`).
 
-/// How a field is written.
+/// A field's expected encoding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wire {
     /// A number.
     Varint,
-    /// Bytes, or a message whose fields are not looked at.
+    /// Bytes, or a message whose fields are not checked.
     Bytes,
     /// A message.
     Message(&'static Shape),
 }
 
-/// A message: its name in Go, and its fields with their numbers and names in Go.
+/// A message's schema: its Go name, and each field's number, encoding and Go name.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Shape {
     pub(crate) name: &'static str,
     pub(crate) fields: &'static [(u32, Wire, &'static str)],
 }
 
-/// Why a message is not taken.
+/// Why a message was rejected.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Refused {
     /// Go's `io.ErrUnexpectedEOF`.
     UnexpectedEof,
-    /// Any other error, in gogo's words.
+    /// Any other error, with gogo's message.
     Other(String),
 }
 
 impl Refused {
-    /// The words of the error.
+    /// The error message.
     pub(crate) fn words(&self) -> &str {
         match self {
             Refused::UnexpectedEof => "unexpected EOF",
@@ -61,7 +62,7 @@ pub(crate) const HARD_STATE: Shape = Shape {
 /// `etcdserverpb.Metadata`.
 pub(crate) const METADATA: Shape =
     Shape { name: "Metadata", fields: &[(1, Varint, "NodeID"), (2, Varint, "ClusterID")] };
-/// `walpb.Snapshot`; its members are read as bytes, as they are since 3.5.
+/// `walpb.Snapshot`. The `ConfState` field that 3.5 added is skipped as unknown bytes.
 pub(crate) const SNAPSHOT_MARK: Shape =
     Shape { name: "Snapshot", fields: &[(1, Varint, "Index"), (2, Varint, "Term")] };
 /// `mvccpb.KeyValue`.
@@ -105,14 +106,14 @@ const PERMISSION: Shape = Shape {
     name: "Permission",
     fields: &[(1, Varint, "PermType"), (2, Bytes, "Key"), (3, Bytes, "RangeEnd")],
 };
-/// Decodes as the generated code does, without keeping anything.
+/// Decodes a message as the generated code does, and discards the result.
 pub(crate) fn check(shape: &Shape, message: &[u8]) -> Result<(), Refused> {
     let mut at = 0;
     while at < message.len() {
         let start = at;
         let key = varint(message, &mut at)?;
         let (number, wire) = (key >> 3, key & 7);
-        // Go keeps the number in 32 bits with a sign.
+        // Go stores the field number as an `int32`.
         let number = i32::from_le_bytes(low_bytes(number));
         if wire == 4 {
             return Err(other(shape, "wiretype end group for non-group"));
@@ -165,7 +166,7 @@ fn bytes<'a>(message: &'a [u8], at: &mut usize) -> Result<&'a [u8], Refused> {
     Ok(content)
 }
 
-/// Passes over a field that the message does not know, groups included.
+/// Skips an unknown field, including groups.
 fn skip(message: &[u8], at: &mut usize) -> Result<(), Refused> {
     let mut depth = 0_usize;
     loop {

@@ -1,7 +1,7 @@
-//! Messages as trees of named fields, and these as text: protobuf's compact form, in the dialect
-//! of the Go library that etcd's tools print with: `put:<key:"a" value:"b" > `.
+//! Converts messages to trees of named fields, and prints them in protobuf's compact text format.
 //!
-//! Fields at their zero value are left out, members of a choice are not.
+//! The output matches the Go library that etcd's tools use: `put:<key:"a" value:"b" > `. Fields with a zero value are
+//! omitted, except for members of a `oneof`.
 
 use std::fmt::{self, Display, Write as _};
 
@@ -14,11 +14,11 @@ pub struct Field {
     pub name: &'static str,
     /// The name in etcd's `.proto` file.
     pub proto_name: &'static str,
-    /// What it holds.
+    /// The field's value.
     pub value: FieldValue,
 }
 
-/// What a field holds.
+/// The value of a field.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FieldValue {
     /// Any integer.
@@ -50,7 +50,7 @@ pub(crate) fn fields_of(message: &impl Show) -> Vec<Field> {
     out.fields
 }
 
-/// The names of a field: ours, and that of the `.proto` file where it differs.
+/// A field's name in Rust and its name in the `.proto` file.
 pub(crate) struct Names(&'static str, &'static str);
 
 impl From<&'static str> for Names {
@@ -85,19 +85,19 @@ impl Fields {
         }
     }
 
-    /// A number inside a choice.
+    /// Adds a number even if it is zero, as in a `oneof`.
     pub(crate) fn always_number(&mut self, names: impl Into<Names>, value: impl Into<i128>) {
         self.push(names, FieldValue::Number(value.into()));
     }
 
-    /// `true`, or nothing.
+    /// Adds a boolean if it is `true`.
     pub(crate) fn flag(&mut self, names: impl Into<Names>, value: bool) {
         if value {
             self.always_flag(names, value);
         }
     }
 
-    /// A boolean that is always there.
+    /// Adds a boolean even if it is `false`.
     pub(crate) fn always_flag(&mut self, names: impl Into<Names>, value: bool) {
         self.push(names, FieldValue::Flag(value));
     }
@@ -109,7 +109,7 @@ impl Fields {
         }
     }
 
-    /// Bytes inside a choice.
+    /// Adds bytes even if they are empty, as in a `oneof`.
     pub(crate) fn always_bytes(&mut self, names: impl Into<Names>, value: &Bytes) {
         self.push(names, FieldValue::Bytes(value.clone()));
     }
@@ -119,7 +119,7 @@ impl Fields {
         self.push(names, FieldValue::Texts(values.to_vec()));
     }
 
-    /// A value of an enumeration, unless it is its first; a number when it has no name.
+    /// Adds an enum value unless it is zero. An unknown value is added as a number.
     pub(crate) fn choice(&mut self, names: impl Into<Names>, value: i32, known: &[&'static str]) {
         match usize::try_from(value).ok().and_then(|at| known.get(at)) {
             _ if value == 0 => {}
@@ -128,12 +128,12 @@ impl Fields {
         }
     }
 
-    /// A message that is there.
+    /// Adds an embedded message.
     pub(crate) fn message(&mut self, names: impl Into<Names>, message: &impl Show) {
         self.push(names, FieldValue::Message(fields_of(message)));
     }
 
-    /// A message that may be there.
+    /// Adds an embedded message if it is present.
     pub(crate) fn option(&mut self, names: impl Into<Names>, message: Option<&impl Show>) {
         if let Some(message) = message {
             self.message(names, message);

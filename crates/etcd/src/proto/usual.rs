@@ -1,12 +1,14 @@
-//! Messages in the form in which servers write them: fields in the order of their numbers, each at
-//! most once. They are read in place, without a copy and without an allocation. Of bytes in any other
-//! form, which protobuf may still allow, nothing is said: the general decoder is asked.
+//! Fast decoders for messages in the canonical form that servers write: fields in field number order, each at most
+//! once.
+//!
+//! The decoders neither copy nor allocate. They return `None` for any other encoding, and the caller then uses the
+//! general protobuf decoder.
 
 use std::ops::Range;
 
 use bytes::Bytes;
 
-/// A `walpb.Record`, by where its data lies.
+/// A `walpb.Record` whose data is a range in the input.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Record {
     pub(crate) kind: i64,
@@ -24,7 +26,7 @@ pub(crate) fn record(bytes: &[u8]) -> Option<Record> {
     Some(Record { kind, crc, data })
 }
 
-/// Reads a `raftpb.Entry`, whose data is shared.
+/// Decodes a `raftpb.Entry` without copying its data.
 #[inline]
 pub(crate) fn entry(bytes: &Bytes) -> Option<raft::Entry> {
     let (entry_type, rest) = varint(bytes.strip_prefix(&[0x08])?)?;
@@ -41,7 +43,7 @@ pub(crate) fn entry(bytes: &Bytes) -> Option<raft::Entry> {
     Some(raft::Entry { entry_type, term, index, data })
 }
 
-/// The field of bytes that ends a message, as a place in it; `rest` is the message's end.
+/// The range in `message` of its final bytes field. `rest` is the unread part of the message.
 #[inline]
 fn last(message: &[u8], rest: &[u8], tag: u8) -> Option<Range<usize>> {
     let (len, data) = varint(rest.strip_prefix(&[tag])?)?;
@@ -49,7 +51,7 @@ fn last(message: &[u8], rest: &[u8], tag: u8) -> Option<Range<usize>> {
     is_all.then(|| message.len() - data.len()..message.len())
 }
 
-/// A field of bytes with this tag, empty if it is not there, and what follows.
+/// Reads a bytes field with this tag, and returns it with the remaining input. A missing field is empty.
 #[inline]
 pub(crate) fn lent(bytes: &[u8], tag: u8) -> Option<(&[u8], &[u8])> {
     match bytes.split_first() {
@@ -61,7 +63,7 @@ pub(crate) fn lent(bytes: &[u8], tag: u8) -> Option<(&[u8], &[u8])> {
     }
 }
 
-/// A number with this tag, 0 if it is not there, and what follows.
+/// Reads a varint field with this tag, and returns it with the remaining input. A missing field is 0.
 #[inline]
 pub(crate) fn number(bytes: &[u8], tag: u8) -> Option<(i64, &[u8])> {
     match bytes.split_first() {

@@ -1,4 +1,4 @@
-//! `walpb` (proto2): the record of the write-ahead log and its snapshot mark.
+//! The `walpb` messages (proto2): the WAL record and the snapshot record.
 #![allow(
     missing_docs,
     clippy::struct_excessive_bools,

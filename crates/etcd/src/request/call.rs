@@ -1,8 +1,9 @@
-//! Requests as clients send them: the method's name in gRPC and the bytes of one message.
+//! Client requests in their gRPC form: a method name and one encoded message.
 //!
-//! A [`Call`] keeps those bytes, so that it can be recorded and repeated whatever the client is, and has read them:
-//! a message that no server would take is refused when the call is made. Fields of later releases are left out, as
-//! a server of 3.4 does.
+//! A [`Call`] keeps the original bytes, so that any client's request can be recorded and replayed. It decodes them when
+//! it is created, so an invalid message is rejected at that point. Fields from later releases are ignored, as in etcd
+//! 3.4.
+//!
 //! Source: etcd release-3.4, `etcdserver/api/v3rpc/{key,watch}.go`.
 
 use bytes::Bytes;
@@ -20,7 +21,7 @@ use calls::watch_request::Request as OnStream;
 use rpc::compare::TargetUnion;
 use rpc::request_op::Request as Union;
 
-/// One message of a client.
+/// One gRPC message from a client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Call {
     method: &'static str,
@@ -30,35 +31,35 @@ pub struct Call {
     asked: Box<Asked>,
 }
 
-/// What a message asks for.
+/// The decoded content of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Asked {
-    /// An answer.
+    /// A request that gets a single response.
     Request(Request),
-    /// Something on a watch stream.
+    /// A request on a watch stream.
     Watch(WatchRequest),
 }
 
-/// Why there is no such call.
+/// Why a call cannot be created.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
     /// Servers have no such method.
     #[error("unknown method {0}")]
     UnknownMethod(String),
-    /// The message cannot be read.
+    /// The message cannot be decoded.
     #[error("the message is no request of this method: {0}")]
     Malformed(#[from] DecodeError),
-    /// Servers refuse what it asks for.
+    /// The request is invalid on every server.
     #[error(transparent)]
     Refused(#[from] RequestError),
-    /// A message on a watch stream that asks for nothing; servers ignore it.
+    /// An empty message on a watch stream, which servers ignore.
     #[error("the message asks for nothing")]
     Empty,
 }
 
 type Read = fn(Bytes) -> Result<Asked, CallError>;
 
-/// The methods, each with how its message is read.
+/// Each method name with its decoder.
 const METHODS: &[(&str, Read)] = &[
     ("KV/Range", |bytes| Ok(Request::Range(range(read(bytes)?)?).into())),
     ("KV/Put", |bytes| Ok(Request::Put(read::<rpc::PutRequest>(bytes)?.into()).into())),
@@ -137,8 +138,8 @@ const METHODS: &[(&str, Read)] = &[
 ];
 
 impl Call {
-    /// Reads a message of a method such as `KV/Put`. With `requires_leader`, which clients write as `hasleader` into
-    /// the metadata, a server that knows no leader refuses at once.
+    /// Decodes a message for a method such as `KV/Put`. If `requires_leader` is set (`hasleader` in the gRPC metadata),
+    /// a server without a leader rejects the call immediately.
     pub fn new(method: &str, message: Bytes, requires_leader: bool) -> Result<Call, CallError> {
         let found = METHODS.iter().find(|(name, _)| *name == method);
         let (method, read) = found.ok_or_else(|| CallError::UnknownMethod(method.to_owned()))?;
@@ -149,7 +150,7 @@ impl Call {
         Ok(Call { method, message, requires_leader, token: String::new(), asked: Box::new(asked) })
     }
 
-    /// The same with a token in its metadata; an empty one is none.
+    /// Attaches an auth token from the gRPC metadata. An empty string means no token.
     #[must_use]
     pub fn signed(mut self, token: &str) -> Call {
         if let Asked::Watch(WatchRequest::Create(create)) = &mut *self.asked {
@@ -158,7 +159,7 @@ impl Call {
         Call { token: token.to_owned(), ..self }
     }
 
-    /// The token; empty without one.
+    /// The auth token, or an empty string.
     pub fn token(&self) -> &str {
         &self.token
     }
@@ -178,18 +179,18 @@ impl Call {
         &self.message
     }
 
-    /// Whether a server without a leader refuses it.
+    /// Whether a server without a leader rejects the call.
     pub fn requires_leader(&self) -> bool {
         self.requires_leader
     }
 
-    /// What it asks for.
+    /// The decoded request.
     pub fn asked(&self) -> &Asked {
         &self.asked
     }
 }
 
-/// As it was sent: what was read of it follows from that.
+/// Serializes the call as it was sent. The decoded request can be derived from that.
 impl Serialize for Call {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let call = (self.method, &self.message, self.requires_leader);
@@ -205,7 +206,7 @@ fn read<M: Message + Default>(bytes: Bytes) -> Result<M, CallError> {
     Ok(M::decode(bytes)?)
 }
 
-/// The log has each message of the Auth service as a field of its requests.
+/// Wraps an Auth service message as field `field` of an `InternalRaftRequest`, the form that the log uses.
 fn auth(field: u32, message: &Bytes) -> Result<Asked, CallError> {
     let mut logged = Vec::new();
     prost::encoding::bytes::encode(field, message, &mut logged);
@@ -234,7 +235,7 @@ impl From<rpc::DeleteRangeRequest> for DeleteRange {
     }
 }
 
-/// A sort target that does not exist ends real servers up to 3.5 as soon as there are two keys; 3.6 refuses it.
+/// Rejects an unknown sort target, as etcd 3.6 does. Releases up to 3.5 crash on it if the range has at least two keys.
 fn range(range: rpc::RangeRequest) -> Result<Range, CallError> {
     if rpc::SortTarget::try_from(range.sort_target).is_err() {
         return Err(RequestError::InvalidSortOption.into());
@@ -263,7 +264,7 @@ fn operation(operation: rpc::RequestOp) -> Result<Operation, CallError> {
     })
 }
 
-/// Without a value of its target's kind a key's side is compared with zero.
+/// If the operand is missing or does not match the target, the comparison uses zero.
 fn compare(compare: rpc::Compare) -> Compare {
     let result = match compare.result() {
         rpc::CompareResult::Equal => CompareResult::Equal,

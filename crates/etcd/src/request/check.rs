@@ -1,13 +1,14 @@
-//! The checks that etcd's gRPC layer makes before a request reaches the server.
+//! The validation that etcd's gRPC layer performs before a request reaches the server.
 //!
-//! They look at the request alone: every server refuses the same. Numbers of sort orders and
-//! targets that do not exist cannot be expressed here. Source: etcd release-3.4,
-//! `etcdserver/api/v3rpc/key.go`.
+//! The checks depend only on the request, so every server rejects the same requests. The types here cannot represent an
+//! invalid sort order or sort target.
+//!
+//! Source: etcd release-3.4, `etcdserver/api/v3rpc/key.go`.
 
 use super::{DeleteRange, Put, Range, Request, RequestError};
 
 impl Request {
-    /// Refuses what no server takes.
+    /// Rejects a request that is invalid on every server.
     pub(crate) fn check(&self) -> Result<(), RequestError> {
         match self {
             Self::Put(put) => put.check(),
@@ -30,7 +31,7 @@ impl Request {
             | Self::Defragment
             | Self::Hash
             | Self::MemberRemove { .. }
-            // Whoever applies it looks at its URLs, and dies of bad ones.
+            // The URLs are checked only when the entry is applied. Invalid URLs are then fatal.
             | Self::MemberUpdate(_)
             | Self::MemberPromote { .. }
             | Self::MoveLeader { .. }
@@ -39,7 +40,7 @@ impl Request {
         }
     }
 
-    /// Whether a learner answers it.
+    /// Whether a learner serves this request.
     pub(crate) fn is_for_learners(&self) -> bool {
         match self {
             Self::Range(range) => range.serializable,
@@ -65,7 +66,7 @@ impl Request {
             | Self::MemberUpdate(_)
             | Self::MemberPromote { .. }
             | Self::MoveLeader { .. }
-            // From 3.5 on a learner streams this.
+            // Learners serve snapshots only since 3.5.
             | Self::Snapshot => false,
         }
     }
@@ -98,7 +99,7 @@ impl DeleteRange {
     }
 }
 
-/// Refuses URLs that no server could dial.
+/// Rejects an empty list and invalid peer URLs.
 pub(crate) fn check_urls(urls: &[String]) -> Result<(), RequestError> {
     if urls.is_empty() || !urls.iter().all(|url| is_peer_url(url)) {
         return Err(RequestError::MemberBadUrls);
@@ -106,8 +107,8 @@ pub(crate) fn check_urls(urls: &[String]) -> Result<(), RequestError> {
     Ok(())
 }
 
-/// As Go's `types.NewURLs` has it: one of four schemes, a host with a port, which may be empty, and
-/// no path.
+/// Follows Go's `types.NewURLs`. A peer URL has one of four schemes, a host and a port (either may be empty), and no
+/// path.
 fn is_peer_url(url: &str) -> bool {
     let Some((scheme, rest)) = url.trim().split_once("://") else { return false };
     let knows =

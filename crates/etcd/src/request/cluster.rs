@@ -1,45 +1,45 @@
-//! Members: the requests of etcd's `Cluster` service, and what they are answered with.
+//! The requests and responses of etcd's `Cluster` service, which manages members.
 
 use serde::{Deserialize, Serialize};
 
 use super::ResponseHeader;
 use crate::membership::Member;
 
-/// Adds a member. Its server starts afterwards, with the members that the answer lists.
+/// Adds a member. The new server is started afterwards, with the member list from the response.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberAdd {
-    /// Where the others will reach it; not empty.
+    /// The URLs that other members will connect to. Must not be empty.
     pub peer_urls: Vec<String>,
-    /// Whether it begins without a vote.
+    /// Whether to add the member as a non-voting learner.
     pub is_learner: bool,
 }
 
-/// Changes the peer URLs of a member. Nobody checks them: servers die that apply bad ones of
-/// another member.
+/// Changes a member's peer URLs. The URLs are not validated first. If they are invalid, every other member exits when
+/// it applies the change.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberUpdate {
     /// The member.
     pub id: u64,
-    /// Where the others will reach it; not empty.
+    /// The URLs that other members will connect to. Must not be empty.
     pub peer_urls: Vec<String>,
 }
 
 /// The members of the cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberListReply {
-    /// Who answers; without a revision.
+    /// Identifies the responding member. The revision is 0.
     pub header: ResponseHeader,
-    /// By id.
+    /// The members, sorted by ID.
     pub members: Vec<Member>,
 }
 
-/// The change is in force on the server that answers.
+/// The response to a membership change, sent once the responding server has applied it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberChangeReply {
-    /// Who answers; without a revision.
+    /// Identifies the responding member. The revision is 0.
     pub header: ResponseHeader,
-    /// The member that was added; `None` of any other change.
+    /// The member that was added. `None` for other changes.
     pub member: Option<Member>,
-    /// All members after it, by id.
+    /// All members after the change, sorted by ID.
     pub members: Vec<Member>,
 }

@@ -1,35 +1,35 @@
-//! Why requests fail, in etcd's words, and what a client may conclude from it.
+//! Request errors with etcd's messages, and what a client can conclude from each error.
 
 use serde::{Deserialize, Serialize};
 
 use super::LogRefusal;
 use crate::mvcc::MvccError;
 
-/// Why a request failed, in etcd's words.
+/// Why a request failed. The messages match etcd's.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum RequestError {
-    /// The revision lies below the compact revision.
+    /// The revision is below the compact revision.
     #[error("etcdserver: mvcc: required revision has been compacted")]
     Compacted,
     /// The revision has not been written yet.
     #[error("etcdserver: mvcc: required revision is a future revision")]
     FutureRevision,
-    /// A key was needed.
+    /// The key is empty.
     #[error("etcdserver: key is not provided")]
     EmptyKey,
     /// `ignore_value` or `ignore_lease` for a key that does not exist.
     #[error("etcdserver: key not found")]
     KeyNotFound,
-    /// A value and `ignore_value`.
+    /// A put has both a value and `ignore_value`.
     #[error("etcdserver: value is provided")]
     ValueProvided,
-    /// A lease and `ignore_lease`.
+    /// A put has both a lease and `ignore_lease`.
     #[error("etcdserver: lease is provided")]
     LeaseProvided,
     /// The lease does not exist.
     #[error("etcdserver: requested lease not found")]
     LeaseNotFound,
-    /// A range would be ordered by something that keys do not have.
+    /// The sort target is unknown.
     #[error("etcdserver: invalid sort option")]
     InvalidSortOption,
     /// The encoded request is larger than 1.5 MiB.
@@ -38,10 +38,10 @@ pub enum RequestError {
     /// More than 5000 committed entries wait to be applied.
     #[error("etcdserver: too many requests")]
     TooManyRequests,
-    /// This server knows no leader.
+    /// This server has no leader.
     #[error("etcdserver: no leader")]
     NoLeader,
-    /// The leader changed while a read waited for it.
+    /// The leader changed while a read was waiting.
     #[error("etcdserver: leader changed")]
     LeaderChanged,
     /// No quorum answered in time.
@@ -53,40 +53,40 @@ pub enum RequestError {
     /// As [`Timeout`](Self::Timeout), with the connection to the leader or a quorum lost.
     #[error("etcdserver: request timed out, possibly due to connection lost")]
     TimeoutConnectionLost,
-    /// Raft refused the proposal.
+    /// Raft dropped the proposal.
     #[error("raft proposal dropped")]
     ProposalDropped,
     /// The server is going down.
     #[error("etcdserver: server stopped")]
     Stopped,
-    /// The server is not up yet: nobody listens on its client address.
+    /// The server has not started listening on its client address.
     #[error("connection refused")]
     ConnectionRefused,
-    /// A list of a transaction has too many operations.
+    /// A transaction has too many comparisons or operations.
     #[error("etcdserver: too many operations in txn request")]
     TooManyOperations,
     /// A transaction writes a key twice.
     #[error("etcdserver: duplicate key given in txn request")]
     DuplicateKey,
-    /// The database is full: an alarm stands, or the request would pass the quota.
+    /// A NOSPACE alarm is active, or the request would exceed the quota.
     #[error("etcdserver: mvcc: database space exceeded")]
     NoSpace,
-    /// Members disagree on what is stored.
+    /// A CORRUPT alarm is active.
     #[error("etcdserver: corrupt cluster")]
     Corrupt,
-    /// There is such a lease already.
+    /// A lease with this ID already exists.
     #[error("etcdserver: lease already exists")]
     LeaseExists,
-    /// The lease would be too long.
+    /// The requested TTL exceeds the maximum.
     #[error("etcdserver: too large lease TTL")]
     LeaseTtlTooLarge,
-    /// Only the leader can answer, and this server is none.
+    /// Only the leader serves this request, and this server is not the leader.
     #[error("etcdserver: not leader")]
     NotLeader,
-    /// A learner answers little more than its status and serializable reads.
+    /// A learner serves only status requests and serializable reads.
     #[error("etcdserver: rpc not supported for learner")]
     NotSupportedForLearner,
-    /// There is such a member already, or there was.
+    /// A member with this ID already exists.
     #[error("etcdserver: member ID already exist")]
     MemberExists,
     /// Another member has one of the peer URLs.
@@ -95,7 +95,7 @@ pub enum RequestError {
     /// The change would leave too few started members for a quorum.
     #[error("etcdserver: re-configuration failed due to not enough started members")]
     MemberNotEnoughStarted,
-    /// No peer URL was given, or one that is none.
+    /// The peer URLs are missing or invalid.
     #[error("etcdserver: given member URLs are invalid")]
     MemberBadUrls,
     /// There is no such member.
@@ -110,30 +110,30 @@ pub enum RequestError {
     /// There is a learner already.
     #[error("etcdserver: too many learner members in cluster")]
     TooManyLearners,
-    /// The leader does not hear from enough members.
+    /// The server is not connected to enough members.
     #[error("etcdserver: unhealthy cluster")]
     Unhealthy,
     /// Leadership cannot be given to that member.
     #[error("etcdserver: bad leader transferee")]
     BadLeaderTransferee,
-    /// The copy of a defragmentation could not be written; the words are the disk's.
+    /// Defragmentation could not write its copy. Contains the disk's error message.
     #[error("{0}")]
     NotDefragmented(String),
-    /// The raft log stays as it is.
+    /// A request to snapshot or compact the raft log was rejected.
     #[error(transparent)]
     Log(#[from] LogRefusal),
-    /// The Auth service refuses, in these words.
+    /// The Auth service rejected the request with this message.
     #[error("{0}")]
     Auth(String),
-    /// A proposal waited for a leader until the server's time for it was over.
+    /// A proposal timed out while waiting for a leader.
     #[error("context deadline exceeded")]
     DeadlineExceeded,
 }
 
 impl RequestError {
-    /// Whether every member that applies the request gives this answer, at the same place in the
-    /// log. Any other error tells of this server at this time, or of the request before it was
-    /// proposed. No room is no such answer: each server has its own quota and backend.
+    /// Whether every member gets this error when it applies the request's log entry. Other errors depend on one
+    /// server's current state, or occur before the request is proposed. `NoSpace` is not deterministic, because each
+    /// server has a separate quota and backend.
     pub fn is_deterministic(&self) -> bool {
         matches!(
             self,
@@ -152,8 +152,8 @@ impl RequestError {
         )
     }
 
-    /// Whether a write that failed so may still take effect: it was proposed, and nobody knows
-    /// how it ended.
+    /// Whether a write that failed with this error may still take effect, because it may have been proposed and its
+    /// outcome is unknown.
     pub fn may_take_effect(&self) -> bool {
         matches!(
             self,

@@ -1,4 +1,4 @@
-//! Keys: the requests of etcd's `KV` service but `Txn`, and what they are answered with.
+//! The requests and responses of etcd's `KV` service, except for `Txn`.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -15,11 +15,11 @@ pub struct Put {
     pub value: Bytes,
     /// The lease to attach to; 0 for none.
     pub lease: i64,
-    /// Answer with what was there before.
+    /// Return the previous key-value pair.
     pub prev_kv: bool,
-    /// Keep the value that is there.
+    /// Keep the key's current value.
     pub ignore_value: bool,
-    /// Keep the lease that is there.
+    /// Keep the key's current lease.
     pub ignore_lease: bool,
 }
 
@@ -28,29 +28,29 @@ pub struct Put {
 pub struct Range {
     /// The first key; not empty.
     pub key: Bytes,
-    /// Empty: `key` alone. `"\0"`: all from `key` on. Else up to but without this key.
+    /// The exclusive end of the range. An empty value selects only `key`, and `"\0"` selects all keys from `key` on.
     pub range_end: Bytes,
-    /// At most so many; 0 for all.
+    /// The maximum number of keys to return, or 0 for no limit.
     pub limit: i64,
     /// The revision to read at; 0 or less for the current one.
     pub revision: i64,
-    /// Order of the answer.
+    /// The order of the results.
     pub sort_order: SortOrder,
-    /// What the order is by.
+    /// The field to sort by.
     pub sort_target: SortTarget,
-    /// Answer from this server's own state, which may be old, without asking a quorum.
+    /// Read this server's local state without contacting a quorum. The result may be stale.
     pub serializable: bool,
-    /// Leave the values out.
+    /// Return keys without their values.
     pub keys_only: bool,
-    /// Only count.
+    /// Return only the count.
     pub count_only: bool,
-    /// Leave keys out whose last change is below this revision; 0 for none.
+    /// Omit keys last modified below this revision. 0 disables the filter.
     pub min_mod_revision: i64,
-    /// Leave keys out whose last change is above this revision; 0 for none.
+    /// Omit keys last modified above this revision. 0 disables the filter.
     pub max_mod_revision: i64,
-    /// Leave keys out that were created below this revision; 0 for none.
+    /// Omit keys created below this revision. 0 disables the filter.
     pub min_create_revision: i64,
-    /// Leave keys out that were created above this revision; 0 for none.
+    /// Omit keys created above this revision. 0 disables the filter.
     pub max_create_revision: i64,
 }
 
@@ -96,7 +96,7 @@ pub struct DeleteRange {
     pub key: Bytes,
     /// As in [`Range`].
     pub range_end: Bytes,
-    /// Answer with what was deleted.
+    /// Return the deleted key-value pairs.
     pub prev_kv: bool,
 }
 
@@ -105,7 +105,7 @@ pub struct DeleteRange {
 pub struct Compact {
     /// The lowest revision that stays readable.
     pub revision: i64,
-    /// Answer only when the history is gone from the backend.
+    /// Respond only after the history has been deleted from the backend.
     pub physical: bool,
 }
 
@@ -114,15 +114,15 @@ pub struct Compact {
 pub struct KeyValue {
     /// The key.
     pub key: Bytes,
-    /// The revision that created it in this life.
+    /// The revision at which the key was most recently created.
     pub create_revision: i64,
     /// The revision of its last change.
     pub mod_revision: i64,
-    /// Changes in this life, from 1.
+    /// The number of writes since the key was created, starting at 1.
     pub version: i64,
     /// The value.
     pub value: Bytes,
-    /// The lease it hangs on; 0 for none.
+    /// The ID of the attached lease, or 0 for none.
     pub lease: i64,
 }
 
@@ -143,39 +143,39 @@ impl From<mvccpb::KeyValue> for KeyValue {
 /// A put took effect at the header's revision.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
-    /// What was there before, if that was asked for.
+    /// The previous key-value pair, if it was requested and existed.
     pub prev_kv: Option<KeyValue>,
 }
 
 /// The keys of a range.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RangeReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
     /// The keys.
     pub kvs: Vec<KeyValue>,
-    /// Whether the limit left some out.
+    /// Whether the limit excluded any keys.
     pub more: bool,
-    /// All keys in the range, those too that limit and bounds on revisions leave out.
+    /// The number of keys in the range, ignoring the limit and the revision filters.
     pub count: i64,
 }
 
 /// Keys were deleted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteRangeReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
-    /// How many.
+    /// The number of keys deleted.
     pub deleted: i64,
-    /// What they were, if that was asked for.
+    /// The deleted key-value pairs, if requested.
     pub prev_kvs: Vec<KeyValue>,
 }
 
-/// The compaction is in force.
+/// The response to a compaction, sent once the history is unreadable.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompactReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
 }

@@ -1,83 +1,82 @@
-//! Leases: the requests of etcd's `Lease` service, and what they are answered with.
+//! The requests and responses of etcd's `Lease` service.
 //!
-//! Grants and revocations go through the log. Keep-alives and questions about the time that is
-//! left are answered by the leader alone, since only its clock counts: any other server says
-//! [`NotLeader`](super::RequestError::NotLeader). (Real followers pass such a question on to the
-//! leader over HTTP; here that is the client's part.)
+//! Grants and revocations go through the log. Only the leader serves keep-alives and time-to-live requests, because
+//! only the leader tracks expiry. Other servers return [`NotLeader`](super::RequestError::NotLeader). A real etcd
+//! follower forwards these requests to the leader over HTTP. Here the client must do that.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::ResponseHeader;
 
-/// Makes a lease.
+/// Grants a lease.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaseGrant {
-    /// The time to live that is wished for, seconds. The server raises it to its minimum.
+    /// The requested TTL, in seconds. The server raises a shorter TTL to its minimum.
     pub ttl: i64,
-    /// The id; 0 lets the server choose one.
+    /// The ID; 0 lets the server choose one.
     pub id: i64,
 }
 
-/// Asks how long a lease has.
+/// Requests a lease's remaining TTL.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaseTimeToLive {
     /// The lease.
     pub id: i64,
-    /// Answer with its keys too.
+    /// Also return the attached keys.
     pub keys: bool,
 }
 
-/// The lease exists.
+/// The response to a lease grant.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaseGrantReply {
-    /// Who answers. A lease takes no revision.
+    /// The response header. Granting a lease does not create a revision.
     pub header: ResponseHeader,
-    /// Its id.
+    /// The lease ID, which the server chose if the request had 0.
     pub id: i64,
-    /// Its time to live in seconds.
+    /// The granted TTL, in seconds.
     pub ttl: i64,
 }
 
-/// The lease is gone, and its keys with it, at the header's revision.
+/// The response to a revocation. The lease and its keys were deleted at the header's revision.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaseRevokeReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
 }
 
-/// The lease has its whole time again.
+/// The response to a keep-alive, which resets the lease's TTL.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaseKeepAliveReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
     /// The lease.
     pub id: i64,
-    /// Seconds; 0 if there is no such lease, or not any more.
+    /// The TTL in seconds, or 0 if the lease does not exist.
     pub ttl: i64,
 }
 
-/// How long a lease has.
+/// A lease's remaining TTL.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaseTimeToLiveReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
     /// The lease.
     pub id: i64,
-    /// Seconds that are left, towards zero, and below it where the lease has expired and is not revoked
-    /// yet; −1 with `granted_ttl` 0 if there is no such lease.
+    /// The remaining seconds, rounded toward zero. The value can be negative if the lease has expired but has not been
+    /// revoked yet. If the lease does not exist, it is −1 and `granted_ttl` is 0.
     pub ttl: i64,
-    /// Seconds that it was granted.
+    /// The granted TTL, in seconds.
     pub granted_ttl: i64,
-    /// Its keys in order, if that was asked for.
+    /// The attached keys in order, if requested.
     pub keys: Vec<Bytes>,
 }
 
 /// All leases.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeasesReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
-    /// Ids; on the leader by expiry.
+    /// The lease IDs. The leader sorts them by expiry.
     pub leases: Vec<i64>,
 }

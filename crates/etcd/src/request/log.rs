@@ -1,24 +1,23 @@
-//! What etcd does with its raft log by itself, on request: its own API has no call for it.
+//! Requests to snapshot or compact the raft log on demand. Real etcd does both automatically and has no API for them.
 
 use serde::{Deserialize, Serialize};
 
-/// One piece of that work, on the server that is asked.
+/// An operation on the raft log of the server that receives the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LogWork {
-    /// Takes a snapshot now, and not only after `--snapshot-count` entries.
+    /// Takes a snapshot now, without waiting for `--snapshot-count` entries.
     TakeSnapshot,
-    /// Drops entries from memory up to this one, which becomes the sentinel. Entries that no snapshot
-    /// covers stay.
+    /// Drops entries from memory up to `index`, which becomes the sentinel. A snapshot must cover the entries.
     Compact {
-        /// The last entry that goes.
+        /// The last entry to drop.
         index: u64,
     },
 }
 
-/// Why it is not done.
+/// Why an operation on the raft log was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum LogRefusal {
-    /// A snapshot would be the one that is there.
+    /// No entry has been applied since the last snapshot.
     #[error("no entry was applied since the snapshot at index {0} (ErrSnapOutOfDate)")]
     Unchanged(u64),
     /// A restart needs the entry.
@@ -27,7 +26,7 @@ pub enum LogRefusal {
     /// The entry is not in memory any more.
     #[error("entries up to {0} are compacted already (ErrCompacted)")]
     Compacted(u64),
-    /// Or the follower would need the next snapshot as soon as it has this one.
+    /// A snapshot is being sent. After a compaction, the follower would immediately need another snapshot.
     #[error("a snapshot is on its way to another member, which will need the entries after it")]
     SnapshotUnderWay,
 }

@@ -1,4 +1,4 @@
-//! One server and its state: the requests of etcd's `Maintenance` service, and the answers.
+//! The requests and responses of etcd's `Maintenance` service.
 
 use std::fmt;
 
@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 use super::ResponseHeader;
 use crate::mvcc::HashKv;
 
-/// Shows, raises or clears alarms, through the log.
+/// Lists, raises or clears alarms. The request goes through the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AlarmChange {
     /// What to do.
     pub action: AlarmAction,
-    /// Whose alarm. [`Get`](AlarmAction::Get) does not look at it.
+    /// The member that the alarm is for. [`Get`](AlarmAction::Get) ignores it.
     pub member_id: u64,
     /// Which alarm.
     pub alarm: AlarmKind,
@@ -30,10 +30,10 @@ pub enum AlarmAction {
     Deactivate,
 }
 
-/// What is wrong.
+/// The type of an alarm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum AlarmKind {
-    /// Nothing; to show alarms of every kind.
+    /// No type. With `Get`, this lists alarms of every type.
     None,
     /// The backend has reached `--quota-backend-bytes`.
     NoSpace,
@@ -46,15 +46,14 @@ pub enum AlarmKind {
 pub struct Alarm {
     /// The member.
     pub member_id: u64,
-    /// What is wrong.
+    /// The alarm type.
     pub kind: AlarmKind,
 }
 
-/// As protobuf's texts have it, a blank at the end: what `etcdctl alarm list` prints and
-/// `endpoint status` lists.
+/// Uses protobuf's text format with its trailing space, as in `etcdctl alarm list` and `endpoint status`.
 impl fmt::Display for Alarm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Such texts leave zeros out.
+        // The text format omits zero values.
         if self.member_id != 0 {
             write!(f, "memberID:{} ", self.member_id)?;
         }
@@ -67,17 +66,17 @@ impl fmt::Display for Alarm {
     }
 }
 
-/// The alarms that were asked for, raised or cleared.
+/// The alarms that were listed, raised or cleared.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AlarmReply {
-    /// By kind and member. Clearing what does not stand answers with none.
+    /// Sorted by kind and member. Empty if the request cleared an inactive alarm.
     pub alarms: Vec<Alarm>,
 }
 
 /// The state of one server.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StatusReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
     /// The server's release.
     pub version: String,
@@ -85,7 +84,7 @@ pub struct StatusReply {
     pub db_size_bytes: u64,
     /// Size of the backend without free pages.
     pub db_size_in_use_bytes: u64,
-    /// The leader; 0 if this server knows none.
+    /// The leader's ID, or 0 if this server has no leader.
     pub leader: u64,
     /// The commit index.
     pub raft_index: u64,
@@ -95,23 +94,23 @@ pub struct StatusReply {
     pub raft_applied_index: u64,
     /// Whether this member has no vote.
     pub is_learner: bool,
-    /// What is wrong, in etcd's words.
+    /// The server's current errors, such as active alarms, with etcd's messages.
     pub errors: Vec<String>,
 }
 
 /// The hash of a history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HashKvReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
     /// The hash and what it covers.
     pub hash_kv: HashKv,
 }
 
-/// The hash of a whole backend, consistent index aside.
+/// The hash of the whole backend, except for the consistent index.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HashReply {
-    /// Who answers.
+    /// The response header.
     pub header: ResponseHeader,
     /// CRC-32C over names, keys and values of all buckets.
     pub hash: u32,
@@ -120,7 +119,7 @@ pub struct HashReply {
 /// The whole database of one server.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotReply {
-    /// All that the stream of `Maintenance.Snapshot` carries: a bbolt file of the last closed
-    /// batch, then its SHA-256 (32 bytes).
+    /// The contents of the `Maintenance.Snapshot` stream: the bbolt file as of the last commit, followed by its SHA-256
+    /// (32 bytes).
     pub blob: Bytes,
 }

@@ -1,11 +1,10 @@
-//! What clients ask of a server and what it answers: etcd's v3 API as plain data.
+//! etcd's v3 API as plain data: requests, responses and errors.
 //!
-//! # The edge of a server
+//! # Contract
 //!
-//! A [`Request`] goes in with a number of the caller's choice
-//! ([`Input::Request`](crate::server::Input::Request)) and comes back with the same number, once,
-//! as a [`Reply`] of the same kind or a [`RequestError`]; a server that stops answers nothing.
-//! Watches are streams: see [`watch`](WatchRequest).
+//! The caller submits a [`Request`] with an ID of its choice ([`Input::Request`](crate::server::Input::Request)). The
+//! server responds once with that ID and either the matching [`Reply`] or a [`RequestError`]. A server that stops sends
+//! no response. Watches use streams instead: see [`watch`](WatchRequest).
 //!
 //! | service | requests |
 //! |---|---|
@@ -15,14 +14,13 @@
 //! | Maintenance | `Status`, `Alarm`, `Defragment`, `Hash`, `HashKv`, `MoveLeader`, `Snapshot` |
 //! | Auth | `Auth`; `Signed` is any request with a token |
 //!
-//! What a client sends over gRPC becomes a request as a [`Call`].
+//! A [`Call`] converts a gRPC message to a request. `Log` is not part of etcd's API. It triggers work that a server
+//! otherwise does automatically ([`LogWork`]).
 //!
-//! `Log` is no call of etcd's: it asks for work that a server else does when it is time ([`LogWork`]).
-//!
-//! Which server answers: any takes writes and linearizable reads and passes them on through raft;
-//! keep-alives, times to live, promotions and `MoveLeader` are the leader's alone; the rest is
-//! about the server that is asked. A request is refused before it is proposed if no server could
-//! take it. Left out: locks and elections (which clients make of these requests).
+//! Any server accepts writes and linearizable reads, and routes them through raft. Only the leader serves keep-alives,
+//! time-to-live requests, promotions and `MoveLeader`. The remaining requests concern the server that receives them. An
+//! invalid request is rejected before it is proposed. Locks and elections are not included, because clients build them
+//! from these requests.
 
 mod call;
 mod check;
@@ -64,7 +62,7 @@ pub use watch::{
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// The caller's number for a request.
+/// The caller's ID for a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RequestId(pub u64);
 
@@ -135,7 +133,7 @@ pub enum Request {
     Snapshot,
     /// Work on the raft log.
     Log(LogWork),
-    /// A method of `Auth`, as the encoded `InternalRaftRequest` that a [`Call`] makes of it.
+    /// An `Auth` service request, as the encoded `InternalRaftRequest` that a [`Call`] produces.
     Auth(Bytes),
     /// A request with a token.
     Signed(String, Box<Request>),
@@ -158,20 +156,20 @@ impl Request {
     }
 }
 
-/// Who answered, and from what state.
+/// Identifies the responding member and its state.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResponseHeader {
     /// The cluster.
     pub cluster_id: u64,
-    /// The member that answered.
+    /// The responding member's ID.
     pub member_id: u64,
-    /// The revision that the answer belongs to; 0 where it is not about the store.
+    /// The store revision of the response, or 0 if the response does not concern the store.
     pub revision: i64,
     /// The term of the last entry that the member has applied.
     pub raft_term: u64,
 }
 
-/// The answer to a request of the same name.
+/// The response to the request with the same name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Reply {
     /// To [`Request::Put`].
@@ -214,12 +212,12 @@ pub enum Reply {
     Snapshot(SnapshotReply),
     /// To [`Request::Log`].
     Log {
-        /// The last entry that the snapshot covers, or that is gone from memory.
+        /// The last entry that the snapshot covers, or that the compaction dropped.
         index: u64,
     },
     /// To [`Request::Auth`].
     Auth {
-        /// Who answered.
+        /// The response header.
         header: ResponseHeader,
         /// The second field of the response: a token, names, or encoded permissions.
         items: Vec<Bytes>,
@@ -253,7 +251,7 @@ impl Reply {
         })
     }
 
-    /// The revision that the answer belongs to; `None` if it is not about the store.
+    /// The store revision of the response, or `None` if the response does not concern the store.
     pub fn revision(&self) -> Option<i64> {
         let header = match self {
             Self::Put(reply) => &reply.header,

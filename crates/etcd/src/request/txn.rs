@@ -1,4 +1,4 @@
-//! `KV.Txn`: compares choose one of two lists of operations, which then are one revision.
+//! The `KV.Txn` request and response. Comparisons select one of two branches, whose operations share one revision.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -7,17 +7,17 @@ use super::{
     DeleteRange, DeleteRangeReply, Put, PutReply, Range, RangeReply, RequestError, ResponseHeader,
 };
 
-/// Operations that one list may have, `--max-txn-ops`. Nested transactions share what is left.
+/// `--max-txn-ops`: the maximum length of each list in a transaction. Nested transactions share the remainder.
 pub const TXN_OPS_MAX: usize = 128;
 
-/// If all compares hold, `success`, else `failure`.
+/// A transaction. It runs `success` if all comparisons hold, and `failure` otherwise.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Txn {
-    /// What must hold.
+    /// The conditions to evaluate.
     pub compares: Vec<Compare>,
-    /// What is done then.
+    /// The operations to run if all comparisons hold.
     pub success: Vec<Operation>,
-    /// What is done otherwise.
+    /// The operations to run if any comparison fails.
     pub failure: Vec<Operation>,
 }
 
@@ -30,34 +30,34 @@ pub enum Operation {
     Put(Put),
     /// A deletion.
     DeleteRange(DeleteRange),
-    /// A transaction inside; its compares look at the state before the outermost one.
+    /// A nested transaction. Its comparisons see the state before the outermost transaction.
     Txn(Txn),
 }
 
-/// A condition on every key of a range.
+/// A condition on every key in a range.
 ///
-/// For a range without keys it is made with a key that was never written: version, revisions and
-/// lease 0; a compare of values fails.
+/// An empty range is compared as a key whose version, revisions and lease are 0. A value comparison on an empty range
+/// fails.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compare {
     /// The first key; not empty.
     pub key: Bytes,
     /// As in [`Range`].
     pub range_end: Bytes,
-    /// How the key's side relates to the target's.
+    /// The comparison operator, with the key's field on the left.
     pub result: CompareResult,
-    /// What is compared, and with what.
+    /// The field to compare, and the operand.
     pub target: CompareTarget,
 }
 
 impl Compare {
-    /// `key`'s side `result` `target`, for one key.
+    /// A comparison on a single key.
     pub fn one(key: impl Into<Bytes>, result: CompareResult, target: CompareTarget) -> Self {
         Self { key: key.into(), range_end: Bytes::new(), result, target }
     }
 }
 
-/// How two sides relate.
+/// A comparison operator.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CompareResult {
     /// `=`.
@@ -71,7 +71,7 @@ pub enum CompareResult {
     NotEqual,
 }
 
-/// What of a key is compared with this.
+/// The field of a key to compare, with the operand.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CompareTarget {
     /// The version; 0 for a key that is not there.
@@ -89,11 +89,11 @@ pub enum CompareTarget {
 /// What a transaction did.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TxnReply {
-    /// Who answers. Inside another reply all zero, as etcd leaves it.
+    /// The response header. As in etcd, it is all zeros in a nested response.
     pub header: ResponseHeader,
     /// Whether the compares held.
     pub succeeded: bool,
-    /// One for each operation of the list that was chosen. Their headers have the revision alone.
+    /// One response per operation in the selected branch. Their headers contain only the revision.
     pub responses: Vec<OperationReply>,
 }
 
@@ -117,7 +117,7 @@ impl Txn {
         self.operations().all(|operation| matches!(operation, Operation::Range(_)))
     }
 
-    /// Whether every range may be answered from a server's own state. True without operations.
+    /// Whether every range can be served from local state. Returns `true` if there are no operations.
     pub fn is_serializable(&self) -> bool {
         self.operations().all(|operation| match operation {
             Operation::Range(range) => range.serializable,
@@ -129,8 +129,8 @@ impl Txn {
         self.success.iter().chain(&self.failure)
     }
 
-    /// The checks that etcd's gRPC layer makes (`v3rpc/key.go`): keys are given, lists are short
-    /// enough, no key is put twice, nor put and deleted, on one way through.
+    /// The checks that etcd's gRPC layer makes (`v3rpc/key.go`). Keys must not be empty, and lists must be within the
+    /// limit. No execution path may put a key twice, or both put and delete it.
     pub(super) fn check(&self) -> Result<(), RequestError> {
         self.check_operations(TXN_OPS_MAX)?;
         let _success = Touched::of(&self.success)?;
@@ -153,7 +153,7 @@ impl Txn {
     }
 }
 
-/// What a list of operations may put and delete, whichever way nested transactions go.
+/// The keys that a list of operations may put or delete, across all branches of nested transactions.
 #[derive(Default)]
 struct Touched {
     puts: ordered::Set<Bytes>,
@@ -182,7 +182,7 @@ impl Touched {
         Ok(touched)
     }
 
-    /// The two lists exclude each other, so both may put the same key.
+    /// The two branches are mutually exclusive, so both may put the same key.
     fn add_txn(&mut self, txn: &Txn) -> Result<(), RequestError> {
         let (success, failure) = (Self::of(&txn.success)?, Self::of(&txn.failure)?);
         let only_in_failure = failure.puts.difference(&success.puts);
@@ -203,8 +203,8 @@ impl Touched {
     }
 }
 
-/// Whether a deletion reaches a key. One of all keys from `from` on (`"\0"`) reaches none here:
-/// etcd's check takes its end for a key like any other.
+/// Whether a deletion covers a key. An open-ended deletion (`"\0"`) covers nothing here, because etcd's check treats
+/// the end as an ordinary key.
 fn covers(from: &Bytes, end: &Bytes, key: &Bytes) -> bool {
     if end.is_empty() { key == from } else { key >= from && key < end }
 }

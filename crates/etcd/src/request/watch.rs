@@ -1,49 +1,46 @@
-//! Watches: what a client says on a watch stream, and what the server says.
+//! The requests and responses on a watch stream.
 //!
-//! A stream is opened by its first request and carries any number of watches, each with an id that
-//! is unique in the stream. Unlike other requests these are not answered once: responses leave a
-//! step as [`Effects::watch`](crate::server::Effects::watch), in order, each with its stream. The
-//! loss of the server ends all its streams without a word, as the loss of the connection does.
+//! The first request opens a stream. A stream carries any number of watches, each with an ID that is unique within the
+//! stream. Responses are delivered in order through [`Effects::watch`](crate::server::Effects::watch), tagged with
+//! their stream. When a server stops, its streams end without a message, like a lost connection.
 //!
-//! The outside tells how many responses a client has taken ([`WatchRequest::Taken`]). Responses
-//! with events that are under way and not taken are bounded
-//! ([`WATCH_STREAM_CAPACITY`]); a stream that is full gets nothing but answers to its own requests
-//! until the client takes some.
+//! The caller reports how many responses the client has consumed ([`WatchRequest::Taken`]). The number of unconsumed
+//! event responses is limited ([`WATCH_STREAM_CAPACITY`]). A full stream gets only the responses to its own requests
+//! until the client consumes more.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::{KeyValue, ResponseHeader};
 
-/// Responses with events or progress that may be under way to a client: the length of etcd's
-/// channel behind a stream.
+/// The maximum number of unconsumed event or progress responses per stream. It matches the capacity of etcd's channel.
 pub const WATCH_STREAM_CAPACITY: usize = 128;
 
-/// The caller's number for a stream.
+/// The caller's ID for a stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct WatchStreamId(pub u64);
 
-/// What a client says on a stream.
+/// A client request on a watch stream.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WatchRequest {
-    /// Watch. Answered by a response with `created`, or with `created` and `canceled` if refused.
+    /// Creates a watch. The response has `created` set, and also `canceled` if the watch was rejected.
     Create(WatchCreate),
-    /// Stop watching. Answered by a response with `canceled`; an id that is not there, by nothing.
+    /// Cancels a watch. The response has `canceled` set. An unknown ID gets no response.
     Cancel {
         /// The watch.
         watch_id: i64,
     },
-    /// Say how far all watches of the stream have come: a response with id −1 and no events. If
-    /// one of them lags there is no answer, as in etcd.
+    /// Requests a progress notification for the whole stream: a response with ID −1 and no events. As in etcd, there is
+    /// no response if any watch on the stream is behind.
     Progress,
-    /// The client has taken so many more responses.
+    /// Reports that the client has consumed more responses.
     Taken {
-        /// How many.
+        /// The number of responses consumed since the last report.
         responses: usize,
     },
     /// The client closes the stream.
     Close,
-    /// Stands for a `Create` that the server's Auth service has refused, with the reason.
+    /// Replaces a `Create` that the server's Auth service rejected, and holds the reason.
     Refused(String),
 }
 
@@ -51,60 +48,61 @@ pub enum WatchRequest {
 #[allow(clippy::struct_excessive_bools, reason = "the flags of etcd's WatchCreateRequest")]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchCreate {
-    /// The first key; empty means `"\0"`, the first of all.
+    /// The first key. An empty key means `"\0"`, the lowest key.
     pub key: Bytes,
     /// As in [`Range`](super::Range).
     pub range_end: Bytes,
-    /// The first revision to tell of, past or future; 0 for the next one.
+    /// The first revision to report, which may be in the past or the future. 0 means the next revision.
     pub start_revision: i64,
-    /// Tell of progress now and then when nothing happens.
+    /// Send periodic progress notifications while there are no events.
     pub progress_notify: bool,
     /// Leave puts out.
     pub no_put: bool,
     /// Leave deletions out.
     pub no_delete: bool,
-    /// Tell with each event what was there before.
+    /// Include the previous key-value pair in each event.
     pub prev_kv: bool,
-    /// The id; 0 lets the server choose.
+    /// The ID; 0 lets the server choose.
     pub watch_id: i64,
-    /// Cut responses that are too large for one message.
+    /// Split responses that are too large for one message.
     pub fragment: bool,
-    /// End the stream when the server has known no leader for a while. In etcd's API this is said in the
-    /// metadata of the stream (`hasleader`); etcdctl does.
+    /// End the stream if the server has had no leader for a while. In etcd's API this is the `hasleader` stream
+    /// metadata, which etcdctl sets.
     pub requires_leader: bool,
-    /// The token of its stream; empty without one.
+    /// The stream's auth token, or an empty string.
     pub token: String,
 }
 
-/// What the server says on a stream.
+/// A server response on a watch stream.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchResponse {
-    /// Who says it. The revision is that of the store, or what the events end with.
+    /// The response header. Its revision is the store's revision, or the revision at which the events end.
     pub header: ResponseHeader,
-    /// The watch; −1 for all of the stream.
+    /// The watch ID, or −1 for the whole stream.
     pub watch_id: i64,
-    /// The watch is in place.
+    /// The watch was created.
     pub created: bool,
     /// The watch has ended.
     pub canceled: bool,
-    /// It ended since it is too far behind: the lowest revision that can be watched from. Else 0.
+    /// The lowest revision that can be watched, if the watch was canceled because its events were compacted. Otherwise
+    /// 0.
     pub compact_revision: i64,
-    /// Why a watch was refused, in etcd's words.
+    /// etcd's message for a rejected watch.
     pub cancel_reason: String,
-    /// More of the same revision follows.
+    /// More fragments of this response follow.
     pub fragment: bool,
-    /// What happened, in order of revisions.
+    /// The events, in revision order.
     pub events: Vec<Event>,
 }
 
 /// A change of a key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
-    /// What kind.
+    /// Whether the key was put or deleted.
     pub kind: EventKind,
-    /// The key after it; of a deletion key and mod revision alone.
+    /// The key after the change. For a deletion, only the key and the mod revision are set.
     pub kv: KeyValue,
-    /// The key before it, if that was asked for and is not compacted.
+    /// The key before the change, if it was requested and has not been compacted.
     pub prev_kv: Option<KeyValue>,
 }
 

@@ -1,4 +1,4 @@
-//! Requests as the log carries them: to and from the messages of `rpc.proto`.
+//! Converts requests to and from the `rpc.proto` messages that the log stores.
 
 use super::{
     AlarmAction, AlarmChange, AlarmKind, Compact, Compare, CompareResult, CompareTarget,
@@ -68,7 +68,7 @@ impl From<Range> for rpc::RangeRequest {
     }
 }
 
-/// Numbers of an order or target that do not exist mean the first, as they do to etcd.
+/// An unknown sort order or sort target maps to the first enum value, as in etcd.
 impl From<rpc::RangeRequest> for Range {
     fn from(range: rpc::RangeRequest) -> Self {
         let sort_order = match range.sort_order() {

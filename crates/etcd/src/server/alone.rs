@@ -1,7 +1,8 @@
-//! `--force-new-cluster`: a member starts without the others, which are lost.
+//! Implements `--force-new-cluster`, which restarts a member as a single-member cluster after the others are lost.
 //!
-//! What its log does not show to be committed is discarded. Entries that remove all other members follow, and count as
-//! committed although nobody else has them.
+//! Entries above the WAL's commit index are discarded. The server then appends entries that remove all other members,
+//! and treats them as committed without replicating them.
+//!
 //! Source: etcd release-3.4, `etcdserver/raft.go` (`restartAsStandaloneNode`).
 
 use bytes::Bytes;
@@ -12,7 +13,7 @@ use raft::{ConfChange, ConfChangeType, Entry, EntryType, SnapshotMetadata};
 use crate::membership::{Member, join_context};
 use crate::wal::{Replay, Wal, WalError};
 
-/// Changes what was read of a log, and writes that to the log; it counts once that is idle.
+/// Rewrites the replayed log and appends the new entries to the WAL. They are durable once the WAL is idle.
 pub(super) fn leave_others(
     own_id: u64,
     snapshot: &SnapshotMetadata,
@@ -30,7 +31,7 @@ pub(super) fn leave_others(
         node_id: *id,
         ..ConfChange::default()
     };
-    // Itself first: there must always be somebody with a vote.
+    // Add this member first, because the cluster must always have a voter.
     let changes = own.into_iter().chain(others.map(leaves));
     let entry = |(index, change): (u64, ConfChange)| Entry {
         data: change.encode(),
@@ -45,7 +46,7 @@ pub(super) fn leave_others(
     Ok(())
 }
 
-/// The ids of the members after these entries.
+/// The IDs of the members after these entries.
 fn members(snapshot: &SnapshotMetadata, entries: &[Entry]) -> Set<u64> {
     let mut ids: Set<u64> = snapshot.conf_state.voters.iter().copied().collect();
     let changes = entries.iter().filter(|entry| entry.entry_type == EntryType::ConfChange);

@@ -1,9 +1,12 @@
-//! Compactions that a leader asks for by itself (`--auto-compaction-mode` and `--auto-compaction-retention`).
+//! Automatic compaction (`--auto-compaction-mode` and `--auto-compaction-retention`).
 //!
-//! With a *period* every server notes its revision ten times in it, or ten times an hour if that is
-//! shorter. Once the period has passed, the leader compacts at the oldest note, which is a period old and a
-//! little more, and again each hour, or each period. With *revisions* it keeps the last ones, and looks every
-//! five minutes. What fails is tried again at the next look.
+//! In *periodic* mode, every server samples its revision ten times per period, or ten times per hour if the period is
+//! longer than an hour. After one period, the leader compacts at the oldest sample, which is slightly more than a
+//! period old. It repeats that every period or every hour, whichever is shorter.
+//!
+//! In *revision* mode, the leader checks every five minutes and keeps the most recent revisions. In both modes, a
+//! failed compaction is retried at the next check.
+//!
 //! Source: etcd release-3.4, `etcdserver/api/v3compactor/{periodic,revision}.go`.
 
 use std::collections::VecDeque;
@@ -19,17 +22,17 @@ const HOUR_NS: u64 = 3_600_000_000_000;
 const NOTES_A_PERIOD: u64 = 10;
 const REVISIONS_LOOK_NS: u64 = 300_000_000_000;
 
-/// How much history automatic compactions leave.
+/// How much history automatic compaction keeps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Retention {
-    /// That of the last nanoseconds; at least 10.
+    /// Keep the history from the last N nanoseconds. N must be at least 10.
     Period(u64),
-    /// So many revisions.
+    /// Keep the last N revisions.
     Revisions(i64),
 }
 
 impl Retention {
-    /// The time between two looks.
+    /// The interval between checks.
     fn look_ns(self) -> u64 {
         match self {
             Retention::Period(period_ns) => period_ns.min(HOUR_NS) / NOTES_A_PERIOD,
@@ -38,17 +41,17 @@ impl Retention {
     }
 }
 
-/// What a server knows for its automatic compactions.
+/// A server's automatic compaction state.
 #[derive(Debug, Clone)]
 pub(super) struct AutoCompaction {
     next_ns: u64,
-    /// Revisions of the last period, the oldest first.
+    /// The revisions sampled during the last period, oldest first.
     notes: VecDeque<i64>,
-    /// From when on the next one is due, by the clock.
+    /// When the next periodic compaction is due.
     due_ns: u64,
-    /// The revision that was asked for last.
+    /// The revision of the last requested compaction.
     asked: i64,
-    /// The revision of the last one that was done.
+    /// The revision of the last successful compaction.
     last: i64,
 }
 
@@ -62,7 +65,7 @@ impl AutoCompaction {
         Self { next_ns, notes: VecDeque::from([revision]), due_ns, asked: 0, last: 0 }
     }
 
-    /// Notes the revision, and gives the one that a leader now asks to compact at.
+    /// Samples the revision. On a leader, returns the revision to compact at if a compaction is due.
     fn look(
         &mut self,
         now_ns: u64,
@@ -76,7 +79,7 @@ impl AutoCompaction {
         wanted
     }
 
-    /// What was asked for is done: from here on it has time until the next one.
+    /// Records that the requested compaction succeeded, and schedules the next one.
     fn done(&mut self, now_ns: u64, retention: Retention) {
         self.last = self.asked;
         self.next_ns = now_ns + retention.look_ns();
@@ -85,7 +88,7 @@ impl AutoCompaction {
         }
     }
 
-    /// The revision to compact at now, if a leader would.
+    /// The revision to compact at, if a compaction is due.
     fn wanted(&self, now_ns: u64, retention: Retention, revision: i64) -> Option<i64> {
         match retention {
             Retention::Period(_) => self.notes.front().copied().filter(|_| now_ns >= self.due_ns),
@@ -107,7 +110,7 @@ impl AutoCompaction {
 }
 
 impl Running {
-    /// Looks whether it is time for a compaction.
+    /// Proposes an automatic compaction if one is due.
     pub(super) fn compact_in_time(&mut self, now_ns: u64) {
         let Some(retention) = self.config.auto_compaction else { return };
         let is_waiting = || self.proposals.has(Proposer::Compaction);
@@ -119,12 +122,12 @@ impl Running {
         if let Some(revision) = wanted {
             let compaction = Some(CompactionRequest { revision, physical: false });
             let request = InternalRaftRequest { compaction, ..InternalRaftRequest::default() };
-            // What is refused is asked for again at the next look.
+            // A rejected proposal is retried at the next check.
             let _refused = self.propose_v3(now_ns, request, Proposer::Compaction);
         }
     }
 
-    /// One was applied, or came too late.
+    /// Called when an automatic compaction was applied, or its revision was already compacted.
     pub(super) fn compacted_in_time(&mut self, now_ns: u64) {
         if let Some(retention) = self.config.auto_compaction {
             self.auto_compaction.done(now_ns, retention);
@@ -138,7 +141,7 @@ mod tests {
 
     const MINUTE_NS: u64 = 60_000_000_000;
 
-    /// What a leader compacts whose revision grows by ten a minute, minute by minute.
+    /// Returns the minute and revision of each compaction on a leader whose revision grows by ten per minute.
     fn compacted(retention: Retention, minutes: u64) -> Vec<(u64, i64)> {
         let mut auto = AutoCompaction::at_start(0, Some(retention), 1);
         let mut done = Vec::new();

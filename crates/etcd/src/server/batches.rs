@@ -1,15 +1,18 @@
-//! When the backend closes its batch, and what waits for that.
+//! Schedules backend commits, and the defragmentations and database snapshots that wait for a commit.
 //!
 //! ```text
-//! interval over, batch full, or asked for ─→ commit: data, sync, meta, sync ─→ apply goes on
-//! defragment ─→ batch closed ─→ copied into a new file ─→ renamed ─→ answer
-//! snapshot ─→ batch closed ─→ answer with the file
+//! interval elapsed, batch full, or requested ─→ commit: data, sync, meta, sync ─→ apply resumes
+//! defragment ─→ batch committed ─→ copied into a new file ─→ renamed ─→ response
+//! snapshot ─→ batch committed ─→ response with the file
 //! ```
 //!
-//! While it happens nothing is applied: etcd holds the lock of the batch. Consensus goes on, so that
-//! committed entries may queue up. A failed write or sync is deadly, as in etcd, but for the copy of
-//! a defragmentation: that is given up, and whoever asked is told. Releases before 3.4.35 have then
-//! lost their transactions, and die when they next need one.
+//! No entries are applied during this work, because etcd holds the batch lock. Raft keeps running, so committed entries
+//! can queue up.
+//!
+//! A failed write or fsync is fatal, as in etcd. The exception is a defragmentation's temporary copy, which is
+//! discarded while the client gets an error. Releases before 3.4.35 are then left without a backend transaction, and
+//! crash the next time they need one.
+//!
 //! Source: etcd release-3.4, `mvcc/backend/{backend,batch_tx}.go`, `etcdserver/api/v3rpc/maintenance.go`;
 //! etcd-io/etcd#18843.
 
@@ -24,18 +27,18 @@ use crate::mvcc::Bucket;
 use crate::mvcc::backend::{Backend as _, BackendError, Busy, DiskBackend};
 use crate::request::{Reply, RequestError, RequestId, SnapshotReply};
 
-/// The first release that goes on after a defragmentation that failed.
+/// The first release that survives a failed defragmentation.
 const DEFRAGMENTATION_MAY_FAIL: Version = Version { major: 3, minor: 4, patch: 35 };
-/// What Go dies with when it needs a transaction that is not there.
+/// The Go panic that a missing backend transaction causes.
 const NO_TRANSACTION: &str =
     "panic: runtime error: invalid memory address or nil pointer dereference";
 
-/// When the next batch is closed, and who waits for that.
+/// The time of the next commit, and the clients that are waiting for the backend.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Batches {
     next_ns: u64,
     defragmenting: Vec<RequestId>,
-    /// Who waits for a snapshot.
+    /// Clients waiting for a database snapshot.
     saving: Vec<RequestId>,
     /// A defragmentation failed, and left no transaction.
     has_no_transaction: bool,
@@ -46,19 +49,19 @@ impl Running {
         self.applier.store().backend()
     }
 
-    /// Whether the backend waits for the disk: then nothing is applied.
+    /// Whether the backend is waiting for the disk. No entries are applied in the meantime.
     pub(super) fn is_closing_batch(&self) -> bool {
         self.backend().busy().is_some()
     }
 
-    /// Begins to close the batch, whatever is in it.
+    /// Starts committing the batch.
     pub(super) fn close_batch(&mut self, disk: &mut Disk) -> Result<(), Fatal> {
         self.remember_compaction_marks();
         self.applier.backend_mut().begin_commit(disk).map_err(|error| not_committed(&error))?;
         Ok(())
     }
 
-    /// Begins to close the batch if it is full or what was applied asks for it.
+    /// Starts committing the batch if it is full or an applied entry requested a commit.
     pub(super) fn close_wanted_batch(&mut self, disk: &mut Disk) -> Result<(), Fatal> {
         if self.backend().wants_commit() && !self.is_closing_batch() {
             self.close_batch(disk)?;
@@ -66,7 +69,7 @@ impl Running {
         Ok(())
     }
 
-    /// Begins to close the batch at the interval.
+    /// Starts committing the batch if the batch interval has elapsed.
     pub(super) fn close_due_batch(&mut self, now_ns: u64, disk: &mut Disk) -> Result<(), Fatal> {
         if now_ns < self.batches.next_ns || self.is_closing_batch() {
             return Ok(());
@@ -75,8 +78,8 @@ impl Running {
         self.close_batch(disk)
     }
 
-    /// Breaks a rule on purpose: closes the batch at the interval between noting the index of the
-    /// next entry and applying it, so that a crash before the next batch loses that entry.
+    /// Injected bug: runs the periodic commit after recording the next entry's index but before applying the entry. A
+    /// crash before the following commit then loses the entry.
     pub(super) fn close_batch_apart(&mut self, now_ns: u64, disk: &mut Disk) -> Result<(), Fatal> {
         let is_due = now_ns >= self.batches.next_ns && !self.is_closing_batch();
         if !self.config.bugs.has(Bug::IndexApartFromData) || !is_due {
@@ -90,12 +93,12 @@ impl Running {
         Ok(())
     }
 
-    /// Takes a request to copy the file without its free pages.
+    /// Queues a defragmentation request.
     pub(super) fn defragment(&mut self, client: RequestId) {
         self.batches.defragmenting.push(client);
     }
 
-    /// Begins to copy the file, after the batch was closed.
+    /// Starts a requested defragmentation, committing the batch first.
     pub(super) fn defragment_if_asked(
         &mut self,
         disk: &mut Disk,
@@ -114,12 +117,12 @@ impl Running {
         }
     }
 
-    /// Takes a request for the whole database.
+    /// Queues a request for a database snapshot.
     pub(super) fn ask_snapshot(&mut self, client: RequestId) {
         self.batches.saving.push(client);
     }
 
-    /// Gives the database to who asked for it, after the batch was closed.
+    /// Sends the database to waiting clients, committing the batch first.
     pub(super) fn give_snapshots(
         &mut self,
         disk: &mut Disk,
@@ -143,7 +146,8 @@ impl Running {
         Ok(())
     }
 
-    /// Dies of a backend that cannot be written; tells who asked for a copy that it could not be.
+    /// Handles a backend error. A failed defragmentation copy is reported to the waiting clients, and any other error
+    /// is fatal.
     pub(super) fn backend_failed(
         &mut self,
         error: &BackendError,
@@ -160,7 +164,7 @@ impl Running {
         Ok(())
     }
 
-    /// Dies if the backend is needed and has no transaction.
+    /// Returns a fatal error if a failed defragmentation left the backend without a transaction.
     pub(super) fn use_backend(&self) -> Result<(), Fatal> {
         if self.batches.has_no_transaction {
             return Err(Fatal { reason: NO_TRANSACTION.to_owned() });
@@ -168,7 +172,7 @@ impl Running {
         Ok(())
     }
 
-    /// Takes a completed sync of the backend; what waited for it goes on.
+    /// Handles a completed backend fsync and resumes the work that was waiting for it.
     pub(super) fn backend_synced(
         &mut self,
         now_ns: u64,
@@ -199,7 +203,7 @@ impl Running {
     }
 }
 
-/// Dies of a batch that cannot be closed.
+/// The fatal error for a failed commit.
 pub(super) fn not_committed(error: &BackendError) -> Fatal {
     Fatal { reason: format!("failed to commit tx: {}", error.source) }
 }

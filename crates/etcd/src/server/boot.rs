@@ -1,21 +1,22 @@
-//! From a directory to a running server.
+//! Server startup: creates or recovers the data directory and starts raft.
 //!
 //! ```text
 //! Boot ─ directories, orphans removed ─→ backend opened, or created ─ synced ─┐
 //!      ┌──────────────────────────────────────────────────────────────────────┘
-//!      ├ no log ─→ created ─ synced ─→ bootstrap: one ConfChange a peer ──────────────────┐
+//!      ├ no log ─→ created ─ synced ─→ bootstrap: one ConfChange per peer ────────────────┐
 //!      └ log ─→ newest .snap that it marks ─→ its backend ─→ log from its record on ─┬────┴→ running
-//!                                                  torn: repaired once, all of it again
+//!                                                  torn: repaired once, then read again
 //! ```
 //!
-//! A server that finds a log takes its ids from there, whatever it is told. Consensus starts from
-//! the snapshot, which is the sentinel of the log in memory, and the entries after it; what is
-//! committed of them is applied again, but changes the store only above its consistent index. While
-//! it boots the server answers nobody.
+//! If a WAL exists, the member and cluster IDs come from the WAL, regardless of the configuration. Raft starts from the
+//! snapshot, which becomes the sentinel of the in-memory log, and from the entries after it. Committed entries are
+//! applied again, but only those above the consistent index change the store. The server does not serve requests during
+//! startup.
 //!
-//! One step more than etcd: a log without a single entry, left by a power cut in the first boot, is
-//! bootstrapped like a new one. Nothing was ever said in its name. A real server would start without
-//! members and wait for a leader that may never come.
+//! Unlike etcd, the server bootstraps a WAL that has no entries as if it were new. A power loss during the first
+//! startup can leave such a WAL, and the member has sent nothing at that point. Real etcd would start without members
+//! and wait for a leader that may never contact it.
+//!
 //! Source: etcd release-3.4, `etcdserver/{server,raft,storage,backend}.go`.
 
 use std::sync::Arc;
@@ -40,14 +41,14 @@ use crate::proto::etcdserverpb::Metadata;
 use crate::snap;
 use crate::wal::{self, Replay, SegmentName, SnapshotMark, Wal, WalError, WalOptions};
 
-/// A boot that waits for the disk.
+/// A startup that is waiting for the disk.
 #[derive(Debug, Clone)]
 pub(super) struct Waiting {
     booting: Booting,
     waits_for: WaitsFor,
 }
 
-/// What a boot begins with.
+/// The inputs to a startup.
 #[derive(Debug, Clone)]
 struct Booting {
     config: Arc<ServerConfig>,
@@ -59,17 +60,17 @@ enum WaitsFor {
     Backend(Box<Opening>),
     NewLog(Box<Wal>, Box<DiskBackend>),
     Repair(Ticket, Box<DiskBackend>),
-    /// What was read: a process that died leaves it in the machine's cache at least.
+    /// The WAL was read and is being synced, because a crashed process may have left it only in the page cache.
     Log(Box<Found>),
 }
 
-/// How far a boot has come.
+/// The state of a startup.
 pub(super) enum Progress {
     Booting(Waiting),
     Running(Box<Running>),
 }
 
-/// Begins a boot.
+/// Begins startup.
 pub(super) fn begin(
     config: &Arc<ServerConfig>,
     seed: u64,
@@ -90,7 +91,7 @@ impl Booting {
         Progress::Booting(Waiting { booting: self, waits_for })
     }
 
-    /// The backend is there, or will be.
+    /// Continues startup if the backend is ready, and otherwise waits for it.
     fn backend_opened(
         self,
         opened: Opened,
@@ -122,7 +123,7 @@ impl Waiting {
         self.booting.seed = seed;
     }
 
-    /// Takes a completed sync.
+    /// Handles a completed fsync.
     pub(super) fn on_synced(
         self,
         ticket: Ticket,
@@ -145,7 +146,7 @@ impl Waiting {
                 Ok(booting.waiting(WaitsFor::NewLog(wal, backend)))
             }
             WaitsFor::Repair(repaired, mut backend) if repaired == ticket => {
-                // All of it again, which is told only once.
+                // Read the directory again, without recording the startup steps a second time.
                 let steps = effects.boot_steps.take();
                 let found = open(config, &mut backend, disk, effects);
                 effects.boot_steps = steps;
@@ -165,12 +166,12 @@ impl Waiting {
     }
 }
 
-/// Dies of a sync that failed during a boot.
+/// The fatal error for an fsync that failed during startup.
 pub(super) fn sync_failed(error: &DiskError) -> Fatal {
     Fatal { reason: format!("failed to create WAL: {error}") }
 }
 
-/// How far a file was written.
+/// The end of the written data in a file.
 fn length(disk: &Disk, path: &str) -> u64 {
     disk.open(path).map_or(0, |file| disk.data_end(file))
 }
@@ -180,14 +181,14 @@ fn has_log(disk: &Disk, wal_dir: &str) -> bool {
     entries.iter().any(|entry| SegmentName::parse(&entry.name).is_some())
 }
 
-/// A new log.
+/// Creates a new WAL.
 pub(super) fn create(config: &ServerConfig, disk: &mut Disk) -> Result<Wal, Fatal> {
     let metadata = Metadata { node_id: config.id, cluster_id: config.cluster_id };
     Wal::create(disk, &config.wal_dir(), &metadata.encode_to_vec(), options(config))
         .map_err(|error| not_created(&error))
 }
 
-/// What a directory with a log holds.
+/// The state recovered from a directory with a WAL.
 #[derive(Debug, Clone)]
 struct Found {
     snapshot: raft::Snapshot,
@@ -197,8 +198,8 @@ struct Found {
     replay: Replay,
 }
 
-/// Reads a directory with a log. The inner error is of the log, and may be mended: then `backend`
-/// is the one to go on with, which may have come with a snapshot.
+/// Reads a directory that has a WAL. The inner error is a WAL error, which may be repairable. In that case, continue
+/// with `backend`, which may have been replaced by a snapshot's database.
 fn open(
     config: &ServerConfig,
     backend: &mut DiskBackend,
@@ -287,8 +288,8 @@ fn load_snapshot(
     Ok(Some(snapshot))
 }
 
-/// The backend to go on with: one that is behind the snapshot was to be replaced by the one that
-/// came with it when the server died.
+/// Replaces a backend that is behind the snapshot with the database that came with the snapshot. This state occurs if
+/// the server crashed while installing the snapshot.
 fn recover_backend(
     config: &ServerConfig,
     index: u64,
@@ -305,7 +306,7 @@ fn recover_backend(
     Ok(())
 }
 
-/// A server stops that is older than its cluster.
+/// Returns a fatal error if the server's version is lower than the cluster version.
 pub(super) fn check_version(config: &ServerConfig, cluster: &Cluster) -> Result<(), Fatal> {
     let known = cluster.version().unwrap_or_default();
     let mut numbers = known.split('.').map(|number| number.parse().unwrap_or(0_u16));
@@ -368,8 +369,8 @@ fn options(config: &ServerConfig) -> WalOptions {
     }
 }
 
-/// Starts the first life: the log begins with the members of the initial cluster. A server that
-/// joins a running cluster has them from its leader.
+/// Starts a server for the first time. The log is bootstrapped with the initial members, unless the server joins an
+/// existing cluster and gets them from the leader.
 fn start(
     config: &Arc<ServerConfig>,
     seed: u64,
@@ -399,7 +400,7 @@ fn start(
     Ok(Progress::Running(Box::new(running)))
 }
 
-/// Starts a later life from what the directory holds.
+/// Restarts a server from its recovered state.
 fn restart(
     config: &Arc<ServerConfig>,
     seed: u64,
@@ -454,8 +455,8 @@ fn new_node(
         check_quorum: true,
         pre_vote: config.pre_vote,
         read_only_option: read_only_option(config),
-        // Real releases leave a removed leader in office for the second that it lives on: the last
-        // two members being one, it answers reads alone while the other leads already.
+        // Real etcd lets a removed leader keep leading for the second before it exits. In a two-member cluster, it can
+        // serve reads without a quorum check while the other member is already the leader.
         step_down_on_removal: true,
         bugs: config.bugs.core,
         ..raft::Config::new(id)
@@ -471,11 +472,11 @@ fn read_only_option(config: &ServerConfig) -> ReadOnlyOption {
     }
 }
 
-/// etcd's limits on what one message carries and on how many are under way to a member.
+/// etcd's limits on message size and on in-flight messages per member.
 const MAX_SIZE_PER_MESSAGE: u64 = 512 * 1024;
 const MAX_INFLIGHT_MESSAGES: usize = 4096 / 8;
 
-/// Tells a state machine what the flags say.
+/// Applies the server's configuration to the state machine.
 fn configure(applier: &mut Applier<DiskBackend>, config: &ServerConfig) {
     applier.set_lease_rules(config.lease_rules());
     applier.set_quota(config.quota_backend_bytes);
@@ -486,8 +487,8 @@ fn configure(applier: &mut Applier<DiskBackend>, config: &ServerConfig) {
     }
 }
 
-/// Without a log nothing was ever promised, and what a power cut in the first boot has left of the
-/// backend may not even be a database. A real server would refuse that one for ever.
+/// Deletes the backend if there is no WAL. Such a server has never acknowledged anything, and a power loss during its
+/// first startup may have left an invalid database file. Real etcd would never start with that file.
 fn discard_backend(config: &ServerConfig, disk: &mut Disk) -> Result<(), Fatal> {
     if disk.exists(&config.db_path()) {
         disk.remove(&config.db_path())
@@ -504,8 +505,8 @@ fn not_created(error: &WalError) -> Fatal {
     Fatal { reason: format!("failed to create WAL: {}", error.reason()) }
 }
 
-/// A real server reads the log twice: first for marks of snapshots, where a bad checksum or length
-/// stops it, then for entries.
+/// The fatal error for an unreadable WAL. Real etcd reads the WAL twice, first for snapshot records and then for
+/// entries. A bad checksum or length fails the first pass, which has a different message.
 fn unreadable(error: &WalError, effects: &mut Effects) -> Fatal {
     effects.note(|| BootStep::Unreadable(error.clone()));
     let step = match error {

@@ -1,16 +1,16 @@
-//! Compactions while the server runs: one at a time, in the order in which they were applied.
+//! Runs compactions in the background, one at a time, in the order in which they were applied.
 //!
-//! The walk over the index makes no pause: puts come before it or after it, and in between only when
-//! there are more keys than one input of the server walks. Nobody can tell, see
-//! [`Index::compact`](crate::mvcc::Index::compact). The backend loses its revisions in batches
-//! (`--experimental-compaction-batch-limit`) with a commit after each and a pause of 10 ms, so that
-//! writes get their turn. Pauses that pass between two inputs of the server are made up for, as far
-//! as [`STEPS`] goes.
+//! The index scan does not pause. Puts interleave with it only if the index is too large to scan in one server step,
+//! which is not observable (see [`Index::compact`](crate::mvcc::Index::compact)). Revisions are deleted from the
+//! backend in batches (`--experimental-compaction-batch-limit`). A commit and a 10 ms pause follow each batch, so that
+//! writes can proceed. If several pauses elapse between two server inputs, the compaction catches up by at most
+//! [`STEPS`] batches.
 //!
-//! A client is answered when its revision is committed to the disk; one that asked for `physical` when no
-//! walk is left that was queued before its answer, or the store was replaced and nothing below is left to
-//! do; also one whose revision was compacted already and who is told so. Source: etcd release-3.4,
-//! `mvcc/{kvstore,kvstore_compaction}.go`, `pkg/schedule`.
+//! A client gets its response once the scheduled revision is committed to disk. With `physical`, the response waits
+//! until all compactions queued so far have finished, or were made obsolete by a snapshot install. That wait also
+//! applies if the response is an "already compacted" error.
+//!
+//! Source: etcd release-3.4, `mvcc/{kvstore,kvstore_compaction}.go`, `pkg/schedule`.
 
 use disk::Disk;
 
@@ -21,17 +21,17 @@ use crate::request::{CompactReply, Reply, RequestError, RequestId};
 
 /// The pause after a batch.
 const PAUSE_NS: u64 = 10_000_000;
-/// Steps in one step of the server at most.
+/// The maximum number of compaction steps per server step.
 const STEPS: u64 = 16;
 
-/// The compactions of one server, as far as it has clients and a clock.
+/// The waiting clients and the timing of a server's compactions.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Compactions {
-    /// Clients that wait for the batch with the revision of their compaction.
+    /// Clients waiting for their scheduled revision to be committed.
     accepted: Vec<RequestId>,
-    /// Clients that wait for the walk of a compaction.
+    /// Clients waiting for a compaction to finish.
     physical: Vec<Physical>,
-    /// When the next batch may be walked; `None` while there is nothing to do.
+    /// When the next batch may run, or `None` if no compaction is pending.
     due_ns: Option<u64>,
     /// The number of revisions deleted by the batch that is being committed, unless it is the last batch.
     open_batch: Option<u64>,
@@ -47,12 +47,12 @@ struct Physical {
 }
 
 impl Running {
-    /// A compaction was applied whose client waits for its revision to be durable.
+    /// Delays a compaction's response until its scheduled revision is durable.
     pub(super) fn wait_for_commit(&mut self, client: RequestId) {
         self.compactions.accepted.push(client);
     }
 
-    /// A compaction was applied, or came too late, whose client waits for all walks up to now.
+    /// Delays a compaction's response, or its error, until all compactions queued so far have finished.
     pub(super) fn wait_for_walk(&mut self, client: RequestId, answer: Result<(), RequestError>) {
         let revision = self.applier.store().compact_revision();
         self.compactions.physical.push(Physical { client, answer, revision });
@@ -73,7 +73,7 @@ impl Running {
         self.applier.store().compaction_progress().map_or(0, |progress| progress.deleted)
     }
 
-    /// Walks what is due, and tells who waited for it.
+    /// Runs the compaction steps that are due, and responds to waiting clients.
     pub(super) fn walk_compactions(
         &mut self,
         now_ns: u64,
@@ -115,7 +115,7 @@ impl Running {
                 effects.trace.push(ServerEvent::CompactionFinished { revision });
             }
         }
-        // The end of the walk is durable before anybody hears of it.
+        // Respond only after the finished compaction is durable.
         if !self.is_closing_batch() {
             self.answer_physical(effects);
         }
@@ -136,7 +136,7 @@ impl Running {
         }
     }
 
-    /// The answer to a compaction: it tells the revision of now.
+    /// The response to a compaction, with the current revision in its header.
     fn compacted(&self) -> Reply {
         Reply::Compact(CompactReply { header: self.header_now() })
     }

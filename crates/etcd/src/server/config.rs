@@ -1,4 +1,4 @@
-//! What a server is told at its start: the flags of a real one, as far as they matter here.
+//! Server configuration: the etcd flags that affect the simulation, and the behavior of each release.
 
 use std::fmt;
 use std::str::FromStr;
@@ -14,17 +14,17 @@ use crate::mvcc::Rules;
 use crate::mvcc::backend::BackendOptions;
 use crate::watch::{PROGRESS_NS, Resume, WatchFaults};
 
-/// Flags of one server. The same cluster needs the same `peers` and `cluster_id` in all of them.
+/// The flags of one server. All servers in a cluster need the same `peers` and `cluster_id`.
 #[allow(clippy::struct_excessive_bools, reason = "the flags of a real server")]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServerConfig {
-    /// This member's id.
+    /// This member's ID.
     pub id: u64,
     /// `--name`.
     pub name: String,
     /// `--initial-cluster`, this member included.
     pub peers: Vec<Peer>,
-    /// The cluster's id.
+    /// The cluster's ID.
     pub cluster_id: u64,
     /// `--advertise-client-urls`.
     pub client_url: String,
@@ -36,28 +36,27 @@ pub struct ServerConfig {
     pub tick_ns: u64,
     /// `--pre-vote`.
     pub pre_vote: bool,
-    /// Size after which a log segment is closed.
+    /// The size at which the WAL starts a new segment.
     pub segment_bytes: u64,
     /// `--snapshot-count`: applied entries between two snapshots.
     pub snapshot_count: u64,
     /// Entries below a snapshot that stay in memory for slow followers.
     pub catch_up_entries: u64,
-    /// `--max-wals`: segments that a purge leaves; 0 for all.
+    /// `--max-wals`: the number of WAL segments that a purge keeps. 0 keeps all.
     pub max_wals: usize,
-    /// `--max-snapshots`: files of each kind of snapshot that a purge leaves; 0 for all.
+    /// `--max-snapshots`: the number of `.snap` files, and of `.snap.db` files, that a purge keeps. 0 keeps all.
     pub max_snapshots: usize,
-    /// `--backend-batch-interval`: time after which a batch of the backend is closed.
+    /// `--backend-batch-interval`: the time between backend commits.
     pub batch_interval_ns: u64,
-    /// `--backend-batch-limit`: changes after which it is closed before that.
+    /// `--backend-batch-limit`: the number of changes that triggers an earlier commit.
     pub batch_limit: usize,
-    /// `--experimental-compaction-batch-limit`: revisions that a compaction looks at between two
-    /// commits.
+    /// `--experimental-compaction-batch-limit`: the number of revisions that a compaction scans between commits.
     pub compaction_batch: usize,
     /// `--data-dir`, an absolute path.
     pub data_dir: String,
     /// The release whose rules the server follows.
     pub version: Version,
-    /// `--strict-reconfig-check`: refuse changes of the cluster that may cost the quorum.
+    /// `--strict-reconfig-check`: reject membership changes that could cause quorum loss.
     pub strict_reconfig_check: bool,
     /// `--quota-backend-bytes`.
     pub quota_backend_bytes: u64,
@@ -67,20 +66,20 @@ pub struct ServerConfig {
     pub lease_checkpoint_ns: Option<u64>,
     /// `--experimental-enable-lease-checkpoint-persist`.
     pub persists_lease_checkpoints: bool,
-    /// Whether a leader from 3.4.31 on asks a quorum before every answer about a lease. Real servers
-    /// from 3.4.34 on do not.
+    /// Whether a leader, from 3.4.31 on, confirms its leadership with a quorum before every keep-alive or time-to-live
+    /// response. Real etcd stopped doing this in 3.4.34.
     pub always_confirms_leases: bool,
-    /// `--experimental-initial-corrupt-check`: compare the history with the others' before serving.
+    /// `--experimental-initial-corrupt-check`: compare hashes with the other members before serving.
     pub initial_corrupt_check: bool,
-    /// `--experimental-corrupt-check-time`: how often a leader compares, `None` for never.
+    /// `--experimental-corrupt-check-time`: how often the leader compares hashes. `None` disables the check.
     pub corrupt_check_ns: Option<u64>,
     /// `--auto-compaction-mode` and `--auto-compaction-retention`; `None` for never.
     pub auto_compaction: Option<Retention>,
-    /// `--initial-cluster-state existing`: the server was added to a cluster that runs.
+    /// `--initial-cluster-state existing`: the server joins an existing cluster.
     pub joins: bool,
-    /// `--force-new-cluster`: the server goes on without the other members.
+    /// `--force-new-cluster`: the server removes all other members at startup.
     pub forces_new_cluster: bool,
-    /// Rules to break on purpose; without the cargo feature `bugs` it has no effect.
+    /// The injected bugs. They have no effect without the cargo feature `bugs`.
     pub bugs: Bugs,
     /// `--auth-token`. Without it the server has no Auth service, and ignores the users in its backend.
     #[serde(skip)]
@@ -90,11 +89,11 @@ pub struct ServerConfig {
 /// One entry of `--initial-cluster`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Peer {
-    /// Its id, as [`membership::member_id`] computes it.
+    /// The member ID, as [`membership::member_id`] computes it.
     pub id: u64,
-    /// Its name.
+    /// The member's `--name`.
     pub name: String,
-    /// Where the others reach it.
+    /// The URL that other members connect to.
     pub peer_url: String,
 }
 
@@ -105,7 +104,7 @@ const BATCH_INTERVAL_NS: u64 = 100_000_000;
 const COMPACTION_BATCH: usize = 1000;
 /// Size of a segment in real servers.
 const SEGMENT_BYTES: u64 = 64_000_000;
-/// `--snapshot-count` up to release 3.5; later ones take 10,000.
+/// The default `--snapshot-count` up to release 3.5. Later releases use 10,000.
 const SNAPSHOT_COUNT: u64 = 100_000;
 /// etcd's `DefaultSnapshotCatchUpEntries`.
 const CATCH_UP_ENTRIES: u64 = 5_000;
@@ -114,7 +113,7 @@ const CATCH_UP_ENTRIES: u64 = 5_000;
 pub const QUOTA_BACKEND_BYTES: u64 = 2 << 30;
 
 impl ServerConfig {
-    /// The configurations of a new cluster with etcd's defaults, one a name, ids computed from
+    /// Creates one configuration per name for a new cluster, with etcd's defaults. Member IDs are computed from
     /// `http://<name>:2380` and the token.
     pub fn for_cluster(names: &[&str], token: &str) -> Vec<Self> {
         let peers: Vec<Peer> = names.iter().map(|name| Peer::new(name, token)).collect();
@@ -160,12 +159,12 @@ impl ServerConfig {
         }
     }
 
-    /// How long the server works on a request before it gives up: 5 s and two elections.
+    /// The request timeout: 5 s plus two election timeouts.
     pub fn request_timeout_ns(&self) -> u64 {
         5_000_000_000 + 2 * self.election_timeout_ns()
     }
 
-    /// The shortest time without a leader's word before an election.
+    /// The minimum time without a message from the leader before an election starts.
     pub fn election_timeout_ns(&self) -> u64 {
         u64::from(self.election_ticks) * self.tick_ns
     }
@@ -181,7 +180,7 @@ impl ServerConfig {
         }
     }
 
-    /// The storage rules of its version, but for those that it is to break.
+    /// The storage rules of the configured release, modified by any injected bugs.
     pub(super) fn rules(&self) -> Rules {
         let rules = self.version.rules();
         Rules {
@@ -194,41 +193,40 @@ impl ServerConfig {
         }
     }
 
-    /// Whether what no release does right is done as released servers do it: up to 3.4.33. From 3.4.34
-    /// on, which is what clusters run here unless told otherwise, it is done right.
+    /// Whether to reproduce bugs that no etcd release has fixed. They are reproduced for versions up to 3.4.33, and
+    /// fixed from 3.4.34, the default version.
     fn has_known_faults(&self) -> bool {
         self.version < Version::of_patch(34)
     }
 
-    /// Whether a boot takes the log as released servers do (issue 22442).
+    /// Whether startup replays the WAL with the bug that released servers have (etcd issue 22442).
     pub(super) fn skips_overwrites(&self) -> bool {
         self.has_known_faults() || self.bugs.has(Bug::OverwriteSkipped)
     }
 
-    /// Whether a transaction is applied without what it reads, and so without the check of that, where
-    /// no client waits for the answer (issue 18667).
+    /// Whether members without a waiting client skip a transaction's range operations and their checks (etcd issue
+    /// 18667).
     pub(super) fn leaves_out_ranges(&self) -> bool {
         self.has_known_faults()
     }
 
-    /// Whether a leader makes sure that it still is one before it answers for its leases, and revokes
-    /// none once it was replaced (issue 15247).
+    /// Whether a leader confirms its leadership before it serves lease requests, and stops revoking leases once it is
+    /// replaced (etcd issue 15247).
     pub(super) fn confirms_lessor(&self) -> bool {
         self.version >= Version::of_patch(31)
     }
 
-    /// Whether the alarm of a corruption names the member that was found to differ. It is not clear
-    /// that it is the one with the damage.
+    /// Whether a CORRUPT alarm names the member whose hash differed. That member is not necessarily the corrupt one.
     pub(super) fn names_corrupt_member(&self) -> bool {
         self.version < Version::of_patch(23)
     }
 
-    /// Whether the history up to the compact revision is hashed; before, that was refused as compacted.
+    /// Whether `HashKV` accepts the compact revision. Earlier releases reject it as compacted.
     pub(super) fn hashes_compact_revision(&self) -> bool {
         self.version >= Version::of_patch(27)
     }
 
-    /// What its release does wrong for watches.
+    /// The watch bugs in the configured release.
     pub(super) fn watch_faults(&self) -> WatchFaults {
         WatchFaults {
             tells_early: self.version < Version::of_patch(38),
@@ -252,7 +250,7 @@ impl ServerConfig {
     }
 
     pub(super) fn backend_options(&self) -> BackendOptions {
-        // From here on with bbolt 1.3.7.
+        // 3.4.24 and later use bbolt 1.3.7 or newer.
         let is_newer = self.version >= Version::of_patch(24);
         let db = DbOptions {
             minds_stray_flags: is_newer,
@@ -274,12 +272,12 @@ impl Peer {
         Self { id, name: name.to_owned(), peer_url }
     }
 
-    /// Where clients reach it, unless it is given another URL.
+    /// The default client URL.
     pub(super) fn client_url(&self) -> String {
         format!("http://{}:2379", self.name)
     }
 
-    /// The member that a new cluster begins with.
+    /// The peer as an initial cluster member.
     pub(super) fn as_member(&self) -> Member {
         Member {
             id: self.id,
@@ -293,11 +291,11 @@ impl Peer {
 /// A release of etcd.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Version {
-    /// 3.
+    /// The major version, always 3.
     pub major: u16,
-    /// 4.
+    /// The minor version, always 4 for a simulated server.
     pub minor: u16,
-    /// The patch.
+    /// The patch version.
     pub patch: u16,
 }
 
@@ -307,7 +305,7 @@ impl Version {
         Self { major: 3, minor: 4, patch }
     }
 
-    /// The version that the cluster agrees on: without the patch.
+    /// The cluster version for this release, which has patch 0.
     #[must_use]
     pub fn of_cluster(self) -> Self {
         Self { patch: 0, ..self }
@@ -336,7 +334,7 @@ impl fmt::Display for Version {
     }
 }
 
-/// The text is not a release that is known here.
+/// The text does not name a supported release.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, phrase::Say)]
 #[say("unknown version {text:?}: 3.4.0 to 3.4.45 are known")]
 pub struct UnknownVersion {

@@ -1,10 +1,8 @@
-//! The links to the other members, as far as this server can tell: to judge the cluster's health,
-//! and to word a timeout as etcd does.
+//! Tracks the state of the connections to other members, for health checks and for choosing etcd's timeout error.
 //!
-//! Real links carry heartbeats of their own (rafthttp's), so they notice a break, and its end, even
-//! between members that have nothing to say to each other. Here a link is taken to stand since
-//! sending failed for the last time, and whether its other end is alive is told by what was heard
-//! lately.
+//! Real etcd's rafthttp sends its own heartbeats, so it detects a broken or restored link even between members that
+//! exchange no raft messages. Here a link counts as established since the last failed send, and a member counts as
+//! alive if it sent a message recently.
 
 use ordered::Map;
 
@@ -14,9 +12,9 @@ const SILENCE_NS: u64 = 5_000_000_000;
 #[derive(Debug, Clone, Copy)]
 #[expect(clippy::struct_field_names, reason = "the unit stands last in a name")]
 struct Heard {
-    /// For the first time since the link stands.
+    /// When the first message arrived after the link was established.
     first_ns: u64,
-    /// For the first time since the last silence.
+    /// When the first message arrived after the last silence.
     since_ns: u64,
     last_ns: u64,
 }
@@ -31,18 +29,18 @@ impl Heard {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Connections {
     heard: Map<u64, Heard>,
-    /// When sending failed for the last time.
+    /// When a send to each member last failed.
     failed_ns: Map<u64, u64>,
     start_ns: u64,
 }
 
 impl Connections {
-    /// The links of a server that starts.
+    /// Creates the state for a server that has just started.
     pub(super) fn at_start(start_ns: u64) -> Self {
         Self { start_ns, ..Self::default() }
     }
 
-    /// A message of a member arrived.
+    /// Records a message from a member.
     pub(super) fn heard(&mut self, id: u64, now_ns: u64) {
         let new = Heard { first_ns: now_ns, since_ns: now_ns, last_ns: now_ns };
         let heard = self.heard.get_or_insert_with(id, || new);
@@ -58,15 +56,14 @@ impl Connections {
         self.failed_ns.insert(id, now_ns);
     }
 
-    /// Whether the link stands, and since before `since_ns`.
+    /// Whether the link has been established since before `since_ns`.
     pub(super) fn stands_since(&self, id: u64, since_ns: u64) -> bool {
         let heard_ns = self.heard.get(&id).map(|heard| heard.first_ns);
         let from_ns = heard_ns.or(self.failed_ns.get(&id).copied()).unwrap_or(self.start_ns);
         from_ns < since_ns
     }
 
-    /// Whether the member is there to be asked, as far as can be told: no sending to it has failed since
-    /// it was last heard of, and it has not been silent for too long.
+    /// Whether the member appears reachable: no send has failed since its last message, and that message is recent.
     pub(super) fn lately_reached(&self, id: u64, now_ns: u64) -> bool {
         let last_ns = match self.heard.get(&id) {
             Some(heard) => heard.last_ns,
@@ -76,14 +73,14 @@ impl Connections {
         now_ns - last_ns <= SILENCE_NS
     }
 
-    /// Of some members the one that has been heard of for the longest time without a silence.
+    /// The member in `ids` that has been continuously active the longest.
     pub(super) fn longest(&self, ids: impl Iterator<Item = u64>, now_ns: u64) -> Option<u64> {
         let heard = ids.filter_map(|id| Some((self.heard.get(&id)?, id)));
         let alive = heard.filter(|(heard, _)| heard.is_alive(now_ns));
         alive.min_by_key(|(heard, id)| (heard.since_ns, *id)).map(|(_, id)| id)
     }
 
-    /// Whether the member was heard of lately, and without a silence since before `since_ns`.
+    /// Whether the member has been continuously active since before `since_ns`.
     pub(super) fn lasted_since(&self, id: u64, since_ns: u64, now_ns: u64) -> bool {
         self.heard.get(&id).is_some_and(|heard| heard.since_ns < since_ns && heard.is_alive(now_ns))
     }

@@ -1,19 +1,18 @@
-//! The check of members against each other: one whose history is another one than the others' is
-//! found out.
+//! Corruption checks, which detect a member whose history differs from the other members' histories.
 //!
 //! ```text
-//! a boot     own hash ─ the others, one by one ─→ one differs: the server does not start
-//! a leader   every so often: own hash ─ the others ─ a linearizable read ─→ own hash again
-//!            ─→ one differs, or is ahead: alarm CORRUPT in its name
+//! startup    own hash ─ the others, one by one ─→ mismatch: the server does not start
+//! leader     periodically: own hash ─ the others ─ a linearizable read ─→ own hash again
+//!            ─→ a member differs, or is ahead: CORRUPT alarm
 //! ```
 //!
-//! Hashes are compared only where they were taken at the same revision with the same compact
-//! revision; whoever does not answer is passed over. A boot asks those members that its snapshot
-//! names: before the first snapshot it asks nobody. Members answer at once; one that does not run
-//! yet refuses, as a port that nobody listens on.
+//! Hashes are compared only if they have the same revision and the same compact revision. Members that do not respond
+//! are skipped. The startup check queries the members in the server's snapshot, so it queries none before the first
+//! snapshot. Members respond immediately. A member that is still starting refuses the request, like a closed port.
 //!
-//! Both checks are off unless [`super::ServerConfig`] turns them on. Source: etcd release-3.4,
-//! `etcdserver/corrupt.go`, `embed/etcd.go` (`StartEtcd`).
+//! Both checks are off unless [`super::ServerConfig`] enables them.
+//!
+//! Source: etcd release-3.4, `etcdserver/corrupt.go`, `embed/etcd.go` (`StartEtcd`).
 
 use serde::{Deserialize, Serialize};
 
@@ -23,27 +22,27 @@ use super::{Effects, Fatal, Input, ServerEvent};
 use crate::mvcc::HashKv;
 use crate::request::{AlarmKind, RequestId};
 
-/// What one member asks another, and what that answers.
+/// A hash request or response between members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HashMessage {
-    /// Who says it.
+    /// The sender's member ID.
     pub from: u64,
-    /// Who is to hear it.
+    /// The recipient's member ID.
     pub to: u64,
     /// The revision up to which the history is hashed.
     pub revision: i64,
-    /// The question, or its answer.
+    /// The request or the response.
     pub says: HashSays,
 }
 
-/// A question for a hash, or its answer.
+/// The content of a hash message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HashSays {
-    /// What is your hash?
+    /// Requests the recipient's hash.
     Ask,
-    /// This.
+    /// The requested hash.
     Is(HashKv),
-    /// There is none: the revision is compacted, not there yet, or the server does not run.
+    /// No hash is available, because the revision is compacted or in the future, or the server is not running.
     Refused,
 }
 
@@ -53,22 +52,22 @@ impl HashMessage {
     }
 }
 
-/// Answers for a server that does not run yet.
+/// Refuses a hash request on a server that is not running yet.
 pub(super) fn refuse(message: HashMessage, effects: &mut Effects) {
     if message.says == HashSays::Ask {
         effects.hashes.push(message.answer(HashSays::Refused));
     }
 }
 
-/// A round of questions to the other members, one after the other.
+/// A round of hash requests, sent to the other members one at a time.
 #[derive(Debug, Clone)]
 pub(super) struct Round {
     member_id: u64,
     own: HashKv,
     timeout_ns: u64,
-    /// Those that were not asked yet, the next one last.
+    /// The members still to query, in reverse order.
     left: Vec<u64>,
-    /// Who is asked, and until when.
+    /// The member being queried, and the deadline for its response.
     asked: Option<(u64, u64)>,
     answers: Vec<(u64, HashKv)>,
 }
@@ -84,7 +83,7 @@ impl Round {
         Round { member_id, own, timeout_ns, left, asked: None, answers: Vec::new() }
     }
 
-    /// Asks the next member, unless one is being asked. Whether all were.
+    /// Queries the next member unless a request is pending. Returns whether the round is complete.
     fn is_over(&mut self, now_ns: u64, effects: &mut Effects) -> bool {
         if self.asked.is_some_and(|(_, deadline_ns)| deadline_ns <= now_ns) {
             self.asked = None;
@@ -99,7 +98,7 @@ impl Round {
         self.asked.is_none()
     }
 
-    /// Takes an answer; one to another question is late.
+    /// Records a response. A late response to an earlier request is ignored.
     fn take(&mut self, message: &HashMessage) {
         let is_it = self.asked.is_some_and(|(id, _)| id == message.from);
         if !is_it || message.revision != self.own.revision || message.says == HashSays::Ask {
@@ -116,7 +115,7 @@ impl Round {
         self.asked.take_if(|asked| asked.0 == id);
     }
 
-    /// Members whose hash cannot be that of the same history.
+    /// The members that have the same compact revision but a different hash.
     fn differing(&self) -> impl Iterator<Item = u64> {
         let differs = |found: &HashKv| {
             found.hash != self.own.hash && found.compact_revision == self.own.compact_revision
@@ -125,16 +124,16 @@ impl Round {
     }
 }
 
-/// A server that has read its disk and asks the others before it starts.
+/// A server that has recovered its state and is running the initial corruption check.
 #[derive(Debug, Clone)]
 pub(super) struct Checking {
     running: Box<Running>,
     round: Round,
-    /// What it has to tell of its boot, once it is up.
+    /// The startup events, held back until the check passes.
     boot: Vec<ServerEvent>,
 }
 
-/// What became of it.
+/// The state of the initial corruption check.
 pub(super) enum Checked {
     Checking(Box<Checking>),
     Passed(Box<Running>),
@@ -145,7 +144,7 @@ impl Checking {
         self.running.reseed(seed);
     }
 
-    /// Begins to ask.
+    /// Starts querying the other members.
     pub(super) fn begin(
         running: Box<Running>,
         now_ns: u64,
@@ -155,7 +154,7 @@ impl Checking {
         Box::new(Checking { running, round, boot }).go_on(now_ns, effects)
     }
 
-    /// Takes what comes meanwhile; clients and messages find nobody yet.
+    /// Handles an input during the check. Client requests and raft messages are not served yet.
     pub(super) fn step(
         mut self: Box<Self>,
         now_ns: u64,
@@ -200,7 +199,7 @@ impl Checking {
 /// The periodic check.
 #[derive(Debug, Clone)]
 pub(super) struct Corruption {
-    /// When the next one begins.
+    /// When the next check starts.
     next_ns: u64,
     state: State,
 }
@@ -209,7 +208,7 @@ pub(super) struct Corruption {
 enum State {
     Idle,
     Asking(Round),
-    /// The others have answered, and a read is under way.
+    /// The round is complete, and a linearizable read is in progress.
     Reading(Round),
 }
 
@@ -221,7 +220,7 @@ impl Corruption {
 }
 
 impl Running {
-    /// Begins a check when its time has come, and goes on with one that is under way.
+    /// Starts a check if one is due, or continues the running check.
     pub(super) fn check_members(&mut self, now_ns: u64, effects: &mut Effects) {
         let Some(interval_ns) = self.config.corrupt_check_ns else { return };
         let is_due = now_ns >= self.corruption.next_ns;
@@ -245,7 +244,7 @@ impl Running {
         self.reads.push(Read { client: RequestId(0), ask: Ask::Corruption, since_ns: now_ns });
     }
 
-    /// Answers another member, or takes its answer.
+    /// Handles a hash request or response from another member.
     pub(super) fn hear_hash(&mut self, now_ns: u64, message: HashMessage, effects: &mut Effects) {
         if message.says == HashSays::Ask {
             let found = self.hash_at(message.revision);
@@ -256,7 +255,7 @@ impl Running {
         }
     }
 
-    /// A member cannot be reached: it is passed over.
+    /// Skips an unreachable member.
     pub(super) fn hash_lost(&mut self, now_ns: u64, id: u64, effects: &mut Effects) {
         if let State::Asking(round) = &mut self.corruption.state {
             round.lost(id);
@@ -264,13 +263,13 @@ impl Running {
         }
     }
 
-    /// The read that a check waits for has failed: the check is over.
+    /// Ends the check and schedules the next one. Also called if the check's linearizable read fails.
     pub(super) fn check_failed(&mut self, now_ns: u64) {
         let interval_ns = self.config.corrupt_check_ns.unwrap_or(0);
         self.corruption = Corruption::at_start(now_ns, Some(interval_ns));
     }
 
-    /// Everything that the others may have applied is applied here: judges their answers.
+    /// Evaluates the responses, once this server has applied everything that the other members may have applied.
     pub(super) fn judge(&mut self, now_ns: u64, effects: &mut Effects) {
         let State::Reading(round) = std::mem::replace(&mut self.corruption.state, State::Idle)
         else {
@@ -295,7 +294,7 @@ impl Running {
         }
     }
 
-    /// Proposes the alarm; one that cannot be proposed now is raised by the next check.
+    /// Proposes the CORRUPT alarm. If the proposal is rejected, the next check tries again.
     fn raise_corrupt(&mut self, now_ns: u64, found: u64) {
         let member_id = if self.config.names_corrupt_member() { found } else { 0 };
         let _refused = self.raise_alarm(now_ns, member_id, AlarmKind::Corrupt, None);

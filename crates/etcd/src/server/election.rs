@@ -1,4 +1,4 @@
-//! The spread of election timeouts, from the server's own stream of random numbers.
+//! Randomizes election timeouts with a seeded generator for each server.
 
 use raft::Randomness;
 use rand_chacha::ChaCha8Rng;
@@ -15,7 +15,7 @@ impl ElectionTimeouts {
 }
 
 impl Randomness for ElectionTimeouts {
-    /// The high half of a 32 by 32 bit product; draws that would favour some numbers are repeated.
+    /// Returns the high half of a 32 × 32-bit product. Draws that would bias the result are repeated.
     fn below(&mut self, bound: u32) -> u32 {
         let unfair = bound.wrapping_neg() % bound;
         loop {

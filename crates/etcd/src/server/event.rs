@@ -1,4 +1,4 @@
-//! What a server tells about itself while it works: for the trace, never for its own decisions.
+//! The events that a server reports for the trace. They never affect the server's behavior.
 
 use raft::Role;
 use serde::{Deserialize, Serialize};
@@ -7,19 +7,19 @@ use super::{Effects, Warning};
 use crate::mvcc::{Backend, Store};
 use crate::request::RequestId;
 
-/// Something that happened inside a server, in the order in which it happened.
+/// An event inside a server. Events are reported in the order in which they happen.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ServerEvent {
-    /// The log ended in the middle of a record and was cut there, before the boot.
+    /// Startup found a torn record at the end of the WAL and truncated it.
     Repaired {
         /// The segment.
         segment: String,
     },
-    /// The server is up. With `replayed_entries` 0 it began with an empty directory.
+    /// The server has started. `replayed_entries` is 0 if it started from an empty directory.
     Booted {
         /// Entries read from the log.
         replayed_entries: u64,
-        /// The last of them.
+        /// The index of the last entry.
         last_index: u64,
         /// The term in the hard state.
         term: u64,
@@ -28,23 +28,23 @@ pub enum ServerEvent {
     },
     /// The server's role changed.
     BecameRole {
-        /// What it is now.
+        /// The new role.
         role: Role,
-        /// In which term.
+        /// The current term.
         term: u64,
     },
     /// The server follows another leader, or none.
     LeaderChanged {
         /// The leader; 0 for none.
         leader: u64,
-        /// In which term.
+        /// The current term.
         term: u64,
     },
-    /// A request was proposed to raft, here or by the leader that it was forwarded to.
+    /// A request was passed to raft, which forwards it if this server is not the leader.
     Proposed {
-        /// The id that travels in the entry.
+        /// The ID that travels in the entry.
         proposal_id: u64,
-        /// The client's request; `None` for one of the server's own.
+        /// The client's request, or `None` for an internal proposal.
         request: Option<RequestId>,
         /// Bytes of the entry's data.
         bytes: u64,
@@ -66,12 +66,12 @@ pub enum ServerEvent {
     },
     /// All entries up to this one are durable here.
     Synced {
-        /// The last of them.
+        /// The index of the last durable entry.
         last_index: u64,
     },
     /// A new segment was begun.
     SegmentCut {
-        /// Its name.
+        /// The segment's file name.
         segment: String,
     },
     /// The server learned that entries are committed.
@@ -85,7 +85,7 @@ pub enum ServerEvent {
         index: u64,
         /// The store's revision after it.
         revision: i64,
-        /// On the leader, what it changed in the cluster. It is no part of the trace.
+        /// The membership change that the entry made, set only on the leader. It is not part of the fingerprint.
         #[serde(skip)]
         change: Option<MemberChange>,
     },
@@ -99,12 +99,12 @@ pub enum ServerEvent {
         #[serde(skip)]
         deleted: u64,
     },
-    /// The log of a compaction is done: history below the revision is gone.
+    /// A compaction finished deleting the history below the revision.
     CompactionFinished {
         /// The lowest revision that stays readable.
         revision: i64,
     },
-    /// A boot begins with a snapshot.
+    /// Startup loaded a snapshot.
     SnapshotLoaded {
         /// Its `.snap` file.
         file: String,
@@ -113,15 +113,14 @@ pub enum ServerEvent {
         /// The term of that entry.
         term: u64,
     },
-    /// A boot found a `.snap` file that is none, and put it aside as `.broken`.
+    /// Startup found an invalid `.snap` file and renamed it to `.broken`.
     SnapshotBroken {
         /// The file.
         file: String,
-        /// The words of a real server.
+        /// The error message, as real etcd logs it.
         reason: String,
     },
-    /// A crash left a backend under way, or a snapshot made a received one superfluous; it is
-    /// gone.
+    /// A partial database file left by a crash, or a received database made obsolete by a snapshot, was removed.
     OrphanRemoved {
         /// The file.
         file: String,
@@ -140,17 +139,17 @@ pub enum ServerEvent {
         /// The last entry that it covers.
         index: u64,
     },
-    /// Entries are gone from the log in memory; on the disk they stay until a purge.
+    /// Entries were dropped from the in-memory log. They stay on disk until a purge.
     LogCompacted {
-        /// The last of them: the sentinel from now on.
+        /// The last entry dropped, which is now the sentinel.
         index: u64,
     },
-    /// Nothing needed the file any more.
+    /// A purge removed a file that was no longer needed.
     FilePurged {
         /// A segment, a `.snap` file or a received backend.
         file: String,
     },
-    /// A snapshot with the whole backend is on its way to a member that the log cannot serve.
+    /// A snapshot with the whole backend is being sent to a member that needs compacted entries.
     SnapshotSent {
         /// The member.
         to: u64,
@@ -163,7 +162,7 @@ pub enum ServerEvent {
     SnapshotSendEnded {
         /// The member.
         to: u64,
-        /// Whether it has it.
+        /// Whether the member received the snapshot.
         ok: bool,
     },
     /// A snapshot is coming in, and its backend is being saved.
@@ -175,26 +174,26 @@ pub enum ServerEvent {
         /// Bytes of the backend.
         bytes: u64,
     },
-    /// A snapshot from the leader took the place of log, backend and members.
+    /// A snapshot from the leader replaced the log, the backend and the membership.
     SnapshotInstalled {
         /// The last entry that it covers.
         index: u64,
         /// The store's revision from now on.
         revision: i64,
     },
-    /// The store in the backend was taken up, by a boot or after a snapshot was installed.
+    /// The store was restored from the backend, at startup or after a snapshot install.
     StoreRestored {
-        /// The last entry whose effect is in it: up to here entries change nothing any more.
+        /// The last entry that the store reflects. Applying entries up to this index does not change the store.
         consistent_index: u64,
-        /// Its revision.
+        /// The store's current revision.
         revision: i64,
     },
-    /// A leader has found that a member's history is another one than the others'.
+    /// The leader found a member whose history differs.
     CorruptionFound {
         /// The member.
         member: u64,
     },
-    /// The server warns in its log. That is for people alone, and no part of the trace's fingerprint.
+    /// The server logged a warning. Warnings are only for display, and are not part of the fingerprint.
     Warned(Warning),
     /// A restored store has an unfinished compaction and runs it again. It is not part of the fingerprint.
     CompactionResumed {
@@ -206,24 +205,24 @@ pub enum ServerEvent {
 /// A change of the cluster's members that took effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MemberChange {
-    /// What became of the member.
+    /// The kind of change.
     pub kind: MemberChangeKind,
-    /// Its name, its peer URL before it has published one, or its id.
+    /// The member's name. Falls back to its peer URL, and then to its ID.
     pub member: String,
 }
 
-/// What became of a member.
+/// The kind of a membership change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MemberChangeKind {
-    /// It joined with a vote.
+    /// A voting member was added.
     Added,
-    /// It joined without one.
+    /// A learner was added.
     AddedLearner,
-    /// The learner got its vote.
+    /// A learner was promoted to a voter.
     Promoted,
-    /// Its peer URLs are others.
+    /// A member's peer URLs changed.
     Updated,
-    /// It left.
+    /// A member was removed.
     Removed,
 }
 

@@ -1,18 +1,19 @@
-//! Ids of proposals: unique in the cluster without asking anybody.
+//! Generates proposal IDs that are unique across the cluster without coordination.
 //!
 //! ```text
 //! 63      48 47                     8 7      0
-//! member id  milliseconds at boot     counter     the counter runs over into the milliseconds
+//! member id  milliseconds at boot     counter     the counter overflows into the milliseconds
 //! ```
 //!
-//! Two lives of a member share no id as long as it proposes fewer than 256 times a millisecond.
+//! IDs stay unique across restarts as long as a member makes fewer than 256 proposals per millisecond.
+//!
 //! Source: etcd release-3.4, `pkg/idutil`.
 
 const COUNTER_BITS: u32 = 8;
 const SUFFIX_BITS: u32 = 48;
 const NANOS_PER_MILLI: u64 = 1_000_000;
 
-/// Gives out ids, each once.
+/// A generator of unique IDs.
 #[derive(Debug, Clone)]
 pub(super) struct ProposalIds {
     prefix: u64,
@@ -20,13 +21,13 @@ pub(super) struct ProposalIds {
 }
 
 impl ProposalIds {
-    /// For one life of a member. The lowest 16 bits of its id count.
+    /// Creates a generator at startup. Only the low 16 bits of the member ID are used.
     pub(super) fn new(member_id: u64, boot_ns: u64) -> Self {
         let suffix = (boot_ns / NANOS_PER_MILLI) << COUNTER_BITS;
         Self { prefix: member_id << SUFFIX_BITS, suffix }
     }
 
-    /// The next id; never 0.
+    /// The next ID; never 0.
     pub(super) fn next(&mut self) -> u64 {
         self.suffix += 1;
         self.prefix | (self.suffix & ((1 << SUFFIX_BITS) - 1))

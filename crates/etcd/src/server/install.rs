@@ -1,8 +1,10 @@
-//! A snapshot from the leader in place of everything that this server had.
+//! Installs a snapshot from the leader, replacing this server's log, backend and membership.
 //!
-//! Its `.snap` file, its record in the log and the commit index are durable by now, so that a boot
-//! begins with it. What a crash leaves undone here the boot does: a backend behind the snapshot is
-//! replaced by the received one. Source: etcd release-3.4, `etcdserver/{server,backend}.go`.
+//! At this point the `.snap` file, its WAL record and the commit index are durable, so a restart would load the
+//! snapshot. If a crash interrupts the install, startup completes it by replacing the outdated backend with the
+//! received database.
+//!
+//! Source: etcd release-3.4, `etcdserver/{server,backend}.go`.
 
 use std::fmt;
 
@@ -19,7 +21,7 @@ use crate::snap::DatabaseName;
 use crate::v2store::V2Store;
 
 impl Running {
-    /// Puts the snapshot in place.
+    /// Installs the snapshot.
     pub(super) fn install(
         &mut self,
         snapshot: Snapshot,
@@ -50,7 +52,7 @@ impl Running {
     }
 }
 
-/// The members that a snapshot tells of.
+/// Restores the membership from a snapshot's data.
 pub(super) fn cluster_of(data: &[u8]) -> Result<Cluster, Fatal> {
     let failed = |error: &dyn fmt::Display| Fatal {
         reason: format!("failed to recover from snapshot: {error}"),
@@ -59,7 +61,7 @@ pub(super) fn cluster_of(data: &[u8]) -> Result<Cluster, Fatal> {
     Cluster::try_from(store).map_err(|error| failed(&error))
 }
 
-/// Puts the backend that came with a snapshot in the place of ours.
+/// Replaces the backend file with the database that came with a snapshot.
 pub(super) fn received_database(
     config: &ServerConfig,
     index: u64,
@@ -76,7 +78,7 @@ pub(super) fn received_database(
     backend.map_err(|error| error.to_string())
 }
 
-/// The store in a backend.
+/// Restores the store from a backend.
 pub(super) fn restore(
     config: &ServerConfig,
     backend: DiskBackend,
@@ -85,7 +87,7 @@ pub(super) fn restore(
         .map_err(|error| Fatal { reason: format!("failed to recover store from backend: {error}") })
 }
 
-/// Dies of a snapshot from the leader that cannot be saved.
+/// The fatal error for a snapshot from the leader that cannot be saved.
 pub(super) fn snapshot_failed(error: &impl fmt::Display) -> Fatal {
     Fatal { reason: format!("failed to save Raft snapshot: {error}") }
 }

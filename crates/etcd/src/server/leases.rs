@@ -1,9 +1,10 @@
-//! Leases on a running server: whose clock counts, keep-alives, expiry and checkpoints.
+//! Handles leases on a running server: keep-alives, time-to-live requests, expiry and checkpoints.
 //!
-//! Keep-alives and questions about time wait until everything is applied that is committed: one that
-//! succeeded means that the lease is there. From 3.4.31 on that is a round of reads, so that a leader
-//! that was replaced and does not know it answers nothing. Real servers from 3.4.34 on do the round
-//! only for a keep-alive while raft's clock is stalled: see `ServerConfig::always_confirms_leases`.
+//! Keep-alives and time-to-live requests wait until all committed entries are applied, so a successful response means
+//! that the lease exists. From 3.4.31 they also wait for a read index round, which stops a deposed leader from
+//! responding. Since 3.4.34, real etcd runs that round only for a keep-alive while raft's ticks are stalled. See
+//! `ServerConfig::always_confirms_leases`.
+//!
 //! Source: etcd release-3.4, `etcdserver/{server,v3_server}.go`.
 
 use super::Effects;
@@ -20,20 +21,20 @@ use crate::request::{
 
 /// How often the leader looks for expired leases.
 const CHECK_NS: u64 = NANOS_PER_SECOND / 2;
-/// Leases that one look names, checkpoints that it takes: half of what a second allows.
+/// The maximum number of expired leases, and of checkpoints, per check. It is half the limit per second.
 const PER_CHECK: usize = 500;
-/// Revocations that may be under way at a time.
+/// The maximum number of concurrent revocations.
 const PENDING_REVOKES_MAX: usize = 16;
 /// A leader whose raft clock has missed this many ticks may have been replaced.
 const STALLED_TICKS: u64 = 3;
 
-/// What the server itself knows of leases.
+/// The server's pending lease work.
 #[derive(Debug, Clone, Default)]
 pub(super) struct LeaseWork {
     next_check_ns: u64,
     /// Leases that have expired and are not proposed for revocation yet.
     expired: std::collections::VecDeque<i64>,
-    /// Keep-alives that came for leases that have expired and are not revoked yet.
+    /// Keep-alives for leases that have expired but have not been revoked yet.
     late: Vec<Late>,
 }
 
@@ -46,7 +47,7 @@ struct Late {
 }
 
 impl Running {
-    /// Takes a request that only a leader answers, after it has made sure that it is one.
+    /// Queues a request that only the leader serves, confirming leadership first if necessary.
     pub(super) fn ask_leader(
         &mut self,
         now_ns: u64,
@@ -54,7 +55,7 @@ impl Running {
         ask: Ask,
     ) -> Result<Option<Reply>, RequestError> {
         if !self.is_leader() {
-            // A real follower asks the leader, and looks for one until the request's time is over.
+            // A real follower forwards the request, and waits for a leader until the request times out.
             let has_leader = self.told.soft.lead != raft::NONE;
             return Err(if has_leader { RequestError::NotLeader } else { RequestError::NoLeader });
         }
@@ -70,8 +71,7 @@ impl Running {
         Ok(None)
     }
 
-    /// Keeps a lease alive. One that has expired cannot be saved: its client is told when it is
-    /// revoked.
+    /// Renews a lease. An expired lease cannot be renewed, and the response then waits until the lease is revoked.
     pub(super) fn keep_alive(
         &mut self,
         now_ns: u64,
@@ -100,7 +100,7 @@ impl Running {
         self.reply(client, Ok(reply), effects);
     }
 
-    /// How long a lease has.
+    /// Serves a time-to-live request.
     pub(super) fn time_to_live(
         &self,
         now_ns: u64,
@@ -114,7 +114,7 @@ impl Running {
         let mut reply =
             LeaseTimeToLiveReply { header: self.header_now(), id, ttl: -1, ..Default::default() };
         if let (Some(lease), Some(expires_ns)) = (lessor.lease(id), lessor.expires_ns(id)) {
-            // Below zero where it has expired and is not revoked yet.
+            // Negative if the lease has expired but has not been revoked yet.
             let left_ns = i128::from(expires_ns) - i128::from(now_ns);
             reply.ttl = i64::try_from(left_ns / i128::from(NANOS_PER_SECOND)).unwrap_or(i64::MAX);
             reply.granted_ttl = lease.ttl;
@@ -125,13 +125,13 @@ impl Running {
         Ok(Reply::LeaseTimeToLive(reply))
     }
 
-    /// The first entry of this leader's term is applied: its clock counts from now on.
+    /// Makes the lessor primary, once the leader has applied the first entry of its term.
     pub(super) fn promote_lessor(&mut self, now_ns: u64) {
         let extension_ns = self.config.election_timeout_ns();
         self.applier.lessor_mut().promote(now_ns, extension_ns);
     }
 
-    /// This server leads no more.
+    /// Stops tracking lease expiry when the server loses leadership.
     pub(super) fn demote_lessor(&mut self) {
         if !self.config.bugs.has(Bug::FormerLeaderRevokes) {
             self.applier.lessor_mut().demote();
@@ -168,7 +168,7 @@ impl Running {
             let Some(id) = self.lease_work.expired.pop_front() else { break };
             let lease_revoke = Some(LeaseRevokeRequest { id });
             let request = InternalRaftRequest { lease_revoke, ..InternalRaftRequest::default() };
-            // What is refused now is named again later.
+            // If the proposal is rejected, the lessor reports the lease again later.
             let _refused = self.propose_v3(now_ns, request, Proposer::Expiry);
             pending += 1;
         }
@@ -177,11 +177,11 @@ impl Running {
     fn propose_checkpoints(&mut self, now_ns: u64, checkpoints: Vec<LeaseCheckpoint>) {
         let lease_checkpoint = Some(LeaseCheckpointRequest { checkpoints });
         let request = InternalRaftRequest { lease_checkpoint, ..InternalRaftRequest::default() };
-        // A checkpoint that is lost costs precision alone; the next one is planned when it is due.
+        // A lost checkpoint only makes the remaining TTL less precise.
         let _refused = self.propose_v3(now_ns, request, Proposer::Checkpoint);
     }
 
-    /// Answers keep-alives that came too late, when their lease is revoked.
+    /// Responds to keep-alives for expired leases once those leases are revoked.
     pub(super) fn answer_late(&mut self, now_ns: u64, effects: &mut Effects) {
         if self.lease_work.late.is_empty() {
             return;

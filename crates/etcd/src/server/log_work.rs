@@ -1,11 +1,10 @@
-//! The raft log in memory: work on it that a client asks for, and what it dropped last.
+//! Snapshots and compacts the in-memory raft log on request, and records which entries were dropped last.
 //!
-//! etcd takes snapshots and compacts its log by itself ([`snapshot`](super::snapshot)). A request
-//! ([`LogWork`]) does the same at once, under the same rules: a snapshot waits until the log and the
-//! batch are on the disk, and an entry goes only when a snapshot covers it and no member may need it.
+//! A server does both automatically ([`snapshot`](super::snapshot)). A [`LogWork`] request does the work immediately,
+//! under the same rules. A snapshot waits until the WAL and the backend batch are on disk. An entry is dropped only if
+//! a snapshot covers it and no snapshot is being sent.
 //!
-//! Entries leave the log in three ways ([`DroppedBy`]). The last time is remembered, so that people can
-//! see it; no decision depends on it.
+//! Entries leave the log in three ways ([`DroppedBy`]). The most recent removal is recorded only for display.
 
 use disk::Disk;
 use raft::{EntryId, Storage as _, StorageError};
@@ -14,35 +13,35 @@ use super::running::Running;
 use super::{Effects, Fatal, ServerEvent};
 use crate::request::{LogRefusal, LogWork, Reply, RequestId};
 
-/// Entries that are remembered of those that went.
+/// The maximum number of dropped entries to record.
 const REMEMBERED: u64 = 8;
 
-/// Entries that left the raft log in memory together.
+/// Entries that were removed from the in-memory raft log together.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Dropped {
-    /// How.
+    /// The operation that removed the entries.
     pub by: DroppedBy,
-    /// The first of them …
+    /// The index of the first removed entry.
     pub first: u64,
-    /// … and the last.
+    /// The index of the last removed entry.
     pub last: u64,
-    /// Those next to the entries that stayed, at most eight.
+    /// Up to eight removed entries, closest to the remaining log.
     pub entries: Vec<EntryId>,
 }
 
-/// What `MemoryStorage` did.
+/// The `MemoryStorage` operation that removed entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DroppedBy {
-    /// `Append`: a leader's entries took their place.
+    /// `Append`: a leader's entries overwrote them.
     Append,
-    /// `Compact`: the last of them is the sentinel now.
+    /// `Compact`: the last removed entry became the sentinel.
     Compact,
-    /// `ApplySnapshot`: a leader's snapshot took the place of the whole log.
+    /// `ApplySnapshot`: a leader's snapshot replaced the whole log.
     Snapshot,
 }
 
 impl Running {
-    /// Does what was asked since the last input.
+    /// Runs the queued log requests.
     pub(super) fn work_on_log(
         &mut self,
         disk: &mut Disk,
@@ -63,7 +62,7 @@ impl Running {
         self.trigger_snapshot(disk, effects)
     }
 
-    /// Drops entries up to `index`, if a restart can do without them.
+    /// Drops entries up to `index`, unless a restart or a snapshot transfer needs them.
     fn compact_to(&mut self, index: u64, effects: &mut Effects) -> Result<u64, LogRefusal> {
         let covered = self.snapshots.saved.map_or(0, |saved| saved.index);
         let first = self.node.storage().sentinel().index + 1;
@@ -96,14 +95,14 @@ impl Running {
         Ok(())
     }
 
-    /// Entries from `first` on come from a leader: those that are stored there go.
+    /// Records the stored entries that a leader's entries will overwrite, starting at `first`.
     pub(super) fn overwrites_from(&mut self, first: u64) {
         if first <= self.last_stored() {
             self.drops_from(first, DroppedBy::Append);
         }
     }
 
-    /// All stored entries from `first` on are about to go.
+    /// Records that all stored entries from `first` on are about to be dropped.
     pub(super) fn drops_from(&mut self, first: u64, by: DroppedBy) {
         let last = self.last_stored();
         if first <= last {
@@ -122,7 +121,7 @@ impl Running {
         (first..=last).filter_map(id).collect()
     }
 
-    /// Answers clients that asked for the same.
+    /// Sends the same result to each client.
     pub(super) fn log_answers(
         &self,
         clients: Vec<RequestId>,

@@ -1,10 +1,12 @@
-//! Changes of the cluster while it runs.
+//! Runtime reconfiguration: adding, removing, updating and promoting members, and moving leadership.
 //!
-//! The server that is asked looks first whether the change is safe, as far as it can tell
-//! (`--strict-reconfig-check`, on by default); then the change goes through the log, where every
-//! member judges it alike ([`Cluster::judge`](crate::membership::Cluster::judge)); then raft takes
-//! it. A learner is promoted only by a leader that sees it close behind. A server that applies its
-//! own removal stops a second later; one that missed it is told by the members it talks to.
+//! The server that receives a change first checks whether it appears safe (`--strict-reconfig-check`, on by default).
+//! The change then goes through the log. Every member validates it in the same way
+//! ([`Cluster::judge`](crate::membership::Cluster::judge)) and passes it to raft.
+//!
+//! Only the leader promotes a learner, and only if the learner has nearly caught up. A server exits one second after it
+//! applies its own removal. A server that missed its removal is notified by the members that it contacts.
+//!
 //! Source: etcd release-3.4, `etcdserver/{server,api/membership/cluster}.go`.
 
 use raft::{ConfChange, ConfChangeType};
@@ -20,16 +22,16 @@ use crate::request::{
 
 /// How long members must have been connected for the cluster to count as healthy.
 const HEALTH_NS: u64 = 5_000_000_000;
-/// How long a server lives on after its own removal.
+/// The delay between a server applying its own removal and exiting.
 const REMOVED_DELAY_NS: u64 = 1_000_000_000;
 
-/// What a server dies with that cannot reach a member at its new URLs.
+/// The fatal error for a member update with invalid peer URLs.
 pub(crate) const BAD_URLS: &str = "failed NewURLs";
 
-/// What a server says when it learns that it was removed.
+/// The fatal error of a server that was removed from the cluster.
 pub const REMOVED: &str = "the member has been permanently removed from the cluster";
 
-/// A hand-over of leadership whose client waits.
+/// A leadership transfer that a client is waiting for.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Moving {
     client: RequestId,
@@ -86,10 +88,10 @@ impl Running {
         Ok(None)
     }
 
-    /// A new voter must not take the quorum away, and all must be well connected.
+    /// Adding a voter must not cause quorum loss, and all voters must be connected.
     fn may_add(&self, now_ns: u64, is_learner: bool) -> Result<(), RequestError> {
         let (started, voters) = self.started_voters(None);
-        // One member alone may become two: that is how data is restored to a cluster.
+        // A single-member cluster may add a second member. Restoring a cluster from its data depends on that.
         let is_second = started == 1 && voters == 1;
         if !is_learner && !is_second && started < quorum(voters + 1) {
             return Err(RequestError::MemberNotEnoughStarted);
@@ -100,7 +102,7 @@ impl Running {
         Ok(())
     }
 
-    /// The voters that stay must be a quorum that is started and connected.
+    /// A quorum of the remaining voters must be started and connected.
     fn may_remove(&self, now_ns: u64, id: u64) -> Result<(), RequestError> {
         let cluster = self.applier.cluster();
         if cluster.member(id).is_some_and(|member| member.is_learner) {
@@ -110,7 +112,7 @@ impl Running {
         if left == 0 || started < quorum(left) {
             return Err(RequestError::MemberNotEnoughStarted);
         }
-        // One that is down is no part of the active quorum.
+        // A member that is down is not part of the active quorum.
         if id != self.member_id && !self.is_connected(id, now_ns + 1, now_ns) {
             return Ok(());
         }
@@ -138,7 +140,7 @@ impl Running {
         Ok(())
     }
 
-    /// Voters that have published their name, and all of them; one left out.
+    /// Counts the started voters (those that published a name) and all voters, excluding `without`.
     fn started_voters(&self, without: Option<u64>) -> (usize, usize) {
         let voters = self.applier.cluster().voters().filter(|member| Some(member.id) != without);
         voters.fold((0, 0), |(started, all), member| {
@@ -152,8 +154,8 @@ impl Running {
         self.applier.cluster().voters().filter(|member| connected(member.id)).count()
     }
 
-    /// Whether the link to a member stands since before a time. A leader and its followers talk
-    /// all the time, so silence between them is a break; two followers have nothing to say.
+    /// Whether a member has been connected since before `since_ns`. A leader and its followers exchange messages
+    /// constantly, so silence between them counts as a disconnect. Silence between two followers is normal.
     fn is_connected(&self, id: u64, since_ns: u64, now_ns: u64) -> bool {
         let lead = self.node.basic_status().soft_state.lead;
         let talk = lead == self.member_id || lead == id;
@@ -161,7 +163,7 @@ impl Running {
             && (!talk || self.connections.lasted_since(id, since_ns, now_ns))
     }
 
-    /// What an applied entry changed of the members that there were before, for the trace.
+    /// Describes an applied entry's membership change, for the trace.
     pub(super) fn member_change(
         &self,
         before: &Cluster,
@@ -186,7 +188,7 @@ impl Running {
         Some(MemberChange { kind, member: named.cloned().unwrap_or_else(|| format!("{id:x}")) })
     }
 
-    /// A change of the configuration was applied, or refused: its client is told.
+    /// Passes an applied or rejected configuration change to raft, and responds to its client.
     pub(super) fn applied_change(
         &mut self,
         now_ns: u64,
@@ -227,7 +229,7 @@ impl Running {
         Ok(())
     }
 
-    /// Refuses to hear a member that was removed, and tells it so.
+    /// Returns whether to drop a message because its sender was removed, and if so notifies the sender.
     pub(super) fn refuses_removed(&self, from: u64, effects: &mut Effects) -> bool {
         let refuses =
             self.applier.cluster().is_removed(from) && !self.config.bugs.has(Bug::RemovedHeard);
@@ -237,9 +239,10 @@ impl Running {
         refuses
     }
 
-    /// Who joined and has no vote, or has not read yet that it has one, never campaigns, and so says
-    /// nothing of its own when its leader falls silent. Its streams speak for it: they are opened
-    /// again and again, and so it hears that it was removed.
+    /// Reopens the streams of a joining member whose leader has gone silent. A learner never campaigns, nor does a
+    /// member that has not yet applied its own vote, so neither sends any raft messages. Redialing is how such a member
+    /// finds out that it was removed.
+    ///
     /// Source: etcd release-3.4, `etcdserver/api/rafthttp/stream.go`, `streamReader.run`.
     pub(super) fn redial(&self, effects: &mut Effects) {
         let has_vote = self.snapshots.conf_state.voters.contains(&self.member_id);
@@ -252,7 +255,7 @@ impl Running {
         }
     }
 
-    /// Dies of its own removal, when its time has come.
+    /// Exits once the delay after this server's removal has elapsed.
     pub(super) fn stop_if_removed(&self, now_ns: u64) -> Result<(), Fatal> {
         if self.removed_at_ns.is_some_and(|at_ns| at_ns <= now_ns) {
             return Err(Fatal { reason: REMOVED.to_owned() });
@@ -260,7 +263,7 @@ impl Running {
         Ok(())
     }
 
-    /// Hands leadership over; the client is told when the other member leads.
+    /// Starts a leadership transfer. The client gets its response when the target becomes the leader.
     pub(super) fn move_leader(&mut self, now_ns: u64, client: RequestId, target: u64) -> Later {
         if !self.is_leader() {
             return Err(RequestError::NotLeader);
@@ -277,7 +280,7 @@ impl Running {
         Ok(None)
     }
 
-    /// Answers those who wait for another leader.
+    /// Responds to clients whose leadership transfer has completed or timed out.
     pub(super) fn answer_moving(&mut self, now_ns: u64, effects: &mut Effects) {
         if self.moving.is_empty() {
             return;

@@ -1,38 +1,35 @@
-//! A server as a process without an operating system: inputs in, effects out.
+//! The etcd server as a state machine that takes inputs and produces effects.
 //!
 //! # Contract
 //!
-//! [`Server::new`] touches nothing. [`Input::Boot`] comes first: it creates or opens the data
-//! directory and starts consensus. From then on every input is one call of [`Server::step`], which
-//! reads and writes the disk at once and leaves in [`Effects`] what the outside has to do: messages
-//! to carry, answers to give, events to show. Only syncs take time: the disk hands out tickets, and
-//! [`Input::Synced`] says that one is done.
+//! [`Server::new`] has no side effects. The first input is [`Input::Boot`], which creates or opens the data directory
+//! and starts raft. Each input is one call to [`Server::step`]. A step reads and writes the disk immediately, and adds
+//! messages, responses and trace events to [`Effects`] for the caller to deliver. Only fsyncs take time: the disk
+//! issues a ticket for each fsync, and [`Input::Synced`] reports its completion.
 //!
-//! An `Err(Fatal)` is the death of the process, with the words of a real server. Effects of that
-//! step are void. What was not synced may be lost; the next life is a new `Server` on the same disk.
+//! `Err(Fatal)` means that the process exited, with the message that real etcd would log. The caller must discard that
+//! step's effects. Unsynced writes may be lost. To restart, create a new `Server` on the same disk.
 //!
-//! # The loop
+//! # The raft loop
 //!
-//! One raft `Ready` is under way at a time, in etcd's order:
+//! The server processes one raft `Ready` at a time, in etcd's order:
 //!
 //! ```text
-//! Ready ─ committed entries ──────────────→ apply → answers to clients
-//!       ├ messages of a leader ───────────→ out, while its own log syncs
+//! Ready ─ committed entries ──────────────→ apply → responses to clients
+//!       ├ messages of a leader ───────────→ sent while its WAL syncs
 //!       ├ entries, hard state → WAL → sync ticket … Synced ┐
-//!       ├ messages of anybody else ───────→ out, only now ←┤
+//!       ├ messages of other roles ────────→ sent only now ←┤
 //!       └ advance: now the entries count towards a quorum ←┘
 //! ```
 //!
-//! Inputs that come while a sync is under way go into raft and wait for the next `Ready`, so
-//! proposals that arrive together are written together. Ticks do not: like a real server whose loop
-//! hangs in an fsync, at most one of them is remembered.
+//! Inputs that arrive during an fsync are passed to raft and go into the next `Ready`, so concurrent proposals are
+//! written together. Ticks do not accumulate. At most one is kept, as in a real server whose loop is blocked in an
+//! fsync.
 //!
-//! Beside the loop, on the same disk: snapshots of the state and what they allow to give up
-//! (`snapshot`), snapshots between members (`transfer`, `install`), and purging (`purge`).
+//! Other modules run alongside the loop: local snapshots and log compaction (`snapshot`), snapshots between members
+//! (`transfer`, `install`), file purging (`purge`), corruption checks (`corruption`) and the optional Auth service
+//! (`auth`).
 //!
-//! Members may check each other's histories (`corruption`).
-//!
-//! Left out so far: users and roles.
 //! Source: etcd release-3.4, `etcdserver/{server,raft,v3_server,apply}.go`.
 
 mod alone;
@@ -102,83 +99,83 @@ use crate::request::{
 
 pub(crate) use proposing::REQUEST_BYTES_MAX;
 
-/// What comes to a server from outside.
+/// An input to a server.
 #[derive(Debug, Clone)]
 pub enum Input {
     /// The process starts.
     Boot,
     /// A tick of [`ServerConfig::tick_ns`] has passed.
     Tick,
-    /// Time has passed without a tick: what is due by the clock is done.
+    /// Time has passed without a tick. The server runs any timers that are due.
     Timers,
-    /// A message of another member arrived.
+    /// A raft message arrived from another member.
     Message(Box<raft::Message>),
     /// A sync is done.
     Synced(Ticket),
     /// A sync failed; what it covered may or may not be durable.
     SyncFailed(Ticket, DiskError),
-    /// The server is asked to stop. It ends with [`TERMINATED`]; one that still boots does so at once.
+    /// Requests a graceful shutdown. The server exits with [`TERMINATED`], immediately if it is still starting.
     Stop,
-    /// A client asks.
+    /// A client request arrived.
     Request {
-        /// The caller's number for it.
+        /// The caller's ID for the request.
         id: RequestId,
         /// The request.
         request: Request,
     },
-    /// A client has given up waiting for its answer. What was not proposed for it yet never will be.
+    /// A client stopped waiting for its response. If the request has not been proposed yet, it never will be.
     GaveUp(RequestId),
-    /// A client speaks on a watch stream; its first word opens it.
+    /// A request arrived on a watch stream. The first request opens the stream.
     Watch {
-        /// The caller's number for the stream.
+        /// The caller's ID for the stream.
         stream: WatchStreamId,
-        /// What is said.
+        /// The watch request.
         request: WatchRequest,
     },
-    /// Sending to a member failed, a snapshot that is on its way there included.
+    /// A send to a member failed. This also fails any snapshot that is being sent to that member.
     Unreachable(u64),
-    /// A member opens its stream to this one.
+    /// Another member opened its stream to this server.
     Dialed(u64),
-    /// A member says that this one was removed from the cluster.
+    /// Another member reported that this server was removed from the cluster.
     Removed,
-    /// A snapshot of another member arrived, on a stream of its own.
+    /// A snapshot arrived from another member, on a separate stream.
     Snapshot(Box<SnapshotMessage>),
-    /// The answer to a snapshot that was sent arrived.
+    /// The recipient of a snapshot responded.
     SnapshotStatus(SnapshotStatus),
-    /// A member asks for the hash of the history, or answers.
+    /// A hash request or response arrived for a corruption check.
     Hash(HashMessage),
 }
 
-/// What a step asks the outside to do, in order.
+/// The outputs of a step, which the caller must deliver in order.
 #[derive(Debug, Clone, Default)]
 pub struct Effects {
     /// Messages to other members.
     pub messages: Vec<raft::Message>,
-    /// Snapshots to other members, each on a stream of its own. None of them waits for messages.
+    /// Snapshots to other members. Each uses a separate stream and does not queue behind messages.
     pub snapshots: Vec<SnapshotMessage>,
-    /// Answers to snapshots, on the way back of their streams.
+    /// Responses to received snapshots, sent back on each snapshot's stream.
     pub snapshot_statuses: Vec<SnapshotStatus>,
-    /// Questions for hashes, and answers to them.
+    /// Hash requests and responses for corruption checks.
     pub hashes: Vec<HashMessage>,
-    /// Answers to clients.
+    /// Responses to clients.
     pub replies: Vec<(RequestId, Result<Reply, RequestError>)>,
-    /// What is said on watch streams, in order.
+    /// Responses on watch streams, in order.
     pub watch: Vec<(WatchStreamId, WatchResponse)>,
-    /// Watch streams that the server did not open, or ended, and why. A server that stops ends all
-    /// of its streams without a word.
+    /// Watch streams that the server rejected or closed, with the reason. When the server exits, its streams end
+    /// without being listed here.
     pub watch_ended: Vec<(WatchStreamId, RequestError)>,
-    /// Members to which the streams are opened anew ([`Input::Dialed`]).
+    /// Members to redial ([`Input::Dialed`]).
     pub dials: Vec<u64>,
-    /// Members that were removed, do not know it, and are to be told ([`Input::Removed`]).
+    /// Removed members to notify of their removal ([`Input::Removed`]).
     pub removed: Vec<u64>,
     /// What happened, for the trace.
     pub trace: Vec<ServerEvent>,
-    /// The steps of a boot, for who wants to know them.
+    /// The startup steps, if the caller requested them.
     boot_steps: Option<Vec<BootStep>>,
 }
 
 impl Effects {
-    /// Whether there is nothing.
+    /// Whether there are no effects.
     pub fn is_empty(&self) -> bool {
         self.messages.is_empty()
             && self.snapshots.is_empty()
@@ -193,7 +190,7 @@ impl Effects {
     }
 }
 
-/// Why the process died, in the words of a real server.
+/// Why the process exited, with the message that real etcd would log.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 pub struct Fatal {
@@ -225,7 +222,7 @@ pub struct Server {
 enum State {
     Off,
     Booting(Box<Waiting>),
-    /// It has read its disk, and compares itself with the others.
+    /// The server has recovered its state and is running the initial corruption check.
     Checking(Box<Checking>),
     Running(Box<Running>),
 }
@@ -236,7 +233,7 @@ impl Server {
         Self { config: Arc::new(config), seed, state: State::Off }
     }
 
-    /// Draws election timeouts from another seed from now on; the one that runs stays.
+    /// Draws future election timeouts from a new seed. The current timeout is unchanged.
     pub fn reseed(&mut self, seed: u64) {
         self.seed = seed;
         match &mut self.state {
@@ -247,14 +244,14 @@ impl Server {
         }
     }
 
-    /// What panels may look at.
+    /// A read-only view of the server's state.
     pub fn view(&self) -> View<'_> {
         View::new(self)
     }
 
-    /// Takes one input at a virtual time, which never goes back.
+    /// Processes one input at a virtual time, which must never decrease.
     ///
-    /// After an error the server is off: it takes no input but [`Input::Boot`].
+    /// After an error the server is off, and accepts only [`Input::Boot`].
     pub fn step(
         &mut self,
         now_ns: u64,
@@ -264,7 +261,7 @@ impl Server {
     ) -> Result<(), Fatal> {
         match std::mem::replace(&mut self.state, State::Off) {
             State::Running(mut running) => {
-                // Reads between steps are those of views and checks, not of the server.
+                // Ignore failed reads between steps. They come from views and invariant checks, not from the server.
                 running.applier.store().take_failed_read();
                 running.step(now_ns, input, disk, effects)?;
                 if running.applier.store().take_failed_read() {

@@ -1,7 +1,7 @@
-//! A data directory with a past, written before its server's first boot.
+//! Writes a data directory with a given raft log, for a server that has not started yet.
 //!
-//! It is what a member leaves that received a snapshot from its leader, then entries that it does not know to be
-//! committed, and lost its power with all of that durable:
+//! The directory looks as if the member had received a snapshot from its leader, stored further entries without
+//! learning that they were committed, and then lost power with everything durable:
 //!
 //! ```text
 //! member/snap/1-3e8.snap, db    members and version of the cluster, no keys
@@ -9,7 +9,7 @@
 //!                               state{term, no vote, 1000}
 //! ```
 //!
-//! The names of files have these numbers with all their digits. The next boot is a restart like any other.
+//! The real file names have zero-padded numbers. The server then starts as in any other restart.
 
 use bytes::Bytes;
 use disk::Disk;
@@ -32,8 +32,8 @@ use crate::snap::SaveFile;
 /// The last entry that the snapshot covers. It is the same for clusters of any size.
 pub const FOUNDATION: EntryId = EntryId { term: 1, index: 1000 };
 
-/// Writes the directory of a server that the cluster began with. `entries` follow [`FOUNDATION`] without a gap; `term`
-/// is the highest one that the server knows. The disk must have no syncs under way.
+/// Writes the data directory of an initial member. `entries` must follow [`FOUNDATION`] without a gap, and `term` is
+/// the server's current term. The disk must have no pending fsyncs.
 pub fn write_past(
     config: &ServerConfig,
     disk: &mut Disk,
@@ -66,12 +66,12 @@ pub fn write_past(
             wal.on_synced(disk, ticket).map_err(|error| save_failed(&error))?;
         }
     }
-    // Whatever was not synced by itself reaches the disk before the power goes.
+    // Simulate a power loss in which all unsynced writes reach the disk.
     disk.crash(&mut |_| true);
     Ok(())
 }
 
-/// Applies what founds a cluster to a new database; gives the v2 store that a snapshot holds then.
+/// Applies the bootstrap entries to a new database, and returns the resulting v2 store for the snapshot.
 fn write_database(config: &ServerConfig, peers: &[Peer], disk: &mut Disk) -> Result<Bytes, Fatal> {
     let path = config.db_path();
     let failed = |error: BackendError| not_saved(&error);
@@ -98,7 +98,7 @@ fn commit(backend: &mut DiskBackend, disk: &mut Disk) -> Result<(), BackendError
     Ok(())
 }
 
-/// The members, then what each publishes of itself and the cluster's version: the last entries up to [`FOUNDATION`].
+/// The bootstrap entries, which end at [`FOUNDATION`]: the members, their attributes, and the cluster version.
 fn founding_entries(config: &ServerConfig, peers: &[Peer]) -> Vec<Entry> {
     let joins = peers.iter().map(|peer| {
         let context = join_context(&peer.as_member()).into();

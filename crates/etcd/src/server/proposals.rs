@@ -1,8 +1,8 @@
-//! What was proposed and waits for its entry to be applied.
+//! Tracks proposals until their entries are applied.
 //!
-//! A proposal made while no leader is known waits in a queue; it reaches raft when there is one,
-//! or times out before. After it reached raft it may be lost and may be applied at any later time:
-//! its proposer learns of it by the id in the entry, or gives up.
+//! While there is no leader, a proposal waits in a queue until a leader is elected or the proposal times out. Once it
+//! is passed to raft, it may be lost or may be applied at any later time. The server matches the applied entry to the
+//! proposal by its ID, or times out.
 
 use ordered::Map;
 use std::collections::VecDeque;
@@ -14,35 +14,35 @@ use raft::ConfChange;
 use super::ids::ProposalIds;
 use crate::request::RequestId;
 
-/// Who waits for a proposal.
+/// The originator of a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Proposer {
     /// A client.
     Client {
-        /// The client's number for its request.
+        /// The caller's ID for the request.
         request: RequestId,
-        /// A compaction that answers when the history is gone.
+        /// Whether this is a compaction that responds only after the history is deleted.
         physical: bool,
     },
-    /// The server itself, telling its name and client URLs.
+    /// The server, publishing its name and client URLs.
     Publish,
-    /// The leader, telling the cluster's version.
+    /// The leader, setting the cluster version.
     ClusterVersion,
-    /// The leader, ending a lease that has expired.
+    /// The leader, revoking an expired lease.
     Expiry,
-    /// The leader, noting what is left of leases.
+    /// The leader, checkpointing remaining lease TTLs.
     Checkpoint,
-    /// The leader, compacting by itself.
+    /// The leader, running an automatic compaction.
     Compaction,
-    /// The server, raising an alarm of its own.
+    /// The server, raising an alarm.
     Alarm {
-        /// The client that is to hear that there is no room.
+        /// The client to send a NOSPACE error to once the alarm is raised.
         refused: Option<RequestId>,
     },
 }
 
 impl Proposer {
-    /// Whether the proposal counts only as the leader's own.
+    /// Whether only the current leader may make this proposal.
     pub(super) fn must_lead(self) -> bool {
         matches!(self, Self::Expiry | Self::Checkpoint)
     }
@@ -86,7 +86,7 @@ struct Waiting {
     since_ns: u64,
 }
 
-/// A proposal that nothing came of in time.
+/// A proposal that timed out.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Expired {
     pub(super) proposer: Proposer,
@@ -111,12 +111,12 @@ impl Proposals {
         Self { ids, timeout_ns, queued, waiting, deadlines: VecDeque::new() }
     }
 
-    /// An id that nobody else uses, for a proposal or a read.
+    /// A unique ID for a proposal or a read.
     pub(super) fn next_id(&mut self) -> u64 {
         self.ids.next()
     }
 
-    /// Takes a proposal under an id from [`Self::next_id`].
+    /// Queues a proposal with an ID from [`Self::next_id`].
     pub(super) fn push(&mut self, id: u64, data: Proposal, proposer: Proposer, now_ns: u64) {
         self.queued.push_back((id, data));
         self.waiting.insert(id, Waiting { proposer, since_ns: now_ns });
@@ -128,17 +128,17 @@ impl Proposals {
         self.queued.pop_front()
     }
 
-    /// Who waits for a proposal.
+    /// The originator of a pending proposal.
     pub(super) fn proposer(&self, id: u64) -> Option<Proposer> {
         self.waiting.get(&id).map(|waiting| waiting.proposer)
     }
 
-    /// The proposal's entry was applied, or raft refused it. `None` if nobody waits here.
+    /// Removes a proposal that was applied or that raft rejected. Returns `None` if it is not pending on this server.
     pub(super) fn take(&mut self, id: u64) -> Option<Proposer> {
         self.waiting.remove(&id).map(|waiting| waiting.proposer)
     }
 
-    /// A client waits no more.
+    /// Removes the proposal of a client that stopped waiting.
     pub(super) fn give_up(&mut self, client: RequestId) {
         let of_client = |waiting: &Waiting| waiting.proposer.client() == Some(client);
         let found = self.waiting.iter().find(|(_, waiting)| of_client(waiting));
@@ -148,7 +148,7 @@ impl Proposals {
         }
     }
 
-    /// The next proposal whose time is over. It is not proposed any more if it never was.
+    /// Removes the next proposal that has timed out. If it was still queued, it never reaches raft.
     pub(super) fn pop_expired(&mut self, now_ns: u64) -> Option<Expired> {
         while let Some(&(deadline_ns, id)) = self.deadlines.front() {
             if deadline_ns > now_ns {
@@ -165,17 +165,17 @@ impl Proposals {
         None
     }
 
-    /// Whether this proposer waits for something.
+    /// Whether this proposer has a pending proposal.
     pub(super) fn has(&self, proposer: Proposer) -> bool {
         self.waiting.values().any(|waiting| waiting.proposer == proposer)
     }
 
-    /// How many of this proposer's wait.
+    /// The number of pending proposals from this proposer.
     pub(super) fn count(&self, proposer: Proposer) -> usize {
         self.waiting.values().filter(|waiting| waiting.proposer == proposer).count()
     }
 
-    /// How many wait.
+    /// The number of pending proposals.
     pub(super) fn len(&self) -> usize {
         self.waiting.len()
     }

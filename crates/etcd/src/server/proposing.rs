@@ -1,4 +1,4 @@
-//! From a request to a proposal in raft, for clients and for the server itself.
+//! Turns client requests and internal requests into raft proposals.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -14,11 +14,11 @@ use crate::request::{AlarmAction, AlarmChange, AlarmKind, RequestError, RequestI
 
 /// The largest request, encoded: `--max-request-bytes`.
 pub(crate) const REQUEST_BYTES_MAX: usize = 3 * 1024 * 1024 / 2;
-/// Entries that may be committed and not applied before new requests are refused.
+/// The maximum number of committed but unapplied entries. Beyond it, new requests are rejected.
 const UNAPPLIED_MAX: u64 = 5000;
 /// How often a leader asks the members for their versions.
 const VERSION_LOOK_NS: u64 = 4_000_000_000;
-/// The version of a cluster of which not all members could be asked yet.
+/// The cluster version to use until all members have been reached.
 const VERSION_MIN: &str = "3.0.0";
 
 impl Running {
@@ -33,7 +33,7 @@ impl Running {
         self.propose_v3(now_ns, request, Proposer::Client { request: id, physical })
     }
 
-    /// Proposes a v3 request of a client or of the server's own.
+    /// Proposes a v3 request from a client or from the server.
     pub(super) fn propose_v3(
         &mut self,
         now_ns: u64,
@@ -54,7 +54,7 @@ impl Running {
         Ok(())
     }
 
-    /// Proposes to raise an alarm for a member; a `refused` client is answered once it stands.
+    /// Proposes an alarm for a member. The `refused` client, if any, gets its error once the alarm is raised.
     pub(super) fn raise_alarm(
         &mut self,
         now_ns: u64,
@@ -76,16 +76,17 @@ impl Running {
         self.proposals.push(proposal_id, Proposal::ConfChange(change), proposer, now_ns);
     }
 
-    /// Proposes the server's own name and client URLs, as it does in every life.
+    /// Proposes the server's name and client URLs. This happens at every startup.
     pub(super) fn publish(&mut self, now_ns: u64) {
         let path = attributes_path(self.member_id);
         let val = attributes(&self.config.name, std::slice::from_ref(&self.config.client_url));
         self.propose_v2(now_ns, path, val, Proposer::Publish);
     }
 
-    /// As a leader whose term has begun, looks now and then which version the members have in common,
-    /// and proposes it where the cluster has none or the lowest. They all run the same release here, but
-    /// one that cannot be asked may run any.
+    /// Periodically computes the members' common version, on a leader that has applied an entry in its term. Proposes
+    /// it if the cluster version is unset or still the minimum. All simulated members run the same release, but an
+    /// unreachable member's version counts as unknown.
+    ///
     /// Source: etcd release-3.4, `etcdserver/server.go`, `monitorVersions`.
     pub(super) fn monitor_versions(&mut self, now_ns: u64) {
         self.next_version_look_ns = now_ns + VERSION_LOOK_NS;
@@ -119,10 +120,10 @@ impl Running {
         self.proposals.push(id, data, proposer, now_ns);
     }
 
-    /// Hands what is queued to raft, if there is a leader to take it.
+    /// Passes the queued proposals to raft if there is a leader.
     ///
-    /// What only a leader may propose goes into this leader's own log or nowhere: a follower would
-    /// pass it on to the leader that replaced it.
+    /// Leader-only proposals are dropped if this server is no longer the leader. Raft would otherwise forward them to
+    /// the new leader.
     pub(super) fn propose_queued(&mut self, effects: &mut Effects) -> Result<(), Fatal> {
         while self.node.basic_status().soft_state.lead != raft::NONE {
             let Some((proposal_id, proposal)) = self.proposals.pop_queued() else { break };
@@ -152,8 +153,8 @@ impl Running {
         Ok(())
     }
 
-    /// Raft did not take the proposal and never will. A client is told; the server's own proposals
-    /// stay until their time is over, and are made again then.
+    /// Handles a proposal that raft dropped. A client gets an error. An internal proposal stays pending until it times
+    /// out, and is then retried.
     fn dropped(&mut self, proposal_id: u64, effects: &mut Effects) {
         if let Some(Proposer::Client { request, .. }) = self.proposals.proposer(proposal_id) {
             self.proposals.take(proposal_id);

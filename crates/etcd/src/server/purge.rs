@@ -1,11 +1,12 @@
-//! Removing files that nothing needs: every 30 s, and right after the start, all but the newest of
-//! each kind.
+//! Purges old WAL segments and snapshot files, at startup and then every 30 s.
 //!
-//! A segment goes only after a snapshot gave it up ([`crate::wal::Wal::release_to`]). Files go one
-//! at a time, and the next one after the directory was synced: the log reads all its segments at a
-//! boot, and one that is gone between two that are not would break the chain of checksums. Real
-//! servers rely on file systems that keep the order of removals; the disk below keeps none. And the
-//! snapshot that a boot would begin with stays, even when crashes left newer files without records.
+//! A segment is removed only after a snapshot has released it ([`crate::wal::Wal::release_to`]). The snapshot that
+//! startup would load is never removed, even if crashes left newer `.snap` files that have no WAL record.
+//!
+//! Files are removed one at a time, and the directory is synced after each removal. Startup reads all segments, so a
+//! gap between them would break the checksum chain. Real etcd relies on the file system to persist removals in order,
+//! which the simulated disk does not guarantee.
+//!
 //! Source: etcd release-3.4, `etcdserver/server.go` (`purgeFile`), `pkg/fileutil/purge.go`.
 
 use disk::{Disk, DiskError, Ticket};
@@ -18,7 +19,7 @@ use crate::wal::SegmentName;
 /// Time between two purges.
 const INTERVAL_NS: u64 = 30_000_000_000;
 
-/// When the next purge is, and what the one under way waits for.
+/// The time of the next purge, and the fsync that a running purge is waiting for.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Purge {
     next_ns: u64,
@@ -29,12 +30,12 @@ pub(super) struct Purge {
 struct Victim {
     directory: String,
     name: String,
-    /// What a real server calls its kind.
+    /// The file type, as named in etcd's error message.
     kind: &'static str,
 }
 
 impl Running {
-    /// Begins a purge when its time has come.
+    /// Starts a purge if one is due.
     pub(super) fn purge(
         &mut self,
         now_ns: u64,
@@ -48,7 +49,7 @@ impl Running {
         self.purge_next(disk, effects)
     }
 
-    /// Takes a completed sync of a directory from which a file was removed.
+    /// Handles the completed directory fsync that follows a removal.
     pub(super) fn purge_synced(
         &mut self,
         ticket: Ticket,
@@ -73,7 +74,7 @@ impl Running {
         Ok(())
     }
 
-    /// The oldest file of the first kind of which there are too many.
+    /// The oldest removable file of the first type that exceeds its limit.
     fn victim(&self, disk: &Disk) -> Option<Victim> {
         let (snap, wal) = (self.config.snap_dir(), self.config.wal_dir());
         let first_held = self.wal.first_held();

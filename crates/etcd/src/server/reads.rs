@@ -1,24 +1,24 @@
-//! Linearizable reads: one question to the leader for all reads that wait.
+//! Linearizable reads. One read index request to the leader serves all waiting reads.
 //!
 //! ```text
 //! reads that arrive ─→ waiting ─(round begins)─→ asked ─(ReadState: index)─→ confirmed
-//!                                                  └ again every 500 ms      └ applied ≥ index: answer
+//!                                                  └ retry every 500 ms      └ applied ≥ index: respond
 //! ```
 //!
-//! One round is under way at a time; reads that arrive meanwhile wait for the next, since the index
-//! that the leader names must be its commit index *after* they arrived. Each time the question is
-//! asked it has a context of its own, and any answer to the round will do.
-//! Source: etcd release-3.4, `etcdserver/v3_server.go` (`linearizableReadLoop`); asking again is
-//! 3.5's.
+//! Only one round runs at a time. Reads that arrive during a round wait for the next round, because the read index must
+//! be the leader's commit index *after* they arrived. Each retry uses a new context, and a response to any of the
+//! round's requests completes the round.
+//!
+//! Source: etcd release-3.4, `etcdserver/v3_server.go` (`linearizableReadLoop`). The retries follow etcd 3.5.
 
 use bytes::Bytes;
 
 use crate::request::{LeaseTimeToLive, Range, RequestId, Txn};
 
-/// After this time without an answer the question is asked again.
+/// The delay before an unanswered read index request is sent again.
 const RETRY_NS: u64 = 500_000_000;
 
-/// A read and when it came.
+/// A pending read and its arrival time.
 #[derive(Debug, Clone)]
 pub(super) struct Read {
     pub(super) client: RequestId,
@@ -26,25 +26,26 @@ pub(super) struct Read {
     pub(super) since_ns: u64,
 }
 
-/// What is asked when the index is known and applied.
+/// The work to do once the read index has been applied.
 #[derive(Debug, Clone)]
 pub(super) enum Ask {
     /// A range.
     Range(Range),
-    /// A transaction that only reads.
+    /// A read-only transaction.
     Txn(Txn),
-    /// To keep a lease alive.
+    /// A lease keep-alive.
     KeepAlive {
         /// The lease.
         lease: i64,
-        /// The store's when the request came: what the answer says, since a revocation may come between.
+        /// The store revision when the request arrived. The response uses it, because the lease may be revoked in the
+        /// meantime.
         revision: i64,
     },
-    /// How long a lease has.
+    /// A lease time-to-live request.
     TimeToLive(LeaseTimeToLive),
-    /// The server itself, comparing the members' histories: no client waits.
+    /// The server's periodic corruption check, which has no client.
     Corruption,
-    /// A request that the Auth service judges then.
+    /// A request for the Auth service to authorize once the server has caught up.
     Signed(Box<super::auth::Signed>),
 }
 
@@ -61,23 +62,23 @@ struct Round {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Reads {
     waiting: Vec<Read>,
-    /// Those that need no question, with the index that they must see.
+    /// Reads that need no read index request, each with the index that must be applied first.
     known: Vec<(u64, Read)>,
     round: Option<Round>,
 }
 
 impl Reads {
-    /// A read arrives.
+    /// Queues a linearizable read.
     pub(super) fn push(&mut self, read: Read) {
         self.waiting.push(read);
     }
 
-    /// A read arrives that must see what is applied up to an index, and no more.
+    /// Queues a read that only has to wait until `index` is applied.
     pub(super) fn push_known(&mut self, read: Read, index: u64) {
         self.known.push((index, read));
     }
 
-    /// Whether the leader is to be asked now.
+    /// Whether a read index request should be sent now.
     pub(super) fn must_ask(&self, now_ns: u64) -> bool {
         match &self.round {
             Some(round) => round.index.is_none() && now_ns >= round.asked_ns + RETRY_NS,
@@ -85,7 +86,7 @@ impl Reads {
         }
     }
 
-    /// The question is asked with this context, which was never used before.
+    /// Records that a read index request was sent. The context must be unique.
     pub(super) fn asked(&mut self, context: Bytes, now_ns: u64, timeout_ns: u64) {
         let reads = &mut self.waiting;
         let round = self.round.get_or_insert_with(|| Round {
@@ -99,7 +100,7 @@ impl Reads {
         round.asked_ns = now_ns;
     }
 
-    /// The leader names an index. Answers to earlier rounds are ignored.
+    /// Records the leader's read index. Responses to earlier rounds are ignored.
     pub(super) fn confirmed(&mut self, context: &[u8], index: u64) {
         if let Some(round) = &mut self.round
             && round.contexts.iter().any(|asked| asked == context)
@@ -108,7 +109,7 @@ impl Reads {
         }
     }
 
-    /// The reads that can be answered when everything up to `applied` is applied.
+    /// Takes the reads that can be served at this applied index.
     pub(super) fn take_answerable(&mut self, applied: u64) -> Vec<Read> {
         let mut reads =
             self.take_round_if(|round| round.index.is_some_and(|index| index <= applied));
@@ -121,12 +122,12 @@ impl Reads {
         reads
     }
 
-    /// The reads whose question found no answer in time.
+    /// Takes the reads whose read index request timed out.
     pub(super) fn take_expired(&mut self, now_ns: u64) -> Vec<Read> {
         self.take_round_if(|round| round.index.is_none() && now_ns >= round.deadline_ns)
     }
 
-    /// The reads whose question went to a leader that is none any more.
+    /// Takes the reads that are still waiting for a read index, after a leader change.
     pub(super) fn take_unconfirmed(&mut self) -> Vec<Read> {
         self.take_round_if(|round| round.index.is_none())
     }

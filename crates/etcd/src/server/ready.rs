@@ -1,4 +1,4 @@
-//! One `Ready` of raft, from taking it to `advance`: the order that etcd keeps.
+//! Processes one raft `Ready` in etcd's order, from receiving it to calling `advance`.
 
 use disk::{Disk, Ticket};
 use raft::{Entry, EntryType, Message, MessageType, Ready, Role};
@@ -20,21 +20,21 @@ pub(super) struct Saving {
     ready: Ready,
     stage: Stage,
     was_leader: bool,
-    /// Raft goes on only when this entry is applied.
+    /// The entry that must be applied before raft advances.
     must_be_applied: u64,
 }
 
-/// How far saving has come.
+/// The write that a `Ready` is waiting for.
 #[derive(Debug, Clone)]
 enum Stage {
-    /// The `.snap` file of a snapshot from the leader, before anything of it is in the log.
+    /// The `.snap` file of a snapshot from the leader, which is saved before the WAL is written.
     Snapshot(SaveFile),
-    /// The log.
+    /// The WAL write.
     Log(SaveId),
 }
 
 impl Running {
-    /// Takes the next `Ready`: applies, sends what may be sent before the sync, writes the log.
+    /// Processes the next `Ready`: applies committed entries, sends a leader's messages, and writes the WAL.
     pub(super) fn take_ready(
         &mut self,
         now_ns: u64,
@@ -81,8 +81,8 @@ impl Running {
         saved.map_err(|error| save_failed(&error))
     }
 
-    /// Takes a completed sync of the `.snap` file of a snapshot from the leader. When it is
-    /// durable its record goes into the log, and what came with it.
+    /// Handles a completed fsync for the `.snap` file of a snapshot from the leader. Once the file is durable, writes
+    /// the snapshot record, entries and hard state to the WAL.
     pub(super) fn received_synced(
         &mut self,
         ticket: Ticket,
@@ -102,15 +102,15 @@ impl Running {
         let failed = |error: WalError| snapshot_failed(&error.reason());
         self.wal.save_snapshot(disk, &mark_of(snapshot)).map_err(failed)?;
         self.save_log(&saving.ready, disk)?;
-        // The commit index must be durable before what the snapshot replaces is given up.
+        // The commit index must be durable before the data that the snapshot replaces is discarded.
         let synced = self.wal.sync(disk).map_err(|error| save_failed(&error))?;
         saving.stage = Stage::Log(synced);
         self.saving = Some(saving);
         Ok(true)
     }
 
-    /// If the log write is durable: installs a snapshot that came with it, sends the rest, and lets
-    /// raft go on. Then it may be time for a snapshot of our own, or to send one.
+    /// Finishes the `Ready` if its WAL write is durable: installs its snapshot, sends the remaining messages, and
+    /// advances raft. Then takes or sends a snapshot if one is due.
     pub(super) fn finish_if_saved(
         &mut self,
         now_ns: u64,
@@ -118,7 +118,7 @@ impl Running {
         effects: &mut Effects,
     ) -> Result<(), Fatal> {
         let (durable, applied) = (self.wal.saved(), self.applier.applied().index);
-        // What was committed before a snapshot is applied before it is installed.
+        // Apply earlier committed entries before installing a snapshot.
         let is_quiet = !self.is_closing_batch() && self.to_apply.is_empty();
         let is_saved = |saving: &mut Saving| {
             let is_installable = saving.ready.snapshot.is_none() || is_quiet;
@@ -148,8 +148,8 @@ impl Running {
         self.send_snapshot(now_ns, disk, effects)
     }
 
-    /// Sends messages, but of several answers to appends only the last, which says it all, and
-    /// none to removed members.
+    /// Sends messages, except to removed members. Only the last append response is sent, because it supersedes the
+    /// earlier ones.
     fn send(&mut self, now_ns: u64, messages: Vec<Message>, effects: &mut Effects) {
         let last_answer =
             messages.iter().rposition(|message| message.msg_type == MessageType::AppResp);
@@ -170,7 +170,7 @@ impl Running {
         }
     }
 
-    /// Applies what is committed, until the backend closes a batch.
+    /// Applies committed entries until none are left or the backend starts a commit.
     pub(super) fn apply_queued(
         &mut self,
         now_ns: u64,
@@ -225,8 +225,8 @@ impl Running {
         Ok(())
     }
 
-    /// Tells changes of role, leader and commit index. Reads that wait for a leader that another
-    /// one replaced are given up.
+    /// Reports changes to the role, leader and commit index. When a new leader appears, reads that are still waiting
+    /// for a read index fail.
     fn tell_role(&mut self, now_ns: u64, ready: &Ready, effects: &mut Effects) {
         let before = self.told;
         if let Some(state) = ready.hard_state {
@@ -263,7 +263,7 @@ impl Running {
         self.fail_reads(now_ns, unconfirmed, &RequestError::LeaderChanged, effects);
     }
 
-    /// Tells what the log did.
+    /// Adds the WAL's events to the trace.
     pub(super) fn tell_wal(&mut self, effects: &mut Effects) {
         for event in self.wal.take_events() {
             match event {
@@ -299,8 +299,8 @@ impl Saving {
     }
 }
 
-/// The committed entry that must be applied before raft goes on: the last change of the
-/// configuration, or with a snapshot all that came before it.
+/// The committed entry that must be applied before raft advances. This is the last configuration change, or the last
+/// committed entry if the `Ready` has a snapshot.
 fn must_be_applied(ready: &Ready) -> u64 {
     let entries = &ready.committed_entries;
     let has_snapshot = ready.snapshot.as_ref().is_some_and(|snapshot| !snapshot.is_empty());

@@ -1,7 +1,7 @@
-//! A boot step by step: what it reads, and what it decides by that.
+//! Records the steps of a server's startup: what it reads and what it decides.
 //!
-//! The boot tells it itself, to who asks: [`Server::recovery`] boots a copy of a server on a copy of its disk,
-//! where a sync is done at once, and keeps what [`Effects`] are told meanwhile.
+//! The real startup code reports the steps. [`Server::recovery`] starts a copy of the server on a copy of its disk,
+//! completes every fsync immediately, and collects the steps from [`Effects`].
 
 use std::collections::VecDeque;
 
@@ -10,18 +10,18 @@ use disk::Disk;
 use super::{Effects, Fatal, Input, Phase, Server, ServerEvent};
 use crate::wal::{RecordRead, SegmentName, SnapshotMark, WalError};
 
-/// Records of a log that are told one by one. Of what follows the boot tells only the end.
+/// The maximum number of WAL records to report individually. After that, only the other steps are reported.
 const RECORDS_MAX: usize = 200_000;
 
-/// A step of a boot.
+/// A step in a server's startup.
 #[derive(Debug, Clone, PartialEq)]
 pub enum BootStep {
     /// The database is open.
     DatabaseOpened {
-        /// Length of its file.
+        /// The length of the database file.
         bytes: u64,
     },
-    /// The whole log was read for the snapshots that it names; those above its commit index do not count.
+    /// The whole WAL was scanned for snapshot records. Records above the commit index are excluded.
     MarksRead(Vec<SnapshotMark>),
     /// The scan for snapshot records passed an intact record. Only a scan that fails reports these steps.
     RecordChecked {
@@ -30,24 +30,24 @@ pub enum BootStep {
         /// Where the record's frame begins.
         offset: u64,
     },
-    /// The database was older than the snapshot: the one that came with it took its place.
+    /// The database was older than the snapshot, and was replaced by the database that came with the snapshot.
     DatabaseReplaced,
     /// A record was read.
     RecordRead(RecordRead),
-    /// The log cannot be read beyond a place.
+    /// The WAL cannot be read past this error.
     Unreadable(WalError),
-    /// It was cut there, since it ended within a record.
+    /// The WAL ended in a torn record and was truncated.
     TornEndCut {
         /// The segment.
         segment: SegmentName,
-        /// Its length from now on.
+        /// The segment's new length.
         offset: u64,
-        /// So many bytes behind that are only in the copy of the segment now.
+        /// The number of bytes removed. They remain in the segment's `.broken` copy.
         bytes: u64,
     },
-    /// raft reads its storage's initial state, which has these members.
+    /// Raft reads the initial state from its storage, with this configuration.
     InitialState(raft::ConfState),
-    /// What the trace has too.
+    /// An event that also appears in the trace.
     Told(ServerEvent),
     /// The server exits.
     Refused(Fatal),
@@ -59,27 +59,27 @@ impl BootStep {
         if let BootStep::RecordRead(read) = self { Some(read) } else { None }
     }
 
-    /// What the trace has too.
+    /// The trace event, if this step is one.
     pub fn event(&self) -> Option<&ServerEvent> {
         if let BootStep::Told(event) = self { Some(event) } else { None }
     }
 }
 
 impl Effects {
-    /// Something that belongs to the trace, and to the steps of a boot.
+    /// Adds an event to the trace and to the startup steps.
     pub(super) fn tell(&mut self, event: ServerEvent) {
         self.note(|| BootStep::Told(event.clone()));
         self.trace.push(event);
     }
 
-    /// A step of a boot, if anybody wants to know.
+    /// Adds a startup step, if steps are being recorded.
     pub(super) fn note(&mut self, step: impl FnOnce() -> BootStep) {
         if let Some(steps) = &mut self.boot_steps {
             steps.push(step());
         }
     }
 
-    /// The same of a record.
+    /// Adds a startup step for a WAL record, unless the limit has been reached.
     pub(super) fn note_record(&mut self, step: BootStep) {
         if self.boot_steps.as_ref().is_some_and(|steps| steps.len() < RECORDS_MAX) {
             self.note(|| step);
@@ -88,7 +88,7 @@ impl Effects {
 }
 
 impl Server {
-    /// How this server, which did not start yet, boots from a disk.
+    /// Returns the steps that this server would take to start from `disk`. The server must not have started yet.
     pub fn recovery(&self, disk: &Disk) -> Vec<BootStep> {
         let (mut server, mut disk) = (self.clone(), disk.clone());
         disk.disarm_crash();

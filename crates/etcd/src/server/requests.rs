@@ -1,4 +1,5 @@
-//! What clients ask: from the request to the proposal, the read or the answer at once, and back.
+//! Handles client requests. Each request is proposed, queued as a read or served immediately, and then gets its
+//! response.
 
 use bytes::Bytes;
 
@@ -21,7 +22,7 @@ const NO_AUTH: &str = "the server has no Auth service: it needs auth-token=simpl
 type Answer = Result<Reply, RequestError>;
 
 impl Running {
-    /// Takes a client's request. Before the server has published itself, nobody is served.
+    /// Handles a client request. Requests are held until the server has published its attributes.
     pub(super) fn request(
         &mut self,
         now_ns: u64,
@@ -55,7 +56,7 @@ impl Running {
         self.served(id, served, effects);
     }
 
-    /// Sends the answer, if there is one yet.
+    /// Sends the response if it is already available.
     pub(super) fn served(
         &self,
         id: RequestId,
@@ -69,8 +70,8 @@ impl Running {
         }
     }
 
-    /// Answers at once, or not yet (`None`). Of what may take room etcd asks whether there is any
-    /// before it looks at the form.
+    /// Returns the response, or `None` if it will be sent later. For puts and write transactions, etcd checks the quota
+    /// before it validates the request.
     pub(super) fn answer_or_propose(
         &mut self,
         now_ns: u64,
@@ -155,7 +156,7 @@ impl Running {
         Ok(None)
     }
 
-    /// Takes what a client says on a watch stream.
+    /// Handles a client request on a watch stream.
     pub(super) fn watch(
         &mut self,
         now_ns: u64,
@@ -183,8 +184,9 @@ impl Running {
         }
     }
 
-    /// Looks once an election timeout whether a leader is known. The third time in a row that there is
-    /// none, the watches that require one are ended: a server that is cut off has nothing to tell.
+    /// Checks for a leader once per election timeout. After three consecutive checks without a leader, ends the watch
+    /// streams that require one, because a partitioned server receives no events.
+    ///
     /// Source: etcd release-3.4, `etcdserver/api/v3rpc/interceptor.go`, `monitorLeader`.
     pub(super) fn end_leaderless_watches(&mut self, now_ns: u64, effects: &mut Effects) {
         if now_ns < self.leader_look.next_ns {
@@ -204,7 +206,7 @@ impl Running {
         }
     }
 
-    /// Sends what watchers are to be told.
+    /// Sends the pending watch responses.
     pub(super) fn tell_watchers(&mut self, effects: &mut Effects) {
         for (stream, mut response) in self.applier.watches_mut().take_responses() {
             response.header = self.header(response.header.revision);
@@ -212,8 +214,8 @@ impl Running {
         }
     }
 
-    /// Raises this member's alarm, every time anew; a client that waits for it is then told that there is
-    /// no room, and at once if the alarm cannot be proposed.
+    /// Proposes this member's NOSPACE alarm, even if it is already active. The `refused` client gets its error once the
+    /// alarm is applied, or immediately if the alarm cannot be proposed.
     fn raise_no_space(
         &mut self,
         now_ns: u64,
@@ -223,7 +225,7 @@ impl Running {
         proposed.map_err(|_| RequestError::NoSpace)
     }
 
-    /// Whether some member has raised its alarm for want of room.
+    /// Whether any member has an active NOSPACE alarm.
     fn is_known_to_be_full(&self) -> bool {
         let raised = alarm::raised(self.applier.store());
         raised.iter().any(|alarm| alarm.kind == AlarmKind::NoSpace)
@@ -234,7 +236,7 @@ impl Running {
         if is_serializable { self.reads.push_known(read, 0) } else { self.reads.push(read) }
     }
 
-    /// Only positive ids are chosen.
+    /// Assigns a positive lease ID if the request has none.
     fn with_lease_id(&mut self, mut grant: LeaseGrant) -> LeaseGrant {
         while grant.id == 0 {
             let bits = self.proposals.next_id() & (u64::MAX >> 1);
@@ -243,7 +245,7 @@ impl Running {
         grant
     }
 
-    /// Asks the leader for an index that the waiting reads must see.
+    /// Sends a read index request for the waiting reads, if one is needed.
     pub(super) fn ask_reads(&mut self, now_ns: u64) -> Result<(), Fatal> {
         if self.reads.must_ask(now_ns) {
             let context = Bytes::copy_from_slice(&self.proposals.next_id().to_be_bytes());
@@ -253,7 +255,7 @@ impl Running {
         Ok(())
     }
 
-    /// Tells those who wait for reads that there will be no answer.
+    /// Fails the reads with `error`.
     pub(super) fn fail_reads(
         &mut self,
         now_ns: u64,
@@ -275,8 +277,8 @@ impl Running {
         }
     }
 
-    /// Answers reads whose index is applied. Those of the store wait as well while the backend closes its
-    /// batch.
+    /// Serves the reads whose read index has been applied. Reads from the store also wait while the backend is
+    /// committing.
     pub(super) fn answer_reads(&mut self, now_ns: u64, effects: &mut Effects) {
         let answerable = self.reads.take_answerable(self.applier.applied().index);
         for Read { client, ask, since_ns } in answerable {
@@ -309,8 +311,8 @@ impl Running {
         }
     }
 
-    /// A v3 request was applied; if it came in here, its client is told. One that was let in and
-    /// found no room raises the alarm: each member its own, since each has a file of its own.
+    /// Responds to an applied v3 request if its client is on this server. If the entry exceeded the quota, the member
+    /// raises a NOSPACE alarm for itself, because each member has a separate backend file.
     pub(super) fn applied_v3(
         &mut self,
         now_ns: u64,
@@ -345,7 +347,7 @@ impl Running {
         }
     }
 
-    /// A v2 request was applied; the server's own name is what it waits for to serve clients.
+    /// Handles an applied v2 request. The server starts serving clients once its own attributes are applied.
     pub(super) fn applied_v2(&mut self, now_ns: u64, proposal_id: u64, effects: &mut Effects) {
         if self.proposals.take(proposal_id) == Some(Proposer::Publish) && !self.is_serving {
             self.is_serving = true;
@@ -356,7 +358,7 @@ impl Running {
         }
     }
 
-    /// Answers a client, with who it is that answers.
+    /// Fills in the response header and sends the response.
     pub(super) fn reply(&self, client: RequestId, mut answer: Answer, effects: &mut Effects) {
         if let Ok(reply) = &mut answer
             && let Some(header) = reply.header_mut()

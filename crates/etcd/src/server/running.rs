@@ -1,4 +1,4 @@
-//! A server that is up: what it holds, and what it does with each input.
+//! A running server: its state, and the dispatch of each input.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -37,14 +37,14 @@ use crate::proto::etcdserverpb::Metadata;
 use crate::request::{LogWork, Request, RequestError, RequestId};
 use crate::wal::Wal;
 
-/// Consensus, with the log it reads in memory.
+/// The raft node with its in-memory log.
 pub(super) type Node = RawNode<MemoryStorage, ElectionTimeouts, Silent>;
 
-/// A server that is up.
+/// A server that has completed startup.
 ///
-/// * `saving` is the one `Ready` under way; no other is taken before its log write is durable.
-/// * A client's request is in exactly one of `held`, `proposals`, `reads`, `compactions`, `lease_work`,
-///   `moving`, `log_work` and `snapshots`, until it is answered.
+/// * `saving` is the only `Ready` in progress. The next `Ready` is not taken until its WAL write is durable.
+/// * Until a client request gets its response, it is in exactly one place, such as `held`, `proposals`, `reads`,
+///   `compactions`, `lease_work`, `moving`, `log_work` or `snapshots`.
 #[derive(Debug, Clone)]
 pub(super) struct Running {
     pub(super) config: Arc<ServerConfig>,
@@ -53,32 +53,32 @@ pub(super) struct Running {
     pub(super) node: Node,
     pub(super) wal: Wal,
     pub(super) applier: Applier<DiskBackend>,
-    /// Committed, and waiting for the backend.
+    /// Committed entries that are waiting for the backend.
     pub(super) to_apply: VecDeque<Entry>,
     pub(super) batches: Batches,
     pub(super) saving: Option<Saving>,
     pub(super) owes_tick: bool,
     /// When raft's clock last ticked.
     pub(super) ticked_ns: u64,
-    /// What was last told of role, leader, term and commit index.
+    /// The role, leader, term and commit index as last reported.
     pub(super) told: Told,
     pub(super) proposals: Proposals,
     pub(super) reads: Reads,
     pub(super) connections: Connections,
     /// When this server last became leader.
     pub(super) leader_since_ns: u64,
-    /// Whether it has published itself and serves clients.
+    /// Whether the server has published its attributes and serves clients.
     pub(super) is_serving: bool,
     pub(super) held: VecDeque<Held>,
     pub(super) compactions: Compactions,
     pub(super) lease_work: LeaseWork,
     pub(super) moving: Vec<Moving>,
-    /// When the server stops, since it applied its own removal.
+    /// When the server will exit, if it has applied its own removal.
     pub(super) removed_at_ns: Option<u64>,
     pub(super) snapshots: Snapshots,
-    /// Asked for, and not begun.
+    /// Log requests that have not started yet.
     pub(super) log_work: Vec<(RequestId, LogWork)>,
-    /// What the raft log lost last, for pictures of it.
+    /// The entries last removed from the raft log, for display.
     pub(super) dropped: Option<Dropped>,
     pub(super) turns: Turns,
     pub(super) transfers: Transfers,
@@ -93,7 +93,7 @@ pub(super) struct Running {
     pub(super) auth: AuthState,
 }
 
-/// A request that came before the server serves clients.
+/// A request that arrived before the server began serving clients.
 #[derive(Debug, Clone)]
 pub(super) struct Held {
     pub(super) id: RequestId,
@@ -101,15 +101,15 @@ pub(super) struct Held {
     pub(super) deadline_ns: u64,
 }
 
-/// Whether a leader is known, looked at now and then.
+/// The state of the periodic check for a leader.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct LeaderLook {
     pub(super) next_ns: u64,
-    /// How often in a row there was none.
+    /// The number of consecutive checks that found no leader.
     pub(super) in_vain: u32,
 }
 
-/// What the outside was last told.
+/// The raft state as last reported in the trace.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Told {
     pub(super) soft: SoftState,
@@ -177,8 +177,8 @@ impl Running {
         }
     }
 
-    /// The first thing a server does when it is up: it tells the cluster its name, and takes what
-    /// raft has to say.
+    /// Runs once after startup: publishes the server's attributes, connects to the other members, and processes raft's
+    /// first output.
     pub(super) fn start(
         &mut self,
         now_ns: u64,
@@ -244,7 +244,7 @@ impl Running {
         self.pump(now_ns, disk, effects)
     }
 
-    /// Does all that can be done without another input.
+    /// Does all the work that is possible without another input.
     fn pump(&mut self, now_ns: u64, disk: &mut Disk, effects: &mut Effects) -> Result<(), Fatal> {
         loop {
             self.apply_queued(now_ns, disk, effects)?;
@@ -276,7 +276,7 @@ impl Running {
         self.told.soft.role == Role::Leader
     }
 
-    /// Raft's clock moves on, after the `Ready` under way.
+    /// Ticks raft. If a `Ready` is in progress, the tick is deferred until it finishes.
     pub(super) fn tick(&mut self, now_ns: u64) -> Result<(), Fatal> {
         if self.saving.is_some() {
             self.owes_tick = true;
@@ -287,7 +287,7 @@ impl Running {
         Ok(())
     }
 
-    /// Does what is due by the clock.
+    /// Runs the timers that are due.
     fn look_at_clock(
         &mut self,
         now_ns: u64,
@@ -324,7 +324,7 @@ impl Running {
         self.node.step(message).or_else(unless_fatal)
     }
 
-    /// Takes a completed sync to whom it belongs; one of nobody is of something given up.
+    /// Dispatches a completed fsync to its owner. An unclaimed ticket belongs to abandoned work and is ignored.
     fn synced(
         &mut self,
         now_ns: u64,
@@ -346,7 +346,7 @@ impl Running {
         Ok(())
     }
 
-    /// Gives up on what nothing came of in time.
+    /// Fails the proposals, reads and held requests that have timed out.
     fn expire(&mut self, now_ns: u64, effects: &mut Effects) {
         while let Some(expired) = self.proposals.pop_expired(now_ns) {
             match expired.proposer {
@@ -376,7 +376,7 @@ impl Running {
         }
     }
 
-    /// Why nothing came of a proposal, as far as this server can tell.
+    /// Chooses etcd's timeout error for a proposal, based on recent elections and lost connections.
     fn timeout(&self, since_ns: u64, now_ns: u64) -> RequestError {
         let elected_ns = self.leader_since_ns;
         let lost_ns = elected_ns.saturating_sub(2 * self.config.election_timeout_ns());
@@ -399,14 +399,14 @@ impl Running {
     }
 }
 
-/// A message that makes no sense now is dropped; what breaks consensus is deadly.
+/// Ignores a raft error unless it is fatal. Other errors only mean that a message was dropped.
 pub(super) fn unless_fatal(error: raft::Error) -> Result<(), Fatal> {
     if matches!(error, raft::Error::Fatal(_)) { Err(error.into()) } else { Ok(()) }
 }
 
 impl Running {
-    /// Dies of a sync that failed, unless it was that of a copy: what is durable is not known any
-    /// more, so nothing may be said.
+    /// Handles a failed fsync. The failure is fatal, because the server can no longer determine what is durable. The
+    /// exception is an fsync of a defragmentation's temporary copy.
     fn sync_failed(
         &mut self,
         ticket: Ticket,
@@ -426,7 +426,7 @@ fn not_saved(error: &DiskError) -> Fatal {
     Fatal { reason: format!("failed to save Raft hard state and entries: {error}") }
 }
 
-/// The store of users has a revision from the first boot on.
+/// Initializes the auth revision at the first startup.
 pub(super) fn begin_auth(backend: &mut DiskBackend) {
     if backend.get(Bucket::Auth, AUTH_REVISION).is_none() {
         let first = Bytes::copy_from_slice(&1_u64.to_be_bytes());
@@ -434,7 +434,7 @@ pub(super) fn begin_auth(backend: &mut DiskBackend) {
     }
 }
 
-/// Dies of a log that cannot be written.
+/// The fatal error for a failed WAL write.
 pub(super) fn save_failed(error: &crate::wal::WalError) -> Fatal {
     Fatal { reason: format!("failed to save Raft hard state and entries: {}", error.reason()) }
 }

@@ -1,17 +1,19 @@
-//! Snapshots of the server's own state, taken when enough entries were applied since the last one.
+//! Takes a local snapshot once enough entries have been applied since the last snapshot.
 //!
 //! ```text
-//! Ready saved ─ enough applied? ─→ backend's batch closed ─→ .snap ─ file, directory synced ─→
-//!   record in the log ─ synced ─→ segments given up ─→ log in memory compacted
+//! Ready saved ─ enough applied? ─→ backend batch committed ─→ .snap ─ file, directory synced ─→
+//!   WAL record ─ synced ─→ old segments released ─→ in-memory log compacted
 //! ```
 //!
-//! The server goes on meanwhile. The `.snap` file is durable before the record that names it, and
-//! the record before anything that only a boot from the snapshot can do without is given up.
-//! Entries right below the snapshot stay in memory for slow followers, and all of them while a
-//! snapshot is on its way to one: or it would need the next snapshot as soon as it has this one.
+//! The server keeps working during these steps. The `.snap` file is durable before its WAL record is written, and the
+//! record is durable before any older data is released.
 //!
-//! Where etcd would begin a snapshot while an earlier one is still being saved, this server waits
-//! for the earlier one. Source: etcd release-3.4, `etcdserver/{server,storage}.go`.
+//! The entries just below the snapshot stay in memory for slow followers. The log is not compacted at all while a
+//! snapshot is being sent, because the follower would then immediately need another snapshot.
+//!
+//! etcd can start a snapshot while the previous snapshot is still being saved. This server waits instead.
+//!
+//! Source: etcd release-3.4, `etcdserver/{server,storage}.go`.
 
 use std::fmt;
 
@@ -24,16 +26,16 @@ use crate::request::{LogRefusal, RequestId};
 use crate::snap::{SaveFile, SnapName, release_databases};
 use crate::wal::{SaveId, SnapshotMark};
 
-/// Where the last snapshot stands, and the next one if it is being saved.
+/// The state of the last snapshot, and of the snapshot being saved.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Snapshots {
     /// The last entry that the last snapshot covers.
     pub(super) index: u64,
     /// The configuration after the last applied entry.
     pub(super) conf_state: ConfState,
-    /// The last one whose record is durable: what a boot begins with.
+    /// The last snapshot whose WAL record is durable. A restart would load it.
     pub(super) saved: Option<SnapName>,
-    /// Clients that want one now.
+    /// Clients that have requested a snapshot.
     pub(super) wanted_by: Vec<RequestId>,
     taking: Option<Taking>,
 }
@@ -43,13 +45,13 @@ pub(super) struct Snapshots {
 struct Taking {
     snapshot: Snapshot,
     step: Step,
-    /// Who asked for it.
+    /// The clients that requested this snapshot.
     clients: Vec<RequestId>,
 }
 
 #[derive(Debug, Clone)]
 enum Step {
-    /// The backend closes its batch.
+    /// Waiting for the backend to commit its batch.
     Database,
     File(SaveFile),
     Record {
@@ -59,28 +61,28 @@ enum Step {
 }
 
 impl Snapshots {
-    /// Right after a snapshot: none, or the one that a boot began with.
+    /// The state after startup loaded `snapshot`, which may be empty.
     pub(super) fn after(snapshot: &raft::SnapshotMetadata) -> Self {
         let conf_state = snapshot.conf_state.clone();
         let saved = (snapshot.index > 0).then(|| name_of(snapshot));
         Self { index: snapshot.index, conf_state, saved, wanted_by: Vec::new(), taking: None }
     }
 
-    /// Gives up a snapshot that is being saved and has no record yet: a newer one is there.
+    /// Abandons a snapshot that has no WAL record yet, because a newer snapshot was installed.
     fn overtaken(&mut self) {
         let is_early = |taking: &mut Taking| !matches!(taking.step, Step::Record { .. });
         let clients = self.taking.take_if(is_early).map(|taking| taking.clients);
         self.wanted_by.extend(clients.unwrap_or_default());
     }
 
-    /// The last entry that a snapshot covers which is being saved.
+    /// The index of the snapshot being saved, if any.
     pub(super) fn being_saved(&self) -> Option<u64> {
         self.taking.as_ref().map(|taking| taking.snapshot.metadata.index)
     }
 }
 
 impl Running {
-    /// Takes a snapshot if it is time for one. All that was applied must be in the log.
+    /// Takes a snapshot if one is due. All applied entries must be in the WAL.
     pub(super) fn trigger_snapshot(
         &mut self,
         disk: &mut Disk,
@@ -107,7 +109,7 @@ impl Running {
         let snapshot =
             match self.node.storage_mut().create_snapshot(applied.index, conf_state, data) {
                 Ok(snapshot) => snapshot.clone(),
-                // A newer one came from a leader.
+                // A newer snapshot arrived from the leader.
                 Err(StorageError::SnapOutOfDate) => {
                     self.log_answers(clients, Err(unchanged), effects);
                     return Ok(());
@@ -121,7 +123,7 @@ impl Running {
         Ok(())
     }
 
-    /// The backend has closed its batch: what waited for that is written.
+    /// Writes the `.snap` file once the backend has committed its batch.
     pub(super) fn snapshot_committed(&mut self, disk: &mut Disk) -> Result<(), Fatal> {
         let Some(Taking { snapshot, step: step @ Step::Database, .. }) = &mut self.snapshots.taking
         else {
@@ -132,7 +134,7 @@ impl Running {
         Ok(())
     }
 
-    /// Takes a completed sync of a snapshot that is being saved.
+    /// Handles a completed fsync for the snapshot being saved.
     pub(super) fn snapshot_synced(
         &mut self,
         disk: &mut Disk,
@@ -153,7 +155,7 @@ impl Running {
         Ok(true)
     }
 
-    /// If the record of a snapshot is durable: gives up what lies below it.
+    /// Releases older segments and compacts the log once the snapshot's WAL record is durable.
     pub(super) fn finish_snapshot(
         &mut self,
         disk: &mut Disk,
@@ -177,7 +179,7 @@ impl Running {
         self.compact_log(index, effects)
     }
 
-    /// Drops entries from memory, but for those that slow followers may ask for.
+    /// Drops entries from memory, keeping the catch-up entries for slow followers.
     fn compact_log(&mut self, snapshot: u64, effects: &mut Effects) -> Result<(), Fatal> {
         let index = snapshot.saturating_sub(self.config.catch_up_entries).max(1);
         match self.compact_storage(index, effects) {
@@ -186,7 +188,7 @@ impl Running {
         }
     }
 
-    /// Gives up segments and received backends that no boot needs any more.
+    /// Releases the segments and removes the received databases that a restart no longer needs.
     pub(super) fn release(
         &mut self,
         index: u64,
@@ -214,7 +216,7 @@ fn name_of(metadata: &raft::SnapshotMetadata) -> SnapName {
     SnapName { term: metadata.term, index: metadata.index }
 }
 
-/// The record that names a snapshot.
+/// The WAL record for a snapshot.
 pub(super) fn mark_of(snapshot: &Snapshot) -> SnapshotMark {
     SnapshotMark::new(snapshot.metadata.index, snapshot.metadata.term)
 }

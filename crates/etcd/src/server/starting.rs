@@ -1,25 +1,27 @@
-//! The head start of a server that starts: a leader that is there makes itself heard at once, so nobody
-//! needs to wait for it through a whole election timeout.
+//! Fast-forwards the election timer at startup. An existing leader contacts a new server immediately, so the server
+//! does not need to wait a full election timeout.
 //!
-//! A member alone skips all but one of its ticks. Others open their streams to each other, and skip all
-//! but two when more than one other is connected within five seconds: with one other member there is no
-//! head start. Source: etcd release-3.4, `etcdserver/server.go`, `adjustTicks`.
+//! The only member of a cluster skips all but one of its election ticks. Other servers dial their peers, and skip all
+//! but two ticks if at least two peers connect within five seconds. A server with only one connected peer skips no
+//! ticks.
+//!
+//! Source: etcd release-3.4, `etcdserver/server.go`, `adjustTicks`.
 
 use ordered::Set;
 
 use super::running::Running;
 use super::{Effects, Fatal};
 
-/// How long the others are waited for.
+/// How long to wait for peers to connect.
 const PATIENCE_NS: u64 = 5_000_000_000;
 
-/// A server's first seconds.
+/// The state of the election timer fast-forward.
 #[derive(Debug, Clone)]
 pub(super) struct Starting {
-    /// Whether it knows of no other member.
+    /// Whether this server is the only known member.
     pub(super) is_alone: bool,
     until_ns: u64,
-    /// Who has opened a stream.
+    /// The members that have opened a stream to this server.
     connected: Set<u64>,
 }
 
@@ -30,7 +32,7 @@ impl Starting {
 }
 
 impl Running {
-    /// Opens the streams to the others; without others skips the ticks at once.
+    /// Dials the other members, or fast-forwards immediately if there are none.
     pub(super) fn connect(&mut self, effects: &mut Effects) -> Result<(), Fatal> {
         if self.starting.is_alone {
             return self.skip_ticks(self.config.election_ticks - 1);
@@ -39,14 +41,14 @@ impl Running {
         Ok(())
     }
 
-    /// A member has opened its stream; the first time it is answered with ours.
+    /// Handles a stream that a member opened, and dials back the first time.
     pub(super) fn dialed(&mut self, from: u64, effects: &mut Effects) {
         if !self.refuses_removed(from, effects) && self.starting.connected.insert(from) {
             effects.dials.push(from);
         }
     }
 
-    /// Gives the head start once enough others are connected.
+    /// Fast-forwards the election timer once enough peers are connected.
     pub(super) fn start_ahead(&mut self, now_ns: u64) -> Result<(), Fatal> {
         if now_ns >= self.starting.until_ns || self.starting.connected.len() < 2 {
             return Ok(());
@@ -62,7 +64,7 @@ impl Running {
         Ok(())
     }
 
-    /// The other members, as far as this one knows them.
+    /// The IDs of the other known members.
     pub(super) fn others(&self) -> Vec<u64> {
         let mut others: Vec<u64> =
             self.applier.cluster().members().map(|member| member.id).collect();

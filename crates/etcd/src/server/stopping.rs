@@ -1,9 +1,10 @@
-//! A server that was asked to stop, as `systemctl stop` does, and does it in order: it serves nobody any
-//! more, hands leadership over, closes its last batch, and ends.
+//! Graceful shutdown, as with `systemctl stop`. The server stops serving clients, transfers leadership, commits its
+//! last batch and exits.
 //!
-//! Whoever waits for an answer gets none; the caller sees to that.
-//! Source: etcd release-3.4, `embed/etcd.go` (`Close`), `etcdserver/server.go` (`Stop`), and what 3.4.23
-//! was seen to do.
+//! Pending requests get no response. The caller is responsible for failing them.
+//!
+//! Source: etcd release-3.4, `embed/etcd.go` (`Close`), `etcdserver/server.go` (`Stop`), and the observed behavior of
+//! 3.4.23.
 
 use disk::Disk;
 
@@ -12,21 +13,20 @@ use super::running::{Running, unless_fatal};
 use super::{Fatal, Input};
 use crate::mvcc::Backend as _;
 
-/// The last words of a server that was asked to stop.
+/// The exit reason after a graceful shutdown.
 pub const TERMINATED: &str = "signal: terminated";
 
-/// How far a server has come that was asked to stop.
+/// The stage of a graceful shutdown.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Stopping {
-    /// It waits until this member leads, or that takes too long.
+    /// Waiting for `to` to become the leader, or for the deadline.
     HandingOver { to: u64, deadline_ns: u64 },
-    /// Consensus has ended, and the last batch is being closed.
+    /// Raft has stopped, and the last batch is being committed.
     Closing,
 }
 
 impl Running {
-    /// Begins to stop. A leader hands over to the member that it has been connected with for the longest
-    /// time.
+    /// Starts a graceful shutdown. A leader transfers leadership to the voter that has been connected the longest.
     pub(super) fn stop(&mut self, now_ns: u64) -> Result<(), Fatal> {
         if self.stopping.is_some() {
             return Ok(());
@@ -43,7 +43,7 @@ impl Running {
         Ok(())
     }
 
-    /// Ends consensus once another member leads, or that has taken too long.
+    /// Stops raft once the leadership transfer has completed or timed out.
     pub(super) fn end_if_handed_over(&mut self, now_ns: u64) {
         if let Some(Stopping::HandingOver { to, deadline_ns }) = self.stopping
             && (self.told.soft.lead == to || deadline_ns <= now_ns)
@@ -52,8 +52,8 @@ impl Running {
         }
     }
 
-    /// Takes an input when consensus has ended: only syncs count. Dies when all is on the disk, and in a
-    /// step of its own, so that nothing is left unsaid that was done.
+    /// Handles an input after raft has stopped. Only fsyncs are processed. The server exits once everything is on disk.
+    /// It exits in a separate step, because the effects of a fatal step are discarded.
     pub(super) fn close(&mut self, input: Input, disk: &mut Disk) -> Result<(), Fatal> {
         let backend = self.applier.backend_mut();
         if let Input::Synced(ticket) = input {

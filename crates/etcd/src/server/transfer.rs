@@ -1,15 +1,16 @@
-//! Snapshots between members, for those whose next entry the leader no longer has.
+//! Sends and receives snapshots for followers that need entries which the leader has compacted.
 //!
 //! ```text
-//! leader    raft's MsgSnap ─ the Ready saved ─→ state as it is now: members, backend ─→ its own stream
-//! follower  stream ─→ tmp file ─ synced ─→ <index>.snap.db ─ directory synced ─→ raft ─→ answer
-//! leader    answer, failure or 5 s of silence ─→ raft: go on with the log, or try again
+//! leader    raft's MsgSnap ─ the Ready saved ─→ current state: members, backend ─→ separate stream
+//! follower  stream ─→ tmp file ─ synced ─→ <index>.snap.db ─ directory synced ─→ raft ─→ response
+//! leader    response, failure or 5 s timeout ─→ raft: resume replication, or retry
 //! ```
 //!
-//! Raft's message names the last snapshot; what travels is newer: the state after the last applied
-//! entry. On the follower raft may have no use for it; then the file stays until a later snapshot
-//! removes it. After a member got one, the log in memory is not compacted for 30 s, so that it can
-//! catch up. Source: etcd release-3.4, `etcdserver/{server,snapshot_merge}.go`,
+//! Raft's message refers to the last snapshot, but the leader sends newer data: its state as of the last applied entry.
+//! If the follower's raft ignores the snapshot, the file stays until a later snapshot removes it. After a successful
+//! transfer, the leader does not compact its in-memory log for 30 s, so that the follower can catch up.
+//!
+//! Source: etcd release-3.4, `etcdserver/{server,snapshot_merge}.go`,
 //! `etcdserver/api/rafthttp/{http,snapshot_sender}.go`.
 
 use std::collections::VecDeque;
@@ -23,14 +24,14 @@ use super::running::{Running, unless_fatal};
 use super::{Effects, Fatal, ServerEvent};
 use crate::snap::SaveFile;
 
-/// How long a sender waits for the answer.
+/// How long the sender waits for a response.
 const ANSWER_TIMEOUT_NS: u64 = 5_000_000_000;
 /// How long the log stays uncompacted after a snapshot arrived.
 const RELEASE_DELAY_NS: u64 = 30_000_000_000;
-/// Messages of raft that may wait to be sent with the state.
+/// The maximum number of queued `MsgSnap` messages.
 const ASKED_MAX: usize = 16;
 
-/// A snapshot on its way: raft's message, whose snapshot has the members, and the backend.
+/// A snapshot in transit: raft's message, whose snapshot contains the membership, and the backend.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SnapshotMessage {
     /// A message of type `MsgSnap`.
@@ -39,22 +40,22 @@ pub struct SnapshotMessage {
     pub database: Bytes,
 }
 
-/// The answer to a [`SnapshotMessage`].
+/// The response to a [`SnapshotMessage`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotStatus {
-    /// Who received the snapshot.
+    /// The member that received the snapshot.
     pub from: u64,
-    /// Who sent it.
+    /// The member that sent the snapshot.
     pub to: u64,
-    /// Whether it is saved, and raft was told of it.
+    /// Whether the snapshot was saved and passed to raft.
     pub is_saved: bool,
 }
 
-/// What is under way in either direction.
+/// The outgoing and incoming snapshot transfers.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Transfers {
     asked: VecDeque<Message>,
-    /// The last entry whose changes the backend's file was told to hold for the next one.
+    /// The applied entry at which the backend was flushed for the next transfer.
     flushed: Option<EntryId>,
     sending: Vec<Sending>,
     receiving: Vec<Receiving>,
@@ -80,19 +81,19 @@ struct Receiving {
 }
 
 impl Transfers {
-    /// Whether a member has just got a snapshot, or will.
+    /// Whether a snapshot is being sent or was delivered recently.
     pub(super) fn are_under_way(&self) -> bool {
         !self.sending.is_empty()
     }
 
-    /// Takes raft's message. One too many is dropped, as in etcd.
+    /// Queues a `MsgSnap` from raft. As in etcd, the message is dropped if the queue is full.
     pub(super) fn ask(&mut self, message: Message) {
         if self.asked.len() < ASKED_MAX {
             self.asked.push_back(message);
         }
     }
 
-    /// The member's transfer ended; whether there was one.
+    /// Ends the transfer to a member. Returns whether a transfer was in progress.
     fn end(&mut self, to: u64, ended: Option<SendState>) -> bool {
         let is_it = |sending: &Sending| {
             sending.to == to && matches!(sending.state, SendState::UnderWay { .. })
@@ -116,7 +117,7 @@ impl Transfers {
 }
 
 impl Running {
-    /// Sends the state to one member that raft asked it for, once the backend's file has it.
+    /// Sends the next queued snapshot, once the backend file contains all applied entries.
     pub(super) fn send_snapshot(
         &mut self,
         now_ns: u64,
@@ -150,7 +151,7 @@ impl Running {
         Ok(())
     }
 
-    /// Saves the backend of a snapshot that comes in.
+    /// Starts saving the database of an incoming snapshot.
     pub(super) fn receive_snapshot(
         &mut self,
         snapshot: SnapshotMessage,
@@ -174,12 +175,12 @@ impl Running {
                 let file = file.with_bugs(self.config.bugs);
                 self.transfers.receiving.push(Receiving { message, file });
             }
-            // A real server logs it and answers with an error.
+            // Real etcd logs the error and sends an error response.
             Err(_) => self.answer_snapshot(from, false, effects),
         }
     }
 
-    /// Takes a completed sync of a backend that comes in. When it is saved, raft gets the message.
+    /// Handles a completed fsync for an incoming database. Once the file is durable, passes the message to raft.
     pub(super) fn transfer_synced(
         &mut self,
         now_ns: u64,
@@ -215,7 +216,7 @@ impl Running {
         effects.snapshot_statuses.push(status);
     }
 
-    /// Takes the answer to a snapshot.
+    /// Handles the response to a snapshot.
     pub(super) fn snapshot_answered(
         &mut self,
         now_ns: u64,
@@ -232,7 +233,7 @@ impl Running {
         self.tell_raft(status.from, sent, effects)
     }
 
-    /// Sending to a member failed: so did the snapshot that is on its way there.
+    /// Fails the snapshot transfer to a member that became unreachable.
     pub(super) fn snapshot_lost(&mut self, to: u64, effects: &mut Effects) -> Result<(), Fatal> {
         if self.transfers.end(to, None) {
             self.tell_raft(to, Sent::Failure, effects)?;
@@ -240,7 +241,7 @@ impl Running {
         Ok(())
     }
 
-    /// Gives up on answers that do not come.
+    /// Fails the transfers whose response has timed out.
     pub(super) fn expire_transfers(
         &mut self,
         now_ns: u64,

@@ -1,18 +1,18 @@
-//! The last turns of the loop that takes a `Ready` from raft, for pictures of it. No decision depends on them.
+//! Records the most recent iterations (turns) of raft's `Ready` loop, only for display.
 
 use std::ops::Range;
 
 use raft::{Entry, HardState, MessageType, Ready};
 
-/// Turns that are remembered.
+/// The number of turns to keep.
 const KEPT: usize = 3;
 
 /// What one `Ready` contained.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Turn {
-    /// Its number since the server started, from 1.
+    /// The turn's sequence number since startup, starting at 1.
     pub number: u64,
-    /// Whether the server led: a leader sends before it saves.
+    /// Whether the server was the leader. A leader sends its messages before it saves.
     pub is_leader: bool,
     /// Term, vote and commit index, if they changed.
     pub hard_state: Option<HardState>,
@@ -28,12 +28,13 @@ pub struct Turn {
     pub must_sync: bool,
 }
 
-/// The newest turn, and before it the last ones that saved or applied something: heartbeats would soon displace these.
+/// The newest turn, preceded by the most recent turns that saved or applied something. Other turns are dropped, because
+/// heartbeats would quickly displace the interesting turns.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Turns([Turn; KEPT]);
 
 impl Turns {
-    /// Notes the `Ready` that was just taken.
+    /// Records the `Ready` that was just taken.
     pub(super) fn begin(&mut self, ready: &Ready, is_leader: bool) {
         let last = &self.0[KEPT - 1];
         let number = last.number + 1;
@@ -50,7 +51,7 @@ impl Turns {
         turn.messages.extend(ready.messages.iter().map(|message| (message.msg_type, message.to)));
     }
 
-    /// Returns them, oldest first.
+    /// The recorded turns, oldest first.
     pub(super) fn all(&self) -> &[Turn] {
         &self.0[self.0.partition_point(|turn| turn.number == 0)..]
     }

@@ -1,4 +1,4 @@
-//! What panels may look at: the server's state, read only, at no cost until it is asked for.
+//! A read-only view of a server's state, for the web app and the invariant checks. Values are computed on demand.
 
 use std::ops::Range;
 
@@ -12,20 +12,20 @@ use crate::membership::Cluster;
 use crate::mvcc::{DiskBackend, Store};
 use crate::wal::Wal;
 
-/// How far the process has come.
+/// The server's lifecycle phase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
     /// Not started.
     Off,
-    /// It creates its log, waits for its repair, or compares itself with the others.
+    /// The server is creating, reading or repairing its files, or running the initial corruption check.
     Booting,
-    /// It takes part in consensus, and has not published itself yet: clients wait.
+    /// The server participates in raft but has not published its attributes yet. Client requests wait.
     Starting,
-    /// It serves clients.
+    /// The server is serving clients.
     Serving,
 }
 
-/// A server's state. Before it is up everything is as on an empty server.
+/// A server's state. Until startup completes, all values are empty or zero.
 #[derive(Debug, Clone, Copy)]
 pub struct View<'a> {
     server: &'a Server,
@@ -36,7 +36,7 @@ pub struct View<'a> {
 pub struct LogView {
     /// The entry before the first one.
     pub sentinel: EntryId,
-    /// The first entry that is there, or would be.
+    /// The index of the first entry, even if the log is empty.
     pub first_index: u64,
     /// The last entry.
     pub last_index: u64,
@@ -46,9 +46,9 @@ pub struct LogView {
     pub applied: u64,
     /// The first entry that is not known to be durable here.
     pub unstable_offset: u64,
-    /// The last entry that the last snapshot covers, from which a boot would begin; 0 for none.
+    /// The index of the snapshot that a restart would load, or 0 if there is none.
     pub snapshot: u64,
-    /// The same of a snapshot that is being saved.
+    /// The index of the snapshot being saved, if any.
     pub being_saved: Option<u64>,
 }
 
@@ -57,7 +57,7 @@ pub struct LogView {
 pub struct Ticks {
     /// Ticks so far.
     pub elapsed: u32,
-    /// Ticks until it rings.
+    /// The number of ticks at which the timer fires.
     pub timeout: u32,
 }
 
@@ -73,12 +73,12 @@ impl<'a> View<'a> {
         }
     }
 
-    /// What the server was told at its start.
+    /// The server's configuration.
     pub fn config(self) -> &'a ServerConfig {
         &self.server.config
     }
 
-    /// How far the process has come.
+    /// The server's lifecycle phase.
     pub fn phase(self) -> Phase {
         match &self.server.state {
             State::Off => Phase::Off,
@@ -118,7 +118,7 @@ impl<'a> View<'a> {
         Ticks { elapsed: status.election_elapsed, timeout: status.randomized_election_timeout }
     }
 
-    /// Where the raft log stands.
+    /// The positions in the raft log.
     pub fn log(self) -> LogView {
         self.running().map_or_else(LogView::default, |running| {
             let log = running.node.log();
@@ -137,12 +137,12 @@ impl<'a> View<'a> {
         })
     }
 
-    /// What the raft log lost last.
+    /// The entries last removed from the raft log.
     pub fn dropped(self) -> Option<&'a Dropped> {
         self.running()?.dropped.as_ref()
     }
 
-    /// The last turns of its loop, oldest first. The newest one has ended unless [`View::is_syncing`].
+    /// The most recent turns of the raft loop, oldest first. The newest turn has finished unless [`View::is_syncing`].
     pub fn turns(self) -> &'a [Turn] {
         self.running().map_or(&[], |running| running.turns.all())
     }
@@ -157,12 +157,12 @@ impl<'a> View<'a> {
         self.running().map(|running| running.node.conf_state())
     }
 
-    /// The sentinel of what is durable here: a snapshot that is still being saved does not count.
+    /// The sentinel of the durable log. A snapshot that is still being saved does not affect it.
     pub fn stored_sentinel(self) -> EntryId {
         self.running().map_or_else(EntryId::default, |running| running.node.storage().sentinel())
     }
 
-    /// Entries of the raft log; those that are not there are left out.
+    /// The raft log entries in `range`. Entries outside the log are omitted.
     pub fn entries(self, range: Range<u64>) -> Vec<Entry> {
         let LogView { first_index, last_index, .. } = self.log();
         let (from, to) = (range.start.max(first_index), range.end.min(last_index + 1));
@@ -194,7 +194,7 @@ impl<'a> View<'a> {
         self.running().map(|running| running.applier.lessor())
     }
 
-    /// The members as far as applied.
+    /// The membership as of the last applied entry.
     pub fn cluster(self) -> Option<&'a Cluster> {
         self.running().map(|running| running.applier.cluster())
     }
@@ -204,7 +204,7 @@ impl<'a> View<'a> {
         self.running().map(|running| &running.wal)
     }
 
-    /// Whether a log write is on its way to the disk.
+    /// Whether a `Ready` is still being saved.
     pub fn is_syncing(self) -> bool {
         self.running().is_some_and(|running| running.saving.is_some())
     }

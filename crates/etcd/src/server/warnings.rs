@@ -1,6 +1,7 @@
-//! What a server warns of in its log while its disk or its machine is slow: the lines that people search for.
+//! The warnings that etcd logs when its disk or machine is slow.
 //!
-//! Nothing here changes what the server does.
+//! The warnings do not affect the server's behavior.
+//!
 //! Source: etcd release-3.4, `etcdserver/{raft,util}.go`, `wal/wal.go`.
 
 use std::fmt;
@@ -10,34 +11,34 @@ use serde::{Deserialize, Serialize};
 
 use super::{Effects, ServerEvent};
 
-/// Applying an entry or answering a read should take no longer.
+/// The warning threshold for applying an entry or serving a read.
 const APPLY_NS: u64 = 100_000_000;
-/// The same of a sync of the log.
+/// The warning threshold for a WAL fsync.
 const SYNC_NS: u64 = 1_000_000_000;
 
 /// A warning in a server's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Warning {
-    /// The store took long to apply an entry.
+    /// An entry took too long to apply.
     SlowApply {
-        /// How long.
+        /// The duration, in nanoseconds.
         took_ns: u64,
     },
-    /// A client waited long for the answer to a read.
+    /// A read took too long to serve.
     SlowRead {
-        /// How long.
+        /// The duration, in nanoseconds.
         took_ns: u64,
     },
-    /// Writing entries to the log took long.
+    /// A WAL write took too long to sync.
     SlowSync {
-        /// How long.
+        /// The duration, in nanoseconds.
         took_ns: u64,
     },
-    /// A leader was too busy to send its heartbeats.
+    /// A leader sent a heartbeat too late.
     LateHeartbeat {
-        /// The member that waited.
+        /// The heartbeat's recipient.
         to: u64,
-        /// By how much it came too late.
+        /// The delay beyond two heartbeat intervals, in nanoseconds.
         exceeded_ns: u64,
     },
 }
@@ -79,7 +80,7 @@ impl fmt::Display for Warning {
     }
 }
 
-/// Since when something is under way that may take too long.
+/// The start times of operations that can trigger a warning.
 #[derive(Debug, Clone, Default)]
 #[expect(clippy::struct_field_names, reason = "all are times, with their unit last")]
 pub(super) struct Delays {
@@ -112,12 +113,12 @@ impl Delays {
         warn(took_ns > SYNC_NS, Warning::SlowSync { took_ns }, effects);
     }
 
-    /// Leadership has changed: what came before does not count.
+    /// Resets the heartbeat times after a leader change.
     pub(super) fn forget_heartbeats(&mut self) {
         self.heartbeats_ns = Map::new();
     }
 
-    /// A heartbeat goes out. Twice the interval is in time.
+    /// Records a heartbeat, and warns if more than two intervals have passed since the previous heartbeat.
     pub(super) fn heartbeat(
         &mut self,
         now_ns: u64,
@@ -131,7 +132,7 @@ impl Delays {
     }
 }
 
-/// A read is answered.
+/// Warns if a read took too long.
 pub(super) fn answered(now_ns: u64, since_ns: u64, effects: &mut Effects) {
     let took_ns = now_ns.saturating_sub(since_ns);
     warn(took_ns > APPLY_NS, Warning::SlowRead { took_ns }, effects);

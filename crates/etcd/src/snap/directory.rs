@@ -1,4 +1,4 @@
-//! The directory of snapshots on a disk.
+//! Loads and cleans up the files in the snapshot directory.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, EntryKind};
@@ -6,18 +6,18 @@ use disk::{Disk, DiskError, EntryKind};
 use super::{DatabaseName, SnapError, decode};
 use crate::wal::SnapshotMark;
 
-/// What a boot found.
+/// The result of loading the newest snapshot.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Loaded {
-    /// The newest snapshot that the log knows of, with the name of its file.
+    /// The newest snapshot that has a WAL record, with its file name.
     pub snapshot: Option<(String, raft::Snapshot)>,
-    /// Newer files that could not be read and are called `.broken` now.
+    /// The errors for newer files that were invalid and were renamed to `.broken`.
     pub broken: Vec<SnapError>,
 }
 
-/// Reads `.snap` files from the newest name on until one is a snapshot that the log has marked.
-/// Files that are no snapshot are renamed to `<name>.broken`; one without a mark is passed over: a
-/// crash left it before its record was written. etcd's `LoadNewestAvailable`.
+/// Loads the newest `.snap` file that has a record in the WAL, like etcd's `LoadNewestAvailable`. Invalid files are
+/// renamed to `<name>.broken`. A file without a record is skipped, because the server crashed before it wrote the
+/// record.
 pub fn load_newest(
     disk: &mut Disk,
     directory: &str,
@@ -43,14 +43,14 @@ pub fn load_newest(
     Ok(loaded)
 }
 
-/// Removes what a crash left of backends under way: `tmp*` of a transfer, `db.tmp*` of a
-/// defragmentation. Gives the names.
+/// Removes the temporary files that a crash left: `tmp*` from a snapshot transfer and `db.tmp*` from a defragmentation.
+/// Returns their names.
 pub fn remove_orphans(disk: &mut Disk, directory: &str) -> Result<Vec<String>, DiskError> {
     let is_orphan = |name: &str| name.starts_with("tmp") || name.starts_with("db.tmp");
     remove(disk, directory, is_orphan)
 }
 
-/// Removes received backends of snapshots older than this one: etcd's `ReleaseSnapDBs`.
+/// Removes received databases that are older than `index`, like etcd's `ReleaseSnapDBs`.
 pub fn release_databases(
     disk: &mut Disk,
     directory: &str,
@@ -86,7 +86,7 @@ fn names(
     Ok(files.map(|entry| entry.name).filter(|name| which(name)).collect())
 }
 
-/// A file's bytes, of a hole at its end not more than may be the end of a message.
+/// Reads a file. A hole at the end is read only as far as it could be part of a message.
 fn read(disk: &Disk, path: &str) -> Result<Bytes, DiskError> {
     const TAIL_BYTES_MAX: u64 = 64 * 1024;
     let file = disk.open(path)?;

@@ -1,4 +1,4 @@
-//! The bytes of a `.snap` file.
+//! Encodes and decodes `.snap` files.
 
 use bytes::Bytes;
 use files::checksum::crc32c;
@@ -6,16 +6,16 @@ use prost::Message;
 
 use crate::proto::{raftpb, snappb};
 
-/// Why a `.snap` file is no snapshot. The words of the real server are in [`SnapError::reason`].
+/// Why a `.snap` file is invalid. [`SnapError::reason`] returns etcd's message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SnapError {
-    /// The file has no data, or says that its checksum is zero.
+    /// The file has no data, or its stored checksum is zero.
     #[error("{file}: snap: empty snapshot")]
     Empty {
         /// The file.
         file: String,
     },
-    /// The data is not what was written.
+    /// The data does not match the checksum.
     #[error(
         "{file}: offset {offset}: snap: crc mismatch ({stored:08x} stored, {computed:08x} computed)"
     )]
@@ -24,9 +24,9 @@ pub enum SnapError {
         file: String,
         /// Where the data begins.
         offset: u64,
-        /// What the file says.
+        /// The checksum stored in the file.
         stored: u32,
-        /// What the data gives.
+        /// The checksum computed from the data.
         computed: u32,
     },
     /// A message cannot be decoded.
@@ -36,15 +36,15 @@ pub enum SnapError {
         file: String,
         /// Where the message begins.
         offset: u64,
-        /// Which message.
+        /// The protobuf message type.
         what: &'static str,
-        /// What the decoder said.
+        /// The decoder's error message.
         detail: String,
     },
 }
 
 impl SnapError {
-    /// The words that the real server logs, without place and numbers.
+    /// The message that real etcd logs, without the location and checksums.
     pub fn reason(&self) -> String {
         match self {
             SnapError::Empty { .. } => "snap: empty snapshot".into(),
@@ -53,7 +53,7 @@ impl SnapError {
         }
     }
 
-    /// Which file.
+    /// The path of the invalid file.
     pub fn file(&self) -> &str {
         match self {
             SnapError::Empty { file }
@@ -62,7 +62,7 @@ impl SnapError {
         }
     }
 
-    /// Where in the file.
+    /// The byte offset of the error, if it has one.
     pub fn offset(&self) -> Option<u64> {
         match self {
             SnapError::Empty { .. } => None,
@@ -71,14 +71,13 @@ impl SnapError {
     }
 }
 
-/// The bytes of the file of a snapshot.
+/// Encodes a snapshot as a `.snap` file.
 pub fn encode(snapshot: &raft::Snapshot) -> Vec<u8> {
     let data = Bytes::from(raftpb::Snapshot::from(snapshot).encode_to_vec());
     snappb::Snapshot { crc: crc32c(&data), data: Some(data) }.encode_to_vec()
 }
 
-/// Reads the bytes of a file of this path. What is not right with them is an error; so is an empty
-/// file. Nothing is copied.
+/// Decodes a `.snap` file without copying its data. `path` is used in errors. An empty file is an error.
 pub fn decode(path: &str, bytes: &Bytes) -> Result<raft::Snapshot, SnapError> {
     let malformed = |offset, what| {
         move |error: prost::DecodeError| {
@@ -101,7 +100,7 @@ pub fn decode(path: &str, bytes: &Bytes) -> Result<raft::Snapshot, SnapError> {
     Ok(snapshot.into())
 }
 
-/// Where a part begins that shares the bytes of the whole.
+/// The offset of `part`, which is a slice of `whole`.
 fn offset_of(part: &Bytes, whole: &Bytes) -> u64 {
     let distance = part.as_ptr().addr().checked_sub(whole.as_ptr().addr());
     let within = distance.filter(|distance| *distance <= whole.len());

@@ -1,23 +1,22 @@
-//! Snapshot files.
+//! Reads and writes snapshot files.
 //!
-//! `<term>-<index>.snap`, both sixteen hex digits, term first, is one message:
+//! A `<term>-<index>.snap` file (both numbers are sixteen hex digits) contains one protobuf message:
 //!
 //! ```text
 //! 08 crc          CRC-32C of data
 //! 12 length data  raftpb.Snapshot: 0a v2 store as JSON · 12 { conf state, index, term }
 //! ```
 //!
-//! It holds neither keys nor leases: those are in the backend, which is at this index or later.
-//! `<index>.snap.db`, the index alone, is a backend that came from a leader with a snapshot, until
-//! it takes the place of `db`.
+//! It contains no keys or leases. They are in the backend, which is at the snapshot's index or later. An
+//! `<index>.snap.db` file is a backend that the leader sent with a snapshot and that has not replaced `db` yet.
 //!
-//! Reading is a function from bytes to a [`raft::Snapshot`] or a typed error with file and offset
-//! ([`decode`]); [`load_newest`] picks what a server boots from. Writing takes time: [`SaveFile`]
-//! is driven by completed syncs, and what it wrote counts only when it is done, which is what keeps
-//! the record in the log from naming a file that is not there.
+//! [`decode`] returns a [`raft::Snapshot`], or a typed error with the file and offset. [`load_newest`] selects the
+//! snapshot that a server starts from. [`SaveFile`] writes a file and advances as its fsyncs complete. The server waits
+//! for it to finish before writing the WAL record, so a record never refers to a missing file.
 //!
-//! One step more than etcd: the directory is synced too. Real servers up to 3.6 rely on the file's
-//! own sync for its name (issue 22340).
+//! Unlike etcd, this module also syncs the directory. Real etcd up to 3.6 relies on the file's fsync to persist its
+//! name (etcd issue 22340).
+//!
 //! Source: etcd release-3.4, `etcdserver/api/snap/{snapshotter,db}.go`.
 
 mod directory;

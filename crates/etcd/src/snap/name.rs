@@ -1,8 +1,8 @@
-//! Names of snapshot files.
+//! Parses and formats the names of snapshot files.
 
 use std::fmt;
 
-/// `0000000000000002-0000000000000066.snap`: the entry up to which a snapshot reaches.
+/// A name such as `0000000000000002-0000000000000066.snap`, which identifies the last entry that the snapshot covers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SnapName {
     /// Term of the entry.
@@ -12,7 +12,7 @@ pub struct SnapName {
 }
 
 impl SnapName {
-    /// Reads a file name; anything but two times sixteen lower-case hex digits is none.
+    /// Parses a file name. Both numbers must be exactly sixteen lowercase hex digits.
     pub fn parse(name: &str) -> Option<SnapName> {
         let (term, index) = name.strip_suffix(".snap")?.split_once('-')?;
         Some(SnapName { term: hex(term)?, index: hex(index)? })
@@ -33,7 +33,7 @@ pub struct DatabaseName {
 }
 
 impl DatabaseName {
-    /// Reads a file name; anything but sixteen lower-case hex digits is none.
+    /// Parses a file name. The number must be exactly sixteen lowercase hex digits.
     pub fn parse(name: &str) -> Option<DatabaseName> {
         Some(DatabaseName { index: hex(name.strip_suffix(".snap.db")?)? })
     }

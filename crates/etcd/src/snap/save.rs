@@ -1,4 +1,4 @@
-//! Writing a file so that it is there whole or not at all, on a disk where a sync takes time.
+//! Writes a file durably, as a state machine that advances when each fsync completes.
 //!
 //! ```text
 //! .snap      bytes under the name ─ sync file ─► sync directory ─► done
@@ -10,22 +10,22 @@ use disk::{Disk, DiskError, FileId, Ticket};
 use super::{DatabaseName, SnapName, encode};
 use crate::bugs::{Bug, Bugs};
 
-/// What a file waits for.
+/// The fsync that a save is waiting for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
-    /// Its bytes.
+    /// The fsync of the file's contents.
     Bytes(Ticket),
-    /// Its name.
+    /// The fsync of the directory.
     Name(Ticket),
-    /// It counts.
+    /// Nothing. The file is durable.
     Done,
 }
 
-/// A file on its way to the disk. The owner hands over completed tickets.
+/// A file that is being saved. The owner passes it each completed ticket.
 #[derive(Debug, Clone)]
 pub struct SaveFile {
     directory: String,
-    /// Where the bytes are until they are durable, unless they have their name at once.
+    /// The temporary name, unless the file is written directly under its final name.
     temporary: Option<String>,
     name: String,
     phase: Phase,
@@ -33,8 +33,7 @@ pub struct SaveFile {
 }
 
 impl SaveFile {
-    /// Writes the `.snap` file of a snapshot. One that was left there without its record is
-    /// written again.
+    /// Writes a snapshot's `.snap` file, overwriting any file that a crash left without a WAL record.
     pub fn snap(
         disk: &mut Disk,
         directory: &str,
@@ -45,8 +44,7 @@ impl SaveFile {
         SaveFile::begin(disk, directory, None, name, &encode(snapshot))
     }
 
-    /// Writes a backend that came with a snapshot of this index. `number` tells this transfer from
-    /// others that are under way.
+    /// Writes the database that came with the snapshot at `index`. `number` distinguishes concurrent transfers.
     pub fn database(
         disk: &mut Disk,
         directory: &str,
@@ -58,7 +56,7 @@ impl SaveFile {
         SaveFile::begin(disk, directory, Some(format!("tmp{number:09}")), name, bytes)
     }
 
-    /// Writes a file of that name by way of another one.
+    /// Writes a temporary file and then renames it to `name`.
     pub fn replace(
         disk: &mut Disk,
         directory: &str,
@@ -82,7 +80,7 @@ impl SaveFile {
         let ticket = match written {
             Ok(ticket) => ticket,
             Err(error) => {
-                // What cannot be removed stays for the next boot to remove.
+                // If the removal fails, the next startup cleans up the file.
                 let _left = disk.remove(&path);
                 return Err(error);
             }
@@ -96,13 +94,13 @@ impl SaveFile {
         })
     }
 
-    /// Breaks these rules on the way; without the cargo feature `bugs` it has no effect.
+    /// Enables injected bugs. They have no effect without the cargo feature `bugs`.
     #[must_use]
     pub fn with_bugs(self, bugs: Bugs) -> SaveFile {
         SaveFile { bugs, ..self }
     }
 
-    /// Takes a completed ticket. False when it belongs to somebody else.
+    /// Handles a completed fsync. Returns `false` if the ticket is unrelated.
     pub fn on_synced(&mut self, disk: &mut Disk, ticket: Ticket) -> Result<bool, DiskError> {
         match self.phase {
             Phase::Bytes(bytes) if bytes == ticket => {
@@ -125,12 +123,12 @@ impl SaveFile {
         }
     }
 
-    /// Whether the file is there for good.
+    /// Whether the file and its name are durable.
     pub fn is_done(&self) -> bool {
         self.phase == Phase::Done
     }
 
-    /// Its final name.
+    /// The file's final name.
     pub fn name(&self) -> &str {
         &self.name
     }

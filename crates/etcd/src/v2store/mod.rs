@@ -1,24 +1,24 @@
-//! The tree of etcd's first two APIs, as far as a server of the third still keeps it.
+//! The v2 store: the tree behind etcd's v2 API, limited to the parts that a v3 server still uses.
 //!
 //! ```text
 //! /                             whole tree: the data of a `.snap` file, as JSON
-//! ├ 0                           the cluster's own part, applied from the log
+//! ├ 0                           cluster metadata, applied from the log
 //! │ ├ members/<id>/raftAttributes    {"peerURLs":[…]}        from a `ConfChange` entry
 //! │ │             attributes         {"name":…,"clientURLs":[…]}   published by the member
 //! │ ├ removed_members/<id>
 //! │ └ version                   3.4.0
-//! └ 1                           what users of API 2 wrote
+//! └ 1                           keys written through the v2 API
 //! ```
 //!
-//! Release 3.4 takes the members from here at its boot. Every change counts [`V2Store::index`] up
-//! by one; a node carries the index at which it was created and last modified. A `set` of a node
-//! that is there makes a new one, as in etcd.
+//! etcd 3.4 loads the membership from this tree at startup. Every change increments [`V2Store::index`], and each node
+//! stores the indexes at which it was created and last modified. As in etcd, a `set` on an existing path creates a new
+//! node.
 //!
-//! Left out: API 2 itself. Below `/1` a tree that was read is kept and written again as it was;
-//! requests of the log that would change it are counted ([`V2Store::not_applied`]) and their effect
-//! is missing from snapshots taken afterwards, which keep the count in a field of their own that etcd
-//! passes over. Nor are `Stats` and the event history of the
-//! watchers written, which etcd does without.
+//! The v2 API itself is not implemented. Keys under `/1` that were loaded from a snapshot are written back unchanged.
+//! Log entries that would change them are only counted ([`V2Store::not_applied`]), so later snapshots lack their
+//! effects. Those snapshots store the count in an extra field that etcd ignores. `Stats` and the watchers' event
+//! history are not written either, and etcd does not need them.
+//!
 //! Source: etcd release-3.4, `etcdserver/api/v2store/{store,node}.go`, `api/membership/store.go`.
 
 mod node;
@@ -27,9 +27,9 @@ pub use node::Node;
 
 use serde::{Deserialize, Serialize};
 
-/// Where the cluster's own part begins.
+/// The path of the cluster metadata.
 pub const CLUSTER_PREFIX: &str = "/0";
-/// Where the users' part begins.
+/// The path of the v2 API keys.
 pub const KEYS_PREFIX: &str = "/1";
 
 /// The tree with its index.
@@ -44,7 +44,7 @@ pub struct V2Store {
 }
 
 impl Default for V2Store {
-    /// A tree with nothing but its two parts.
+    /// A tree with only the two top-level directories.
     fn default() -> Self {
         let mut root = Node::directory("/", 0);
         for prefix in [CLUSTER_PREFIX, KEYS_PREFIX] {
@@ -55,8 +55,8 @@ impl Default for V2Store {
 }
 
 impl V2Store {
-    /// Reads the JSON of a snapshot. 64-bit numbers are exact. Nodes may lie some sixty levels
-    /// deep; what is deeper is refused with the place in the text, like any other error.
+    /// Parses a snapshot's JSON, keeping 64-bit numbers exact. Nodes can be nested about sixty levels deep. Deeper
+    /// nesting is an error, which includes its position in the text.
     pub fn from_json(json: &[u8]) -> Result<Self, serde_json::Error> {
         serde_json::from_slice(json)
     }
@@ -66,17 +66,17 @@ impl V2Store {
         crate::membership::go_json(self)
     }
 
-    /// How many changes the tree has seen.
+    /// The number of changes made to the tree.
     pub fn index(&self) -> u64 {
         self.current_index
     }
 
-    /// Requests on the users' part that had no effect here.
+    /// The number of v2 API writes that were skipped.
     pub fn not_applied(&self) -> u64 {
         self.not_applied
     }
 
-    /// Whether users of API 2 have keys.
+    /// Whether the tree contains any v2 API keys.
     pub fn has_keys(&self) -> bool {
         self.get(KEYS_PREFIX).is_some_and(|keys| keys.children().next().is_some())
     }
@@ -86,7 +86,7 @@ impl V2Store {
         components(path).try_fold(&self.root, |node, name| node.child(name))
     }
 
-    /// Puts a value at a path in place of whatever is there, and makes the directories above.
+    /// Sets the value at a path, replacing any existing node and creating the parent directories.
     pub(crate) fn set(&mut self, path: &str, value: &str) {
         let index = self.change();
         let Some((parent, name)) = path.rsplit_once('/') else { return };
@@ -99,7 +99,7 @@ impl V2Store {
         node.insert(name, Node::value(path, value, index));
     }
 
-    /// Changes the value of a node that is there.
+    /// Changes the value of an existing node.
     pub(crate) fn update(&mut self, path: &str, value: &str) {
         let index = self.change();
         let found = components(path).try_fold(&mut self.root, |node, name| node.child_mut(name));
@@ -108,7 +108,7 @@ impl V2Store {
         }
     }
 
-    /// Removes a node with all below it.
+    /// Removes a node and its descendants.
     pub(crate) fn remove(&mut self, path: &str) {
         self.change();
         let Some((parent, name)) = path.rsplit_once('/') else { return };
@@ -118,13 +118,13 @@ impl V2Store {
         }
     }
 
-    /// Removes the users' part, with the count of requests that it has missed.
+    /// Removes all v2 API keys and resets the count of skipped writes.
     pub(crate) fn remove_keys(&mut self) {
         self.root.insert(&KEYS_PREFIX[1..], Node::directory(KEYS_PREFIX, 0));
         self.not_applied = 0;
     }
 
-    /// Takes note of a request on the users' part that is not carried out.
+    /// Counts a v2 API write that was skipped.
     pub(crate) fn pass_over(&mut self) {
         self.not_applied += 1;
     }

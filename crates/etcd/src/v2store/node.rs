@@ -1,4 +1,4 @@
-//! A node: a value, or a directory of nodes.
+//! A node in the v2 store, which is either a value or a directory.
 
 use ordered::Map;
 
@@ -14,7 +14,7 @@ pub struct Node {
     path: String,
     created_index: u64,
     modified_index: u64,
-    /// As it was read: times are kept, not judged.
+    /// Preserved as it was read. Expiry is not evaluated.
     expire_time: String,
     value: String,
     /// `None` for a value.
@@ -47,22 +47,22 @@ impl Node {
         &self.value
     }
 
-    /// The index at which it was made.
+    /// The store index at which the node was created.
     pub fn created_index(&self) -> u64 {
         self.created_index
     }
 
-    /// The index at which its value changed last.
+    /// The store index at which the node was last modified.
     pub fn modified_index(&self) -> u64 {
         self.modified_index
     }
 
-    /// The node below, if this is a directory that has it.
+    /// The child with this name, if there is one.
     pub fn child(&self, name: &str) -> Option<&Node> {
         self.children.as_ref()?.get(name)
     }
 
-    /// All nodes right below, by name.
+    /// The direct children, sorted by name.
     pub fn children(&self) -> impl Iterator<Item = (&str, &Node)> {
         self.children.iter().flatten().map(|(name, node)| (name.as_str(), node))
     }

@@ -1,4 +1,4 @@
-//! Frames into records, as strict as etcd's own reader.
+//! Decodes WAL frames into records, with the same checks as etcd's decoder.
 
 use bytes::Bytes;
 use files::checksum::crc32c_append;
@@ -9,7 +9,7 @@ use super::{FRAME_HEADER_BYTES, Frame, FrameError, RecordLimit, Segment, WalErro
 use crate::proto::strict::{self, Refused};
 use crate::proto::{usual, walpb};
 
-/// What a record is.
+/// The type of a WAL record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum RecordKind {
     /// `etcdserverpb.Metadata`.
@@ -25,7 +25,7 @@ pub enum RecordKind {
 }
 
 impl RecordKind {
-    /// The number in the record.
+    /// The value of the record's type field.
     pub fn number(self) -> u8 {
         match self {
             RecordKind::Metadata => 1,
@@ -36,7 +36,7 @@ impl RecordKind {
         }
     }
 
-    /// The kind of that number.
+    /// The kind with this type number, if there is one.
     pub fn from_number(number: i64) -> Option<RecordKind> {
         let all = [
             RecordKind::Metadata,
@@ -60,7 +60,7 @@ impl RecordKind {
     }
 }
 
-/// A place in a log: which of the decoder's segments, and the offset in it.
+/// A position in a WAL: a segment and an offset within it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
     /// Index into the segments.
@@ -69,25 +69,25 @@ pub struct Position {
     pub offset: u64,
 }
 
-/// A record whose checksum is right.
+/// A record with a valid checksum.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
     /// Where its frame begins.
     pub position: Position,
-    /// The frame in bytes.
+    /// The frame's length in bytes.
     pub length: u64,
-    /// What it is.
+    /// The record type.
     pub kind: RecordKind,
     /// The checksum that it carries.
     pub crc: u32,
-    /// Its data.
+    /// The payload, if the record has one.
     pub data: Option<Bytes>,
 }
 
-/// Reads records in order over all segments and follows the checksum chain.
+/// Reads the records of all segments in order, and verifies the checksum chain.
 ///
-/// An error is final: a decoder that failed stays where it failed. The exception is a record of a
-/// type that is not known: whoever has no use for it may read on.
+/// After an error, the decoder stays at the failed record. The exception is an unknown record type: the decoder moves
+/// past the record, so the caller may continue.
 #[derive(Debug, Clone)]
 pub struct Decoder<'a> {
     segments: &'a [Segment],
@@ -95,18 +95,18 @@ pub struct Decoder<'a> {
     end: Position,
     crc: u32,
     limit: RecordLimit,
-    /// Bytes of the segment that were read last, and where they begin in it.
+    /// The most recently read bytes, and their position.
     window: (Position, Bytes),
 }
 
 impl<'a> Decoder<'a> {
-    /// A decoder at the start of the first segment; it takes over whatever checksum that one
-    /// begins with, so reading may start in the middle of a log.
+    /// Creates a decoder at the start of the first segment. It accepts that segment's initial checksum, so reading can
+    /// start in the middle of a WAL.
     pub fn new(segments: &'a [Segment]) -> Decoder<'a> {
         Decoder::with_limit(segments, RecordLimit::default())
     }
 
-    /// The same under a release's limit for records.
+    /// Creates a decoder with a specific release's record size limit.
     pub fn with_limit(segments: &'a [Segment], limit: RecordLimit) -> Decoder<'a> {
         let (end, window) = Default::default();
         Decoder { segments, end, crc: 0, limit, window }
@@ -139,8 +139,8 @@ impl<'a> Decoder<'a> {
         Ok(None)
     }
 
-    /// The next record if it is whole and of the form that servers write: nearly all are. What is
-    /// wrong with any other is found out by taking the frame apart.
+    /// The fast path: returns the next record if it is valid and in the canonical form, as nearly all records are. The
+    /// slow path diagnoses the others.
     fn usual(&mut self, segment: &Segment) -> Option<Record> {
         let (record, pad) = frame::sizes(segment, self.end.offset, self.limit).ok()??;
         let start = self.see(segment, self.end.offset + FRAME_HEADER_BYTES, record)?;
@@ -160,7 +160,8 @@ impl<'a> Decoder<'a> {
         Some(Record { position, length, kind, crc, data })
     }
 
-    /// Has bytes of the segment in the window, and returns where they begin there; nothing if they were not written.
+    /// Loads a byte range into the window and returns its offset there. Returns `None` if the range extends past the
+    /// written data.
     fn see(&mut self, segment: &Segment, offset: u64, len: u64) -> Option<usize> {
         let (begin, seen) = &self.window;
         let is_there = begin.segment == self.end.segment
@@ -235,8 +236,7 @@ impl<'a> Decoder<'a> {
         Ok(())
     }
 
-    /// A damaged record of the last segment counts as torn when one of the sectors that it
-    /// touches holds nothing of it but zeros.
+    /// A damaged record in the last segment counts as torn if its part of any sector is all zeros.
     fn torn_or(&self, frame: &Frame, error: WalError) -> WalError {
         let (file, offset) = self.place();
         let is_last = self.end.segment + 1 == self.segments.len();
@@ -247,7 +247,7 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// A record that ends too early is a torn one for etcd, wherever it lies.
+    /// etcd treats a truncated protobuf message as a torn record, in any segment.
     fn malformed(&self, refused: &Refused) -> WalError {
         let (file, offset) = self.place();
         match refused {

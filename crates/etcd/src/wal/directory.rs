@@ -1,4 +1,4 @@
-//! The directory of a log on a disk.
+//! File operations on a WAL directory.
 
 use disk::{Disk, FileId};
 
@@ -11,7 +11,7 @@ pub(super) fn directory_names(disk: &Disk, directory: &str) -> Result<Vec<Segmen
     Ok(entries.iter().filter_map(|entry| SegmentName::parse(&entry.name)).collect())
 }
 
-/// One segment as far as it holds data.
+/// Reads a segment up to the end of its written data.
 pub(super) fn read_segment(
     disk: &Disk,
     directory: &str,
@@ -22,7 +22,7 @@ pub(super) fn read_segment(
     Ok(Segment::new(name, &bytes.into(), disk.len(file)))
 }
 
-/// The marks of all segments in a directory that a boot may start from: [`valid_snapshots_noting`].
+/// The snapshot records in a directory that a server may start from. See [`valid_snapshots_noting`].
 pub(crate) fn valid_snapshots_on(
     disk: &Disk,
     directory: &str,
@@ -34,7 +34,7 @@ pub(crate) fn valid_snapshots_on(
     valid_snapshots_noting(&segments?, note)
 }
 
-/// Zeros from `end` to the end of the file, which keeps its length.
+/// Zeroes the file from `end` on, without changing its length.
 pub(super) fn zero_tail(disk: &mut Disk, file: FileId, end: u64) -> Result<(), WalError> {
     let len = disk.len(file);
     let data_end = disk.data_end(file);
@@ -56,7 +56,7 @@ pub(super) fn remove_all(disk: &mut Disk, directory: &str) -> Result<(), WalErro
     Ok(())
 }
 
-/// The directories above, from the nearest to the root.
+/// The ancestor directories, from the parent to the root.
 pub(super) fn ancestors(directory: &str) -> Vec<&str> {
     let slashes = directory.match_indices('/').map(|(at, _)| at);
     slashes.map(|at| if at == 0 { "/" } else { &directory[..at] }).rev().collect()

@@ -1,4 +1,4 @@
-//! Records into frames, with the running checksum.
+//! Encodes WAL records as frames, and maintains the running checksum.
 
 use bytes::{BufMut, Bytes};
 use files::checksum::crc32c_append;
@@ -18,7 +18,7 @@ pub struct Encoder {
 }
 
 impl Encoder {
-    /// Goes on from a checksum: 0 in a new log.
+    /// Creates an encoder that continues from `crc`, which is 0 for a new WAL.
     pub fn new(crc: u32) -> Encoder {
         Encoder { crc, data: Vec::new(), record: Vec::new() }
     }
@@ -33,7 +33,7 @@ impl Encoder {
         self.frame(RecordKind::Crc, false, out);
     }
 
-    /// Who writes this log: the bytes of an `etcdserverpb.Metadata`.
+    /// Appends a metadata record: an encoded `etcdserverpb.Metadata` with the member and cluster IDs.
     pub fn metadata(&mut self, metadata: &Bytes, out: &mut Vec<u8>) {
         self.raw(RecordKind::Metadata, Some(metadata), out);
     }
@@ -52,13 +52,13 @@ impl Encoder {
         }
     }
 
-    /// The mark of a snapshot.
+    /// Appends a snapshot record.
     pub fn snapshot(&mut self, mark: &SnapshotMark, out: &mut Vec<u8>) {
         self.message(RecordKind::Snapshot, &mark.to_proto(), out);
     }
 
-    /// Any record with data as it stands, or without data. A crc record stores the checksum so
-    /// far, all others that which includes their data.
+    /// Appends a record of any type with the given data, or without data. A crc record stores the checksum so far.
+    /// Other records store the checksum including their data.
     pub fn raw(&mut self, kind: RecordKind, data: Option<&Bytes>, out: &mut Vec<u8>) {
         self.data.clear();
         self.data.extend(data.into_iter().flatten());
@@ -95,7 +95,7 @@ impl Encoder {
     }
 }
 
-/// `raftpb.Entry`, straight from raft's type: its three numbers always, data unless empty.
+/// Encodes a `raftpb.Entry` directly from raft's type. The three numbers are always written, and empty data is omitted.
 fn encode_entry(entry: &raft::Entry, out: &mut Vec<u8>) {
     let kind = raftpb::EntryType::from(entry.entry_type);
     for (key, value) in [(0x08, kind as u64), (0x10, entry.term), (0x18, entry.index)] {

@@ -1,5 +1,4 @@
-//! What can be wrong with a log. Every error says in which file and at which offset, and keeps
-//! the words of the real server.
+//! WAL errors. Each error has etcd's message and, where it applies, the file and offset.
 
 use bytes::Bytes;
 use disk::DiskError;
@@ -11,7 +10,7 @@ use crate::proto::etcdserverpb::Metadata;
 /// Why a log cannot be read or written.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum WalError {
-    /// The last record is torn. The only damage that [`super::repair`] mends.
+    /// The last record is torn. This is the only damage that [`super::repair`] can fix.
     #[error("{file}: offset {offset}: unexpected EOF (expected a whole record)")]
     UnexpectedEof {
         /// Segment.
@@ -19,14 +18,14 @@ pub enum WalError {
         /// Where the torn frame begins.
         offset: u64,
     },
-    /// A frame claims to be larger than any record may be.
+    /// A frame header has a length above the record size limit.
     #[error("{file}: offset {offset}: wal: max entry size limit exceeded ({length} bytes)")]
     RecordTooLarge {
         /// Segment.
         file: String,
         /// Where the frame begins.
         offset: u64,
-        /// What its header says.
+        /// The length in the frame header.
         length: u64,
     },
     /// A message cannot be decoded.
@@ -36,12 +35,12 @@ pub enum WalError {
         file: String,
         /// Where the frame begins.
         offset: u64,
-        /// Which message.
+        /// The protobuf message type.
         what: &'static str,
-        /// What the decoder said.
+        /// The decoder's error message.
         detail: String,
     },
-    /// The data of a record is not what was written.
+    /// A record's data does not match its checksum.
     #[error(
         "{file}: offset {offset}: walpb: crc mismatch ({stored:08x} stored, {computed:08x} computed)"
     )]
@@ -50,9 +49,9 @@ pub enum WalError {
         file: String,
         /// Where the frame begins.
         offset: u64,
-        /// What the record says.
+        /// The checksum stored in the record.
         stored: u32,
-        /// What the chain gives.
+        /// The checksum computed from the data.
         computed: u32,
     },
     /// A segment does not continue the one before it.
@@ -64,9 +63,9 @@ pub enum WalError {
         file: String,
         /// Where the crc record begins.
         offset: u64,
-        /// What the crc record says.
+        /// The checksum stored in the crc record.
         stored: u32,
-        /// Where the chain is.
+        /// The running checksum at the end of the previous segment.
         computed: u32,
     },
     /// A record of a type that etcd does not know.
@@ -88,7 +87,7 @@ pub enum WalError {
         offset: u64,
         /// The member and cluster that it names.
         found: String,
-        /// Those of the segments before.
+        /// The member and cluster in the earlier segments.
         before: String,
     },
     /// The snapshot to start from has another term in the log.
@@ -115,13 +114,13 @@ pub enum WalError {
         /// The last entry before it.
         last: u64,
     },
-    /// The log does not hold the mark of the snapshot to start from.
+    /// The WAL has no record for the snapshot to start from.
     #[error("wal: snapshot not found (index {index})")]
     SnapshotNotFound {
         /// The snapshot's index.
         index: u64,
     },
-    /// No segment, none that reaches back far enough, or one missing in between.
+    /// There are no segments, no segment starts early enough, or the sequence has a gap.
     #[error("{directory}: wal: file not found")]
     FileNotFound {
         /// The log's directory.
@@ -133,7 +132,7 @@ pub enum WalError {
 }
 
 impl WalError {
-    /// Metadata at a place that are not those of the segments before.
+    /// The error for a metadata record that differs from the earlier segments' metadata.
     pub(crate) fn conflicting(
         (file, offset): (String, u64),
         found: &Bytes,
@@ -143,7 +142,7 @@ impl WalError {
         WalError::ConflictingMetadata { file, offset, found, before }
     }
 
-    /// The words that the real server logs, without place and numbers.
+    /// The message that real etcd logs, without the location and numbers.
     pub fn reason(&self) -> String {
         let words = match self {
             WalError::UnexpectedEof { .. } => "unexpected EOF",
@@ -164,7 +163,7 @@ impl WalError {
         words.into()
     }
 
-    /// Segment and offset, when the error has a place in the bytes.
+    /// The segment and offset, if the error has a location.
     pub fn place(&self) -> Option<(&str, u64)> {
         match self {
             WalError::UnexpectedEof { file, offset }
@@ -188,7 +187,7 @@ impl WalError {
     }
 }
 
-/// Whose log metadata say it is.
+/// Describes the member and cluster in a metadata record.
 pub(crate) fn ids(metadata: &Bytes) -> Phrase {
     match Metadata::decode(metadata.clone()) {
         Ok(ids) => say!("member {:x} of cluster {:x}", ids.node_id, ids.cluster_id),

@@ -1,4 +1,4 @@
-//! What a log did, for whoever shows it.
+//! The events that a WAL reports for display.
 
 use super::{SaveId, SegmentName};
 

@@ -1,4 +1,4 @@
-//! One frame: a header of eight bytes, a record, padding.
+//! WAL frames. A frame consists of an eight-byte header, a record and padding.
 
 use bytes::Bytes;
 use files::checksum::crc32c_append;
@@ -12,7 +12,7 @@ pub const FRAME_HEADER_BYTES: u64 = 8;
 /// Record and padding stay below this (up to etcd 3.5.4).
 pub const RECORD_BYTES_MAX: u64 = 10 * 1024 * 1024;
 
-/// A frame whose bytes are there, whatever they mean.
+/// A complete frame whose record has not been validated.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame {
     /// Where the header begins.
@@ -24,13 +24,13 @@ pub struct Frame {
 }
 
 impl Frame {
-    /// Header, record and padding in bytes.
+    /// The total length of the header, record and padding, in bytes.
     pub fn length(&self) -> u64 {
         FRAME_HEADER_BYTES + self.body.len() as u64
     }
 
-    /// Whether record and padding, split where the file's 512-byte sectors meet, have a part of
-    /// zeros: to etcd it is torn then, if its checksum is wrong (`wal/decoder.go`, `isTornEntry`).
+    /// Whether any piece of the body is all zeros when it is split at the file's 512-byte sector boundaries. If the
+    /// checksum is also wrong, etcd treats the record as torn (`wal/decoder.go`, `isTornEntry`).
     pub fn has_zero_sector(&self) -> bool {
         const SECTOR_BYTES: u64 = 512;
         let start = self.offset + FRAME_HEADER_BYTES;
@@ -41,14 +41,14 @@ impl Frame {
     }
 }
 
-/// Why there is no frame here.
+/// Why a frame cannot be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FrameError {
     /// The file ends within the frame.
     UnexpectedEof,
-    /// The header asks for more than a record may have. Nothing was allocated.
+    /// The header's length exceeds the record size limit. Nothing was allocated.
     TooLarge {
-        /// What it asks for.
+        /// The length in the header.
         length: u64,
     },
 }
@@ -56,27 +56,27 @@ pub enum FrameError {
 /// How large a record may be, which changed between releases.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum RecordLimit {
-    /// Whatever any release has written: see [`frame_after`].
+    /// Accepts the records of every release. See [`frame_after`].
     #[default]
     Any,
     /// Record and padding below 10 MiB (up to 3.5.4).
     TenMebibytes,
-    /// The record fits in the rest of its file, else it is an error (3.5.5, 3.5.6).
+    /// A record that extends past the end of its file is an error (3.5.5, 3.5.6).
     RestOfFile,
-    /// The record fits in the rest of its file, else it is torn (from 3.5.7 on).
+    /// A record that extends past the end of its file counts as torn (since 3.5.7).
     RestOfFileOrTorn,
 }
 
-/// No frame is read that has more: no server writes one, and its zeros would have to be made.
+/// The hard limit on a frame's size. No server writes a larger frame, and reading one would allocate that many zeros.
 const FRAME_BYTES_MAX: u64 = 256 << 20;
 
-/// The frame at `offset`; `None` at the end of the file or of what was written into it.
+/// The frame at `offset`, or `None` at the end of the file or of its written data.
 pub fn frame_at(segment: &Segment, offset: u64) -> Result<Option<Frame>, FrameError> {
     frame_within(segment, offset, RecordLimit::TenMebibytes)
 }
 
-/// The same, of whichever release. A length of 10 MiB or more is damage more often than not: it is trusted if the
-/// record continues the checksum `crc`.
+/// Like `frame_at`, but accepts the frames of every release. A length of 10 MiB or more usually means corruption, so it
+/// is trusted only if the record continues the checksum `crc`.
 pub fn frame_after(segment: &Segment, offset: u64, crc: u32) -> Result<Option<Frame>, FrameError> {
     let frame = frame_at(segment, offset);
     if !matches!(frame, Err(FrameError::TooLarge { .. })) {
@@ -103,7 +103,7 @@ pub fn frame_within(
     Ok(Some(Frame { offset, record: body.slice(..size(record)), body }))
 }
 
-/// The frames that could be at `offset` if a bit of the header was turned over, with that bit.
+/// The frames that could be at `offset` if one header bit was flipped, each with that bit's number.
 pub fn frames_but_for_a_bit(
     segment: &Segment,
     offset: u64,
@@ -122,8 +122,8 @@ pub fn frames_but_for_a_bit(
     })
 }
 
-/// The bit of a frame's header that no server writes for such a record, if it is one, and where the frame would
-/// end without it.
+/// If the header differs in exactly one bit from the header that a server writes for this record, returns that bit and
+/// the offset at which the corrected frame would end.
 pub fn flipped_padding(segment: &Segment, frame: &Frame) -> Option<(u32, u64)> {
     let (written, pad) = encode_header(frame.record.len());
     let difference = written ^ read_header(segment, frame.offset);
@@ -131,7 +131,7 @@ pub fn flipped_padding(segment: &Segment, frame: &Frame) -> Option<(u32, u64)> {
     difference.is_power_of_two().then(|| (difference.trailing_zeros(), end))
 }
 
-/// Bytes of the record and of the padding in the frame at `offset`.
+/// The record length and padding length of the frame at `offset`.
 pub(super) fn sizes(
     segment: &Segment,
     offset: u64,
@@ -171,7 +171,7 @@ fn read_header(segment: &Segment, offset: u64) -> u64 {
     u64::from_le_bytes(header[..].try_into().expect("as many as were asked for"))
 }
 
-/// Bytes of the record and of the padding.
+/// Returns the record length and the padding length.
 fn decode_header(header: u64) -> (u64, u64) {
     let record = header & ((1 << 56) - 1);
     let pad = if header >> 63 == 1 { header >> 56 & 7 } else { 0 };

@@ -1,21 +1,23 @@
-//! Entries as raft holds them while a log is read in order: consecutive, each one taking away those
-//! from its index on. Entries at or below the reader's start are held too: they decide what they
-//! overwrite.
+//! Rebuilds the raft log while a WAL is replayed.
 //!
-//! The mark of a snapshot that a leader sent over a conflicting log takes all entries away, if the
-//! server took the snapshot in. The mark is durable before the hard state that says so: when the
-//! power went between the two, the server starts from before the snapshot, with the entries that
-//! it had. What comes after the mark tells: a commit index that reaches it, or an entry above it, of
-//! a server that took it in; an entry at or below it, of one that did not.
+//! The entries are always consecutive, and a new entry removes all entries from its index on. Entries at or below the
+//! starting snapshot are processed too, because they can overwrite later entries.
+//!
+//! A snapshot that a leader sent over a conflicting log removes all entries, but only if the server installed it. The
+//! snapshot record becomes durable before the hard state that confirms the install. After a power loss between the two,
+//! the server restarts with its old entries. The following records show which case applies:
+//!
+//! * A commit index that reaches the snapshot, or an entry above it, means that the snapshot was installed.
+//! * An entry at or below the snapshot means that it was not installed.
 
-/// See the module's head.
+/// The raft log as replayed so far.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Held {
     entries: Vec<raft::Entry>,
     replaced: Option<Replaced>,
 }
 
-/// What a received snapshot took away, as long as it may not have been taken in.
+/// The entries that a received snapshot removed. They are kept until a later record confirms the install.
 #[derive(Debug, Clone)]
 struct Replaced {
     by_index: u64,
@@ -23,7 +25,7 @@ struct Replaced {
 }
 
 impl Held {
-    /// Takes an entry. When it does not follow what is held, all of that goes.
+    /// Adds an entry. If it neither overwrites nor follows the current entries, it replaces all of them.
     pub(crate) fn take_entry(&mut self, entry: raft::Entry) {
         self.learn_from_entry(entry.index);
         match self.position(entry.index).filter(|at| *at <= self.entries.len()) {
@@ -33,9 +35,9 @@ impl Held {
         self.entries.push(entry);
     }
 
-    /// Takes the mark of a snapshot. One taken from the log itself, or that the log already covers,
-    /// is of an entry that is held with the same term; any other came from a leader. A mark below
-    /// all that is held tells nothing.
+    /// Handles a snapshot record. If the log has an entry with the same index and term, the snapshot is local or
+    /// already covered, and changes nothing. A record below the first entry is ignored too. Any other snapshot came
+    /// from a leader.
     pub(crate) fn take_snapshot(&mut self, index: u64, term: u64) {
         let Some(at) = self.position(index) else { return };
         if self.entries.get(at).is_none_or(|entry| entry.term != term) {
@@ -44,23 +46,23 @@ impl Held {
         }
     }
 
-    /// Takes the commit index of a hard state.
+    /// Handles the commit index of a hard state.
     pub(crate) fn take_commit(&mut self, commit: u64) {
         self.replaced.take_if(|replaced| replaced.by_index <= commit);
     }
 
-    /// Whether an entry of this index overwrites or follows what is held.
+    /// Whether an entry at `index` would overwrite or directly follow the current entries.
     pub(crate) fn reaches(&mut self, index: u64) -> bool {
         self.learn_from_entry(index);
         self.position(index).is_some_and(|at| at <= self.entries.len())
     }
 
-    /// The index of the last one.
+    /// The index of the last entry.
     pub(crate) fn last_index(&self) -> Option<u64> {
         self.entries.last().map(|entry| entry.index)
     }
 
-    /// All of them, at the log's end.
+    /// Returns the entries at the end of the replay.
     pub(crate) fn into_entries(mut self) -> Vec<raft::Entry> {
         self.restore();
         self.entries

@@ -1,7 +1,7 @@
-//! The write-ahead log, in etcd's exact bytes.
+//! The write-ahead log (WAL), byte-compatible with etcd's.
 //!
-//! A log is a directory of segments `<sequence>-<first index>.wal`, both sixteen hex digits. A
-//! segment is a row of frames, each 8-aligned, then zeros to its preallocated length:
+//! A WAL is a directory of segments named `<sequence>-<first index>.wal`, where both numbers are sixteen hex digits. A
+//! segment is a sequence of 8-byte-aligned frames, followed by zeros up to its preallocated length:
 //!
 //! ```text
 //! off 0   i64 LE   bits 0..55   bytes of the record
@@ -11,15 +11,16 @@
 //!         pad      zeros, so that record and pad are a multiple of 8
 //! ```
 //!
-//! A length of zero ends the segment. Record types: metadata 1, entry 2, hard state 3, crc 4,
-//! snapshot mark 5. `crc` is the CRC-32C of the data of all records so far: it covers neither
-//! type, length nor padding. A segment begins with a crc record that carries the chain over from
-//! the segment before, the metadata again and the hard state; the very first one with crc 0, the
-//! metadata and a snapshot mark at index 0.
+//! A length of zero ends the segment. The record types are metadata (1), entry (2), hard state (3), crc (4) and
+//! snapshot (5). The code calls a snapshot record a *mark*. `crc` is the CRC-32C of the data of all records so far. It
+//! does not cover the type, length or padding.
 //!
-//! Reading is pure: [`Segment`]s in, records or a typed error with file and offset out
-//! ([`Decoder`]), and from these what a server boots from ([`replay`]). Writing is [`Wal`], a
-//! state machine over a disk on which every sync is a ticket.
+//! A segment starts with a crc record that continues the previous segment's checksum, then the metadata and the hard
+//! state. The first segment starts with crc 0, the metadata and a snapshot record at index 0.
+//!
+//! Reading has no side effects. [`Decoder`] turns [`Segment`]s into records, or returns a typed error with the file and
+//! offset. [`replay`] builds a server's startup state from those records. [`Wal`] writes the log, as a state machine
+//! driven by the disk's fsync tickets.
 
 mod append;
 mod decoder;

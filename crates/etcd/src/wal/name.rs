@@ -1,18 +1,18 @@
-//! Names of segments.
+//! Parses and formats the names of WAL segments.
 
 use std::fmt;
 
-/// `0000000000000001-0000000000000065.wal`: which segment, and the index that it begins with.
+/// A name such as `0000000000000001-0000000000000065.wal`: the segment's sequence number and first index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SegmentName {
     /// Consecutive number, from 0 on.
     pub sequence: u64,
-    /// Raft index of the first entry, unless an overwrite of older entries follows.
+    /// The raft index of the first entry, unless the segment starts by overwriting older entries.
     pub first_index: u64,
 }
 
 impl SegmentName {
-    /// Reads a file name; anything but two times sixteen lower-case hex digits is none.
+    /// Parses a file name. Both numbers must be exactly sixteen lowercase hex digits.
     pub fn parse(name: &str) -> Option<SegmentName> {
         let (sequence, first_index) = name.strip_suffix(".wal")?.split_once('-')?;
         Some(SegmentName { sequence: hex(sequence)?, first_index: hex(first_index)? })
@@ -34,7 +34,7 @@ impl fmt::Display for SegmentName {
     }
 }
 
-/// The number in hex digits, as far as there is room, from the last one on.
+/// Fills `digits` with the number's low hex digits.
 fn put_hex(digits: &mut [u8], mut number: u64) {
     for digit in digits.iter_mut().rev() {
         *digit = b"0123456789abcdef"[(number & 15) as usize];

@@ -1,4 +1,4 @@
-//! Mending a torn end: the only damage that a server mends by itself.
+//! Repairs a torn record at the end of the WAL. This is the only damage that a server repairs automatically.
 
 use disk::{Disk, FileId, Ticket};
 
@@ -10,28 +10,27 @@ use super::{Decoder, SegmentName, WalError};
 /// What [`repair`] did.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Repair {
-    /// The segment in question, the last one.
+    /// The last segment.
     pub segment: SegmentName,
-    /// Length of its good part.
+    /// The length of the segment's valid part.
     pub good_bytes: u64,
-    /// Path of the copy made before it was cut off there; `None` when nothing was torn.
+    /// The path of the backup made before truncating, or `None` if nothing was torn.
     pub broken: Option<String>,
-    /// The sync of the shortened file, to be waited for.
+    /// The fsync of the truncated file, which the caller must wait for.
     pub ticket: Option<Ticket>,
 }
 
-/// Whether a boot tries [`repair`] on this error.
+/// Whether startup tries [`repair`] after this error.
 pub(crate) fn is_mendable(error: &WalError, bugs: Bugs) -> bool {
     let is_damage = matches!(error, WalError::RecordCrc { .. } | WalError::Malformed { .. });
     error.is_torn() || is_damage && bugs.has(Bug::CutAtAnyDamage)
 }
 
-/// Reads the last segment alone. A torn record at its end is cut off, after the whole file was
-/// copied to `<name>.broken`. Any other damage is returned as the error that it is, and nothing
-/// changes.
+/// Truncates the last segment at a torn record, after copying the whole file to `<name>.broken`. Other segments are not
+/// read. Any other damage returns an error and changes nothing.
 ///
-/// As in etcd, nobody looks at what follows the torn record: a sector of zeros in the middle of
-/// the last segment takes every later record with it.
+/// As in etcd, the data after the torn record is not examined. A zeroed sector in the middle of the last segment
+/// therefore discards every later record.
 pub fn repair(disk: &mut Disk, directory: &str, bugs: Bugs) -> Result<Repair, WalError> {
     let not_found = || WalError::FileNotFound { directory: directory.into() };
     let segment = directory_names(disk, directory)?.pop().ok_or_else(not_found)?;

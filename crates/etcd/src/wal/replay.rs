@@ -1,4 +1,4 @@
-//! From records to what a server boots from.
+//! Replays WAL records to recover the hard state and entries that a server starts with.
 
 use bytes::Bytes;
 use prost::Message;
@@ -7,7 +7,7 @@ use super::{Decoder, Held, Position, Record, RecordKind, Segment, SegmentName, W
 use crate::proto::raftpb::{self, ConfState};
 use crate::proto::{usual, walpb};
 
-/// Which snapshot a log is read from, or that a snapshot was taken or received here.
+/// A snapshot record in the WAL. It marks a snapshot that was taken or received, and identifies where a replay starts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SnapshotMark {
     /// Last index that the snapshot includes, 0 for none.
@@ -30,25 +30,25 @@ impl SnapshotMark {
     }
 }
 
-/// How a torn end is taken.
+/// How a replay handles a torn final record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ReadMode {
-    /// Tools: a torn end ends the log; the mark of the snapshot must be there.
+    /// For tools: a torn record ends the log, and the starting snapshot's record must exist.
     Read,
-    /// A server that goes on writing: a torn end is an error, to be repaired first.
+    /// For a server that will append: a torn record is an error that must be repaired first.
     Write,
 }
 
-/// A record, and what the log has after it.
+/// A record, and the state of the replay after it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RecordRead {
     /// The segment.
     pub segment: SegmentName,
     /// Where the record's frame begins.
     pub offset: u64,
-    /// The frame in bytes.
+    /// The frame's length in bytes.
     pub length: u64,
-    /// What it is.
+    /// The record type.
     pub kind: RecordKind,
     /// The last entry so far; `None` while there is none.
     pub last_index: Option<u64>,
@@ -61,23 +61,23 @@ pub struct RecordRead {
 pub struct Replay {
     /// Bytes of the `etcdserverpb.Metadata`, the same in all segments.
     pub metadata: Option<Bytes>,
-    /// The last one written.
+    /// The last hard state in the WAL.
     pub hard_state: raft::HardState,
     /// The entries after the snapshot, without gaps, overwritten ones left out.
     pub entries: Vec<raft::Entry>,
     /// Where the log ends.
     pub end: Position,
-    /// The checksum at the end, with which writing goes on.
+    /// The final checksum, from which appending continues.
     pub crc: u32,
     /// The torn record that ended reading.
     pub torn: Option<WalError>,
 }
 
-/// Reads a log from a snapshot on: etcd's `ReadAll`.
+/// Replays a WAL from a snapshot, like etcd's `ReadAll`.
 ///
-/// Unlike etcd up to 3.6 (issue 22442), an entry at or below the snapshot that overwrites older
-/// entries takes those above it away too, and so does a snapshot that was received over a
-/// conflicting log. Otherwise entries that were never committed would come back.
+/// Unlike in etcd up to 3.6 (issue 22442), an overwriting entry at or below the snapshot index also removes the entries
+/// after it. So does a snapshot that was received over a conflicting log. Otherwise entries that were never committed
+/// would reappear.
 pub fn replay(
     segments: &[Segment],
     from: &SnapshotMark,
@@ -86,9 +86,9 @@ pub fn replay(
     read(segments, mode, Reader::new(segments, from), &mut |_| {})
 }
 
-/// Reads a log as released servers do: entries at or below the snapshot are skipped together with
-/// the truncation that they imply, and so are marks of received snapshots. Entries that raft took
-/// back may return (issue 22442).
+/// Replays a WAL as released etcd versions do. Entries at or below the snapshot index and records of received snapshots
+/// are skipped, along with the truncations that they imply. Entries that raft overwrote can therefore reappear (etcd
+/// issue 22442).
 pub fn replay_as_released(
     segments: &[Segment],
     from: &SnapshotMark,
@@ -98,7 +98,7 @@ pub fn replay_as_released(
     read(segments, mode, reader, &mut |_| {})
 }
 
-/// The same as [`replay`] with entries changed before they are held, such as those whose data nobody needs.
+/// Like [`replay`], but passes each entry through `change` first, for example to drop data that is not needed.
 pub(crate) fn replay_changed(
     segments: &[Segment],
     from: &SnapshotMark,
@@ -109,7 +109,7 @@ pub(crate) fn replay_changed(
     read(segments, mode, reader, &mut |_| {})
 }
 
-/// Either of them, as a server that goes on writing reads; each record is noted once it is taken.
+/// Replays a WAL for a server that will append, with either overwrite behavior. Calls `note` after each record.
 pub(crate) fn replay_noting(
     segments: &[Segment],
     from: &SnapshotMark,
@@ -154,9 +154,9 @@ struct Reader<'a> {
     metadata: Option<Bytes>,
     hard_state: raft::HardState,
     held: Held,
-    /// Only what lies above the start counts.
+    /// Ignore entries at or below the starting snapshot, and the truncations that they imply.
     skips_overwrites: bool,
-    /// What becomes of an entry before it is held.
+    /// Transforms each entry before it is stored.
     change: &'a dyn Fn(&mut raft::Entry),
 }
 
@@ -282,8 +282,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// The marks in the log that a boot may start from: those at or below the commit index. Reads all
-/// segments, so that damage anywhere stops a boot: etcd's `ValidSnapshotEntries`.
+/// The snapshot records that a server may start from, which are at or below the commit index. Like etcd's
+/// `ValidSnapshotEntries`, this reads all segments, so corruption in any segment stops startup.
 pub fn valid_snapshots(segments: &[Segment]) -> Result<Vec<SnapshotMark>, WalError> {
     valid_snapshots_noting(segments, &mut |_, _| {})
 }
@@ -319,9 +319,9 @@ pub(super) fn valid_snapshots_noting(
     Ok(marks.into_iter().map(mark).collect())
 }
 
-/// Which of the sorted names a reader that starts at a snapshot needs: from the last one that
-/// begins at or below it, and none may be missing from there on. As in etcd, a segment missing
-/// right after number 0 goes unnoticed here; the checksum chain tells.
+/// Selects the segments needed to replay from a snapshot at `index`: the last segment that starts at or below `index`,
+/// and all later segments. `names` must be sorted, and a gap in the selection is an error. As in etcd, a gap right
+/// after segment 0 is not detected here, but it breaks the checksum chain.
 pub fn select<'a>(
     directory: &str,
     names: &'a [SegmentName],

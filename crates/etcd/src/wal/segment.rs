@@ -1,21 +1,21 @@
-//! One segment's bytes, with the preallocated tail left out.
+//! The contents of a WAL segment, without storing its preallocated zeros.
 
 use bytes::Bytes;
 use files::{PIECE_BYTES, Paged, ReadError};
 
 use super::SegmentName;
 
-/// Bytes that are read at a time of a record that is longer than any server's default allows.
+/// The maximum size of a single read. Only records far above etcd's default size limit need several reads.
 const PART_BYTES_MAX: u64 = 32 << 20;
 
-/// A segment to read. What lies between the bytes that were written and `len` reads as zero, so that a preallocated
-/// file of 64 MB costs what was written into it.
+/// A segment to read. The bytes between the written data and `len` read as zeros, so a preallocated 64 MB file costs
+/// only as much as its data.
 #[derive(Debug, Clone)]
 pub struct Segment {
     /// Sequence number and first index.
     pub name: SegmentName,
     content: Content,
-    /// Bytes up to the last one that is not zero, or further.
+    /// The length of the written data. All later bytes are zero.
     used: u64,
     /// The length of the file.
     pub len: u64,
@@ -25,19 +25,19 @@ pub struct Segment {
 enum Content {
     /// In memory.
     Kept(Bytes),
-    /// Read piece by piece. Bytes that cannot be read are zeros: see [`Segment::problem`].
+    /// Read on demand. Unreadable bytes are returned as zeros. See [`Segment::problem`].
     Paged(Paged),
 }
 
 impl Segment {
-    /// A segment of a file's bytes, without zeros at the end.
+    /// Creates a segment from a file's bytes, dropping trailing zeros.
     pub fn new(name: SegmentName, bytes: &Bytes, len: u64) -> Segment {
         let bytes = bytes.slice(..used_len(bytes));
         let used = bytes.len() as u64;
         Segment { name, content: Content::Kept(bytes), used, len: len.max(used) }
     }
 
-    /// A segment that is read piece by piece, so that memory does not grow with it.
+    /// Creates a segment that is read on demand, so memory use does not grow with its size.
     pub fn paged(name: SegmentName, paged: Paged) -> Segment {
         let paged = paged.read_in_order();
         let len = paged.len();
@@ -53,18 +53,18 @@ impl Segment {
         Segment { name, content: Content::Paged(paged), used, len }
     }
 
-    /// How many bytes were written: up to the last one that is not zero, or further.
+    /// The length of the written data. All later bytes are zero.
     pub fn used(&self) -> u64 {
         self.used
     }
 
-    /// The segment as far as `len`.
+    /// The segment truncated to `len`.
     #[must_use]
     pub fn until(&self, len: u64) -> Segment {
         Segment { len, used: self.used.min(len), ..self.clone() }
     }
 
-    /// The first read that failed, and has given zeros.
+    /// The first read error. The failed read returned zeros.
     pub fn problem(&self) -> Option<ReadError> {
         match &self.content {
             Content::Kept(_) => None,
@@ -72,8 +72,8 @@ impl Segment {
         }
     }
 
-    /// The bytes of `len` from `offset` on, which lie inside the file. Shared, unless they reach
-    /// into the zero tail.
+    /// Returns `len` bytes from `offset`. The range must be inside the file. The bytes are not copied unless they
+    /// extend into the zero tail.
     pub fn range(&self, offset: u64, len: usize) -> Bytes {
         let start = offset.min(self.used);
         let written = self.written(start, (self.used - start).min(len as u64));
@@ -85,8 +85,8 @@ impl Segment {
         padded.into()
     }
 
-    /// Bytes around a place, at least `len` from there on, and where they begin: all of them if they are in memory.
-    /// Nothing if not so many were written.
+    /// Returns a window that contains `len` bytes from `offset`, with the window's start. For an in-memory segment, the
+    /// window is all the written data. Returns `None` if the range extends past the written data.
     pub(super) fn around(&self, offset: u64, len: u64) -> Option<(u64, Bytes)> {
         let end = offset.checked_add(len).filter(|end| *end <= self.used)?;
         Some(match &self.content {
@@ -98,7 +98,7 @@ impl Segment {
         })
     }
 
-    /// Bytes that were written, all of them.
+    /// Reads a range that is entirely within the written data.
     fn written(&self, offset: u64, len: u64) -> Bytes {
         let size = |bytes: u64| usize::try_from(bytes).expect("a part that fits memory");
         match &self.content {
@@ -118,7 +118,7 @@ impl Segment {
     }
 }
 
-/// The length without zeros at the end, which are compared by the page: mostly there are 64 MB of them.
+/// The length without trailing zeros. They are compared a page at a time, because there are often 64 MB of them.
 fn used_len(bytes: &[u8]) -> usize {
     const ZEROS: [u8; 4096] = [0; 4096];
     let zeros = bytes.rchunks(ZEROS.len()).take_while(|page| **page == ZEROS[..page.len()]);

@@ -1,4 +1,4 @@
-//! Events on their way to one watcher.
+//! Batches a watcher's events, and splits large responses into fragments.
 
 use prost::Message as _;
 
@@ -8,10 +8,9 @@ use crate::request::{Event, EventKind, KeyValue, ResponseHeader, WatchResponse};
 
 use super::REVISIONS_PER_BATCH;
 
-/// A response of this size is cut, if the watch allows it: the largest request and half a mebibyte.
+/// The size at which a response is fragmented, if the watch allows it: the maximum request size plus 512 KiB.
 const FRAGMENT_BYTES: usize = crate::server::REQUEST_BYTES_MAX + 512 * 1024;
-/// What a response takes besides its events: ids, revision and term of the header, and the mark of a
-/// fragment.
+/// A response's size without its events: the header's IDs, revision and term, and the fragment flag.
 const HEAD_BYTES: usize = 32;
 
 /// Events of whole revisions, in order.
@@ -19,7 +18,7 @@ const HEAD_BYTES: usize = 32;
 pub(super) struct Batch {
     pub(super) events: Vec<Event>,
     revisions: usize,
-    /// The first revision that found no place.
+    /// The first revision that did not fit in the batch.
     pub(super) more_from: Option<i64>,
     /// The store's revision when they were collected.
     pub(super) revision: i64,
@@ -30,7 +29,7 @@ impl Batch {
         Self { events: Vec::new(), revisions: 0, more_from: None, revision }
     }
 
-    /// Takes the next event, unless the batch is full.
+    /// Adds the next event, unless the batch is full.
     pub(super) fn add(&mut self, event: &Event) {
         if self.more_from.is_some() {
             return;
@@ -67,7 +66,7 @@ pub(super) fn at(revision: i64) -> ResponseHeader {
     ResponseHeader { revision, ..ResponseHeader::default() }
 }
 
-/// Cuts a response that is too large for one message, between events.
+/// Splits a response that is too large for one message, at event boundaries.
 pub(super) fn fragments(mut whole: WatchResponse) -> Vec<WatchResponse> {
     let events = std::mem::take(&mut whole.events);
     let mut fragments = Vec::new();
@@ -86,7 +85,7 @@ pub(super) fn fragments(mut whole: WatchResponse) -> Vec<WatchResponse> {
     fragments
 }
 
-/// What an event takes in a response, bytes.
+/// The encoded size of an event in a response, in bytes.
 fn weight(event: &Event) -> usize {
     let nested = |bytes: usize| 1 + prost::length_delimiter_len(bytes) + bytes;
     let of = |kv: &KeyValue| nested(mvccpb::KeyValue::from(kv.clone()).encoded_len());

@@ -1,25 +1,26 @@
-//! The watchable store: who watches which keys, and what they are still to be told.
+//! The watchable store, which tracks watchers and delivers their events.
 //!
 //! # Contract
 //!
-//! A watch on a range from a revision on tells of every change in it, once, in the order of
-//! revisions, never a part of a revision without the rest of it (but in fragments, which say so).
-//! If changes that it was to tell of are compacted, it ends and says from where one can watch.
+//! A watch delivers every change in its key range from its start revision on, exactly once and in revision order. A
+//! revision's events are never split across responses, except in responses marked as fragments. If undelivered events
+//! are compacted, the watch is canceled, and the response has the lowest revision that can still be watched.
 //!
 //! ```text
-//!                     ┌──────────── room again, up to date ──────────┐
-//! create ─(future)→ synced ─(a change, no room in the stream)→ victim │
-//!    └─(past)─→ unsynced ←──── room again, more has happened ───┘─────┘
+//!                     ┌──────────── stream drained, up to date ──────┐
+//! create ─(future)→ synced ─(a change, but the stream is full)→ victim
+//!    └─(past)─→ unsynced ←──── stream drained, still behind ─────────┘
 //!                  └─(sync: up to 1000 revisions at a time)→ synced or victim
 //! ```
 //!
-//! *Synced* watchers are told of a transaction as it ends. *Unsynced* ones read the backend, up to
-//! [`WATCHERS_PER_SYNC`] of them at a time, every 100 ms. A *victim* holds the one batch that found
-//! no room in its stream. What a stream may hold is bounded; a slow client costs a batch a watch.
+//! *Synced* watchers get a transaction's events when it ends. *Unsynced* watchers catch up from the backend every 100
+//! ms, up to [`WATCHERS_PER_SYNC`] at a time. A *victim* holds the one batch that did not fit in its stream. Streams
+//! have a fixed capacity, so a slow client costs at most one extra batch per watch.
 //!
-//! Headers of responses have the revision alone. Any server tells what it has applied itself.
-//! Source: etcd release-3.4, `mvcc/{watchable_store,watcher_group,watcher}.go`,
-//! `etcdserver/api/v3rpc/watch.go`. Interval progress has no random part here.
+//! Response headers contain only the revision. Each server reports the changes that it has applied locally. Unlike in
+//! etcd, the progress notification interval has no jitter.
+//!
+//! Source: etcd release-3.4, `mvcc/{watchable_store,watcher_group,watcher}.go`, `etcdserver/api/v3rpc/watch.go`.
 
 mod batch;
 mod sync;
@@ -38,25 +39,24 @@ use crate::request::{
 use batch::Batch;
 use watcher::{State, Watcher};
 
-/// Unsynced watchers that are brought up to date at a time.
+/// The maximum number of unsynced watchers to process at a time.
 pub const WATCHERS_PER_SYNC: usize = 512;
-/// Revisions that an unsynced watcher is told of at a time.
+/// The maximum number of revisions in one batch for an unsynced watcher.
 pub const REVISIONS_PER_BATCH: usize = 1000;
-/// How often unsynced watchers are looked at.
+/// How often unsynced watchers are processed.
 const SYNC_NS: u64 = 100_000_000;
-/// How often a watch that asked for it is told of progress: 10 minutes.
+/// The default interval between progress notifications: 10 minutes.
 pub const PROGRESS_NS: u64 = 600_000_000_000;
-/// The id of responses that are about a whole stream.
+/// The ID of responses that are about a whole stream.
 const WHOLE_STREAM: i64 = -1;
 
-/// A watch: its stream, and its id there.
+/// Identifies a watcher by its stream and its watch ID.
 type WatcherId = (WatchStreamId, i64);
 
-/// All watches of one server.
+/// All watches on one server.
 ///
 /// * Every watcher is in exactly one of `keys` and `ranges` (synced), `unsynced` and `victims`.
-/// * A synced watcher has been told of everything up to the store's revision, also where its
-///   `min_revision` is lower.
+/// * A synced watcher has been sent all events up to the store's revision, even if its `min_revision` is lower.
 #[derive(Debug, Clone)]
 pub struct Watches {
     streams: Map<WatchStreamId, Stream>,
@@ -66,37 +66,37 @@ pub struct Watches {
     ranges: Set<WatcherId>,
     unsynced: Set<WatcherId>,
     victims: Set<WatcherId>,
-    /// The last watcher that was looked at, so that others come first the next time.
+    /// The last unsynced watcher processed. The next round starts after it.
     cursor: Option<WatcherId>,
     next_sync_ns: u64,
     progress_ns: u64,
     out: Vec<(WatchStreamId, WatchResponse)>,
     faults: WatchFaults,
-    /// A rule to break on purpose: watchers that fell below the compact revision, and find no room
-    /// to be told so, go on at the present.
+    /// Injected bug: a watcher that is below the compact revision and has a full stream skips to the current revision
+    /// instead of being canceled.
     skips_compacted: bool,
 }
 
-/// What releases do wrong.
+/// The watch bugs of specific etcd releases.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct WatchFaults {
-    /// Watches from a revision that is not there yet are told of progress.
+    /// Watches that start at a future revision get progress notifications.
     pub(crate) tells_early: bool,
-    /// Who asks for progress is answered at once, ahead of events that are still to come (issue 15220).
+    /// A progress request gets its response immediately, ahead of pending events (etcd issue 15220).
     pub(crate) overtakes: bool,
-    /// Where watches go on when the store is replaced.
+    /// Where watchers resume after the store is replaced.
     pub(crate) resume: Resume,
 }
 
-/// Where a watch goes on that was up to date with a store which another one takes the place of.
+/// Where a synced watcher resumes after a snapshot replaces the store.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Resume {
-    /// Behind the old store.
+    /// After the old store's revision.
     #[default]
     AfterStore,
-    /// Behind the last event that it was told of. It ends if that is compacted, though it missed nothing.
+    /// After the watcher's last event. If that revision is compacted, the watch is canceled although it missed nothing.
     AfterEvent,
-    /// Where it was up to date for the first time: it is told all again (issue 15271).
+    /// At the revision where the watcher first became synced, so it gets its events again (etcd issue 15271).
     AtBeginning,
 }
 
@@ -104,7 +104,7 @@ pub(crate) enum Resume {
 struct Stream {
     next_id: i64,
     watchers: Map<i64, Watcher>,
-    /// Responses that the client has not taken.
+    /// The number of responses that the client has not consumed.
     under_way: usize,
     next_progress_ns: u64,
     requires_leader: bool,
@@ -129,34 +129,34 @@ impl Default for Watches {
 }
 
 impl Watches {
-    /// Sets how often watches that asked for it are told of progress.
+    /// Sets the interval between progress notifications.
     pub fn set_progress_interval(&mut self, progress_ns: u64) {
         self.progress_ns = progress_ns;
     }
 
-    /// Sets the release's faults.
+    /// Sets the watch bugs of the simulated release.
     pub(crate) fn set_faults(&mut self, faults: WatchFaults) {
         self.faults = faults;
     }
 
-    /// Breaks the rule of the compacted watcher.
+    /// Injects the bug that lets a slow watcher skip compacted events.
     pub(crate) fn skip_compacted(&mut self) {
         self.skips_compacted = true;
     }
 
-    /// What is to be sent, in order, once.
+    /// Takes the pending responses, in order.
     pub fn take_responses(&mut self) -> Vec<(WatchStreamId, WatchResponse)> {
         std::mem::take(&mut self.out)
     }
 
-    /// How many watches there are: synced, unsynced, and those that wait for room.
+    /// The numbers of synced, unsynced and victim watchers.
     pub fn counts(&self) -> (usize, usize, usize) {
         let all: usize = self.streams.values().map(|stream| stream.watchers.len()).sum();
         let (unsynced, victims) = (self.unsynced.len(), self.victims.len());
         (all - unsynced - victims, unsynced, victims)
     }
 
-    /// Takes what a client says on a stream. The first word opens it.
+    /// Handles a client request on a stream. The first request opens the stream.
     pub fn request<B: Backend>(
         &mut self,
         store: &Store<B>,
@@ -200,7 +200,7 @@ impl Watches {
         }
     }
 
-    /// The streams of clients that want a server with a leader.
+    /// The streams that require the server to have a leader.
     pub(crate) fn that_require_leader(&self) -> impl Iterator<Item = WatchStreamId> {
         self.streams.iter().filter(|(_, stream)| stream.requires_leader).map(|(id, _)| *id)
     }
@@ -265,7 +265,7 @@ impl Watches {
         Ok(id)
     }
 
-    /// Puts a watcher into the group of its state.
+    /// Adds a watcher to the group for its state.
     fn enlist(&mut self, id: WatcherId) {
         let Some(watcher) = self.streams.get(&id.0).and_then(|stream| stream.watchers.get(&id.1))
         else {
@@ -281,7 +281,7 @@ impl Watches {
         }
     }
 
-    /// Takes a watcher out of the group of its state.
+    /// Removes a watcher from the group for its state.
     fn delist(&mut self, id: WatcherId) {
         let Some(watcher) = self.streams.get(&id.0).and_then(|stream| stream.watchers.get(&id.1))
         else {
@@ -304,7 +304,7 @@ impl Watches {
         }
     }
 
-    /// Gives a watcher another state.
+    /// Moves a watcher to a new state.
     fn transition(&mut self, id: WatcherId, state: State, min_revision: i64) {
         self.delist(id);
         if let Some(watcher) = self.watcher_mut(id) {
@@ -327,7 +327,7 @@ impl Watches {
         self.streams.get(&id.0)?.watchers.get(&id.1)
     }
 
-    /// Says something that answers a request; there is always room for that.
+    /// Queues a response without checking the stream's capacity.
     fn control(&mut self, stream: WatchStreamId, response: WatchResponse) {
         if let Some(stream) = self.streams.get_mut(&stream) {
             stream.under_way += 1;
@@ -340,8 +340,8 @@ impl Watches {
         stream.is_some_and(|stream| stream.under_way < WATCH_STREAM_CAPACITY)
     }
 
-    /// Sends a batch if there is room; `false` if there is not. What filters leave out is not sent,
-    /// and needs no room.
+    /// Sends a batch, or returns `false` if the stream is full. A batch whose events are all filtered out needs no
+    /// capacity.
     fn send<B: Backend>(&mut self, store: &Store<B>, id: WatcherId, batch: &Batch) -> bool {
         let Some(watcher) = self.watcher(id) else { return true };
         let events = watcher.filtered(&batch.events);
@@ -364,7 +364,7 @@ impl Watches {
         true
     }
 
-    /// Tells synced watchers of a transaction that has just ended.
+    /// Sends the events of a finished transaction to synced watchers.
     pub fn notify<B: Backend>(&mut self, store: &Store<B>, committed: &Committed) {
         if self.keys.is_empty() && self.ranges.is_empty() {
             return;
@@ -391,8 +391,7 @@ impl Watches {
         }
     }
 
-    /// The store, which was at `revision`, was replaced by another: nobody is known to be up to date any
-    /// more.
+    /// Marks all synced watchers as unsynced after the store was replaced. `revision` is the old store's revision.
     pub fn store_replaced(&mut self, revision: i64) {
         let synced: Vec<WatcherId> =
             self.keys.values().flatten().chain(&self.ranges).copied().collect();
@@ -404,7 +403,7 @@ impl Watches {
         }
     }
 
-    /// What time brings: unsynced watchers are brought up to date, others told of progress.
+    /// Runs periodic work: retries victims, syncs unsynced watchers, and sends progress notifications.
     pub fn tick<B: Backend>(&mut self, store: &Store<B>, now_ns: u64) {
         if self.streams.is_empty() {
             return;
@@ -417,7 +416,7 @@ impl Watches {
         self.tell_progress(store, now_ns);
     }
 
-    /// Tells of progress in watches that asked for it and heard nothing for an interval.
+    /// Sends progress notifications to watches that requested them and had no events for a whole interval.
     fn tell_progress<B: Backend>(&mut self, store: &Store<B>, now_ns: u64) {
         let mut quiet = Vec::new();
         for (&stream_id, stream) in self.streams.iter_mut() {
@@ -440,8 +439,8 @@ impl Watches {
         }
     }
 
-    /// Says how far a whole stream has come, if it has watches and none of them lags; else nothing, as
-    /// etcd.
+    /// Responds to a progress request if the stream has watches and all of them are synced. Otherwise, like etcd, sends
+    /// nothing.
     fn progress_of_stream<B: Backend>(&mut self, store: &Store<B>, stream: WatchStreamId) {
         let watchers = self.streams.get(&stream).map(|stream| &stream.watchers);
         let all_synced = watchers.is_some_and(|watchers| {

@@ -1,4 +1,4 @@
-//! Bringing watchers up to date that are behind.
+//! Catches up unsynced and victim watchers.
 
 use ordered::Map;
 use std::ops::{Bound, ControlFlow};
@@ -13,7 +13,7 @@ use crate::proto::mvccpb::KeyValue;
 use crate::request::WatchResponse;
 
 impl Watches {
-    /// Tells some unsynced watchers what the backend has for them.
+    /// Sends events from the backend to the next group of unsynced watchers.
     pub(super) fn sync<B: Backend>(&mut self, store: &Store<B>) {
         let chosen = self.choose();
         let current = store.revision();
@@ -33,7 +33,7 @@ impl Watches {
             let min = self.watcher(id).map_or(0, |watcher| watcher.min_revision);
             let next = batch.more_from.unwrap_or(current + 1).max(min);
             let state = match batch.more_from {
-                // What it is told later belongs to the last revision in it.
+                // A delayed batch reports the last revision that it covers.
                 _ if !self.send(store, id, &batch) => {
                     batch.revision = next - 1;
                     State::Victim(batch)
@@ -45,7 +45,7 @@ impl Watches {
         }
     }
 
-    /// The next unsynced watchers, going round.
+    /// Selects the next unsynced watchers in round-robin order.
     fn choose(&mut self) -> Vec<WatcherId> {
         let after = self.cursor.map_or(Bound::Unbounded, Bound::Excluded);
         let behind = self.unsynced.range((after, Bound::Unbounded));
@@ -56,7 +56,7 @@ impl Watches {
         chosen
     }
 
-    /// Ends a watcher whose next revision is compacted; `false` if there is no room to say so.
+    /// Cancels a watcher whose next revision is compacted. Returns `false` if its stream is full.
     fn end_compacted<B: Backend>(&mut self, store: &Store<B>, id: WatcherId) -> bool {
         if !self.has_room(id.0) {
             return false;
@@ -73,8 +73,8 @@ impl Watches {
         true
     }
 
-    /// Reads the backend from a revision on, and gives each watcher what it wants until all have
-    /// as much as they may get.
+    /// Scans the backend from revision `from` and adds each watcher's events to its batch. Stops early if all batches
+    /// are full.
     fn collect<B: Backend>(
         &self,
         store: &Store<B>,
@@ -101,7 +101,7 @@ impl Watches {
         });
     }
 
-    /// Sends what victims hold, as far as their streams have room again.
+    /// Sends the victims' batches if their streams have capacity again.
     pub(super) fn revive_victims<B: Backend>(&mut self, store: &Store<B>) {
         let victims: Vec<WatcherId> = self.victims.iter().copied().collect();
         for id in victims {

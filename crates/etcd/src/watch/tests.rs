@@ -1,4 +1,4 @@
-//! The promises of watches: ordered, unique, reliable, atomic, resumable, bookmarkable.
+//! Tests etcd's watch guarantees: ordered, unique, reliable, atomic, resumable, bookmarkable.
 
 use super::*;
 use crate::mvcc::{KeyRange, MemoryBackend, Rules};

@@ -1,4 +1,4 @@
-//! One watch: what it is for, and how far it has come.
+//! A single watcher: its key range, its options and its progress.
 
 use bytes::Bytes;
 
@@ -6,14 +6,14 @@ use super::batch::Batch;
 use crate::mvcc::{Backend, KeyRange, RangeOptions, Store};
 use crate::request::{Event, EventKind, WatchCreate};
 
-/// Where a watcher stands.
+/// A watcher's sync state.
 #[derive(Debug, Clone)]
 pub(super) enum State {
     /// Up to date.
     Synced,
     /// Behind, to be brought up to date from the backend.
     Unsynced,
-    /// It holds what found no room in its stream.
+    /// Holds a batch that did not fit in the stream.
     Victim(Batch),
 }
 
@@ -22,22 +22,22 @@ pub(super) enum State {
 #[derive(Debug, Clone)]
 pub(super) struct Watcher {
     range: KeyRange,
-    /// The first revision that it may not have been told of.
+    /// The first revision whose events may not have been sent yet.
     pub(super) min_revision: i64,
-    /// The first revision that it is for.
+    /// The revision at which the watch starts.
     start_revision: i64,
     no_put: bool,
     no_delete: bool,
     prev_kv: bool,
     pub(super) fragment: bool,
     pub(super) progress_notify: bool,
-    /// Whether nothing was sent since the last time for progress.
+    /// Whether nothing has been sent since the last progress interval.
     pub(super) wants_progress: bool,
     pub(super) state: State,
 }
 
 impl Watcher {
-    /// A watcher as asked for, when the store is at `revision`; or why it is refused.
+    /// Creates a watcher for a store at `revision`, or returns the reason for rejecting it.
     pub(super) fn new(create: WatchCreate, revision: i64) -> Result<Self, &'static str> {
         let key = if create.key.is_empty() { Bytes::from_static(b"\0") } else { create.key };
         let range = KeyRange::new(&key, &create.range_end);
@@ -61,7 +61,7 @@ impl Watcher {
         })
     }
 
-    /// The key, if it watches one alone.
+    /// The key, if the watcher watches a single key.
     pub(super) fn only_key(&self) -> Option<&Bytes> {
         match &self.range {
             KeyRange::One(key) => Some(key),
@@ -69,17 +69,17 @@ impl Watcher {
         }
     }
 
-    /// Whether it is to be told of an event, filters aside.
+    /// Whether an event matches the watcher's range and revision, ignoring its filters.
     pub(super) fn wants(&self, event: &Event) -> bool {
         event.kv.mod_revision >= self.min_revision && self.range.contains(&event.kv.key)
     }
 
-    /// Whether it has been told of everything up to `revision`, and is for revisions so low.
+    /// Whether the watcher is synced and starts no later than the revision after `revision`.
     pub(super) fn is_up_to(&self, revision: i64) -> bool {
         matches!(self.state, State::Synced) && self.start_revision <= revision + 1
     }
 
-    /// What the filters let through.
+    /// The events that pass the watcher's filters.
     pub(super) fn filtered(&self, events: &[Event]) -> Vec<Event> {
         let passes = |event: &&Event| match event.kind {
             EventKind::Put => !self.no_put,
@@ -88,7 +88,7 @@ impl Watcher {
         events.iter().filter(passes).cloned().collect()
     }
 
-    /// Adds what was there before each event, if that was asked for and is still readable.
+    /// Adds each event's previous key-value pair, if it was requested and has not been compacted.
     pub(super) fn with_previous<B: Backend>(
         &self,
         store: &Store<B>,

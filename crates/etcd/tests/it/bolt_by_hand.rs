@@ -1,4 +1,4 @@
-//! Files of bbolt made by hand: every page size, and damage that no real file shows.
+//! Tests with bbolt files built in the test, covering every page size and damage that no real file in the corpus has.
 
 use bytes::Bytes;
 use etcd::bolt::{Bucket, Fault, File, Value};

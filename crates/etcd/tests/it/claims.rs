@@ -1,4 +1,4 @@
-//! `docs/internals/etcd-claims.md` names tests for each of its claims, and all of them are there.
+//! Checks that every claim in `docs/internals/etcd-claims.md` names tests, and that those tests exist.
 
 use std::collections::BTreeSet;
 use std::fs;

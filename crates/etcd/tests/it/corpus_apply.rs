@@ -1,5 +1,5 @@
-//! Logs of real servers, applied from the first entry on: every range, hash and member is what
-//! the real server answered.
+//! Applies real etcd's logs from the first entry, and checks that every range, hash and member matches the real
+//! server's responses.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! Backends of real servers: revisions, hashes, leases, alarms and members are what etcd and its
-//! tools say.
+//! Reads real etcd's backends, and checks that revisions, hashes, leases, alarms and members match the output of etcd
+//! and its tools.
 
 use std::path::Path;
 

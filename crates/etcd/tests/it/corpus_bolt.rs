@@ -1,4 +1,4 @@
-//! Backends of real servers, read page by page: what `bbolt` says of them is what we find.
+//! Reads real etcd's backends page by page, and compares the results with the `bbolt` tool's output.
 
 use std::path::Path;
 

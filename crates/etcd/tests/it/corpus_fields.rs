@@ -1,10 +1,10 @@
-//! Every field of real files, with its bytes.
+//! Checks the decoded fields of real etcd's files, and the byte range of each field.
 
 use crate::corpus;
 use etcd::datadir::{DataDir, Field, Piece};
 
-/// The fields of a piece that do not lie in another one cover it, one behind the other; the others
-/// lie in the one that they are named after.
+/// The top-level fields must cover the piece without gaps. Each nested field must be inside the parent field in its
+/// name.
 fn check_piece(file: &str, piece: &Piece) {
     let place = || format!("{file} at {} ({})", piece.offset, piece.kind);
     let end = piece.offset + piece.length;

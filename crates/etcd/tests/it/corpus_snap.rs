@@ -1,5 +1,5 @@
-//! `.snap` files of real servers: which one a boot picks, what is in it, and that the tree which we
-//! build from the log is the one that they wrote.
+//! Tests with real etcd's `.snap` files: which file startup selects, what it contains, and whether the v2 store built
+//! from the log matches it.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! Directories of real servers, backend and log together: keys and hashes are what the server
-//! answered, and after a crash what it answered once it was up again.
+//! Reads the backend and WAL of real etcd's directories together. Keys and hashes must match the server's responses,
+//! which for a crashed server were recorded after its restart.
 
 use std::path::Path;
 
@@ -56,7 +56,7 @@ fn check_key(case: &str, kv: &KeyValue, truth: &Value, names: [&str; 6]) {
     assert!(value.starts_with("sha256:") || value == STANDARD.encode(&kv.value), "{case}");
 }
 
-/// Of the torn log's keys the truth has the lengths of values.
+/// For the torn log, the truth file has only the length of each value.
 fn check_outline(case: &str, kvs: &[KeyValue], truth: &Value) {
     let theirs = truth.as_array().unwrap();
     assert_eq!(kvs.len(), theirs.len(), "{case}");
@@ -175,7 +175,7 @@ fn what_the_log_adds_is_counted() {
     assert!(alone.store().revision() < killed.store().revision(), "which the backend lacks");
 }
 
-/// Of the killed member the backend is one entry ahead of the commit index in its log.
+/// The killed member's backend is one entry ahead of the commit index in its WAL.
 #[test]
 fn a_backend_ahead_of_the_commit_index_has_its_compacted_revisions_too() {
     let Some(folder) = corpus::folder() else { return };

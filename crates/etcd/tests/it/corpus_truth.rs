@@ -1,4 +1,4 @@
-//! What the truth files say beyond keys, hashes and pages: and that nothing in them is passed over.
+//! Compares the truth files' fields other than keys, hashes and pages, and checks that no field is left untested.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -55,8 +55,8 @@ fn names(value: &Value, parent: &str, found: &mut BTreeSet<String>) {
     }
 }
 
-/// Every name of a field in any truth file stands in the source of a test that compares it, or in
-/// the list above with the reason why it is not compared.
+/// Every field name in the truth files must appear in the source of a test that compares it, or in the list above with
+/// the reason for skipping it.
 #[test]
 fn no_field_of_the_truth_is_passed_over() {
     let Some(folder) = corpus::folder() else { return };
@@ -106,7 +106,7 @@ fn state(folder: &Path, case: &str) -> State {
     corpus::open(folder, case).state().unwrap()
 }
 
-/// Who answers: the same cluster; the member and the term where it is this one's own answer.
+/// Checks a response header against the directory. The member ID is compared only for this member's own responses.
 fn check_header(case: &str, ours: &Inspection, header: &Value, is_own: bool) {
     if header.is_null() {
         return;
@@ -206,7 +206,7 @@ fn the_status_is_that_of_the_endpoint() {
             alarms.map(|raised| format!("memberID:{} alarm:{} ", raised.member_id, raised.alarm));
         assert_eq!(strings(&status["errors"]), raised.collect::<Vec<_>>(), "{case}");
         if case.starts_with("C_") {
-            // Each member's pages lie in its own way; the truth has one's.
+            // Each member has a different page layout, and the truth file covers only one member.
             continue;
         }
         assert_eq!(backend.size, status["dbSize"], "{case}");

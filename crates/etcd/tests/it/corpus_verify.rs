@@ -1,5 +1,5 @@
-//! `verify` beside real servers: of every damaged directory the verdict that etcd 3.4.23 came to,
-//! and the place of the damage; of every undamaged one, nothing.
+//! Compares `verify` with real etcd. For each damaged directory, it must reach etcd 3.4.23's verdict and locate the
+//! damage. For undamaged directories, it must report nothing.
 
 use crate::corpus;
 use etcd::datadir::{
@@ -118,7 +118,7 @@ fn every_damaged_place_is_named() {
                 && damage.record == record
         });
         assert!(covers, "{case}: {record} in {file} at {at} is not in {:#?}", found.damage);
-        // Whoever made the damage said where it is, of these down to the record or page.
+        // The corpus describes each damage, and these descriptions name the exact record or page.
         if let Some(place) = place_in(verdicts[case]["damage"].as_str().unwrap()) {
             described += 1;
             assert!(record.contains(&place), "{case}: {record} is not {place}");
@@ -306,7 +306,7 @@ fn damaged_users_and_roles_get_the_real_verdict_and_are_made_again() {
     let Some(folder) = corpus::folder() else { return };
     let files = corpus::files(&folder, "A1_single");
     let whole = DataDir::from_files(files.clone()).unwrap().inspect().auth;
-    // A tag becomes that of a group; then a permission ends at "c" instead of "b".
+    // Two flips turn a field tag into a group tag. The third makes a permission end at "c" instead of "b".
     let cases: [(&[u8], usize, u8, Option<&str>); 3] = [
         (b"\x0a\x05u-dev\x12", 7, 1, Some("failed to unmarshal 'authpb.User'")),
         (b"\x0a\x06r1-dev\x12", 8, 1, Some("failed to unmarshal role struct (name: r1-dev)")),

@@ -1,5 +1,5 @@
-//! Logs of real servers: what they hold is what `etcd-dump-logs` says, and writing their records
-//! again gives the same bytes.
+//! Tests with real etcd's WAL files. Their contents must match the output of `etcd-dump-logs`, and re-encoding their
+//! records must give identical bytes.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! Watches over the stores of real servers: from the first revision that is left on, the events are
-//! those that the server told.
+//! Watches real etcd's stores from the oldest available revision, and checks that the events match what the real server
+//! sent.
 
 use std::path::Path;
 

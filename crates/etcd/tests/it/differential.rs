@@ -1,8 +1,8 @@
-//! Random sequences of requests against our server and a real etcd, side by side in one life of
-//! each: every answer is the same, field by field, and so is what watches tell, response by response.
+//! Sends random request sequences to this server and to real etcd, without restarting either. Responses must match
+//! field by field, and watch streams must match response by response.
 //!
-//! `SEQUENCES=1..8001` chooses which; a sequence is what its number makes it, and starts from what
-//! the ones before it left.
+//! `SEQUENCES=1..8001` selects the sequences. A sequence's number determines its requests, and it starts from the state
+//! that the earlier sequences left.
 
 use std::ops::Range as Numbers;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! The first boot of a server writes what the first boot of a real one wrote.
+//! Checks that a server's first startup writes the same bytes as real etcd's first startup.
 
 use crate::corpus;
 use disk::Disk;

@@ -1,4 +1,4 @@
-//! Every flipped bit of a database whose log tells all of it is put right.
+//! Checks that any flipped bit in a database is repaired if the WAL contains the full history.
 
 use std::ops::Range;
 

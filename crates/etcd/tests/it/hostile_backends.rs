@@ -1,5 +1,5 @@
-//! Whatever is changed in a real backend, reading it returns, and a walk that finds nothing wrong
-//! leads to keys in order.
+//! Corrupts real backends at random. Reading must always terminate without a panic, and if the integrity check passes,
+//! the keys must be in order.
 
 use std::sync::OnceLock;
 

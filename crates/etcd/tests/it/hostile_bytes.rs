@@ -1,5 +1,5 @@
-//! Whatever the bytes of a log or of a directory are, reading returns: a result, or an error that
-//! names file and offset.
+//! Feeds arbitrary bytes to the WAL and directory readers. They must always return a result, or an error with the file
+//! and offset.
 
 use bytes::Bytes;
 use etcd::datadir::{DataDir, DataFile, Field, Piece};

@@ -1,5 +1,5 @@
-//! `verify` on bytes that nobody wrote: a verdict, whatever is cut off or flipped, and every change
-//! that a checksum covers is seen.
+//! Runs `verify` on truncated and bit-flipped files. It must always reach a verdict, and detect every change that a
+//! checksum covers.
 
 use crate::corpus;
 use etcd::datadir::{DataDir, DataFile, Release, Verdict, Verification};

@@ -1,4 +1,4 @@
-//! All integration tests of the server in one program: it links once, however often it is built.
+//! The crate's integration tests, combined into one binary so that each build links only once.
 #![allow(
     clippy::case_sensitive_file_extension_comparisons,
     clippy::missing_assert_message,

@@ -1,4 +1,4 @@
-//! A database that is read piece by piece says what the same bytes in memory say.
+//! Checks that a database read on demand gives the same results as the same bytes in memory.
 
 use crate::corpus;
 use bytes::Bytes;
@@ -193,7 +193,7 @@ fn a_disk_that_fails_on_the_way_is_an_error_that_names_file_and_reason() {
     }
 }
 
-/// Nothing can be promised of a file that changes under the reader, but that it ends with an answer.
+/// If a file changes while it is read, the only guarantee is that the reader finishes with a result or an error.
 #[test]
 fn a_file_that_changes_while_it_is_read_ends_in_an_answer() {
     let Some(folder) = corpus::folder() else { return };

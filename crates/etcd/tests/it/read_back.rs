@@ -1,4 +1,4 @@
-//! `export` and `repair` notice when what they wrote is not what they meant to write.
+//! Checks that `export` and `repair` detect output that differs from what they meant to write.
 
 use etcd::bolt::{PageSource, PageStore};
 use etcd::datadir::{Export, ExportAs};

@@ -1,4 +1,4 @@
-//! Directories of clusters on their way from 3.4 to 3.7: the verdict, the cause and the cure.
+//! Tests the verdict, cause and remedy for directories from clusters that are being upgraded from 3.4 to 3.7.
 
 use crate::by_hand::{ByHand, member};
 use crate::machine::changed;
@@ -206,7 +206,7 @@ fn a_start_that_was_interrupted_stored_nothing_and_a_joining_member_is_healthy()
     assert!(cause(&found).contains("nothing was ever stored"), "{found:#?}");
     assert!(cure(&found).contains("start the server with an empty one"), "{found:#?}");
     assert_eq!(found.damage, [], "nothing is damaged");
-    // Of a cluster with more members than this one.
+    // A log from a cluster that has other members.
     let log = nothing.files().pop().unwrap();
     let joining = changed(&log, |bytes| *bytes = joining_log());
     for files in [vec![joining.clone()], vec![joining, nothing.files().remove(0)]] {
@@ -275,7 +275,7 @@ fn a_database_whose_first_pages_were_never_written_is_reported_in_the_words_of_t
     let db = changed(&files[0], |bytes| {
         bytes.truncate(4 * 4096);
         bytes[2 * 4096..].fill(0);
-        // The meta pages refer to a list of free pages, as those of a new database do.
+        // The meta pages refer to a freelist, as they do in a new database.
         for (page, transaction) in [(0, 0_u64), (4096, 1)] {
             let meta = &mut bytes[page + 16..page + 80];
             meta[16..24].copy_from_slice(&3_u64.to_le_bytes());

@@ -1,5 +1,5 @@
-//! Directories with a transaction that deletes keys and puts them again, before and after the compaction that loses
-//! them (etcd issue 22376). The losses are made by a server with the injected bug.
+//! Tests directories in which a transaction deletes keys and puts them again, before and after the compaction that
+//! loses those keys (etcd issue 22376). A server with the injected bug produces the losses.
 
 use etcd::bugs::{Bug, Bugs};
 use etcd::datadir::{DamageKind, DataDir, DataFile, Export, ExportAs, LostKind};

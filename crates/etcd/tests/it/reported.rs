@@ -1,4 +1,5 @@
-//! Directories that users have reported, with what real servers do with them. Each stands for its kind.
+//! Tests kinds of directories that users have reported, against the way that real etcd handles them. Each test
+//! represents one kind.
 
 use crate::corpus;
 use crate::machine::changed;

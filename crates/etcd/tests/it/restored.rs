@@ -1,5 +1,5 @@
-//! Directories whose log is not the whole history of the store: `etcdctl snapshot restore` made them,
-//! or the log is gone. What the store alone holds is neither damage nor given away.
+//! Tests directories whose WAL lacks part of the store's history, because `etcdctl snapshot restore` created them or
+//! the WAL is missing. Data that exists only in the store must not be reported as damage or discarded.
 
 use crate::machine::{Machine, changed, config, directory};
 use bytes::Bytes;

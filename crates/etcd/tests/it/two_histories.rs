@@ -1,4 +1,5 @@
-//! A restored database in a live directory: every command reads the log's history or the database's, never a mix.
+//! Tests a restored database inside a live data directory. Every command must use either the WAL's history or the
+//! database's history, never a mix.
 
 use etcd::datadir::{DataDir, DataFile, ExportAs};
 use etcd::request::{KeyValue, Request};

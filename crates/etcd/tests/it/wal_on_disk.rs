@@ -1,5 +1,5 @@
-//! Writing a log over a disk that loses power: what was reported saved comes back, and what comes
-//! back is what was written up to some save.
+//! Tests WAL writes on a disk that loses power. Every save reported as durable must be recovered, and the recovered log
+//! must be a prefix of the saves.
 
 use bytes::Bytes;
 use disk::{Disk, Ticket, Unsynced};
@@ -205,7 +205,7 @@ fn segments_that_no_boot_reads_are_given_up() {
 fn a_segment_name_lost_in_a_power_cut_costs_nothing_that_was_saved() {
     let (mut disk, mut wal) = created();
     wal.save(&mut disk, &[entry(1, 1, 4000)], Some(&state(1, 1, 0))).unwrap();
-    // All syncs but that of the directory.
+    // Complete every fsync except the directory's.
     while !names(&disk).iter().any(|name| name.starts_with("0000000000000001")) {
         for ticket in disk.take_issued() {
             disk.complete(ticket);

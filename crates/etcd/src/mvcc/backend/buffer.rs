@@ -1,8 +1,9 @@
-//! The changes of the open batch, ordered, in front of what is committed.
+//! Buffers the open batch's changes in key order, as an overlay on the committed data.
 //!
-//! etcd keeps them twice, in nodes of the open bbolt transaction and in a buffer for readers; here
-//! they are kept once, and become a transaction when the batch is closed. Source: etcd
-//! release-3.4, `mvcc/backend/tx_buffer.go`.
+//! etcd keeps these changes twice: in the open bbolt transaction and in a read buffer. Here they are kept once, and
+//! become a bbolt transaction when the batch is committed.
+//!
+//! Source: etcd release-3.4, `mvcc/backend/tx_buffer.go`.
 
 use std::ops::ControlFlow;
 
@@ -12,7 +13,7 @@ use ordered::SharedMap;
 use super::Visit;
 use crate::bolt::{Cursor, Item, Problem};
 
-/// Changes of one bucket: a value, or `None` for a key that was removed. Cloning costs nothing.
+/// The changes to one bucket. `None` marks a deleted key. Cloning is cheap.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Buffer {
     changes: SharedMap<Bytes, Option<Bytes>>,
@@ -36,14 +37,14 @@ impl Buffer {
         self.changes.iter()
     }
 
-    /// What the batch makes of a key: `None` if it does not touch it.
+    /// The pending change to a key, or `None` if the batch does not touch the key.
     pub(super) fn get(&self, key: &[u8]) -> Option<&Option<Bytes>> {
-        // Revisions that are committed are below all others.
+        // Fast path: committed revisions sort before all buffered revisions.
         let (first, _) = self.changes.first_key_value()?;
         if key < first { None } else { self.changes.get(key) }
     }
 
-    /// Visits a range of what is committed with the changes laid over it.
+    /// Visits a key range, merging the buffered changes with the committed data.
     pub(super) fn scan(
         &self,
         mut committed: Option<&mut Cursor<'_>>,

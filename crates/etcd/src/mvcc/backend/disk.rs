@@ -1,11 +1,12 @@
-//! The backend in a bbolt file on the disk.
+//! The backend that a server uses: a bbolt file on the simulated disk.
 //!
-//! A batch collects in memory. It is closed when it is full, when [`Backend::commit`] asks for it,
-//! or by the server at the batch interval: [`DiskBackend::begin_commit`] makes a transaction of it,
-//! and [`DiskBackend::on_synced`] carries that through its syncs. Meanwhile nothing may be written:
-//! etcd holds the batch's lock. What is read sees the batch all the time; the server lets its clients
-//! wait all the same, as etcd does. A power cut at any moment leaves the state before the batch or after
-//! it.
+//! Changes accumulate in an in-memory batch. The batch is committed when it is full, when [`Backend::commit`] requests
+//! it, or when the server's batch interval elapses. [`DiskBackend::begin_commit`] turns the batch into a bbolt
+//! transaction, and [`DiskBackend::on_synced`] advances the transaction after each fsync.
+//!
+//! No writes are allowed during a commit, because etcd holds the batch lock. Reads always see the batch, but the server
+//! still makes clients wait, as etcd does. A power loss at any point leaves the state from either before or after the
+//! batch.
 //!
 //! Source: etcd release-3.4, `mvcc/backend/backend.go`, `batch_tx.go`.
 
@@ -21,15 +22,15 @@ use crate::bolt::{
     self, Commit, Compact, CompactProgress, Db, DbError, DbOptions, Progress, Stream, Tree,
 };
 
-/// How full the pages of revisions are made, in percent: they are written in order.
+/// The page fill percentage for the `key` bucket. It is high because revisions are written in order.
 const FILL_PERCENT_OF_REVISIONS: u32 = 90;
 
-/// How a backend is kept.
+/// Backend configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BackendOptions {
-    /// `--backend-batch-limit`: changes after which a batch is closed.
+    /// `--backend-batch-limit`: the number of changes that triggers a commit.
     pub batch_limit: usize,
-    /// The file.
+    /// Options for the bbolt file.
     pub db: DbOptions,
 }
 
@@ -43,29 +44,29 @@ impl Default for BackendOptions {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {source}")]
 pub struct BackendError {
-    /// The file.
+    /// The path of the affected file.
     pub path: String,
-    /// What is wrong.
+    /// The underlying error.
     pub source: DbError,
-    /// Only the copy of a defragmentation could not be written: it is given up, and the backend is
-    /// as it was. A server dies of anything else.
+    /// Only the temporary copy for a defragmentation failed. The copy is discarded and the backend is unchanged. Any
+    /// other backend error is fatal to the server.
     pub is_of_copy: bool,
 }
 
-/// What a backend waits for the disk with.
+/// The operation for which a backend is waiting on the disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Busy {
-    /// A batch is being closed.
+    /// A batch is being committed.
     Commit,
     /// The file is being copied without its free pages.
     Defragmentation,
 }
 
-/// The backend of a server. Cloning it costs nothing.
+/// A server's backend. Cloning is cheap.
 ///
-/// * A bucket that is not there yet is made by the next batch, and is empty until then.
-/// * `trees` are those of the state that `db` reads.
-/// * While `work` is under way nothing is put into the buffers.
+/// * A missing bucket reads as empty, and the next batch creates it.
+/// * `trees` matches the state that `db` reads.
+/// * Nothing is added to the buffers while `work` is in progress.
 #[derive(Debug, Clone)]
 pub struct DiskBackend {
     path: Arc<str>,
@@ -97,12 +98,12 @@ impl DiskBackend {
             work: None,
         };
         backend.find_trees(|_| true);
-        // Each bucket that is to be made is a change of the first batch.
+        // Each missing bucket counts as a change in the first batch.
         backend.pending = backend.trees.iter().filter(|tree| tree.is_none()).count();
         backend
     }
 
-    /// The file.
+    /// The path of the bbolt file.
     pub fn path(&self) -> &str {
         &self.path
     }
@@ -112,7 +113,7 @@ impl DiskBackend {
         &self.db
     }
 
-    /// What it waits for the disk with. Nothing may be put or deleted meanwhile.
+    /// The operation in progress, if any. No puts or deletes are allowed until it finishes.
     pub fn busy(&self) -> Option<Busy> {
         match &self.work {
             None => None,
@@ -121,7 +122,7 @@ impl DiskBackend {
         }
     }
 
-    /// The sync that it waits for.
+    /// The fsync that the backend is waiting for.
     pub fn waits_for(&self) -> Option<Ticket> {
         match &self.work {
             None => None,
@@ -130,7 +131,7 @@ impl DiskBackend {
         }
     }
 
-    /// Begins to close the batch; `false` if there is nothing in it.
+    /// Starts committing the batch. Returns `false` if the batch is empty.
     pub fn begin_commit(&mut self, disk: &mut Disk) -> Result<bool, BackendError> {
         assert!(self.work.is_none(), "one thing at a time");
         self.is_commit_wanted = false;
@@ -163,7 +164,7 @@ impl DiskBackend {
         Ok(true)
     }
 
-    /// Begins to copy the file without its free pages. The batch must be closed.
+    /// Starts copying the file without its free pages. The batch must be committed first.
     pub fn begin_defragmentation(&mut self, disk: &mut Disk) -> Result<(), BackendError> {
         assert!(self.work.is_none() && self.pending == 0, "the batch is closed first");
         let temporary = format!("{}.tmp.{}", self.path, self.db.file().meta().transaction);
@@ -173,8 +174,8 @@ impl DiskBackend {
         Ok(())
     }
 
-    /// Takes a completed sync; `true` if it ended what was under way. Others than its own change
-    /// nothing.
+    /// Handles a completed fsync, and returns `true` if the operation in progress has finished. Unrelated tickets are
+    /// ignored.
     pub fn on_synced(&mut self, ticket: Ticket, disk: &mut Disk) -> Result<bool, BackendError> {
         if self.waits_for() != Some(ticket) {
             return Ok(false);
@@ -191,7 +192,7 @@ impl DiskBackend {
             Work::Compact(compact) => {
                 let temporary = compact.temporary().to_owned();
                 let progress = compact.on_synced(ticket, disk).map_err(|error| {
-                    // Once it has the name of the original there is no way back.
+                    // Once the copy has replaced the database file, the defragmentation cannot be abandoned.
                     let is_renamed = !disk.exists(&temporary);
                     if is_renamed {
                         self.failed(error)
@@ -213,7 +214,7 @@ impl DiskBackend {
         Ok(self.work.is_none())
     }
 
-    /// The sync that it waits for failed, and with it what was under way.
+    /// Aborts the operation in progress because its fsync failed.
     pub fn sync_failed(&mut self, error: DiskError, disk: &mut Disk) -> BackendError {
         match self.work.take() {
             Some(Work::Compact(compact)) if !compact.is_whole() => {
@@ -238,18 +239,18 @@ impl DiskBackend {
         self.db.stream()
     }
 
-    /// The batch is part of the file's state as soon as its pages are written.
+    /// Clears the batch once its pages are written, because reads then find its changes in the file.
     fn follow(&mut self, before: u64) {
         let is_commit = !matches!(self.work, Some(Work::Compact(_)));
         if is_commit && self.db.file().meta().transaction > before {
             let batch = std::mem::take(&mut self.buffers);
             self.pending = 0;
-            // Any other bucket is where it was.
+            // The other buckets have not moved.
             self.find_trees(|bucket| !batch[slot(bucket)].is_empty());
         }
     }
 
-    /// Finds the trees of the buckets that changed, and of those that were not there.
+    /// Looks up the trees of the buckets that changed or were missing.
     fn find_trees(&mut self, has_changed: impl Fn(Bucket) -> bool) {
         let root = self.db.file().root();
         let has_changed = |bucket: &Bucket| has_changed(*bucket) || self.tree(*bucket).is_none();
@@ -264,7 +265,7 @@ impl DiskBackend {
         self.trees[slot(bucket)].as_ref()
     }
 
-    /// The bucket without the open batch; `None` if that is what makes it.
+    /// The bucket without the open batch. Returns `None` if the open batch creates the bucket.
     fn committed(&self, bucket: Bucket) -> Option<bolt::Bucket<'_>> {
         self.tree(bucket).map(|tree| self.db.file().bucket_at(tree))
     }
@@ -353,15 +354,14 @@ impl Backend for DiskBackend {
     }
 }
 
-/// The words with which etcd dies of a backend that it cannot write.
 impl BackendError {
-    /// Of a disk that refuses a write or a sync.
+    /// Wraps a failed disk write or fsync.
     pub fn of_disk(path: &str, error: DiskError) -> Self {
         Self { path: path.to_owned(), source: error.into(), is_of_copy: false }
     }
 }
 
-/// Gives up a copy. That its file cannot be removed changes nothing: a boot does it.
+/// Discards the temporary copy. A failure to remove the file is ignored, because the next startup removes it.
 fn copy_failed(disk: &mut Disk, path: &str, source: DbError) -> BackendError {
     let _ = disk.remove(path);
     BackendError { path: path.to_owned(), source, is_of_copy: true }

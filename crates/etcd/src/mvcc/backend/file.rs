@@ -1,14 +1,14 @@
-//! A bbolt file that is only read, with the changes of a log laid over it in memory.
+//! A backend that overlays in-memory changes on a read-only bbolt file.
 //!
-//! For what is read from a directory and never written back: values stay in the file until somebody
-//! asks for them, so that a file read piece by piece ([`crate::bolt::Paged`]) need not fit memory.
+//! The data directory tools use it to replay a log without writing to the directory. Values stay in the file until they
+//! are requested, so a file that is read on demand ([`crate::bolt::Paged`]) does not have to fit in memory.
 //!
-//! A log mostly produces the revisions that the file has already. Of a revision that is put as the file has it only the
-//! key is kept in memory: its value is read from the file.
+//! Replaying a log mostly produces revisions that the file already has. For a revision that matches the file, only the
+//! key is kept in memory.
 //!
-//! Whoever opens one has walked the file and found it whole. It may change or become unreadable
-//! afterwards, when the host's disk fails or a server still writes to it: then reads give nothing
-//! and the first problem is kept. Who has read asks [`FileBackend::problem`] before he believes it.
+//! The caller must check the file's integrity before opening it. The file can still change or become unreadable later,
+//! if the host's disk fails or a server is writing to it. Reads then return nothing and the first error is saved, so
+//! check [`FileBackend::problem`] before trusting the results.
 
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -20,24 +20,25 @@ use super::{Backend, Bucket, Visit, slot};
 use crate::bolt::{self, Fault, File, Problem, Tree};
 use crate::mvcc::row;
 
-/// Takes the place of a revision's value that is the one in the file: no revision, since no field has the number 0.
+/// A placeholder for a revision whose value matches the file. It cannot be a real value, because protobuf has no field
+/// number 0.
 const AS_STORED: Bytes = Bytes::from_static(b"\0as stored");
 
-/// Buckets of a file, or of none, and changes in memory. Cloning it costs nothing.
+/// The buckets of an optional file, plus in-memory changes. Cloning is cheap.
 #[derive(Debug, Clone, Default)]
 pub struct FileBackend {
     file: Option<File>,
     trees: [Option<Tree>; Bucket::ALL.len()],
-    /// The file's revisions, also where the buckets begin empty.
+    /// The file's `key` bucket, which is kept even if the backend starts with empty buckets.
     revisions: Option<Tree>,
     changes: [Buffer; Bucket::ALL.len()],
     pending: usize,
-    /// Shared by clones: what one of them met is wrong for all.
+    /// Shared between clones, because a read error in one clone affects them all.
     problem: Arc<Mutex<Option<Problem>>>,
 }
 
 impl FileBackend {
-    /// The buckets of a file.
+    /// Creates a backend from the buckets in a file.
     pub fn new(file: File) -> Result<Self, Problem> {
         let mut backend = Self::default();
         for bucket in Bucket::ALL {
@@ -49,14 +50,14 @@ impl FileBackend {
         Ok(backend)
     }
 
-    /// Empty buckets, for revisions that are mostly those of this file.
+    /// Returns an empty backend that shares this file, for rebuilding revisions that mostly match the file.
     #[must_use]
     pub fn emptied(&self) -> FileBackend {
         let (file, revisions) = (self.file.clone(), self.revisions.clone());
         FileBackend { file, revisions, ..FileBackend::default() }
     }
 
-    /// The first thing that went wrong while reading. What was read since is not to be believed.
+    /// The first read error. Results read after that error are unreliable.
     pub fn problem(&self) -> Option<Problem> {
         self.problem.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -83,7 +84,7 @@ impl FileBackend {
         Some(file.bucket_at(tree))
     }
 
-    /// The value of a revision as the file has it.
+    /// Reads a revision's value from the file.
     fn stored(&self, key: &[u8]) -> Result<Option<Bytes>, Problem> {
         let Some((file, tree)) = self.file.as_ref().zip(self.revisions.as_ref()) else {
             return Ok(None);
@@ -91,7 +92,7 @@ impl FileBackend {
         file.bucket_at(tree).value(key)
     }
 
-    /// The value of a change: of a revision that is [`AS_STORED`], the file's.
+    /// The value of a buffered change. [`AS_STORED`] is resolved from the file.
     fn value_of(&self, bucket: Bucket, key: &[u8], changed: &Bytes) -> Bytes {
         if bucket != Bucket::Key || *changed != AS_STORED {
             return changed.clone();
@@ -109,13 +110,13 @@ impl FileBackend {
         first.get_or_insert(problem);
     }
 
-    /// A revision that was there when the file was walked.
+    /// Records that a revision which passed the integrity check is now missing or invalid.
     fn note_changed(&self) {
         let detail = "the file has changed while it was read".into();
         self.note(Problem { page: 0, offset: 0, fault: Fault::Unreadable { detail } });
     }
 
-    /// Lends what the file has; of a revision always something that decodes.
+    /// Passes the file's value to `read`. For a revision, `read` always gets bytes that decode.
     fn lend_from_file(&self, bucket: Bucket, key: &[u8], read: &mut dyn FnMut(&[u8])) {
         let Some(found) = self.in_file(bucket) else { return };
         let is_revision = bucket == Bucket::Key;
@@ -210,7 +211,7 @@ impl Backend for FileBackend {
         self.pending = 0;
     }
 
-    /// Of the file; changes are never written.
+    /// The size of the file. Changes are never written, so they do not count.
     fn size_bytes(&self) -> u64 {
         let is_emptied = self.trees.iter().all(Option::is_none);
         self.file.as_ref().filter(|_| !is_emptied).map_or(0, File::size_bytes)

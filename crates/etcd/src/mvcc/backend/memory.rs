@@ -1,4 +1,4 @@
-//! Buckets in persistent maps.
+//! An in-memory backend built on persistent maps.
 
 use bytes::Bytes;
 use ordered::SharedMap;
@@ -7,7 +7,7 @@ use super::{Backend, Bucket, Visit, slot};
 
 type Buckets = [SharedMap<Bytes, Bytes>; Bucket::ALL.len()];
 
-/// Buckets in memory. Cloning costs nothing.
+/// An in-memory backend. Cloning is cheap.
 #[derive(Debug, Clone, Default)]
 pub struct MemoryBackend {
     live: Buckets,
@@ -16,14 +16,14 @@ pub struct MemoryBackend {
     bytes: u64,
 }
 
-/// What bbolt spends on one element of a leaf besides key and value.
+/// bbolt's overhead per leaf element, excluding the key and value.
 const ELEMENT_BYTES: u64 = 16;
 const PAGE_BYTES: u64 = 4096;
 /// A fresh bbolt file: two meta pages, freelist, root.
 const FRESH_BYTES: u64 = 4 * PAGE_BYTES;
 
 impl MemoryBackend {
-    /// The buckets as a crash would leave them: at the last commit.
+    /// The backend as a crash would leave it: the state at the last commit.
     #[must_use]
     pub fn crashed(&self) -> Self {
         let live = self.committed.clone();
@@ -86,7 +86,7 @@ impl Backend for MemoryBackend {
         self.pending = 0;
     }
 
-    /// What the elements would fill, in whole pages.
+    /// An estimate: the size of all elements, rounded up to whole pages.
     fn size_bytes(&self) -> u64 {
         FRESH_BYTES + self.bytes.next_multiple_of(PAGE_BYTES)
     }

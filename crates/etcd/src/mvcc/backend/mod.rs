@@ -1,14 +1,12 @@
-//! Where revisions are kept: named buckets of ordered byte keys.
+//! The storage backend: named buckets of ordered byte keys.
 //!
-//! Changes collect in a batch and become durable together: [`Backend::commit`] closes the batch.
-//! Reads see the open batch. What a crash leaves is some closed batch, never part of one, so data
-//! and consistent index that are written in one batch move together.
+//! Changes accumulate in a batch and become durable together when [`Backend::commit`] commits the batch. Reads see the
+//! open batch. A crash never leaves a partial batch, so data and a consistent index written in one batch stay in step.
 //!
-//! [`DiskBackend`] is etcd's bbolt file: what a server has. Its commits take time, so that closing a
-//! batch only asks for one; whoever has the disk lets it happen before anything else is applied.
-//! [`FileBackend`] lays changes over a file that is only read: for what is read from a directory and
-//! never written back. [`MemoryBackend`] keeps the buckets in persistent maps, for tests of what
-//! does not care.
+//! * [`DiskBackend`] is the bbolt file that a server uses. Its commits take time, so `commit` only requests a commit.
+//!   The owner of the disk must run the commit before applying anything else.
+//! * [`FileBackend`] overlays changes on a read-only file, for the data directory tools.
+//! * [`MemoryBackend`] keeps the buckets in persistent maps, for tests that do not depend on the file format.
 
 mod buffer;
 mod disk;
@@ -27,7 +25,7 @@ use std::ops::ControlFlow;
 
 use bytes::Bytes;
 
-/// In [`Bucket::Auth`]: counts the changes of users and roles, from 1; 8 bytes, big-endian.
+/// A key in [`Bucket::Auth`]. Its value counts changes to users and roles, starting at 1 (8 bytes, big-endian).
 pub(crate) const AUTH_REVISION: &[u8] = b"authRevision";
 
 /// The top-level buckets of etcd's backend.
@@ -37,19 +35,19 @@ pub enum Bucket {
     Key,
     /// `consistent_index`, `scheduledCompactRev`, `finishedCompactRev`.
     Meta,
-    /// Leases by id.
+    /// Leases by ID.
     Lease,
     /// Raised alarms.
     Alarm,
-    /// Whether users are asked who they are.
+    /// Whether authentication is enabled, and the auth revision.
     Auth,
     /// Roles by name.
     AuthRoles,
     /// Users by name.
     AuthUsers,
-    /// Members by id.
+    /// Members by ID.
     Members,
-    /// Ids that may not come back.
+    /// The IDs of removed members, which cannot be reused.
     MembersRemoved,
     /// The cluster version.
     Cluster,
@@ -87,7 +85,7 @@ impl Bucket {
     }
 }
 
-/// Called with each key and value; ends the walk with `Break`.
+/// A callback for each key and value in a scan. It returns `Break` to stop the scan.
 pub type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'a;
 
 /// Ordered buckets with batched, atomic commits.
@@ -95,8 +93,8 @@ pub trait Backend {
     /// The value under `key`.
     fn get(&self, bucket: Bucket, key: &[u8]) -> Option<Bytes>;
 
-    /// Calls `read` with the value under each of the keys that is there, only lent, and which of them it
-    /// is. Ascending keys may be found with less.
+    /// Calls `read` for each key that exists, with the key's position in `keys` and its borrowed value. Lookups can be
+    /// faster if the keys ascend.
     fn lend_each<K: AsRef<[u8]>>(
         &self,
         bucket: Bucket,
@@ -104,7 +102,7 @@ pub trait Backend {
         read: impl FnMut(usize, &[u8]),
     );
 
-    /// Visits the keys from `from` up to but without `to`, in order.
+    /// Visits the keys from `from` (inclusive) to `to` (exclusive), in order.
     fn scan(&self, bucket: Bucket, from: &[u8], to: Option<&[u8]>, visit: &mut Visit<'_>);
 
     /// Sets `key` in the open batch.
@@ -112,19 +110,19 @@ pub trait Backend {
         self.put_bytes(bucket, Bytes::copy_from_slice(key), value);
     }
 
-    /// Sets a key that is shared already.
+    /// Like `put`, but does not copy the key.
     fn put_bytes(&mut self, bucket: Bucket, key: Bytes, value: Bytes);
 
-    /// Removes `key` in the open batch; nothing if it is not there.
+    /// Deletes `key` in the open batch. A missing key is ignored.
     fn delete(&mut self, bucket: Bucket, key: &[u8]);
 
-    /// Changes in the open batch.
+    /// The number of changes in the open batch.
     fn pending(&self) -> usize;
 
-    /// Closes the batch, or asks for that: see [`Backend::wants_commit`].
+    /// Commits the batch, or requests a commit. See [`Backend::wants_commit`].
     fn commit(&mut self);
 
-    /// Whether the batch waits to be closed: nothing more may be applied before that.
+    /// Whether a commit is pending. Nothing more may be applied until it has run.
     fn wants_commit(&self) -> bool {
         false
     }
@@ -132,13 +130,13 @@ pub trait Backend {
     /// Size of the file, free pages included.
     fn size_bytes(&self) -> u64;
 
-    /// The same without free pages.
+    /// The size of the file, excluding free pages.
     fn in_use_bytes(&self) -> u64 {
         self.size_bytes()
     }
 }
 
-/// Position of a bucket in an array of all.
+/// The bucket's index in per-bucket arrays.
 fn slot(bucket: Bucket) -> usize {
     bucket as usize
 }

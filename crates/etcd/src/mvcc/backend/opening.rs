@@ -1,17 +1,20 @@
-//! From a path to a backend.
+//! Opens or creates the backend file and makes it durable.
 //!
 //! ```text
-//! no file ─→ create ──────────────────────┐
+//! no file ─→ create ───────────────────────┐
 //! file ────→ open, check, find free pages ─┴→ sync file and directory → backend, its first batch
 //!                                            makes missing buckets
 //! ```
 //!
-//! Two steps more than etcd. The directory of a new file is synced too, so that a log that names
-//! entries of it is never without it. And so is a file that was there: when only the process died,
-//! the last commit's meta page may be in the machine's cache alone. The next transaction writes
-//! over pages that the meta page before it still needs, and a power cut could leave that one.
-//! Source: etcd release-3.4, `mvcc/backend/backend.go` (`newBackend`), and the places that create
-//! their buckets at boot.
+//! There are two fsyncs that etcd does not make:
+//!
+//! * The directory of a new file is synced, so that a power loss cannot leave a log without its backend.
+//! * An existing file is synced. After a process crash, the last commit's meta page may exist only in the page cache.
+//!   The next transaction overwrites pages that the previous meta page still references, and a power loss could then
+//!   revert the file to that previous meta page.
+//!
+//! Source: etcd release-3.4, `mvcc/backend/backend.go` (`newBackend`), and the code that creates each bucket at
+//! startup.
 
 use ordered::Set;
 
@@ -20,25 +23,25 @@ use ::disk::{Disk, Ticket};
 use super::disk::{BackendError, BackendOptions, DiskBackend};
 use crate::bolt::{Db, DbError, directory_of};
 
-/// A backend that is being made or made durable.
+/// A backend that is being created or synced.
 #[derive(Debug, Clone)]
 pub struct Opening {
     backend: DiskBackend,
-    /// Syncs of the file and its name.
+    /// The pending fsyncs of the file and its directory.
     waits_for: Set<Ticket>,
 }
 
-/// How far that has come.
+/// The state of a backend that is being opened.
 #[derive(Debug, Clone)]
 pub enum Opened {
-    /// It waits for the disk.
+    /// An fsync is pending.
     Waiting(Box<Opening>),
-    /// It is there.
+    /// The backend is ready to use.
     Ready(Box<DiskBackend>),
 }
 
 impl Opening {
-    /// Opens the file at `path`, or makes it. Its directory must be there.
+    /// Opens or creates the file at `path`. The directory must exist.
     pub fn begin(
         disk: &mut Disk,
         path: &str,
@@ -67,7 +70,7 @@ impl Opening {
         Opening::synced(disk, DiskBackend::new(path, options, db), synced)
     }
 
-    /// Opens a file whose bytes are durable, under whatever name.
+    /// Opens a file whose contents are already durable, even if its name is not.
     pub fn of_durable(
         disk: &Disk,
         path: &str,
@@ -88,7 +91,7 @@ impl Opening {
         Ok(Opened::Waiting(Box::new(Self { backend, waits_for })))
     }
 
-    /// Takes a completed sync; others than its own change nothing.
+    /// Handles a completed fsync. Unrelated tickets are ignored.
     pub fn on_synced(mut self, ticket: Ticket) -> Opened {
         self.waits_for.remove(&ticket);
         if self.waits_for.is_empty() {

@@ -1,4 +1,4 @@
-//! The backend on the disk against the one in memory.
+//! Tests the disk backend, using the in-memory backend as a reference.
 
 use std::ops::ControlFlow;
 

@@ -1,4 +1,4 @@
-//! Requests and watches on their way in: whose they are, and whether that user may read or manage.
+//! Authenticates incoming requests and watches, and authorizes reads and administrative requests.
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "anybody may ask for the rest")]
 
@@ -13,11 +13,11 @@ use crate::server::Effects;
 use crate::server::reads::{Ask, Read};
 use crate::server::running::Running;
 
-/// bbolt takes no longer key. A real server exits when it applies such a name.
+/// bbolt's maximum key length. Real etcd exits when it applies a longer name.
 const NAME_BYTES_MAX: usize = 32_768;
 
-/// A linearizable read and a password are judged by the users that the leader has, and a token may be newer than this
-/// server's state. These wait as a linearizable read does.
+/// Admits a request. Linearizable reads and logins must be checked against the leader's user data, and a token can be
+/// newer than this server's state. Those requests first wait like a linearizable read.
 pub(super) fn request(server: &mut Running, signed: Signed, effects: &mut Effects) {
     let is_linearizable = match &signed.request {
         Request::Range(range) => !range.serializable,
@@ -43,7 +43,7 @@ pub(super) fn resume(server: &mut Running, now_ns: u64, effects: &mut Effects) -
     for (stream, request, since_ns) in std::mem::take(&mut server.auth.watches) {
         let is_early = matches!(&request, WatchRequest::Create(create) if is_ahead(server, &create.token))
             && now_ns < since_ns + server.config.request_timeout_ns();
-        // A stream keeps its order.
+        // Preserve the order of requests within a stream.
         if is_early || server.auth.watches.iter().any(|(waiting, ..)| *waiting == stream) {
             server.auth.watches.push((stream, request, since_ns));
         } else {
@@ -57,12 +57,12 @@ fn is_ahead(server: &Running, token: &str) -> bool {
     Tokens::index_of(token) > server.applier.applied().index
 }
 
-/// A call has checked that the message can be read.
+/// `Call` has already checked that the message decodes.
 fn decode(message: &Bytes) -> InternalRaftRequest {
     InternalRaftRequest::decode(message.clone()).unwrap_or_default()
 }
 
-/// While authentication is off a token is ignored, as from 3.4.28 on.
+/// Resolves a token to its user. Tokens are ignored while authentication is disabled, as in etcd since 3.4.28.
 fn author(server: &mut Running, now_ns: u64, token: &str) -> Result<RequestHeader, AuthError> {
     if token.is_empty() || !AuthStore(&mut server.applier).is_on() {
         return Ok(RequestHeader::default());
@@ -92,7 +92,8 @@ fn serve(server: &mut Running, now_ns: u64, signed: Signed) -> Result<Option<Rep
     answer
 }
 
-/// What goes through the log needs no more than a valid token here, or none.
+/// Authorizes a request. A request that goes through the log is authorized when it is applied, so here its token only
+/// has to be valid or absent.
 fn permit(
     server: &mut Running,
     author: Result<RequestHeader, AuthError>,
@@ -135,7 +136,7 @@ fn permit(
     Ok(())
 }
 
-/// What a request of the Auth service becomes in the log. Passwords that a client has hashed are a field of 3.5.
+/// Converts an Auth request to its log form. Client-hashed passwords are cleared, because that field was added in 3.5.
 fn proposal(
     server: &mut Running,
     mut request: InternalRaftRequest,
@@ -173,7 +174,7 @@ fn watch(server: &mut Running, now_ns: u64, stream: WatchStreamId, mut request: 
 
 fn permit_watch(server: &mut Running, now_ns: u64, create: &WatchCreate) -> Result<(), AuthError> {
     let author = author(server, now_ns, &create.token)?;
-    // The least key that there can be.
+    // An empty key means the lowest possible key.
     let key: &[u8] = if create.key.is_empty() { &[0] } else { &create.key };
     AuthStore(&mut server.applier).check_read(&author, key, &create.range_end)
 }

@@ -1,4 +1,4 @@
-//! Committed entries: those about users and roles are carried out, and writes are refused if their user may not.
+//! Applies committed Auth entries, and rejects committed writes whose user lacks permission.
 
 use bytes::Bytes;
 use raft::{Entry, EntryType};
@@ -12,7 +12,8 @@ use crate::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
 use crate::request::Reply;
 use crate::server::running::Running;
 
-/// `--bcrypt-cost`: the least. With etcd's 10, each login would stop all simulated servers for a tenth of a second.
+/// `--bcrypt-cost`, set to the minimum. With etcd's default of 10, each login would pause the whole simulation for a
+/// tenth of a second.
 const BCRYPT_COST: u32 = 4;
 
 pub(super) fn entry(server: &mut Running, now_ns: u64, entry: &Entry) -> Option<Outcome> {
@@ -30,7 +31,7 @@ pub(super) fn entry(server: &mut Running, now_ns: u64, entry: &Entry) -> Option<
     } else {
         Some(AuthStore(&mut server.applier).check_keys(&author, &request).err()?)
     };
-    // The store only counts the entry.
+    // Apply an empty entry in its place, to advance the applied and consistent indexes.
     let counted = server.applier.apply(&Entry { data: Bytes::new(), ..entry.clone() });
     Some(counted.map(|_| {
         let items = refusal.map_or_else(|| carry_out(server, now_ns, &author, *request), Err);
@@ -88,7 +89,7 @@ fn carry_out(
         Changed::Disabled => *tokens = Tokens::default(),
         Changed::Nothing | Changed::Enabled | Changed::Roles => {}
     }
-    // With the consistent index, or a restart would count the change again.
+    // Save the consistent index with the change. Otherwise a restart would apply the change again.
     server.applier.flush();
     Ok(Vec::new())
 }

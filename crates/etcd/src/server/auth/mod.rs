@@ -1,11 +1,13 @@
-//! The Auth service of a running server: tokens are checked when a request comes in, and permissions when it is read or
-//! applied.
+//! The Auth service of a running server. It checks tokens when a request arrives, and permissions when the request is
+//! served or applied.
 //!
-//! A server calls all of this through the table [`Auth`] in its configuration. So a program that never names
-//! [`Auth::SIMPLE_TOKENS`], such as the page's first worker, contains none of it, bcrypt included. Without the service a
-//! server ignores tokens and skips entries about users.
+//! The server calls this module only through the [`Auth`] function table in its configuration. A binary that never
+//! references [`Auth::SIMPLE_TOKENS`], such as the web app's smaller worker, therefore contains none of this code and
+//! no bcrypt. Without the service, a server ignores tokens and skips Auth entries.
 //!
-//! Whatever the release, every member checks the reads of a transaction too, not only the member that was asked.
+//! In every simulated release, all members check a transaction's read permissions, not only the member that received
+//! it.
+//!
 //! Source: etcd release-3.4, `etcdserver/v3_server.go`, `api/v3rpc/{maintenance,watch}.go`.
 
 mod admit;
@@ -22,16 +24,16 @@ use crate::auth::{AuthStore, ROOT, Tokens};
 use crate::proto::etcdserverpb::RequestHeader;
 use crate::request::{Request, RequestId, WatchRequest, WatchStreamId};
 
-/// An Auth service.
+/// The function table of an Auth service.
 #[derive(Debug, Clone, Copy)]
 pub struct Auth {
-    /// Takes a request of a client.
+    /// Handles a client request.
     pub(super) admit: fn(&mut Running, Signed, &mut Effects),
-    /// Goes on with what has waited; gives whether there was anything.
+    /// Resumes waiting requests and watches. Returns whether any were processed.
     pub(super) resume: fn(&mut Running, u64, &mut Effects) -> bool,
     /// The user and revision for the header of a proposal.
     pub(super) author: fn(&mut Running, Proposer) -> RequestHeader,
-    /// Applies an entry that is about users or is refused; `None` for any other.
+    /// Applies an Auth entry or rejects an unauthorized entry. Returns `None` for other entries.
     pub(super) apply: fn(&mut Running, u64, &Entry) -> Option<Outcome>,
 }
 
@@ -43,7 +45,7 @@ impl Auth {
         Auth { admit: admit::request, resume: admit::resume, author, apply: apply::entry };
 }
 
-/// There is only one.
+/// Always equal, because there is only one implementation.
 impl PartialEq for Auth {
     fn eq(&self, _: &Auth) -> bool {
         true
@@ -61,7 +63,7 @@ pub(super) struct Signed {
     pub(super) since_ns: u64,
 }
 
-/// What the service has in memory.
+/// The service's in-memory state.
 #[derive(Debug, Clone, Default)]
 pub(super) struct AuthState {
     tokens: Tokens,
@@ -69,7 +71,7 @@ pub(super) struct AuthState {
     user: Bytes,
     /// Requests for which the server has caught up with its leader.
     pub(super) caught_up: Vec<Signed>,
-    /// What clients said on watch streams, and when.
+    /// Pending watch stream requests, with their arrival times.
     pub(super) watches: Vec<(WatchStreamId, WatchRequest, u64)>,
 }
 

@@ -1,4 +1,4 @@
-//! What clients are told.
+//! Tests the responses that clients get from a cluster.
 
 use super::lab::{Lab, value};
 use crate::request::{Compact, DeleteRange, Put, PutReply, Range, Reply, Request, RequestError};

@@ -1,4 +1,4 @@
-//! The backend's file under a running server.
+//! Tests the backend file of a running server, and the data directory tools on its files.
 
 use bytes::Bytes;
 use disk::DiskError;

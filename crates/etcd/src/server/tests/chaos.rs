@@ -1,10 +1,10 @@
-//! Whatever order messages, syncs and power cuts come in: what was acknowledged stays.
+//! Tests that acknowledged writes survive any order of messages, fsyncs and power losses.
 //!
-//! Random schedules from fixed seeds. Messages are delivered out of order, twice or never, syncs
-//! take any time, the power goes at any disk operation with any part of what was not synced. At the
-//! end everything is healed, and every acknowledged write must be found at its own revision.
+//! The schedules are random, with fixed seeds. Messages are reordered, duplicated or dropped, and fsyncs take
+//! arbitrarily long. Power can fail at any disk operation and lose any subset of the unsynced writes. Finally all
+//! faults are cleared, and every acknowledged write must exist at its revision.
 //!
-//! `SEEDS=0..2500` runs others than the short portion; see docs/internals/testing.md.
+//! Set `SEEDS=0..2500` to run more than the default seeds. See docs/internals/testing.md.
 
 use std::collections::BTreeMap;
 

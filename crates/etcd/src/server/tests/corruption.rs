@@ -1,5 +1,4 @@
-//! Members that check each other: a bit of a value that turned over on one disk, which no checksum
-//! covers, and what becomes of it.
+//! Tests the corruption checks, using a flipped bit in one member's database that no checksum covers.
 
 use super::lab::Lab;
 use crate::request::{AlarmAction, AlarmChange, AlarmKind, Reply, Request, RequestError};
@@ -136,7 +135,7 @@ fn the_leaders_history_is_the_measure() {
     for node in 0..NODES {
         lab.boot(node);
     }
-    // Whoever leads: as in etcd, the leader's history is the measure.
+    // As in etcd, the current leader's history is the reference, even if that leader is the corrupt member.
     let leads = lab.elect();
     lab.ticks(60);
     let raised = alarms(&mut lab, leads);

@@ -1,4 +1,4 @@
-//! Lives that end at the worst moment, and the next ones.
+//! Tests crashes at the worst possible points, and the recovery that follows.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What must be on disk before anybody is told.
+//! Tests what must be on disk before a server sends a message or a response.
 
 use raft::MessageType;
 

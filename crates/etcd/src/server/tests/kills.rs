@@ -1,5 +1,5 @@
-//! A process that dies leaves what it wrote in the machine's cache; the next life reads it there,
-//! and a power cut may still take it.
+//! Tests a process crash followed by a power loss. The restarted process reads unsynced writes from the page cache, and
+//! the power loss can still discard them.
 
 use std::collections::BTreeMap;
 
@@ -73,7 +73,7 @@ fn busy(size: usize) -> Lab {
     })
 }
 
-/// What a power cut leaves: nothing that was not synced, or one thing in so many.
+/// Selects the unsynced writes that survive a power loss: one in `every`, or none if `every` is 0.
 fn survivors(every: u64) -> impl FnMut(disk::Unsynced) -> bool {
     let mut count = 0;
     move |_| {

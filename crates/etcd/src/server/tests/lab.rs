@@ -1,4 +1,4 @@
-//! A few servers whose messages and syncs happen when the test says so.
+//! A test cluster in which the test controls when messages are delivered and fsyncs complete.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -1,4 +1,4 @@
-//! Leases on a running cluster: L1, L2 and L4.
+//! Tests leases in a running cluster, including invariants L1, L2 and L4 in `docs/reference/invariants.md`.
 
 use super::lab::Lab;
 use crate::request::{

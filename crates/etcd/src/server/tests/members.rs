@@ -1,4 +1,4 @@
-//! The first start, and who is in the cluster.
+//! Tests bootstrapping a cluster, and the member list and status that it reports.
 
 use raft::Role;
 

@@ -1,4 +1,4 @@
-//! Changes of the cluster while it runs.
+//! Tests runtime reconfiguration: adding, promoting, updating and removing members.
 
 use super::lab::Lab;
 use crate::datadir::{DataDir, Verdict};

@@ -1,4 +1,4 @@
-//! Servers with real steps and real disks; the test is the network, the clock and the cable.
+//! Tests that run servers on simulated disks. Each test controls the network, the clock and the power supply.
 
 mod answers;
 mod backend;

@@ -1,4 +1,4 @@
-//! The steps of a boot, beside the boot itself.
+//! Tests the startup steps that `Server::recovery` reports.
 
 use super::crashes::{log_end, rotten_leader};
 use super::lab::Lab;

@@ -1,4 +1,4 @@
-//! Room: the quota and its alarm, compactions that go on in steps.
+//! Tests the space quota, the NOSPACE alarm and incremental compaction.
 
 use super::lab::Lab;
 use crate::request::{
@@ -87,8 +87,8 @@ fn after_its_clearing_an_alarm_is_raised_by_the_next_put_without_room_only() {
     assert!(put_by_the_rule(&mut lab, 0, "small", "v"), "defragmented, there is room");
 }
 
-/// Puts that come together each find room, since none of them is in the file yet; the entries that
-/// then find none take effect all the same.
+/// Concurrent puts all pass the quota check, because none of them is in the file yet. Entries that then exceed the
+/// quota still take effect.
 #[test]
 fn an_entry_that_was_let_in_and_finds_no_room_raises_the_alarm() {
     let mut lab = Lab::with(3, |config| {

@@ -1,4 +1,4 @@
-//! Snapshots: taken, sent, installed, booted from, and what may go once they are there.
+//! Tests taking, sending, installing and loading snapshots, and purging the files that they make obsolete.
 
 use std::collections::BTreeMap;
 
@@ -93,8 +93,7 @@ fn every_mark_in_the_log_names_a_file_that_is_there() {
     assert!(marks.iter().all(|mark| mark.conf_state.is_none()), "as 3.4 writes them");
 }
 
-/// W7: the file is durable before the record that names it. Of older records the file may be
-/// purged.
+/// Invariant W7: a `.snap` file is durable before its WAL record. Files for older records may have been purged.
 fn check_marks(disk: &Disk, when: &str) {
     let Ok(marks) = wal::valid_snapshots_on(disk, WAL, &mut |_, _| {}) else { return };
     let Some(mark) = marks.iter().max_by_key(|mark| mark.index).filter(|mark| mark.index > 0)
@@ -144,8 +143,8 @@ fn a_member_that_fell_behind_the_log_catches_up_by_snapshot() {
     assert_eq!(lab.hashes().len(), 1, "and it boots from what it installed");
 }
 
-/// The walk of the old store goes with it, and that of the new one is taken up: only at its end is
-/// all gone that was to go.
+/// The old store's compaction is dropped with the store, and the new store's compaction is resumed. The history is gone
+/// only when that compaction finishes.
 #[test]
 fn who_waits_for_a_walk_hears_of_it_although_a_snapshot_took_the_place_of_the_store() {
     let mut lab = Lab::with(3, |config| {
@@ -355,8 +354,8 @@ fn a_backend_behind_the_snapshot_stops_the_boot_with_etcds_words() {
     );
 }
 
-/// The backend that came with a snapshot takes the place of the old one before the log is read; when
-/// that is torn and mended, the boot goes on with the new one.
+/// At startup, a snapshot's database replaces the old backend before the WAL is replayed. If the WAL is torn and gets
+/// repaired, startup must continue with the new backend.
 #[test]
 fn a_torn_log_behind_a_backend_that_a_boot_puts_in_place_is_repaired() {
     let (mut lab, leader, lagging) = with_one_behind();

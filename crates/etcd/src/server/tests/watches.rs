@@ -1,4 +1,4 @@
-//! Watches on a running cluster.
+//! Tests watches in a running cluster.
 
 use super::lab::Lab;
 use crate::request::{

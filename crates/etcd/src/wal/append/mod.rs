@@ -1,35 +1,35 @@
-//! Writing a log on a disk where a sync takes time.
+//! Appends to the WAL, as a state machine that advances when each fsync completes.
 //!
-//! Every call writes at once into the live image and leaves its syncs outstanding; the owner
-//! hands each completed ticket to [`Wal::on_synced`], which drives what must wait for it:
+//! Every call writes to the disk's live image immediately and leaves its fsyncs pending. The owner passes each
+//! completed ticket to [`Wal::on_synced`], which runs the next step:
 //!
 //! ```text
 //! open     rest of the last segment zeroed, if it was not ─ sync file, wal and parents ─► ready
 //! create   wal.tmp/0-0.wal written ─ sync file and wal.tmp ─► rename to wal ─ sync parents ─► ready
 //! save     frames appended ─ sync ─► saved
-//! cut      old segment cut to its length ─ sync ─► n.tmp with header ─ sync ─►
+//! cut      old segment truncated to its length ─ sync ─► n.tmp with header ─ sync ─►
 //!          rename to its name ─ sync directory ─► the save that filled the old segment is saved
 //! ```
 //!
-//! The next segment is there before it is needed: while one is written to, `0.tmp` or `1.tmp` in
-//! turn waits beside it at full length, as from etcd's file pipeline. A crash leaves it; the next
-//! life empties it and goes on with it.
+//! The next segment is preallocated as `0.tmp` or `1.tmp`, alternately, as in etcd's file pipeline. If a crash leaves
+//! that file behind, the next startup empties and reuses it.
 //!
-//! A log holds the segments that a boot from the last snapshot reads ([`Wal::release_to`]); others
-//! may be purged.
+//! The WAL holds on to the segments that a restart from the last snapshot would read ([`Wal::release_to`]). Older
+//! segments may be purged.
 //!
-//! Saves that come while a log is opened, created or cut wait in memory until it is done: a
-//! segment's first entry must not overtake its header. As in etcd, one save is never split, and a
-//! change of the commit index alone is appended without a sync.
+//! Saves that arrive while the WAL is being opened, created or cut are queued in memory, so that no entry is written
+//! before its segment's header. As in etcd, a save is never split across segments, and a change to only the commit
+//! index is appended without an fsync.
 //!
-//! Three steps more than etcd. The directory is synced before it gets its final name: etcd relies on
-//! file systems that make a new file's name durable together with its bytes; the disk below does
-//! not. And the zeroed rest is durable before anything is written over it: otherwise a power cut
-//! could leave a new record whose lost sectors hold remains of an older one instead of zeros, and
-//! the torn record would look like damage. And what an opened log was read from is durable before
-//! anything is said of it: when only the process died, its last records and the name of its last
-//! segment may be in the machine's cache alone. A real server takes them for durable all the same,
-//! and a power cut then takes what it has acknowledged.
+//! There are three safeguards that etcd lacks:
+//!
+//! * A new WAL directory is synced before it is renamed. etcd relies on file systems that persist a new file's name
+//!   together with its contents, which the simulated disk does not do.
+//! * The zeroed tail is synced before it is overwritten. Otherwise a power loss could leave old data, not zeros, in the
+//!   lost sectors of a new record, and the torn record would look like corruption.
+//! * An opened WAL is synced before the server acts on its contents. After a process crash, the last records and the
+//!   last segment's name may exist only in the page cache. Real etcd treats them as durable, so a later power loss can
+//!   lose data that it has acknowledged.
 
 mod phases;
 mod writing;
@@ -49,14 +49,14 @@ use super::{
     replay_noting, select,
 };
 
-/// How a log is laid out.
+/// WAL configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WalOptions {
-    /// Preallocated length of a segment; the save that reaches it is its last.
+    /// The preallocated length of a segment. The save that reaches this length is the segment's last.
     pub segment_bytes: u64,
-    /// What [`super::replay_as_released`] says of itself.
+    /// Whether to replay the log like [`super::replay_as_released`].
     pub skips_overwrites: bool,
-    /// Rules to break on purpose; without the cargo feature `bugs` it has no effect.
+    /// The injected bugs. They have no effect without the cargo feature `bugs`.
     pub bugs: Bugs,
 }
 
@@ -66,7 +66,7 @@ impl Default for WalOptions {
     }
 }
 
-/// One call of [`Wal::save`], [`Wal::save_snapshot`] or [`Wal::sync`]; they ascend from 1.
+/// Identifies a call to [`Wal::save`], [`Wal::save_snapshot`] or [`Wal::sync`]. IDs ascend from 1.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -80,11 +80,11 @@ enum Save {
     Sync,
 }
 
-/// What the log waits for before it can append.
+/// The fsyncs that must complete before the WAL can append.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Phase {
     Ready,
-    /// All that was read, and the zeroed rest of the segment.
+    /// The existing contents, including the zeroed tail of the last segment.
     OpenSync,
     /// The temporary directory and its segment.
     CreateSync,
@@ -106,9 +106,9 @@ enum Phase {
 #[derive(Debug, Clone)]
 struct Unsaved {
     save: SaveId,
-    /// Its sync; `None` when it needs none, or when it waits for a cut.
+    /// The pending fsync. `None` if the save needs no fsync or is waiting for a cut.
     ticket: Option<Ticket>,
-    /// It filled its segment and counts when the cut is done.
+    /// The save filled its segment, and is complete only once the cut is done.
     is_cutting: bool,
 }
 
@@ -133,12 +133,12 @@ pub struct Wal {
     phase: Phase,
     waiting: Set<Ticket>,
     unsaved: VecDeque<Unsaved>,
-    /// Outstanding tickets that a later sync has made superfluous.
+    /// Pending tickets that a later fsync has made redundant.
     covered: Set<Ticket>,
     queued: VecDeque<(SaveId, Save)>,
     last_save: SaveId,
     saved: SaveId,
-    /// Segments that a boot from the last snapshot reads.
+    /// The segments that a restart from the last snapshot would read.
     held: VecDeque<SegmentName>,
     /// The file that becomes the next segment.
     next: Option<FileId>,
@@ -148,7 +148,7 @@ pub struct Wal {
 }
 
 impl Wal {
-    /// Starts a new log in `directory`, whose parent must be there.
+    /// Creates a WAL in `directory`, whose parent must exist.
     pub fn create(
         disk: &mut Disk,
         directory: &str,
@@ -176,9 +176,11 @@ impl Wal {
         Ok(wal)
     }
 
-    /// Opens a log to go on writing, and reads it from a snapshot on. What follows the last good
-    /// record is zeroed. Until the log is idle, what was read may not be durable: nobody may be
-    /// told of it. [`WalError::UnexpectedEof`] asks for [`super::repair`], once. Each record that was read is noted.
+    /// Opens a WAL for appending, and replays it from a snapshot. Calls `note` for each record, and zeroes everything
+    /// after the last valid record.
+    ///
+    /// The replayed data may not be durable until the WAL is idle, so the caller must not act on it before then. On
+    /// [`WalError::UnexpectedEof`], call [`super::repair`] and retry once.
     pub fn open(
         disk: &mut Disk,
         directory: &str,
@@ -209,8 +211,8 @@ impl Wal {
         Ok((wal, replay))
     }
 
-    /// Appends entries, then the hard state if there is one. Entries and a change of term or vote
-    /// are synced. When this fills the segment, the save counts once the next one is in place.
+    /// Appends entries, then the hard state if there is one. Syncs if there are entries or the term or vote changed. A
+    /// save that fills the segment is complete only once the next segment is in place.
     pub fn save(
         &mut self,
         disk: &mut Disk,
@@ -229,7 +231,7 @@ impl Wal {
         Ok(self.queue(Save::Entries { entries: entries.to_vec(), state }))
     }
 
-    /// Appends the mark of a snapshot whose file is durable already, and syncs.
+    /// Appends a snapshot record and syncs. The snapshot file must already be durable.
     pub fn save_snapshot(
         &mut self,
         disk: &mut Disk,
@@ -243,7 +245,7 @@ impl Wal {
         Ok(self.queue(Save::Snapshot(mark.clone())))
     }
 
-    /// Syncs what was written without a sync of its own: a change of the commit index alone.
+    /// Syncs earlier writes that had no fsync, such as a change to only the commit index.
     pub fn sync(&mut self, disk: &mut Disk) -> Result<SaveId, WalError> {
         if self.phase == Phase::Ready {
             let save = self.next_save();
@@ -253,8 +255,8 @@ impl Wal {
         Ok(self.queue(Save::Sync))
     }
 
-    /// Takes a completed ticket and goes on with what waited for it. False when the ticket
-    /// belongs to somebody else.
+    /// Handles a completed fsync and resumes the work that was waiting for it. Returns `false` if the ticket is
+    /// unrelated.
     pub fn on_synced(&mut self, disk: &mut Disk, ticket: Ticket) -> Result<bool, WalError> {
         if self.waiting.remove(&ticket) {
             if self.waiting.is_empty() {
@@ -287,15 +289,15 @@ impl Wal {
         (self.segment, self.end)
     }
 
-    /// Gives up the segments that a boot from a snapshot at this index does not read: all before
-    /// the last one that begins below it. etcd's `ReleaseLockTo`.
+    /// Releases the segments that a restart from a snapshot at `index` would not read, like etcd's `ReleaseLockTo`. It
+    /// keeps the last segment that starts below `index`, and all later segments.
     pub fn release_to(&mut self, index: u64) {
         let reaching = self.held.iter().position(|held| held.first_index >= index);
         let first = reaching.unwrap_or(self.held.len()).saturating_sub(1);
         self.held.drain(..first);
     }
 
-    /// The first segment that is not given up.
+    /// The oldest segment that has not been released.
     pub fn first_held(&self) -> SegmentName {
         *self.held.front().expect("the current segment is held")
     }
@@ -315,7 +317,7 @@ impl Wal {
         &self.metadata
     }
 
-    /// What happened since the last call.
+    /// Takes the events since the last call.
     pub fn take_events(&mut self) -> Vec<WalEvent> {
         std::mem::take(&mut self.events)
     }
@@ -352,7 +354,7 @@ impl Wal {
     }
 }
 
-/// Where a log is built before it has its name.
+/// The temporary directory in which a new WAL is built.
 fn temporary(directory: &str) -> String {
     format!("{directory}.tmp")
 }

@@ -1,4 +1,4 @@
-//! What waits for syncs: creating a log, cutting it into segments, and then the queued saves.
+//! The WAL operations that span several fsyncs: creating the WAL, cutting a segment, and then writing the queued saves.
 
 use disk::{Disk, DiskError, FileId};
 
@@ -87,7 +87,7 @@ impl Wal {
         self.write_queued(disk)
     }
 
-    /// Writes what waited, until all is written or a segment is full again.
+    /// Writes queued saves until the queue is empty or the segment is full.
     fn write_queued(&mut self, disk: &mut Disk) -> Result<(), WalError> {
         while self.phase == Phase::Ready {
             match self.queued.pop_front() {
@@ -102,7 +102,7 @@ impl Wal {
         Ok(())
     }
 
-    /// Makes the file that becomes the next segment, or empties the one that a crash left.
+    /// Preallocates the file for the next segment, emptying any file that a crash left.
     pub(super) fn prepare_next(&mut self, disk: &mut Disk) -> Result<(), WalError> {
         self.prepared += 1;
         let path = self.prepared_path();
@@ -115,7 +115,7 @@ impl Wal {
         Ok(())
     }
 
-    /// Where the file prepared last is: two names in turn.
+    /// The path of the last preallocated file, which alternates between two names.
     fn prepared_path(&self) -> String {
         format!("{}/{}.tmp", self.directory, (self.prepared - 1) % 2)
     }

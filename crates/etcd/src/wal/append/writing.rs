@@ -1,11 +1,11 @@
-//! One save into the live image, and which saves are durable.
+//! Writes a save to the disk's live image, and tracks which saves are durable.
 
 use disk::Disk;
 
 use super::{Save, SaveId, Unsaved, Wal};
 use crate::wal::{SnapshotMark, WalError, WalEvent};
 
-/// About what a record takes beside its data.
+/// The approximate overhead of a record, excluding its data.
 const FRAME_BYTES: usize = 64;
 
 impl Wal {
@@ -89,13 +89,13 @@ impl Wal {
         Ok(())
     }
 
-    /// The first `count` unsaved saves are durable: a sync covers all that was written before it.
+    /// Marks the first `count` pending saves as durable. An fsync covers everything written before it.
     pub(super) fn cover(&mut self, count: usize) {
         let tickets = self.unsaved.iter_mut().take(count).filter_map(|save| save.ticket.take());
         self.covered.extend(tickets);
     }
 
-    /// Everything up to the first save that is still outstanding is saved.
+    /// Advances `saved` up to the first save that is still pending.
     pub(super) fn settle(&mut self) {
         let is_settled = |unsaved: &Unsaved| unsaved.ticket.is_none() && !unsaved.is_cutting;
         while self.unsaved.front().is_some_and(is_settled) {

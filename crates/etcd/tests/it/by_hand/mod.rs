@@ -1,5 +1,5 @@
-//! Directories of a member that are put together entry by entry and row by row, as releases write them that no
-//! simulated server follows.
+//! Builds data directories entry by entry and row by row, in the formats of releases that the simulator does not
+//! implement.
 
 use std::collections::BTreeMap;
 

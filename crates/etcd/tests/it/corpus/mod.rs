@@ -1,4 +1,4 @@
-//! Directories of real servers, with what those servers say about them.
+//! Loads the corpus: data directories from real etcd, and truth files with the servers' responses for them.
 
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -1,4 +1,4 @@
-//! A lone server in memory, to make data directories with.
+//! A single-member in-memory cluster that generates data directories for tests.
 
 use disk::Disk;
 use etcd::bugs::Bugs;

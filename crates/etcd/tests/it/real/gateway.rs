@@ -1,5 +1,5 @@
-//! Requests and answers in the JSON of etcd's gateway: bytes in base64, 64-bit numbers as text, and
-//! nothing that is zero.
+//! Converts requests and responses to the JSON of etcd's gateway: bytes in base64, 64-bit numbers as strings, and zero
+//! values omitted.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

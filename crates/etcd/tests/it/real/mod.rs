@@ -1,4 +1,4 @@
-//! A real etcd on loopback, spoken to by its JSON gateway; one that stays for a whole test.
+//! Runs real etcd on loopback for the duration of a test, and sends it requests through its JSON gateway.
 
 pub(crate) mod gateway;
 
@@ -62,7 +62,7 @@ impl RealEtcd {
         panic!("no answer in 10 s: {}", fs::read_to_string(folder.join("log")).unwrap());
     }
 
-    /// One call; the answer, or what stands in place of one.
+    /// Sends one request and returns the JSON response or error.
     pub(crate) fn call(&mut self, path: &str, body: &str) -> Value {
         let request = request("POST", &self.address, path, body);
         serde_json::from_slice(&ask(&mut self.connection, &request)).unwrap()
