@@ -1,51 +1,51 @@
-//! Mistakes that a raft core has made, to be made again on purpose.
+//! Injected bugs: known Raft implementation mistakes that can be enabled on purpose.
 //!
-//! A laboratory switches them on, one or several, to show that its checks notice. Each is one
-//! condition at the one place of the rule that it breaks. Without the cargo feature `bugs` the set
-//! is always empty to the core, and the compiler removes the conditions.
+//! The simulator enables them to verify that its invariant checks detect them. Each bug is a condition in the code that
+//! enforces the affected rule. Without the cargo feature `bugs`, no bug is ever active and the compiler removes the
+//! conditions.
 
 use serde::{Deserialize, Serialize};
 
-/// A rule that can be broken.
+/// A bug that can be injected into a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Bug {
-    /// A leader commits what a quorum has, of whatever term (Raft paper, figure 8).
+    /// The leader commits an entry from an earlier term as soon as a quorum has it (Raft paper, figure 8).
     CommitPriorTerm,
-    /// The vote is left out of the hard state that is to be made durable.
+    /// The node omits its vote from the hard state that it persists.
     VoteNotPersisted,
-    /// Votes are granted without a look at the candidate's log (Raft 5.4.1 left out).
+    /// The node grants votes without checking that the candidate's log is up to date (Raft 5.4.1).
     VoteWithoutLogCheck,
-    /// A new leader takes changes of the configuration at once (raft-dev, 2015).
+    /// A new leader accepts configuration changes before it has committed an entry in its term (raft-dev, 2015).
     ChangeBeforeCommit,
-    /// A node that hears of a leader votes nevertheless (thesis 4.2.3 left out).
+    /// The node votes even though it has recently heard from a leader (thesis 4.2.3).
     VoteInLease,
-    /// A pre-vote of a lower term is not answered (etcd 8243, 8501).
+    /// The node does not respond to a pre-vote request with a lower term (etcd 8243, 8501).
     PreVoteUnanswered,
-    /// A new leader serves reads before it has committed in its term (etcd 7331).
+    /// A new leader serves reads before it has committed an entry in its term (etcd 7331).
     ReadBeforeCommit,
-    /// A leader serves reads without asking anybody.
+    /// The leader serves reads without confirming its leadership with a quorum.
     ReadWithoutQuorum,
-    /// A snapshot's configuration is not taken over.
+    /// The node ignores the configuration in a snapshot that it restores.
     SnapshotWithoutConfiguration,
-    /// A leader counts its own entries before they are durable (etcd 14370).
+    /// The leader counts its own entries toward the quorum before they are durable (etcd 14370).
     OwnAppendNotAwaited,
 }
 
-/// A set of [`Bug`]s, empty unless told otherwise.
+/// A set of [`Bug`]s. The default is the empty set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bugs(u32);
 
 impl Bugs {
-    /// Nothing is broken.
+    /// The empty set.
     pub const NONE: Bugs = Bugs(0);
 
-    /// The set with this one in it.
+    /// Returns this set with `bug` added.
     #[must_use]
     pub const fn with(self, bug: Bug) -> Self {
         Self(self.0 | 1 << bug as u32)
     }
 
-    /// Whether the rule is to be broken.
+    /// Whether `bug` is active. Always false without the cargo feature `bugs`.
     pub(crate) const fn has(self, bug: Bug) -> bool {
         cfg!(feature = "bugs") && self.0 & 1 << bug as u32 != 0
     }

@@ -1,7 +1,7 @@
-//! Changes of the configuration, checked: simple ones, and through a joint configuration.
+//! Validates configuration changes and computes the resulting configuration (Raft 6).
 //!
-//! Raft 6. A simple change moves at most one voter, so that old and new majorities overlap; any
-//! other goes through a configuration in which both majorities must agree.
+//! A simple change adds or removes at most one voter, so the old and new majorities overlap. Any other change goes
+//! through a joint configuration, in which decisions need both majorities.
 
 use thiserror::Error;
 
@@ -11,7 +11,7 @@ use crate::progress::Progress;
 use crate::tracker::{Config, Tracker};
 use crate::types::{ConfState, NodeId};
 
-/// Why a change cannot be made.
+/// The reason why a configuration change is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{0}")]
 pub struct ChangeError(String);
@@ -19,9 +19,9 @@ pub struct ChangeError(String);
 /// The configuration after a change, with each member's progress.
 type Changed = Result<(Config, IdMap<Progress>), ChangeError>;
 
-/// Works out what a change makes of the configuration in a tracker, without touching it.
+/// Computes the result of a configuration change without modifying the tracker.
 ///
-/// The core does this when a committed change is applied; who wants to know beforehand can ask.
+/// The node uses a `Changer` to apply committed changes. An application can use one to check a change in advance.
 #[derive(Clone, Debug)]
 pub struct Changer {
     config: Config,
@@ -30,7 +30,7 @@ pub struct Changer {
     empty: Tracker,
 }
 
-/// Leaves the function with a [`ChangeError`].
+/// Returns early with a [`ChangeError`].
 macro_rules! refuse {
     ($($arg:tt)+) => {
         return Err(ChangeError(format!($($arg)+)))
@@ -38,7 +38,7 @@ macro_rules! refuse {
 }
 
 impl Changer {
-    /// `last_index` is where the probing of new members begins.
+    /// Starts from the configuration in `tracker`. The leader probes new members starting at `last_index`.
     pub fn new(tracker: &Tracker, last_index: u64) -> Self {
         Self {
             config: tracker.config.clone(),
@@ -48,7 +48,7 @@ impl Changer {
         }
     }
 
-    /// The kind of change that the proposal asks for.
+    /// Applies `change` as a simple change, or by entering or leaving a joint configuration, as the change specifies.
     pub fn change(self, change: &ConfChangeV2) -> Changed {
         if change.leave_joint() {
             self.leave_joint()
@@ -59,7 +59,8 @@ impl Changer {
         }
     }
 
-    /// Both configurations are in force from here on.
+    /// Enters a joint configuration. The current voters become the outgoing voters, and `changes` produce the incoming
+    /// voters.
     pub fn enter_joint(mut self, auto_leave: bool, changes: &[ConfChangeSingle]) -> Changed {
         self.check()?;
         if self.config.voters.is_joint() {
@@ -74,7 +75,7 @@ impl Changer {
         self.finish()
     }
 
-    /// The incoming configuration alone is in force from here on.
+    /// Leaves the joint configuration, keeping only the incoming voters.
     pub fn leave_joint(mut self) -> Changed {
         self.check()?;
         if !self.config.voters.is_joint() {
@@ -95,7 +96,7 @@ impl Changer {
         self.finish()
     }
 
-    /// Moves at most one voter.
+    /// Applies changes without a joint configuration. Fails if they add or remove more than one voter.
     pub fn simple(mut self, changes: &[ConfChangeSingle]) -> Changed {
         self.check()?;
         if self.config.voters.is_joint() {
@@ -111,7 +112,7 @@ impl Changer {
 
     fn apply(&mut self, changes: &[ConfChangeSingle]) -> Result<(), ChangeError> {
         for change in changes {
-            // etcd puts a zero where it decided not to make the change.
+            // etcd sets the node ID to zero to cancel a change.
             if change.node_id == 0 {
                 continue;
             }
@@ -139,7 +140,7 @@ impl Changer {
         self.config.voters.incoming.insert(id);
     }
 
-    /// A voter of the outgoing configuration stays one until that is left.
+    /// Makes `id` a learner. An outgoing voter remains a voter until the group leaves the joint configuration.
     fn make_learner(&mut self, id: NodeId) {
         let Some(mut progress) = self.progress.get(id).cloned() else {
             self.add_progress(id, true);
@@ -171,8 +172,8 @@ impl Changer {
         }
     }
 
-    /// A new member is probed from the last entry, and counts as active so that the leader does
-    /// not step down before it heard of it.
+    /// Starts tracking a new member, probing from the last entry. The member starts as active so that the quorum check
+    /// does not depose the leader before the member can respond.
     fn add_progress(&mut self, id: NodeId, is_learner: bool) {
         if is_learner {
             self.config.learners.insert(id);
@@ -244,7 +245,7 @@ fn symmetric_difference(left: &IdSet, right: &IdSet) -> usize {
         + right.iter().filter(|id| !left.contains(*id)).count()
 }
 
-/// The configuration that a snapshot or storage describes, built up in a tracker without members.
+/// Rebuilds the configuration described by a snapshot or by storage. `tracker` must have no members.
 pub(crate) fn restore(mut tracker: Tracker, last_index: u64, state: &ConfState) -> Changed {
     let single = |change_type, ids: &[NodeId]| {
         let change = move |&node_id| ConfChangeSingle { change_type, node_id };

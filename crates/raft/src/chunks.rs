@@ -1,6 +1,7 @@
-//! A row of entries that is small and cheap to clone: an entry costs its payload's place, since its
-//! index follows from its position and its term from a run of equal ones; full chunks are shared
-//! between a clone and its original, and the last one is copied.
+//! A compact sequence of log entries that is cheap to clone.
+//!
+//! Only payloads are stored per entry. Indexes are derived from positions, and terms are run-length encoded. A clone
+//! shares the full chunks and copies the last chunk.
 
 use std::collections::VecDeque;
 use std::mem::replace;
@@ -14,30 +15,30 @@ use crate::entries::Entries;
 use crate::payloads::Payloads;
 use crate::types::{Entry, EntryType, encoded_size};
 
-/// Entries in a full chunk: more than a clone copies.
+/// Number of entries in a full chunk. A clone copies fewer entries than this.
 const CHUNK: usize = 256;
 
-/// Entries in a row.
+/// Consecutive log entries, stored in chunks.
 ///
-/// Invariants: every chunk of `full` holds [`CHUNK`] entries and is closed, `last` fewer;
-/// `skipped < CHUNK` entries of the first chunk do not count any more.
+/// Invariants: every chunk in `full` is closed and holds [`CHUNK`] entries, and `last` holds fewer. The first `skipped`
+/// entries of the first chunk have been dropped, and `skipped < CHUNK`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Chunks {
     full: VecDeque<Arc<Chunk>>,
-    /// Not shared, so that an append need not ask whether it is.
+    /// Never shared, so appending needs no reference count check.
     last: Chunk,
     skipped: usize,
     len: usize,
 }
 
-/// Invariants: the runs' starts increase from zero and are below the number of payloads.
+/// Invariant: run start positions increase from zero and are less than the number of payloads.
 #[derive(Clone, Debug, Default)]
 struct Chunk {
     payloads: Payloads,
     runs: SmallVec<[Run; 1]>,
 }
 
-/// Entries of one term and type, from a position in the chunk to the next run's.
+/// Consecutive entries with the same term and type. A run extends from `start` to the start of the next run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Run {
     start: usize,
@@ -63,7 +64,7 @@ impl Chunk {
         }
     }
 
-    /// What comes next is of this term and type.
+    /// Starts a new run unless the last run has this term and type.
     #[inline]
     fn goes_on_with(&mut self, term: u64, entry_type: EntryType) {
         let continues = |last: &Run| last.term == term && last.entry_type == entry_type;
@@ -84,7 +85,7 @@ impl Chunk {
         }
     }
 
-    /// The positions from one on that are of one term and type.
+    /// Returns the run that contains `at`, and the positions from `at` to the end of that run.
     fn row_from(&self, at: usize) -> (Run, Range<usize>) {
         let next = self.runs.partition_point(|run| run.start <= at);
         let end = self.runs.get(next).map_or(self.len(), |run| run.start);
@@ -109,7 +110,7 @@ impl Chunks {
         self.full.get(number).map_or(&self.last, AsRef::as_ref)
     }
 
-    /// The term of the entry at this position, if it is there.
+    /// Returns the term of the entry at `position`, or `None` if the position is out of range.
     pub(crate) fn term(&self, position: usize) -> Option<u64> {
         if position >= self.len {
             return None;
@@ -118,8 +119,8 @@ impl Chunks {
         Some(self.chunk(at / CHUNK).run(at % CHUNK).term)
     }
 
-    /// As many of the entries at these positions, all of which must be there, as fit in `max_size`
-    /// encoded bytes; at least one. The first has this index.
+    /// Returns the entries in `range`, limited to `max_size` encoded bytes but at least one entry. The whole range must
+    /// exist. `index` is the log index of its first entry.
     pub(crate) fn fitting(&self, range: Range<usize>, index: u64, max_size: u64) -> Entries {
         assert!(range.end <= self.len, "entries are read where there are some");
         let count = self.count_fitting(range.clone(), index, max_size);
@@ -135,7 +136,7 @@ impl Chunks {
     }
 
     fn count_fitting(&self, range: Range<usize>, index: u64, max_size: u64) -> usize {
-        // One is given whatever its size.
+        // The first entry is returned regardless of its size.
         if max_size == NO_LIMIT || range.len() <= 1 {
             return range.len();
         }
@@ -153,7 +154,7 @@ impl Chunks {
         count
     }
 
-    /// Where the payloads of these positions are, those of one run and chunk together.
+    /// Splits `range` at run and chunk boundaries, and yields the payload positions of each part.
     fn rows(&self, range: Range<usize>) -> impl Iterator<Item = (Run, &Payloads, Range<usize>)> {
         let (mut at, end) = (self.skipped + range.start, self.skipped + range.end);
         std::iter::from_fn(move || {
@@ -190,7 +191,7 @@ impl Chunks {
 
     #[cold]
     fn close_last(&mut self) {
-        // A log that fills one chunk will fill the next.
+        // Preallocate: a log that filled one chunk is likely to fill the next.
         let payloads = self.last.payloads.with_room_like(CHUNK);
         let mut full = replace(&mut self.last, Chunk { payloads, ..Chunk::default() });
         full.payloads.close();
@@ -234,8 +235,7 @@ impl Chunks {
 mod tests {
     use super::*;
 
-    /// The number is in the payload, which is large here and there; the term and type change now
-    /// and then, as they do in a log.
+    /// Builds one entry per number, with the number in its payload. Payload size, term and type vary as in a real log.
     fn entries(range: Range<u64>) -> Vec<Entry> {
         let entry = |number: u64| {
             let mut payload = number.to_be_bytes().to_vec();
@@ -247,7 +247,7 @@ mod tests {
         range.map(entry).collect()
     }
 
-    /// The numbers, after everything else was found to belong to them.
+    /// Returns the number in each payload, after checking that the rest of the entry matches that number.
     fn numbers(chunks: &Chunks) -> Vec<u64> {
         let read = |(position, found): (usize, Entry)| {
             let number = u64::from_be_bytes(found.data[..8].try_into().unwrap());

@@ -1,4 +1,4 @@
-//! Raft 5.3, 5.4.2: what is committed, and what follows when it is applied.
+//! Advances the commit index and handles applied entries (Raft 5.3, 5.4.2).
 
 use crate::bugs::Bug;
 use crate::config::Randomness;
@@ -10,7 +10,7 @@ use crate::storage::Storage;
 use crate::types::{Entry, EntryId, EntryType, Role};
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// Raft 5.3, 5.4.2: commits what a quorum has, if the last of it is of the current term.
+    /// Commits the highest index that a quorum has stored, if that entry is from the current term (Raft 5.3, 5.4.2).
     #[inline]
     pub(crate) fn maybe_commit(&mut self) -> Result<()> {
         let Some(index) = self.tracker.committed_beyond(self.log.committed) else {
@@ -23,8 +23,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         self.log.commit_to(index)
     }
 
-    /// Entries up to `index` were applied; the leader then leaves a joint configuration that is
-    /// to be left automatically.
+    /// Records that entries up to `index` have been applied. If `auto_leave` is set and no change is pending, the
+    /// leader proposes to leave the joint configuration.
     #[inline]
     pub(crate) fn applied_to(&mut self, index: u64, size: u64) -> Result<()> {
         let index = index.max(self.log.applied);
@@ -38,13 +38,13 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// The snapshot at `index` is durable and applied.
+    /// Records that the snapshot at `index` is durable and has been applied.
     pub(crate) fn applied_snapshot(&mut self, index: u64) -> Result<()> {
         self.log.unstable.stable_snapshot_to(index);
         self.applied_to(index, 0)
     }
 
-    /// The proposal may be dropped while leadership is transferred; each applied entry tries anew.
+    /// The proposal can be dropped during a leadership transfer. The leader retries whenever it applies an entry.
     fn propose_to_leave_joint(&mut self) -> Result<()> {
         let leave = Entry { entry_type: EntryType::ConfChangeV2, ..Entry::default() };
         let mut proposal = Message { entries: leave.into(), ..Message::new(MessageType::Prop) };

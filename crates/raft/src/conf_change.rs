@@ -1,74 +1,73 @@
-//! Changes of the group's configuration, as they are proposed and applied.
+//! Types that describe configuration (membership) changes.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::types::{EntryType, NodeId};
 
-/// What happens to one node.
+/// The operation that a configuration change performs on a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ConfChangeType {
-    /// Becomes a voter.
+    /// Adds the node as a voter, or promotes it if it is a learner.
     #[default]
     AddNode,
-    /// Leaves the group.
+    /// Removes the node from the group.
     RemoveNode,
-    /// Nothing in consensus; the application's record of the node changes.
+    /// Updates the application's metadata for the node. Has no effect on consensus.
     UpdateNode,
-    /// Becomes a learner.
+    /// Adds the node as a learner, or demotes it if it is a voter.
     AddLearnerNode,
 }
 
-/// A change of one node, as etcd's servers propose it.
+/// A single-node configuration change. etcd servers propose changes in this form.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfChange {
-    /// The proposer's request id.
+    /// The proposer's request ID.
     pub id: u64,
-    /// What happens to the node.
+    /// The operation to perform.
     pub change_type: ConfChangeType,
-    /// The node.
+    /// The node to change. A change with node ID zero has no effect.
     pub node_id: NodeId,
-    /// The application's own data about the change.
+    /// Application data, opaque to Raft.
     pub context: Bytes,
 }
 
-/// How a change goes through a joint configuration.
+/// Controls whether a change uses a joint configuration and how the group leaves it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ConfChangeTransition {
-    /// Simple where one change allows it, else joint and left automatically.
+    /// Uses a simple change if there is at most one operation. Otherwise behaves like `JointImplicit`.
     #[default]
     Auto,
-    /// Joint, left automatically.
+    /// Always enters a joint configuration. The leader leaves it automatically.
     JointImplicit,
-    /// Joint, left by a second proposal.
+    /// Always enters a joint configuration. The application must propose an empty change to leave it.
     JointExplicit,
 }
 
-/// One node's part of a [`ConfChangeV2`].
+/// One operation in a [`ConfChangeV2`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfChangeSingle {
-    /// What happens to the node.
+    /// The operation to perform.
     pub change_type: ConfChangeType,
-    /// The node.
+    /// The node to change. A change with node ID zero has no effect.
     pub node_id: NodeId,
 }
 
-/// Any number of changes in one step, through a joint configuration where needed.
+/// A configuration change that can affect several nodes at once, using a joint configuration if necessary.
 ///
-/// With no changes and the automatic transition it leaves a joint configuration.
+/// A value with no changes and the `Auto` transition leaves the current joint configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfChangeV2 {
-    /// How the change goes through a joint configuration.
+    /// Whether to use a joint configuration, and how to leave it.
     pub transition: ConfChangeTransition,
-    /// What changes, in order.
+    /// The operations, applied in order.
     pub changes: Vec<ConfChangeSingle>,
-    /// The application's own data about the change.
+    /// Application data, opaque to Raft.
     pub context: Bytes,
 }
 
 impl ConfChangeV2 {
-    /// Whether the change must go through a joint configuration, and if so, whether that one is
-    /// left automatically.
+    /// Returns `Some(auto_leave)` if this change enters a joint configuration, and `None` otherwise.
     pub fn enter_joint(&self) -> Option<bool> {
         match self.transition {
             ConfChangeTransition::Auto if self.changes.len() <= 1 => None,
@@ -77,7 +76,7 @@ impl ConfChangeV2 {
         }
     }
 
-    /// Whether the change asks to leave a joint configuration.
+    /// Whether this change leaves a joint configuration.
     pub fn leave_joint(&self) -> bool {
         self.changes.is_empty() && self.transition == ConfChangeTransition::Auto
     }
@@ -96,17 +95,17 @@ impl From<ConfChange> for ConfChangeV2 {
     }
 }
 
-/// A change in the form in which it was, or is to be, proposed.
+/// A configuration change in either of its two wire formats.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AnyConfChange {
-    /// A change of one node.
+    /// A single-node change.
     V1(ConfChange),
-    /// Any number of changes.
+    /// A change that can affect several nodes.
     V2(ConfChangeV2),
 }
 
 impl AnyConfChange {
-    /// The type of the entry that carries the change.
+    /// Returns the type of the log entry that carries this change.
     pub fn entry_type(&self) -> EntryType {
         match self {
             Self::V1(_) => EntryType::ConfChange,
@@ -114,7 +113,7 @@ impl AnyConfChange {
         }
     }
 
-    /// The bytes of the entry that carries the change.
+    /// Encodes this change as the payload of a log entry.
     pub fn encode(&self) -> Bytes {
         match self {
             Self::V1(change) => change.encode(),
@@ -144,13 +143,13 @@ impl From<AnyConfChange> for ConfChangeV2 {
     }
 }
 
-/// What became of a proposed change, as far as the proposer's node can tell.
+/// The immediate outcome of proposing a configuration change on this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Proposed {
-    /// It was sent to the leader, which decides.
+    /// The proposal was forwarded to the leader, which will accept or reject it.
     Forwarded,
-    /// It is in the leader's log, to be applied once it is committed.
+    /// The leader appended the change to its log. The change is not yet committed.
     Appended,
-    /// The leader may not make it now, for this reason, and appended an empty entry instead.
+    /// The leader rejected the change for the given reason and appended an empty entry instead.
     NoOp(String),
 }

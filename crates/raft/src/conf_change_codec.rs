@@ -1,7 +1,7 @@
-//! The bytes of configuration changes, which are the data of their log entries.
+//! Encodes and decodes the payloads of configuration change entries.
 //!
-//! They are the one form of bytes that the core knows: a leader must read a change before it takes
-//! it, and writes the one that leaves a joint configuration.
+//! This is the only wire format that the crate implements. A leader must decode a change to validate it, and it creates
+//! the entry that leaves a joint configuration.
 //!
 //! ```text
 //! ConfChange       08 id   10 type   18 node_id   [22 len context]
@@ -9,10 +9,9 @@
 //! ConfChangeSingle 08 type   10 node_id
 //! ```
 //!
-//! Protocol buffers (proto2), as etcd writes them: scalar fields are always there, zero or not; an
-//! empty context is left out. Reading takes fields in any order, skips unknown ones, and allocates
-//! no more than the input holds. Empty data is a [`ConfChangeV2`] that leaves a joint
-//! configuration.
+//! The format is protobuf (proto2) as etcd writes it. The encoder always writes scalar fields, even if they are zero,
+//! and omits an empty context. The decoder accepts fields in any order, skips unknown fields, and bounds its
+//! allocations by the input size. An empty payload is a [`ConfChangeV2`] that leaves a joint configuration.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use thiserror::Error;
@@ -22,46 +21,46 @@ use crate::conf_change::{
 };
 use crate::types::{Entry, EntryType};
 
-/// Why bytes are no configuration change.
+/// An error from decoding a configuration change.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum DecodeError {
     /// The input ends inside a field.
     #[error("truncated at byte {offset}")]
     Truncated {
-        /// Where the field that does not fit begins.
+        /// Byte offset of the truncated field.
         offset: usize,
     },
-    /// A varint of more than 64 bits.
+    /// A varint is longer than 64 bits.
     #[error("varint too long at byte {offset}")]
     VarintTooLong {
-        /// Where the varint begins.
+        /// Byte offset of the varint.
         offset: usize,
     },
-    /// A field has a wire type that it must not have.
+    /// A field has the wrong wire type.
     #[error("wrong wire type {wire_type} for field {field} at byte {offset}")]
     WireType {
-        /// Where the field begins.
+        /// Byte offset of the field.
         offset: usize,
-        /// The field's number.
+        /// The protobuf field number.
         field: u64,
-        /// The wire type found.
+        /// The wire type in the input.
         wire_type: u64,
     },
-    /// An enum has a number that it does not know.
+    /// An enum field has an unknown value.
     #[error("unknown {what} {value}")]
     UnknownValue {
-        /// Which enum.
+        /// The name of the enum.
         what: &'static str,
-        /// The number found.
+        /// The value in the input.
         value: u64,
     },
-    /// The entry holds no configuration change.
+    /// The entry is a normal entry, not a configuration change.
     #[error("not a configuration change")]
     NotAConfChange,
 }
 
 impl ConfChange {
-    /// The bytes of an [`EntryType::ConfChange`] entry.
+    /// Encodes the payload of an [`EntryType::ConfChange`] entry.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(34 + self.context.len());
         put_varint_field(&mut out, 1, self.id);
@@ -71,7 +70,7 @@ impl ConfChange {
         out.freeze()
     }
 
-    /// Reads the data of an [`EntryType::ConfChange`] entry.
+    /// Decodes the payload of an [`EntryType::ConfChange`] entry.
     pub fn decode(data: &Bytes) -> Result<Self, DecodeError> {
         let mut change = Self::default();
         let mut reader = Reader::new(data.clone());
@@ -111,7 +110,7 @@ impl ConfChangeSingle {
 }
 
 impl ConfChangeV2 {
-    /// The bytes of an [`EntryType::ConfChangeV2`] entry.
+    /// Encodes the payload of an [`EntryType::ConfChangeV2`] entry.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(8 + self.changes.len() * 15 + self.context.len());
         put_varint_field(&mut out, 1, transition_number(self.transition));
@@ -122,7 +121,7 @@ impl ConfChangeV2 {
         out.freeze()
     }
 
-    /// Reads the data of an [`EntryType::ConfChangeV2`] entry.
+    /// Decodes the payload of an [`EntryType::ConfChangeV2`] entry.
     pub fn decode(data: &Bytes) -> Result<Self, DecodeError> {
         let mut change = Self::default();
         let mut reader = Reader::new(data.clone());
@@ -139,7 +138,7 @@ impl ConfChangeV2 {
 }
 
 impl AnyConfChange {
-    /// Reads the change that an entry holds.
+    /// Decodes the configuration change in `entry`, choosing the format by the entry's type.
     pub fn of_entry(entry: &Entry) -> Result<Self, DecodeError> {
         match entry.entry_type {
             EntryType::Normal => Err(DecodeError::NotAConfChange),
@@ -216,7 +215,7 @@ struct Field {
     wire_type: u64,
 }
 
-/// Walks the fields of one message.
+/// Iterates over the fields of a protobuf message.
 struct Reader {
     data: Bytes,
     at: usize,

@@ -1,4 +1,4 @@
-//! How one node behaves.
+//! Node options, and the source of randomness for election timeouts.
 
 use crate::bugs::Bugs;
 use crate::error::{Error, Result};
@@ -6,62 +6,65 @@ use crate::message::is_local_thread;
 use crate::read_only::ReadOnlyOption;
 use crate::types::{NONE, NodeId};
 
-/// No limit on a size in bytes.
+/// Disables a size limit that is given in bytes.
 pub const NO_LIMIT: u64 = u64::MAX;
 
-/// Where randomness comes from: the spread of election timeouts, nothing else.
+/// A source of random numbers. The node uses it only to randomize election timeouts.
 pub trait Randomness {
-    /// A number below `bound`, which is at least one, each as likely as the other.
+    /// Returns a uniformly distributed number in `0..bound`. `bound` is always at least 1.
     fn below(&mut self, bound: u32) -> u32;
 }
 
-/// How one node behaves. The defaults are those of upstream's examples: ten ticks to an election,
-/// one to a heartbeat, no limits on sizes.
+/// Options for a node. The defaults follow upstream's examples: an election timeout of 10 ticks, a heartbeat on every
+/// tick, and no size limits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools, reason = "each is an option of its own, named as upstream")]
 pub struct Config {
-    /// The node's own id.
+    /// The ID of this node. Must not be zero or the ID of a storage thread.
     pub id: NodeId,
-    /// Ticks without a leader until an election; the actual number is drawn anew each time from
-    /// this one to just below its double.
+    /// The election timeout in ticks. Must be greater than `heartbeat_tick`. The node picks each actual timeout at
+    /// random from `election_tick..2 * election_tick`.
     pub election_tick: u32,
-    /// Ticks between heartbeats.
+    /// Ticks between heartbeats. Must be at least 1.
     pub heartbeat_tick: u32,
     /// The last index that the application applied before a restart.
     pub applied: u64,
-    /// Bytes of entries per append; at least one entry is sent.
+    /// Maximum encoded size of the entries in one append message, in bytes. A larger entry is still sent, in a message
+    /// of its own.
     pub max_size_per_msg: u64,
-    /// Bytes of entries that are being applied at a time; zero means `max_size_per_msg`.
+    /// Maximum encoded size of the committed entries that are being applied at any time, in bytes. Zero means
+    /// `max_size_per_msg`.
     pub max_committed_size_per_ready: u64,
-    /// Payload bytes of uncommitted entries on a leader, beyond which proposals are dropped;
-    /// zero means no limit.
+    /// Maximum total payload size of a leader's uncommitted entries, in bytes. The leader drops proposals that would
+    /// exceed it. Zero means no limit.
     pub max_uncommitted_entries_size: u64,
-    /// Appends on their way to one follower.
+    /// Maximum number of unacknowledged append messages per follower. Must be at least 1.
     pub max_inflight_msgs: usize,
-    /// Payload bytes on their way to one follower; zero means no limit.
+    /// Maximum unacknowledged payload bytes per follower. Zero means no limit. Any other value must be at least
+    /// `max_size_per_msg`.
     pub max_inflight_bytes: u64,
-    /// A leader that hears of no quorum for an election timeout steps down, and nodes that hear of
-    /// a leader ignore candidates.
+    /// Makes a leader step down if a quorum has not responded within an election timeout. Also makes a node ignore vote
+    /// requests if it has heard from a leader within that timeout.
     pub check_quorum: bool,
-    /// Candidates first ask whether they would win.
+    /// Enables pre-vote: a node checks that it could win an election before it increments its term.
     pub pre_vote: bool,
-    /// How reads are made linearizable.
+    /// How the leader confirms its leadership for linearizable reads.
     pub read_only_option: ReadOnlyOption,
-    /// Followers drop proposals instead of forwarding them.
+    /// Makes followers drop proposals instead of forwarding them to the leader.
     pub disable_proposal_forwarding: bool,
-    /// The leader does not check that configuration changes follow one another and can be made.
+    /// Disables the leader's checks that a proposed configuration change is valid and that no other change is pending.
     pub disable_conf_change_validation: bool,
-    /// A leader that is removed or demoted steps down when that is applied.
+    /// Makes a leader step down when it applies a change that removes or demotes it.
     pub step_down_on_removal: bool,
-    /// Writes and applying are messages to local threads, see [`Ready`](crate::Ready).
+    /// Delivers log writes and committed entries as messages to local storage threads; see [`Ready`](crate::Ready).
     pub async_storage_writes: bool,
-    /// What a leader would tell its followers at once, new entries and commit indexes, waits for the
-    /// next [`Ready`](crate::Ready) and goes out in one message for all that came in between.
+    /// Makes the leader batch new entries and commit index updates until the next [`Ready`](crate::Ready).
     ///
-    /// Off by default: etcd sends a message for each. With it, many proposals before a `Ready` cost
-    /// a follower one write and one answer; a proposal before each is sent as ever.
+    /// Off by default, because etcd sends a message for each update. When enabled, several proposals made before one
+    /// `Ready` cost each follower only one write and one response. Nothing changes if there is only one proposal per
+    /// `Ready`.
     pub coalesce_appends: bool,
-    /// Rules to break on purpose; without the cargo feature `bugs` it has no effect.
+    /// Bugs to inject. Has no effect without the cargo feature `bugs`.
     pub bugs: Bugs,
 }
 
@@ -91,12 +94,12 @@ impl Default for Config {
 }
 
 impl Config {
-    /// Defaults for this node.
+    /// Returns the default options for node `id`.
     pub fn new(id: NodeId) -> Self {
         Self { id, ..Self::default() }
     }
 
-    /// Fills in what zero stands for, and refuses what makes no sense.
+    /// Validates the options and replaces zero values with their effective limits.
     pub(crate) fn validated(mut self) -> Result<Self> {
         let refuse = |message: &str| Err(Error::Config(message.into()));
         if self.id == NONE {
@@ -120,7 +123,7 @@ impl Config {
         if self.max_committed_size_per_ready == 0 {
             self.max_committed_size_per_ready = self.max_size_per_msg;
         }
-        // A page of zero bytes would be no page at all.
+        // A limit of zero would prevent any entry from being applied.
         self.max_committed_size_per_ready = self.max_committed_size_per_ready.max(1);
         if self.max_inflight_msgs == 0 {
             return refuse("max inflight messages must be greater than 0");

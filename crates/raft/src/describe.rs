@@ -1,8 +1,8 @@
-//! What a human reads of the core's values, in upstream's words.
+//! Formats Raft values in the same way as upstream.
 //!
-//! `Display` of [`Message`], [`Ready`], [`Entry`], states, snapshots and configurations prints what
-//! upstream's `DescribeMessage` and its kin print: ids in hex, `term/index`, payloads quoted as Go
-//! quotes them. Log lines hold configurations in protobuf's text form instead, see [`ProtoText`].
+//! The `Display` output of [`Message`], [`Ready`], [`Entry`], states, snapshots and configurations matches upstream's
+//! `DescribeMessage` and related functions: hexadecimal IDs, `term/index` pairs and Go-quoted payloads. Log lines use
+//! the protobuf text format for configurations instead; see [`ProtoText`].
 
 use std::fmt::{self, Write as _};
 
@@ -67,7 +67,7 @@ impl fmt::Display for Entry {
     }
 }
 
-/// `v1`, `l1`, `r1` or `u1`: node 1 becomes voter, becomes learner, is removed, is updated.
+/// Prints `v1`, `l1`, `r1` or `u1` for adding node 1 as a voter, adding it as a learner, removing it or updating it.
 impl fmt::Display for ConfChangeSingle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let verb = match self.change_type {
@@ -86,7 +86,7 @@ impl fmt::Display for Message {
     }
 }
 
-/// A message may hold others; each level is indented further.
+/// Formats a message. Nested messages are indented by one more level.
 fn describe_message(f: &mut fmt::Formatter<'_>, message: &Message, indent: &str) -> fmt::Result {
     let (from, to) = (Address(message.from), Address(message.to));
     write!(f, "{indent}{from}->{to} {} Term:{}", message.msg_type, message.term)?;
@@ -165,7 +165,7 @@ fn describe_list(body: &mut String, title: &str, items: &[impl fmt::Display]) ->
     items.iter().try_for_each(|item| writeln!(body, "{item}"))
 }
 
-/// A member, a storage thread, or nobody.
+/// Formats the ID of a member or a storage thread, or `None` for zero.
 struct Address(NodeId);
 
 impl fmt::Display for Address {
@@ -179,7 +179,7 @@ impl fmt::Display for Address {
     }
 }
 
-/// Numbers as Go prints a slice: `[1 2]`.
+/// Formats a slice as Go does: `[1 2]`.
 struct Spaced<'a, T>(&'a [T]);
 
 impl<T: fmt::Display> fmt::Display for Spaced<'_, T> {
@@ -192,7 +192,7 @@ impl<T: fmt::Display> fmt::Display for Spaced<'_, T> {
     }
 }
 
-/// Bytes as Go's `%q` prints them.
+/// Formats bytes like Go's `%q`.
 pub(crate) struct Quoted<'a>(pub(crate) &'a [u8]);
 
 impl fmt::Display for Quoted<'_> {
@@ -228,7 +228,7 @@ fn is_printable(character: char) -> bool {
     !character.is_whitespace() && character.escape_debug().next() != Some('\\') || character == '\''
 }
 
-/// A value in protobuf's text form, as upstream's log lines hold it.
+/// Formats a value in the protobuf text format, as upstream's log lines do.
 pub(crate) struct ProtoText<'a, T>(pub(crate) &'a T);
 
 impl fmt::Display for ProtoText<'_, AnyConfChange> {
@@ -283,7 +283,7 @@ fn write_context(f: &mut fmt::Formatter<'_>, context: &[u8]) -> fmt::Result {
 }
 
 impl ConfChangeType {
-    /// etcd's name of the type.
+    /// The name that etcd uses for this type.
     fn name(self) -> &'static str {
         match self {
             Self::AddNode => "ConfChangeAddNode",
@@ -295,7 +295,7 @@ impl ConfChangeType {
 }
 
 impl ConfChangeTransition {
-    /// etcd's name of the transition.
+    /// The name that etcd uses for this transition.
     fn name(self) -> &'static str {
         match self {
             Self::Auto => "ConfChangeTransitionAuto",

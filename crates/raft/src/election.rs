@@ -1,4 +1,4 @@
-//! Raft 5.1, 5.2, 5.4.1 and thesis 9.6: campaigns, votes, and what a message's term does to a node.
+//! Implements campaigns, voting and the term rules for incoming messages (Raft 5.1, 5.2, 5.4.1; thesis 9.6).
 
 #![allow(
     clippy::wildcard_enum_match_arm,
@@ -16,35 +16,35 @@ use crate::ready::{Applied, Stored};
 use crate::storage::Storage;
 use crate::types::{EntryId, EntryType, NONE, Role};
 
-/// Why a node campaigns.
+/// The kind of campaign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Campaign {
-    /// To learn whether it would win.
+    /// A pre-vote round, which checks whether the node could win.
     PreElection,
-    /// To win.
+    /// A normal election.
     Election,
-    /// To win although there is a leader, because that one asked for it.
+    /// An election that the current leader requested in order to transfer leadership.
     Transfer,
 }
 
-/// Tells voters that the leader itself wants this campaign.
+/// Marks vote requests that are part of a leadership transfer.
 const TRANSFER_CONTEXT: &[u8] = b"CampaignTransfer";
 
-/// The answer to a vote or pre-vote.
+/// Returns the response type for a vote or pre-vote request.
 fn vote_response(request: MessageType) -> MessageType {
     if request == MessageType::PreVote { MessageType::PreVoteResp } else { MessageType::VoteResp }
 }
 
-/// What a message's term says about the message.
+/// The result of comparing a message's term with the node's term.
 enum TermCheck {
-    /// The message is to be looked at.
+    /// The message needs further processing.
     Current,
     /// The message has been answered or ignored.
     Done,
 }
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// Takes one message, local or not; what the node keeps of it is taken out.
+    /// Processes a local or remote message. Data that the node keeps is moved out of `message`.
     pub(crate) fn step(&mut self, message: &mut Message) -> Result<()> {
         match message.msg_type {
             MessageType::StorageAppendResp => return self.stored(&Stored::of(message)),
@@ -86,8 +86,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// Raft 5.1: a higher term is taken over, unless it is only a question, or comes from a
-    /// candidate while the leader's lease lasts (thesis 4.2.3).
+    /// Adopts a higher term (Raft 5.1). The exceptions are pre-vote requests, granted pre-votes, and vote requests that
+    /// arrive during the leader's lease (thesis 4.2.3).
     fn handle_higher_term(&mut self, message: &Message) -> TermCheck {
         let msg_type = message.msg_type;
         if matches!(msg_type, MessageType::Vote | MessageType::PreVote)
@@ -97,7 +97,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
             self.log_ignored_in_lease(message);
             return TermCheck::Done;
         }
-        // A pre-vote is of the term to come: granted, it is not there yet.
+        // Pre-vote requests and granted pre-votes carry a future term that has not started yet.
         let is_question = msg_type == MessageType::PreVote
             || msg_type == MessageType::PreVoteResp && !message.reject;
         if !is_question {
@@ -118,7 +118,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         TermCheck::Current
     }
 
-    /// Whether the node hears of a leader and so owes it not to vote for anyone else.
+    /// Whether the node has heard from a leader recently and must therefore ignore vote requests.
     fn is_in_lease(&self) -> bool {
         !self.bugs.has(Bug::VoteInLease)
             && self.check_quorum
@@ -148,12 +148,12 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
 
     fn handle_lower_term(&mut self, message: &Message) {
         match message.msg_type {
-            // A node that came back with a higher term would be ignored by a leader of a lower one
-            // for ever: the answer makes that leader step down.
+            // A node that rejoins with a higher term would otherwise be stuck, because it ignores the leader's
+            // messages. This response makes the leader step down.
             MessageType::Heartbeat | MessageType::App if self.check_quorum || self.pre_vote => {
                 self.send(Message { to: message.from, ..Message::new(MessageType::AppResp) });
             }
-            // A pre-candidate with a lower term must learn of the higher one, or it asks for ever.
+            // Tell the pre-candidate about the higher term, or it will retry forever.
             MessageType::PreVote if !self.bugs.has(Bug::PreVoteUnanswered) => {
                 self.log_vote("rejected", message);
                 self.reject_vote(message);
@@ -170,7 +170,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// One vote a term, and only for a log that is as new as this one.
+    /// Grants at most one vote per term, and only to a candidate whose log is at least as up to date as the local log.
     fn handle_vote(&mut self, message: &Message) {
         let is_vote = message.msg_type == MessageType::Vote;
         let can_vote = self.vote == message.from
@@ -217,12 +217,12 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         );
     }
 
-    /// Begins an election, if the node may.
+    /// Starts an election, or a pre-vote round if pre-vote is enabled.
     pub(crate) fn start_election(&mut self) -> Result<()> {
         self.hup(if self.pre_vote { Campaign::PreElection } else { Campaign::Election })
     }
 
-    /// Campaigns, if the node may.
+    /// Starts a campaign if the node is eligible.
     pub(crate) fn hup(&mut self, campaign: Campaign) -> Result<()> {
         let logger = &self.log.logger;
         if self.role == Role::Leader {
@@ -249,7 +249,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// A node that has not applied a committed change may not know who its voters are.
+    /// Whether a committed configuration change has not been applied yet. If so, the node's voter set may be stale.
     fn has_unapplied_conf_changes(&self) -> Result<bool> {
         let (lo, hi) = (self.log.applied + 1, self.log.committed + 1);
         if lo >= hi {
@@ -263,7 +263,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// Asks all voters; the node's own vote counts once it is durable.
+    /// Requests votes from all voters. The node's own vote counts only once it is durable.
     fn campaign(&mut self, campaign: Campaign) {
         let (msg_type, term) = if campaign == Campaign::PreElection {
             self.become_pre_candidate();
@@ -318,7 +318,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
                 return Err(Error::ProposalDropped);
             }
             MessageType::App | MessageType::Heartbeat | MessageType::Snap => {
-                // Of this term: someone else won.
+                // The message is from the current term, so another node won the election.
                 self.become_follower(self.term, message.from);
                 self.step_follower(message)?;
             }

@@ -1,5 +1,4 @@
-//! Entries in a row as they travel: from a proposal into the log, from there into messages to
-//! every member and into what the application applies.
+//! A shared batch of log entries. Proposals, the log, messages and committed entries all use this type.
 
 use std::fmt;
 use std::ops::{Deref, Range};
@@ -9,20 +8,22 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::types::Entry;
 
-/// Entries in a row, cheap to clone: one entry takes no memory of its own, several are shared.
+/// A sequence of entries that is cheap to clone. A single entry is stored inline, and several entries share one
+/// allocation.
 ///
-/// Reads like a slice. Made from a `Vec` or collected; [`to_vec`](slice::to_vec) goes back.
+/// Dereferences to a slice. Create it from a `Vec` or with `collect`, and convert it back with
+/// [`to_vec`](slice::to_vec).
 #[derive(Clone, Default)]
 pub struct Entries(Held);
 
-/// Two cases, so that one look tells which: most often there is one entry or none.
+/// Has only two variants, so that a single test distinguishes them. Most batches have zero or one entries.
 #[derive(Clone)]
 enum Held {
     One(Entry),
     Row(Row),
 }
 
-/// Invariant: `start..end` lies within `all`, and is empty if there is nothing.
+/// Invariant: `start..end` is a valid range of `all`, and is empty if `all` is `None`.
 #[derive(Clone, Default)]
 struct Row {
     all: Option<Arc<Vec<Entry>>>,
@@ -36,7 +37,7 @@ impl Row {
         self.start as usize..self.end as usize
     }
 
-    /// Another part of the same entries.
+    /// Returns a different range of the same allocation.
     fn with_range(&self, range: Range<usize>) -> Self {
         Self { all: self.all.clone(), start: bound(range.start), end: bound(range.end) }
     }
@@ -49,7 +50,7 @@ impl Default for Held {
 }
 
 impl Entries {
-    /// How many there are.
+    /// Returns the number of entries.
     #[inline]
     pub fn len(&self) -> usize {
         match &self.0 {
@@ -58,13 +59,13 @@ impl Entries {
         }
     }
 
-    /// Whether there are none.
+    /// Whether there are no entries.
     #[inline]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The entry itself, if there is one alone and it is not shared.
+    /// Returns the entry if the batch is a single inline entry.
     #[inline]
     pub(crate) fn into_only(self) -> Result<Entry, Self> {
         match self.0 {
@@ -73,7 +74,7 @@ impl Entries {
         }
     }
 
-    /// Drops them all. Quicker than to put none in their place, which moves a whole value.
+    /// Removes all entries. Skips the assignment if the batch is already empty.
     #[inline]
     pub(crate) fn clear(&mut self) {
         if !self.is_empty() {
@@ -81,12 +82,12 @@ impl Entries {
         }
     }
 
-    /// Some of the entries, shared with these.
+    /// Returns the entries at the positions in `range`, without copying payloads. Panics if `range` is out of bounds.
     #[must_use]
     pub fn part(&self, range: Range<usize>) -> Self {
         match (&self[range.clone()], &self.0) {
             ([], _) => Self::default(),
-            // Not shared, so that one entry on its way to a member ties up no others.
+            // Clone a single entry, so that it does not keep the whole allocation alive while in flight.
             ([only], _) => Self::from(only.clone()),
             (_, Held::Row(row)) => {
                 let start = row.range().start;
@@ -96,12 +97,12 @@ impl Entries {
         }
     }
 
-    /// All but the first `count` entries; none where there are not so many.
+    /// Skips the first `count` entries. The result is empty if there are fewer than `count`.
     pub(crate) fn after(&self, count: usize) -> Self {
         self.part(count.min(self.len())..self.len())
     }
 
-    /// The entries themselves, if they are all of a row and nobody shares it.
+    /// Returns the underlying vector if this batch covers all of it and is its only owner.
     pub(crate) fn into_vec(self) -> Result<Vec<Entry>, Self> {
         match self.0 {
             Held::Row(Row { all: Some(all), start: 0, end }) if all.len() == end as usize => {
@@ -112,7 +113,7 @@ impl Entries {
         }
     }
 
-    /// Puts them behind others; without copying if nobody shares them.
+    /// Appends the entries to `row`, moving them if they are not shared.
     pub(crate) fn move_into(self, row: &mut Vec<Entry>) {
         match self.0 {
             Held::One(entry) => row.push(entry),
@@ -124,7 +125,7 @@ impl Entries {
         }
     }
 
-    /// The entries, to be changed; copied first if they are shared with anyone.
+    /// Returns the entries as a mutable slice, copying them first if they are shared.
     #[inline]
     pub fn make_mut(&mut self) -> &mut [Entry] {
         match &mut self.0 {
@@ -137,7 +138,7 @@ impl Entries {
     }
 }
 
-/// A position in shared entries.
+/// Converts a position to the `u32` that `Row` stores.
 fn bound(at: usize) -> u32 {
     u32::try_from(at).expect("a row of entries in memory is shorter than 2^32")
 }
@@ -210,7 +211,7 @@ impl IntoIterator for Entries {
     }
 }
 
-/// Gives the entries one by one.
+/// An owning iterator over a batch of entries.
 #[derive(Clone, Debug)]
 pub struct IntoIter {
     entries: Entries,
@@ -264,7 +265,7 @@ impl fmt::Debug for Entries {
     }
 }
 
-/// As a sequence, so that it reads back whatever it was before.
+/// Serializes as a plain sequence, regardless of the internal representation.
 impl Serialize for Entries {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_seq(self)

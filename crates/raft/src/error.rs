@@ -1,4 +1,4 @@
-//! What can go wrong in the core, and for whom.
+//! The crate's error type.
 
 use std::fmt;
 use std::ops::Deref;
@@ -7,38 +7,38 @@ use thiserror::Error;
 
 use crate::storage::StorageError;
 
-/// Why a call was refused, or why the node cannot go on.
+/// An error from a node. After `Fatal`, the node must be dropped.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Error {
-    /// The proposal was not appended; the proposer may try again.
+    /// The proposal was not appended. The caller may retry it.
     #[error("raft proposal dropped")]
     ProposalDropped,
-    /// The read has no leader to ask; the reader may try again.
+    /// The read was dropped because no leader is known. The caller may retry it.
     #[error("raft read dropped")]
     ReadDropped,
-    /// A message that only the node itself may send came from outside.
+    /// The caller passed in a message that only the node itself may generate.
     #[error("raft: cannot step raft local message")]
     StepLocalMsg,
-    /// An answer from a node that is not in the configuration.
+    /// A response came from a node that is not in the configuration.
     #[error("raft: cannot step as peer not found")]
     StepPeerNotFound,
-    /// A message makes no sense, whoever sent it; it changed nothing.
+    /// A message is malformed. The node's state is unchanged.
     #[error("raft: invalid message: {0}")]
     InvalidMessage(Text),
-    /// A node cannot start with this configuration or on this storage.
+    /// The node cannot start with the given options or storage.
     #[error("{0}")]
     Config(Text),
-    /// The storage refused.
+    /// The storage returned an error.
     #[error(transparent)]
     Storage(Box<StorageError>),
-    /// Data from outside broke what consensus relies on; a real server dies with this message.
-    /// The node must not be used further.
+    /// External data violated an assumption that consensus depends on. Real etcd would crash with this message. The
+    /// node must not be used again.
     #[error("{0}")]
     Fatal(Text),
 }
 
-/// What an error says, behind one pointer: a result is then two words, which a call gives back in
-/// registers, and most calls of the core give one.
+/// An error message stored behind a thin pointer. This keeps a `Result` at two words, so that it is returned in
+/// registers. Most functions in this crate return a `Result`.
 #[derive(Clone, PartialEq, Eq)]
 #[allow(clippy::box_collection, reason = "a box of a `str` would be two words by itself")]
 pub struct Text(Box<String>);
@@ -84,10 +84,10 @@ impl From<StorageError> for Error {
     }
 }
 
-/// Results of the core.
+/// The result of a node operation.
 pub type Result<T> = std::result::Result<T, Error>;
 
-/// Leaves the function with [`Error::Fatal`].
+/// Returns early with [`Error::Fatal`].
 macro_rules! fatal {
     ($($arg:tt)+) => {
         return Err($crate::error::fatal_error(format_args!($($arg)+)))
@@ -96,7 +96,7 @@ macro_rules! fatal {
 
 pub(crate) use fatal;
 
-/// Apart, so that what never happens takes no room among what always does.
+/// A separate cold function, to keep the formatting code out of hot paths.
 #[cold]
 pub(crate) fn fatal_error(message: fmt::Arguments<'_>) -> Error {
     Error::Fatal(message.to_string().into())

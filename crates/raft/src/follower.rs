@@ -1,4 +1,4 @@
-//! Raft 5.3, 7: what a follower does with messages, and how it takes entries and snapshots.
+//! Handles messages on a follower, including appends and snapshots (Raft 5.3, 7).
 
 #![allow(
     clippy::wildcard_enum_match_arm,
@@ -59,7 +59,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
                     self.term,
                     message.from
                 );
-                // The leader wants this: no pre-vote, and no lease stands against it.
+                // A leadership transfer skips pre-vote and overrides the leader lease.
                 self.hup(Campaign::Transfer)
             }
             MessageType::ReadIndexResp => {
@@ -114,7 +114,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         self.send(message);
     }
 
-    /// So that the node votes before its lease is over, because the leader is known to be gone.
+    /// Forgets a leader that is known to be gone, so that the node can vote before the lease expires.
     fn forget_leader(&mut self) {
         if self.read_only.option == ReadOnlyOption::LeaseBased {
             log!(self.log.logger, Error, "ignoring MsgForgetLeader due to ReadOnlyLeaseBased");
@@ -163,8 +163,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// The answer names the last place where the logs may agree, so that the leader need not try
-    /// every index.
+    /// Rejects an append. The response includes the last index at which the logs might match, so that the leader does
+    /// not have to probe every index.
     fn reject_append(&mut self, message: &Message) -> Result<()> {
         log!(
             self.log.logger,
@@ -225,8 +225,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// Begins anew from the snapshot; says whether it did. A snapshot that the log already
-    /// contains only tells what is committed.
+    /// Replaces the log with the snapshot, and returns whether it did so. If the log already contains the snapshot's
+    /// last entry, only the commit index advances.
     fn restore(&mut self, snapshot: Snapshot) -> Result<bool> {
         if snapshot.metadata.index <= self.log.committed {
             return Ok(false);

@@ -1,4 +1,4 @@
-//! Sets and maps of node ids: a handful of entries, sorted, in one piece of memory.
+//! Small sorted sets and maps of node IDs, stored contiguously.
 
 use std::fmt;
 
@@ -6,46 +6,46 @@ use smallvec::SmallVec;
 
 use crate::types::NodeId;
 
-/// A sorted set of node ids.
+/// A sorted set of node IDs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct IdSet(SmallVec<[NodeId; 7]>);
 
 impl IdSet {
-    /// The ids, ascending.
+    /// Returns the IDs in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.0.iter().copied()
     }
 
-    /// How many there are.
+    /// Returns the number of IDs.
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether there are none.
+    /// Whether the set is empty.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Whether the id is in the set.
+    /// Whether the set contains `id`.
     pub fn contains(&self, id: NodeId) -> bool {
         self.0.binary_search(&id).is_ok()
     }
 
-    /// Puts the id in; says whether it was not there.
+    /// Adds `id`. Returns false if it was already present.
     pub fn insert(&mut self, id: NodeId) -> bool {
         let Err(slot) = self.0.binary_search(&id) else { return false };
         self.0.insert(slot, id);
         true
     }
 
-    /// Takes the id out; says whether it was there.
+    /// Removes `id`. Returns false if it was not present.
     pub fn remove(&mut self, id: NodeId) -> bool {
         let Ok(slot) = self.0.binary_search(&id) else { return false };
         self.0.remove(slot);
         true
     }
 
-    /// The ids, ascending.
+    /// Returns the IDs in ascending order.
     pub fn to_vec(&self) -> Vec<NodeId> {
         self.0.to_vec()
     }
@@ -71,8 +71,10 @@ impl fmt::Display for IdSet {
     }
 }
 
-/// A map from node ids, sorted; each id has a dense slot as long as none comes or goes. A group is
-/// a handful of nodes: looking at each in turn is quicker than halving.
+/// A map sorted by node ID.
+///
+/// Each ID has a slot (its position), which is stable until an ID is added or removed. Lookups use linear search, which
+/// is faster than binary search for the few members of a Raft group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IdMap<V>(Vec<(NodeId, V)>);
 
@@ -83,12 +85,12 @@ impl<V> Default for IdMap<V> {
 }
 
 impl<V> IdMap<V> {
-    /// How many ids there are.
+    /// Returns the number of IDs.
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether there are no ids.
+    /// Whether the map is empty.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -105,13 +107,12 @@ impl<V> IdMap<V> {
         &mut self.0[slot].1
     }
 
-    /// Where the id is.
     #[inline]
     pub(crate) fn slot_of(&self, id: NodeId) -> Option<usize> {
         self.0.iter().position(|(other, _)| *other == id)
     }
 
-    /// The value of an id.
+    /// Returns the value for `id`, if any.
     pub fn get(&self, id: NodeId) -> Option<&V> {
         self.0.iter().find(|(other, _)| *other == id).map(|(_, value)| value)
     }
@@ -120,7 +121,7 @@ impl<V> IdMap<V> {
         self.0.iter_mut().find(|(other, _)| *other == id).map(|(_, value)| value)
     }
 
-    /// Whether the id is there.
+    /// Whether the map contains `id`.
     pub fn contains(&self, id: NodeId) -> bool {
         self.slot_of(id).is_some()
     }
@@ -142,12 +143,12 @@ impl<V> IdMap<V> {
         self.0.clear();
     }
 
-    /// Values, by ascending id.
+    /// Returns the values in ascending ID order.
     pub(crate) fn values(&self) -> impl Iterator<Item = &V> {
         self.0.iter().map(|(_, value)| value)
     }
 
-    /// Ids and values, by ascending id.
+    /// Returns the IDs and values in ascending ID order.
     pub fn iter(&self) -> impl Iterator<Item = (NodeId, &V)> {
         self.0.iter().map(|(id, value)| (*id, value))
     }
@@ -157,7 +158,7 @@ impl<V> IdMap<V> {
     }
 }
 
-/// One line for each id.
+/// Prints one line per ID.
 impl<V: fmt::Display> fmt::Display for IdMap<V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.iter().try_for_each(|(id, value)| writeln!(f, "{id}: {value}"))

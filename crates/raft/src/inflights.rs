@@ -1,15 +1,14 @@
-//! Appends that are on their way to a follower, bounded in number and bytes: pipelining, thesis
-//! 10.2.1.
+//! Limits the number and total size of pipelined append messages to a follower (thesis 10.2.1).
 
 use std::collections::VecDeque;
 
-/// A window of messages sent and not yet acknowledged, oldest first.
+/// A sliding window of unacknowledged append messages, oldest first.
 ///
-/// Invariants: last indexes increase; `bytes` is the sum over the window; no more than
+/// Invariants: the messages' last indexes increase, `bytes` is their total payload size, and the window holds at most
 /// `max_count` messages.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Inflights {
-    /// Last index and bytes of each message.
+    /// The last entry index and the payload size of each message.
     window: VecDeque<(u64, u64)>,
     bytes: u64,
     max_count: usize,
@@ -21,22 +20,22 @@ impl Inflights {
         Self { max_count, max_bytes, ..Self::default() }
     }
 
-    /// Messages on their way.
+    /// Returns the number of in-flight messages.
     pub fn count(&self) -> usize {
         self.window.len()
     }
 
-    /// Payload bytes on their way.
+    /// Returns the total payload size of the in-flight messages, in bytes.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// Whether no more may be sent; the last message may overshoot the bytes.
+    /// Whether the window has reached its message or byte limit. The last message may exceed the byte limit.
     pub fn is_full(&self) -> bool {
         self.window.len() >= self.max_count || self.max_bytes != 0 && self.bytes >= self.max_bytes
     }
 
-    /// A message was sent whose last entry has this index.
+    /// Records a sent message whose last entry is at `index`.
     #[inline]
     pub(crate) fn add(&mut self, index: u64, bytes: u64) {
         assert!(!self.is_full(), "cannot add into a Full inflights");
@@ -48,7 +47,7 @@ impl Inflights {
         self.bytes += bytes;
     }
 
-    /// Everything up to `index` arrived.
+    /// Frees the messages that an acknowledgment of `index` covers.
     #[inline]
     pub(crate) fn free_to(&mut self, index: u64) {
         while let Some((last, bytes)) = self.window.front().copied()

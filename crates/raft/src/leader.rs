@@ -1,4 +1,4 @@
-//! Raft 5.3, 7: what a leader makes of the messages that it gets.
+//! Handles messages on a leader (Raft 5.3, 7).
 
 #![allow(
     clippy::wildcard_enum_match_arm,
@@ -23,7 +23,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
             MessageType::ReadIndex => self.handle_read_index(take(message)),
             MessageType::ForgetLeader => Ok(()),
             _ => {
-                // Everything else is about a member that must be known.
+                // All other message types refer to a member, which must be in the configuration.
                 let Some(slot) = self.tracker.progress.slot_of(message.from) else {
                     let (id, from) = (self.id, message.from);
                     log!(self.log.logger, Debug, "{id:x} no progress available for {from:x}");
@@ -64,7 +64,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
             message.log_term,
             message.index
         );
-        // The follower's term at the hint says more: whole terms that it cannot have are skipped.
+        // Use the follower's term at the hint to skip whole terms that cannot match.
         let hint = match message.log_term {
             0 => message.reject_hint,
             term => {
@@ -95,14 +95,14 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
 
     pub(crate) fn handle_append_accepted(&mut self, slot: usize, message: &Message) -> Result<()> {
         let index = message.index;
-        // A leader that restarted may have lost what it sent before it wrote it: only a leader can
-        // tell that an answer is wrong.
+        // A restarted leader may have lost entries that it sent before writing them. So only a current leader can tell
+        // that an acknowledgment is invalid.
         if index > self.log.last_index() {
             return validate::refuse(format!("{:x} acknowledges more than there is", message.from));
         }
         let progress = self.tracker.progress.at_mut(slot);
         progress.recent_active = true;
-        // A probe that found nothing new still proves that the logs agree there.
+        // A probe response confirms that the logs match, even if the match index does not advance.
         let probed = progress.state == ProgressState::Probe && progress.match_index == index;
         if !progress.maybe_update(index) && !probed {
             return Ok(());
@@ -113,7 +113,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
             self.resume_replication(slot)?;
         }
         let committed = self.log.committed;
-        // Only an acknowledgement beyond what is committed can commit more.
+        // Only an acknowledgment above the commit index can advance it.
         if index > committed {
             self.maybe_commit()?;
         }
@@ -130,14 +130,14 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// Whether the member left and joined again in this term, and all that it acknowledged since may
-    /// be a late answer from before it left: should its log be a new one, it has nothing of that.
+    /// Whether the member's match index might be stale because it was removed and added again in this term. Its
+    /// acknowledgments so far could be delayed responses from before the removal, and it may now have an empty log.
     pub(crate) fn may_be_emptied(&self, slot: usize) -> bool {
         let before = self.removed.get(self.tracker.progress.id_at(slot));
         before.is_some_and(|last| self.tracker.progress.at(slot).match_index <= *last)
     }
 
-    /// Whether there are entries that were not sent to the member.
+    /// Whether the log has entries that have not been sent to the member.
     fn has_entries_for(&self, slot: usize) -> bool {
         self.tracker.progress.at(slot).next_index <= self.log.last_index()
     }
@@ -146,8 +146,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         self.tracker.progress.at(slot).can_bump_commit(self.log.committed)
     }
 
-    /// An acknowledgement ends probing, and the wait for a snapshot, whichever snapshot it was that
-    /// arrived: the log can go on from there.
+    /// Resumes replication after an acknowledgment. This ends probing. It also ends the wait for a snapshot if the log
+    /// can continue from the acknowledged index, no matter which snapshot the follower received.
     fn resume_replication(&mut self, slot: usize) -> Result<()> {
         let first = self.log.first_index()?;
         let from = self.tracker.progress.id_at(slot);
@@ -177,7 +177,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         let progress = self.tracker.progress.at_mut(slot);
         progress.recent_active = true;
         progress.flow_paused = false;
-        // When everything in flight was lost, this is what gets replication going again.
+        // This restarts replication if all in-flight messages were lost.
         if progress.match_index < last || progress.state == ProgressState::Probe {
             self.send_append(slot)?;
         }
@@ -185,7 +185,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// Sending goes on when the next answer or heartbeat comes.
+    /// Handles the result of sending a snapshot. Replication resumes after the next append or heartbeat response.
     fn handle_snapshot_status(&mut self, slot: usize, message: &Message) {
         let from = message.from;
         let progress = self.tracker.progress.at_mut(slot);
@@ -193,7 +193,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
             return;
         }
         if message.reject {
-            // Forgotten first, or probing would begin behind a snapshot that is not there.
+            // Clear this first, or probing would start after a snapshot that the follower never received.
             progress.pending_snapshot = 0;
         }
         progress.become_probe();
@@ -207,7 +207,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         progress.flow_paused = true;
     }
 
-    /// What was in flight is probably lost.
+    /// Switches to probing, because the in-flight messages were probably lost.
     fn handle_unreachable(&mut self, slot: usize) {
         let from = self.tracker.progress.id_at(slot);
         let progress = self.tracker.progress.at_mut(slot);

@@ -1,100 +1,114 @@
-//! Raft as etcd means it, as a pure state machine.
+//! A Rust reimplementation of etcd's Raft library (etcd-io/raft) as a pure state machine.
 //!
-//! A [`RawNode`] is one member of a group that agrees on a log. It takes inputs and does nothing by
-//! itself: what is to be written, sent and applied comes out as a [`Ready`]. It has no clock (time
-//! is [`RawNode::tick`]), no threads, no network and no disk; election timeouts are drawn from a
-//! [`Randomness`] that the caller gives, so that a run can be repeated. A whole key-value store on
-//! three such nodes is in `examples/kv`.
+//! A [`RawNode`] is one member of a Raft group. It has no clock, threads, network or disk. The application passes
+//! inputs to the node, and the node returns a [`Ready`] that lists what to write, send and apply. Time advances only
+//! through [`RawNode::tick`], and election timeouts come from a caller-supplied [`Randomness`], so every run is
+//! reproducible. See `examples/kv` for a complete three-node key-value store.
 //!
 //! # Inputs
 //!
-//! - [`tick`](RawNode::tick), at a steady pace: elections after [`Config::election_tick`] of them,
-//!   heartbeats after [`Config::heartbeat_tick`];
-//! - [`step`](RawNode::step): a message from another member, whatever it says;
-//! - [`propose`](RawNode::propose) and [`propose_conf_change`](RawNode::propose_conf_change), on
-//!   any member. `Ok` means on its way, not committed: a proposal may be lost, and may be committed
-//!   although its proposer was told of an error of the network. Entries carry what the application
-//!   needs to tell a repeated one;
-//! - [`read_index`](RawNode::read_index) for linearizable reads,
-//!   [`transfer_leader`](RawNode::transfer_leader) and the reports of the transport
-//!   ([`report_unreachable`](RawNode::report_unreachable),
-//!   [`report_snapshot`](RawNode::report_snapshot), without which a member whose snapshot was lost
-//!   gets nothing else).
+//! - Call [`tick`](RawNode::tick) at a fixed interval. [`Config::election_tick`] and [`Config::heartbeat_tick`] are
+//!   measured in ticks.
+//! - Call [`step`](RawNode::step) with each message from another member. The node validates the message.
+//! - Call [`propose`](RawNode::propose) or [`propose_conf_change`](RawNode::propose_conf_change) on any member. `Ok`
+//!   does not mean that the proposal is committed. A proposal can be lost, and it can be committed even though the
+//!   proposer saw a network error. Include whatever the application needs to detect duplicates in the entry.
+//! - Call [`read_index`](RawNode::read_index) to start a linearizable read, and
+//!   [`transfer_leader`](RawNode::transfer_leader) to transfer leadership.
+//! - Report transport results with [`report_unreachable`](RawNode::report_unreachable) and
+//!   [`report_snapshot`](RawNode::report_snapshot). If a snapshot is lost and the loss is not reported, the leader
+//!   never resumes replication to that member.
 //!
-//! # The loop
+//! # The Ready loop
 //!
-//! After each input, while [`RawNode::has_ready`]:
+//! After each input, repeat these steps while [`RawNode::has_ready`] returns true:
 //!
-//! 1. take [`RawNode::ready`], or [`RawNode::ready_into`] where its memory is to be used again;
-//! 2. write: replace everything by `snapshot`, if there is one, append `entries` (they overwrite
-//!    what is there from their first index on), save `hard_state`: to the log on disk, and to the
-//!    [`Storage`] that the node reads. If `must_sync` or a snapshot says so, wait until it is
-//!    durable;
-//! 3. send `messages`, in order for each receiver. They may vouch for what was just written: none
-//!    may leave before that is durable. A leader's may, so that its followers write while it does;
-//! 4. apply `snapshot`, then `committed_entries` in order, with [`RawNode::apply_conf_change`] for
-//!    each change of the configuration; serve `read_states` once their index is applied;
-//! 5. call [`RawNode::advance`]: by it the node learns that all this was done, counts its own write
-//!    towards the quorum, and hands out what comes next. There is no second `ready` before.
+//! 1. Call [`RawNode::ready`], or [`RawNode::ready_into`] to reuse the buffers of an earlier `Ready`.
+//! 2. Write to the on-disk log and to the node's [`Storage`]. If there is a `snapshot`, it replaces the stored log.
+//!    Then append `entries`, overwriting stored entries from the first new index on, and save `hard_state`. If
+//!    `must_sync` is set or there is a snapshot, wait until the write is durable.
+//! 3. Send `messages`, preserving their order for each recipient. Messages can acknowledge the data from step 2, so do
+//!    not send them before that data is durable. A leader is the exception: it may send while it writes, so that its
+//!    followers write in parallel.
+//! 4. Apply `snapshot`, then `committed_entries` in order. Call [`RawNode::apply_conf_change`] for each configuration
+//!    change. Serve each read in `read_states` once its index has been applied.
+//! 5. Call [`RawNode::advance`] before the next call to `ready`. The node then counts its own write toward the quorum
+//!    and prepares the next `Ready`.
 //!
-//! What a crash takes back must not have been told: after step 3 everything that messages vouch for
-//! is durable. The commit index alone may be lost, entries are then applied again: the application
-//! remembers how far it came, or starts from its snapshot, and says so by [`Config::applied`].
+//! This order ensures that a crash cannot lose anything that the node has acknowledged. A crash can lose only the
+//! commit index, in which case committed entries are delivered again. The application either persists its applied index
+//! or restarts from its snapshot, and passes that index in [`Config::applied`].
 //!
-//! With [`Config::async_storage_writes`] steps 2 and 4 are messages to [`APPEND_THREAD`] and
-//! [`APPLY_THREAD`], which overlap, and `advance` is not called; see [`Ready`].
-//! One rule is added: hold every [`MessageType::Vote`] back until the
-//! [`MessageType::StorageAppend`] of the same [`Ready`] is durable, as if it were among its
-//! responses. The core hands it out at once, as upstream's does; but a candidate that won, sent
-//! entries and then lost its term in a crash would be elected in that term once more, and write
-//! other entries in their places.
+//! # Asynchronous storage writes
 //!
-//! # Begin and restart
+//! With [`Config::async_storage_writes`], steps 2 and 4 become messages to [`APPEND_THREAD`] and [`APPLY_THREAD`]. The
+//! two threads run concurrently, and the application does not call `advance`. See [`Ready`] for details.
 //!
-//! A new group begins on empty storage, either with [`RawNode::bootstrap`] (its members are the
-//! first entries, so that whoever joins later learns of them) or with the same configuration in
-//! every member's storage. A member that joins begins with empty storage and no configuration. A
-//! restart is [`RawNode::new`] on what was stored.
+//! This mode adds one rule: do not send a [`MessageType::Vote`] until the [`MessageType::StorageAppend`] from the same
+//! [`Ready`] is durable. Treat the vote request as one of that message's responses. Like upstream, the node emits the
+//! request immediately. If the application also sent it immediately, a candidate could win, replicate entries, and then
+//! lose its new term in a crash. It could be elected again in the same term and write different entries at the same
+//! indexes.
 //!
-//! An id must not come back with an empty disk, whether or not it was removed in between: it would
-//! vote a second time in a term, and the group counts on what it acknowledged. A server that lost
-//! its disk is removed and joins under a new id.
+//! # Starting and restarting
+//!
+//! There are two ways to start a new group with empty logs:
+//!
+//! - Call [`RawNode::bootstrap`]. It records the initial members in the first log entries, so members that join later
+//!   learn about them from the log.
+//! - Put the same configuration in every member's storage.
+//!
+//! A member that joins an existing group starts with empty storage and no configuration. To restart a member, call
+//! [`RawNode::new`] with its persisted storage.
+//!
+//! Never restart a node ID with an empty disk, even if the ID was removed from the group in the meantime. The node
+//! could vote twice in one term, and the group relies on the entries that it acknowledged. If a server loses its disk,
+//! remove it and add it again under a new ID.
 //!
 //! # Errors and panics
 //!
-//! - Input from elsewhere never panics. A message that makes no sense is refused and changes
-//!   nothing; see [`RawNode::step`].
-//! - What a real server would die of (a log that contradicts what is committed, storage that fails
-//!   or gives other entries than it was asked for) is [`Error::Fatal`] with the message that it
-//!   would print. The node must be dropped.
-//! - A broken contract of the caller panics and says which: `ready` without `advance`, `advance`
-//!   with asynchronous writes, entries appended to [`MemoryStorage`] with a gap between them.
+//! - Input from other members never causes a panic. The node rejects a malformed message without changing its state;
+//!   see [`RawNode::step`].
+//! - Conditions that would crash real etcd return [`Error::Fatal`] with the message that etcd would print. Examples are
+//!   a log that conflicts with committed entries, and storage that fails or returns the wrong entries. Drop the node
+//!   after a fatal error.
+//! - Misusing the API panics with a message that names the violated rule. This includes calling `ready` twice without
+//!   `advance`, calling `advance` with asynchronous storage writes, and appending a batch of non-consecutive entries to
+//!   [`MemoryStorage`].
 //!
-//! # Where what is
+//! # Compatibility with upstream
 //!
-//! | rule | file |
+//! Behavior, messages and log lines match etcd-io/raft. Deliberate differences are documented in the affected module;
+//! for example, each round of read heartbeats has its own context. This crate does not encode messages or entries. It
+//! follows etcd's protobuf format in only two places: the payload of configuration change entries
+//! (`conf_change_codec.rs`), and the entry sizes that count toward limits.
+//!
+//! # Source layout
+//!
+//! Section numbers refer to the Raft paper ("Raft") and to Diego Ongaro's dissertation ("thesis").
+//!
+//! | Topic | Files |
 //! |---|---|
-//! | what goes in and what comes out | `raw_node.rs`, `output.rs`, `ready.rs` |
-//! | terms, elections, votes: Raft 5.1, 5.2, thesis 4.2.3, 9.6 | `election.rs`, `roles.rs` |
-//! | which log is newer: Raft 5.4.1 | `log.rs` |
-//! | time: Raft 5.2, 5.6; a leader without a quorum steps down: thesis 6.2 | `time.rs` |
-//! | replication: Raft 5.3 | `proposals.rs`, `sending.rs`, `follower.rs`, `log.rs`; answers in `leader.rs` |
-//! | what is committed: Raft 5.3, 5.4.2 | `tracker.rs` counts, `commit.rs` minds the term |
-//! | the short way of the messages that come all the time | `routine.rs` |
-//! | the log's end that is not durable yet | `unstable.rs` |
-//! | a log in memory | `memory.rs`, `chunks.rs`, `payloads.rs` |
-//! | what a leader knows of a member, flow control: thesis 10.2.1 | `progress.rs`, `inflights.rs` |
-//! | joint quorums: Raft 6 | `quorum.rs` |
-//! | changes of the configuration: Raft 6, thesis 4 | `changer.rs`, `membership.rs` |
-//! | snapshots: Raft 7 | `sending.rs`, `follower.rs` |
-//! | the entry that begins a leader's term: Raft 8 | `roles.rs` |
-//! | linearizable reads: thesis 6.4 | `reads.rs`, `read_only.rs` |
-//! | leadership transfer: thesis 3.10 | `transfer.rs` |
+//! | Inputs and outputs | `raw_node.rs`, `output.rs`, `ready.rs` |
+//! | Terms, elections and votes (Raft 5.1, 5.2; thesis 4.2.3, 9.6) | `election.rs`, `roles.rs` |
+//! | Election restriction (Raft 5.4.1) | `log.rs` |
+//! | Timers (Raft 5.2, 5.6) and the quorum check (thesis 6.2) | `time.rs` |
+//! | Log replication (Raft 5.3) | `proposals.rs`, `sending.rs`, `follower.rs`, `log.rs`, `leader.rs` |
+//! | Commit rule (Raft 5.3, 5.4.2) | `tracker.rs` (quorum), `commit.rs` (term check) |
+//! | Fast path for steady-state messages | `routine.rs` |
+//! | Entries that are not yet durable | `unstable.rs` |
+//! | In-memory storage | `memory.rs`, `chunks.rs`, `payloads.rs` |
+//! | Follower progress and flow control (thesis 10.2.1) | `progress.rs`, `inflights.rs` |
+//! | Joint quorums (Raft 6) | `quorum.rs` |
+//! | Configuration changes (Raft 6; thesis 4) | `changer.rs`, `membership.rs` |
+//! | Snapshots (Raft 7) | `sending.rs`, `follower.rs` |
+//! | A new leader's empty entry (Raft 8) | `roles.rs` |
+//! | Linearizable reads (thesis 6.4) | `reads.rs`, `read_only.rs` |
+//! | Leadership transfer (thesis 3.10) | `transfer.rs` |
 //!
-//! The behaviour, messages and log lines are those of etcd-io/raft; where it is asked for something
-//! else (its own context for each round of reads), the module says so. No message or entry is encoded
-//! here. Two things are etcd's protocol buffers nevertheless: the data of entries that change the
-//! configuration (`conf_change_codec.rs`), and the sizes that limits count.
+//! # Example
+//!
+//! A single-node group elects itself and commits its first entry:
 //!
 //! ```
 //! use raft::{Config, ConfState, MemoryStorage, Randomness, RawNode, Role};

@@ -1,4 +1,4 @@
-//! The raft log: what storage has, with the unstable end behind it.
+//! The Raft log: the entries in storage, followed by the unstable entries.
 //!
 //! ```text
 //!  sentinel | first … applied … applying … committed … last |
@@ -18,24 +18,27 @@ use crate::types::{Entry, EntryId, Snapshot};
 use crate::unstable::Unstable;
 use crate::validate::MAX_NUMBER;
 
-/// The whole log of one node, and how far it is committed and applied.
+/// A node's complete log, with its commit and applied indexes.
 ///
-/// Invariants: `applied <= applying <= committed <= last.index`; the log has no gap from
-/// `first_index` to `last.index`; the term of the entry before the first one is known; all entries
-/// from `last_run` on are of the last one's term.
+/// Invariants:
+///
+/// - `applied <= applying <= committed <= last.index`.
+/// - There is no gap between `first_index` and `last.index`.
+/// - The term of the entry before `first_index` is known.
+/// - All entries from `last_run` on have the term `last.term`.
 #[derive(Clone, Debug)]
 pub(crate) struct RaftLog<S, L> {
     pub(crate) storage: S,
     pub(crate) logger: L,
     pub(crate) unstable: Unstable,
-    /// The last entry, stored or not. Storage holds what it was given, so it need not be asked.
+    /// The last entry, whether stable or not. Cached to avoid querying storage.
     last: EntryId,
-    /// From here on the terms are known: what a group works on is most often of one term.
+    /// Entries from this index on have the last entry's term. This avoids most term lookups.
     last_run: u64,
     pub(crate) committed: u64,
     pub(crate) applying: u64,
     pub(crate) applied: u64,
-    /// Bytes of entries handed out for applying and not yet applied.
+    /// Encoded size of the entries that were returned for applying but have not been applied yet.
     applying_size: u64,
     max_applying_size: u64,
     applying_paused: bool,
@@ -58,7 +61,7 @@ impl<S, L> fmt::Display for RaftLog<S, L> {
 }
 
 impl<S: Storage, L: Logger> RaftLog<S, L> {
-    /// A log as storage has it; nothing beyond its beginning is known to be committed.
+    /// Opens the log in `storage`. The commit index starts just before the first entry.
     pub(crate) fn new(storage: S, logger: L, max_applying_size: u64) -> Result<Self> {
         let first = storage.first_index()?;
         let last = storage.last_index()?;
@@ -101,10 +104,10 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         self.last
     }
 
-    /// The term at `index`, from the entry before the first one to the last one; outside of that,
+    /// Returns the term at `index`. Valid indexes range from the sentinel to the last entry. Other indexes return
     /// [`StorageError::Compacted`] or [`StorageError::Unavailable`].
     pub(crate) fn term(&self, index: u64) -> Result<u64> {
-        // Storage may still have entries there that were replaced and not yet overwritten.
+        // Storage may still hold replaced entries beyond the end of the log.
         if index > self.last.index {
             return Err(StorageError::Unavailable.into());
         }
@@ -116,7 +119,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         self.earlier_term(index)
     }
 
-    /// The term of an entry before the last run.
+    /// Looks up the term of an entry before `last_run`.
     fn earlier_term(&self, index: u64) -> Result<u64> {
         if let Some(term) = self.unstable.term(index) {
             return Ok(term);
@@ -131,7 +134,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         }
     }
 
-    /// The term at `index`, or none where the log does not reach.
+    /// Returns the term at `index`, or `None` if the index is outside the log.
     #[inline]
     pub(crate) fn term_if_known(&self, index: u64) -> Result<Option<u64>> {
         if self.is_of_last_term(index) {
@@ -140,8 +143,8 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         self.looked_up_term(index)
     }
 
-    /// Whether the last term is that of `index`, if the log reaches there, without a look at
-    /// storage: it is not compacted beyond what was applied.
+    /// Whether the entry at `index`, if it exists, is known to have the last term. This needs no storage access,
+    /// because storage is never compacted past the applied index.
     #[inline]
     fn is_of_last_term(&self, index: u64) -> bool {
         index >= self.last_run && index + 1 >= self.unstable.kept()
@@ -163,14 +166,13 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         Ok(self.term_if_known(id.index)? == Some(id.term))
     }
 
-    /// Raft 5.4.1: whether a log that ends with `last` is at least as new as this one.
+    /// Whether a log that ends with `last` is at least as up to date as this log (Raft 5.4.1).
     pub(crate) fn is_up_to_date(&self, last: EntryId) -> bool {
         (last.term, last.index) >= (self.last.term, self.last.index)
     }
 
-    /// Raft 5.3: takes the entries, which follow `previous`, if the log has that one; gives the
-    /// index of the last new entry. Entries that are there already are not touched, so that a late
-    /// message does not cut the log.
+    /// Appends `entries` if the log contains `previous`, and returns the index of the last new entry (Raft 5.3).
+    /// Matching entries are left in place, so a delayed message cannot truncate the log.
     #[inline]
     pub(crate) fn maybe_append(
         &mut self,
@@ -182,7 +184,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
             return Ok(None);
         }
         let last_new = previous.index + entries.len() as u64;
-        // Most often they come next.
+        // In the common case, the entries directly follow the end of the log.
         if previous.index != self.last.index {
             self.append_unknown(take(entries))?;
         } else if !entries.is_empty() {
@@ -192,7 +194,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         Ok(Some(last_new))
     }
 
-    /// Appends what is not there yet, in place of what contradicts it.
+    /// Appends the entries that the log does not have yet, overwriting any conflicting entries.
     fn append_unknown(&mut self, entries: Entries) -> Result<()> {
         let Some(conflict) = self.find_conflict(&entries)? else { return Ok(()) };
         let index = entries[conflict].index;
@@ -203,7 +205,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         self.append(if conflict == 0 { entries } else { entries.after(conflict) })
     }
 
-    /// Appends behind the committed part, in place of whatever is there.
+    /// Appends entries after the commit index, overwriting existing entries from the first new index on.
     #[inline]
     pub(crate) fn append(&mut self, entries: Entries) -> Result<()> {
         match entries.into_only() {
@@ -245,7 +247,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         Ok(())
     }
 
-    /// The last run begins with an entry that is to be appended, unless that goes on with it.
+    /// Starts a new run at `first`, unless `first` continues the current run.
     #[inline]
     fn begin_run(&mut self, first: EntryId) {
         if first.index != self.last.index + 1 || first.term != self.last.term {
@@ -253,7 +255,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         }
     }
 
-    /// The first of the entries that this log does not have.
+    /// Returns the position of the first entry in `entries` that the log does not contain.
     fn find_conflict(&self, entries: &[Entry]) -> Result<Option<usize>> {
         for (position, entry) in entries.iter().enumerate() {
             if self.matches(entry.id())? {
@@ -274,9 +276,8 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         Ok(None)
     }
 
-    /// The largest index up to `index` whose term is at most `term`, with its term: the most that
-    /// a log can agree with one whose entry at `index` is of `term`. A term of zero means that the
-    /// index is beyond what this log knows.
+    /// Returns the last entry at or below `index` whose term is at most `term`. This is the last entry that can match
+    /// another log that has `term` at `index`. A returned term of zero means that the index is outside this log.
     pub(crate) fn find_conflict_by_term(&self, index: u64, term: u64) -> Result<EntryId> {
         for index in (1..=index).rev() {
             match self.term_if_known(index)? {
@@ -338,7 +339,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
     }
 }
 
-/// Storage failed where it must not.
+/// Converts an unexpected storage error into a fatal error.
 fn fatal_storage(error: &StorageError) -> Error {
     Error::Fatal(error.to_string().into())
 }

@@ -1,4 +1,4 @@
-//! Claims of upstream's tests about the log.
+//! Tests the log behavior that upstream's unit tests specify.
 
 use super::RaftLog;
 use crate::entries::Entries;
@@ -27,7 +27,7 @@ fn snapshot(term: u64, index: u64) -> Snapshot {
     Snapshot { metadata, ..Snapshot::default() }
 }
 
-/// A log whose first entries are stored and the others not.
+/// Builds a log from the terms of its stored and unstable entries.
 fn split(stored: &[u64], unstable: &[u64]) -> Log {
     let mut storage = MemoryStorage::new();
     storage.append(entries(stored, 1)).unwrap();
@@ -36,7 +36,7 @@ fn split(stored: &[u64], unstable: &[u64]) -> Log {
     log
 }
 
-/// A log behind a snapshot of term 1, with stored and unstable entries of term 1 behind it.
+/// Builds a log with a snapshot at `index`, followed by stored and unstable entries, all in term 1.
 fn behind(index: u64, stored: u64, unstable: u64, max_applying_size: u64) -> Log {
     let mut storage = MemoryStorage::new();
     storage.apply_snapshot(snapshot(1, index)).unwrap();
@@ -76,12 +76,12 @@ fn find_conflict() {
     }
 }
 
-/// Terms of a log, index and term asked for, term and index found.
+/// The log's terms, the queried (index, term), and the expected (term, index).
 type ConflictCase<'a> = (&'a [u64], (u64, u64), (u64, u64));
 
 #[test]
 fn find_conflict_by_term() {
-    // The log begins with a sentinel at 0 of term 0. Index and term asked for; the place found.
+    // Each log starts with a sentinel at index 0, term 0.
     let cases: [ConflictCase<'_>; 9] = [
         (&[2, 2, 4, 4, 4], (5, 4), (4, 5)),
         (&[2, 2, 4, 4, 4], (5, 3), (2, 2)),
@@ -140,8 +140,8 @@ fn append() {
 
 #[test]
 fn log_maybe_append() {
-    // Before, entries, told commit; then the last new index, the log and its commit index, which
-    // is 1 before.
+    // Inputs: the previous entry, the new entries' terms and the leader's commit index. Expected: the last new index,
+    // the log's terms and its commit index, which starts at 1.
     type Case<'a> = ((u64, u64), &'a [u64], u64, Option<u64>, &'a [u64], u64);
     let cases: [Case<'_>; 10] = [
         ((2, 3), &[4], 3, None, &[1, 2, 3], 1),
@@ -214,9 +214,8 @@ fn compaction_side_effects() {
     assert_eq!(log.entries(1001, u64::MAX).unwrap().len(), 1, "the log goes on");
 }
 
-/// Applied, applying, whether applying is paused by size, whether unstable entries may be applied,
-/// whether a snapshot waits; then what comes next. Behind a snapshot at 3 there are a stored entry
-/// 4 and unstable entries 5 and 6, of which 4 and 5 are committed.
+/// The applying index, whether unstable entries may be applied, whether a snapshot is pending, and the expected
+/// indexes. The log has a snapshot at 3, stored entry 4, and unstable entries 5 and 6. The commit index is 5.
 type Next<'a> = (u64, bool, bool, &'a [u64]);
 
 const NEXT: [Next<'_>; 6] = [
@@ -262,7 +261,7 @@ fn next_committed_ents() {
 
 #[test]
 fn accept_applying() {
-    // The limit is 100 bytes. Index and size handed out; whether applying pauses then.
+    // The limit is 100 bytes. Columns: index, size, whether unstable entries may be applied, expected pause.
     for (index, size, allow_unstable, paused) in [
         (3, 100, true, true),
         (5, 100, true, true),
@@ -280,7 +279,7 @@ fn accept_applying() {
 
 #[test]
 fn applied_to() {
-    // 105 bytes up to index 5 are being applied, of at most 100.
+    // 105 bytes up to index 5 are being applied. The limit is 100 bytes.
     for (index, size, left, paused) in
         [(4, 4, 101, true), (4, 5, 100, true), (4, 6, 99, false), (5, 105, 0, false)]
     {

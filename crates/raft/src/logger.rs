@@ -1,32 +1,32 @@
-//! Where the core's log lines go: nowhere by default, and at no cost.
+//! The logging interface. Logging is disabled by default and then has no runtime cost.
 
 use std::fmt;
 
-/// How much a line matters.
+/// The severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// Detail of one message.
+    /// Details about a single message.
     Debug,
     /// A change of role, configuration or log.
     Info,
-    /// Something that should not happen often.
+    /// An unusual event.
     Warning,
-    /// Something that should not happen.
+    /// An event that should never occur.
     Error,
 }
 
-/// Takes upstream's log lines, word for word.
+/// Receives a node's log lines. The text matches upstream's log lines exactly.
 pub trait Logger {
-    /// Whether lines are wanted at all; when not, they are not even built.
+    /// Whether logging is enabled. If this returns false, the node does not format log lines.
     fn enabled(&self) -> bool {
         true
     }
 
-    /// Takes one line, without its end.
+    /// Logs one line. The line has no trailing newline.
     fn log(&self, level: Level, line: fmt::Arguments<'_>);
 }
 
-/// Takes no lines.
+/// A logger that discards everything.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Silent;
 
@@ -39,7 +39,7 @@ impl Logger for Silent {
     fn log(&self, _level: Level, _line: fmt::Arguments<'_>) {}
 }
 
-/// Logs a line, built only when someone wants it.
+/// Logs a line. The arguments are evaluated only if the logger is enabled.
 macro_rules! log {
     ($logger:expr, $level:ident, $($arg:tt)+) => {
         if $crate::logger::Logger::enabled(&$logger) {

@@ -1,5 +1,4 @@
-//! What a node does when a change of the configuration is applied: Raft 6, thesis 4.2.1 for learners
-//! and 4.2.2 for a leader that removed itself.
+//! Applies configuration changes to a node (Raft 6). See thesis 4.2.1 for learners and 4.2.2 for removing the leader.
 
 use crate::changer::Changer;
 use crate::conf_change::ConfChangeV2;
@@ -15,7 +14,7 @@ use crate::tracker;
 use crate::types::{ConfState, NONE, Role};
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// Makes a committed change. One that cannot be made is fatal: the others will make it.
+    /// Applies a committed change. A failure is fatal, because the node cannot skip a change that other members apply.
     pub(crate) fn apply_conf_change(&mut self, change: &ConfChangeV2) -> Result<ConfState> {
         let changer = Changer::new(&self.tracker, self.log.last_index());
         let (config, progress) =
@@ -23,7 +22,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         self.switch(config, progress)
     }
 
-    /// Puts a restored configuration in force, which must be the one described.
+    /// Switches to a restored configuration and checks that it matches `expected`.
     pub(crate) fn switch_to(
         &mut self,
         (config, progress): (tracker::Config, IdMap<Progress>),
@@ -63,7 +62,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(self.tracker.config.conf_state())
     }
 
-    /// A smaller quorum may have committed more; new members are told of the log at once.
+    /// Rechecks the commit index, because the quorum may have shrunk, and probes new members immediately.
     fn lead_in_new_configuration(&mut self) -> Result<()> {
         let committed = self.log.committed;
         self.maybe_commit()?;

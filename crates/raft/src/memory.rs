@@ -1,12 +1,12 @@
-//! A log kept in memory, behind a sentinel, and compacted: Raft 7.
+//! In-memory log storage with compaction (Raft 7).
 //!
 //! ```text
 //! sentinel  first                last
 //!  (5, t2)  | 6 | 7 | 8 | 9 | 10 |      compact(7) moves the sentinel to (7, t)
 //! ```
 //!
-//! The sentinel is the (term, index) of the entry before the first one: of the last compacted
-//! entry, of the snapshot, or (0, 0). The log can be matched at it, though its entry is gone.
+//! The sentinel is the term and index of the entry just before the first entry. It refers to the last compacted entry
+//! or to the snapshot, and is (0, 0) in a new log. Log matching works at the sentinel even though its entry is gone.
 
 use bytes::Bytes;
 
@@ -16,11 +16,9 @@ use crate::storage::{Storage, StorageError, position};
 use crate::types::{ConfState, EntryId, HardState, Snapshot};
 use crate::validate::MAX_NUMBER;
 
-/// [`Storage`] in memory; what etcd's servers read their log from. A clone shares the entries.
+/// An in-memory [`Storage`]. etcd servers read their Raft log from this kind of storage. Clones share their entries.
 ///
-/// Invariants: entry `k` has index `sentinel.index + 1 + k`; terms never decrease along the log,
-/// beginning with the sentinel's; the snapshot's index is never beyond the last index unless
-/// `set_snapshot_metadata` said so.
+/// Invariants: entry `k` has index `sentinel.index + 1 + k`, and terms never decrease from the sentinel on.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryStorage {
     hard_state: HardState,
@@ -30,24 +28,24 @@ pub struct MemoryStorage {
 }
 
 impl MemoryStorage {
-    /// An empty log that begins at index 1.
+    /// Creates an empty log whose first entry will have index 1.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// A log in which this configuration was there before the first entry.
+    /// Creates an empty log with an initial configuration.
     pub fn with_conf_state(conf_state: ConfState) -> Self {
         let mut storage = Self::default();
         storage.snapshot.metadata.conf_state = conf_state;
         storage
     }
 
-    /// The (term, index) before the first entry.
+    /// Returns the term and index of the entry just before the first entry.
     pub fn sentinel(&self) -> EntryId {
         self.sentinel
     }
 
-    /// The hard state saved last.
+    /// Returns the most recently saved hard state.
     pub fn hard_state(&self) -> HardState {
         self.hard_state
     }
@@ -57,8 +55,8 @@ impl MemoryStorage {
         self.hard_state = hard_state;
     }
 
-    /// Replaces everything by the snapshot; refuses one that is not newer, and one that no entry
-    /// could follow.
+    /// Replaces the log and the current snapshot with `snapshot`. Fails if `snapshot` is not newer than the current
+    /// snapshot, or if its index is too large for entries to follow it.
     pub fn apply_snapshot(&mut self, snapshot: Snapshot) -> Result<(), StorageError> {
         if snapshot.metadata.index > MAX_NUMBER {
             return Err(broken(format!("snapshot {} is out of range", snapshot.metadata.index)));
@@ -72,8 +70,8 @@ impl MemoryStorage {
         Ok(())
     }
 
-    /// Makes a snapshot at `index`, which must be in the log and beyond the last snapshot. The
-    /// configuration stays the one of the last snapshot when none is given.
+    /// Creates a snapshot at `index`, which must be in the log and greater than the current snapshot's index. If
+    /// `conf_state` is `None`, the previous snapshot's configuration is kept.
     pub fn create_snapshot(
         &mut self,
         index: u64,
@@ -98,9 +96,9 @@ impl MemoryStorage {
         Ok(&self.snapshot)
     }
 
-    /// Drops all entries up to and with `index`, which becomes the sentinel.
+    /// Discards all entries up to and including `index`, which becomes the sentinel.
     ///
-    /// It is the caller's to see that `index` was applied.
+    /// The caller must ensure that `index` has been applied.
     pub fn compact(&mut self, index: u64) -> Result<(), StorageError> {
         if index <= self.sentinel.index {
             return Err(StorageError::Compacted);
@@ -117,8 +115,10 @@ impl MemoryStorage {
         Ok(())
     }
 
-    /// Appends, first dropping what the new entries overwrite. Those at or below the sentinel are
-    /// left out; a gap is an error.
+    /// Appends entries, first truncating the log at the first new index. Entries at or below the sentinel are ignored.
+    ///
+    /// Returns an error if the entries would leave a gap after the end of the log. The entries must have consecutive
+    /// indexes; a gap within the batch panics.
     #[inline]
     pub fn append(&mut self, entries: impl Into<Entries>) -> Result<(), StorageError> {
         match entries.into().into_only() {

@@ -1,4 +1,4 @@
-//! Messages between members, and between a member and its own storage threads.
+//! Messages that a node exchanges with other members and with its local storage threads.
 
 use std::fmt;
 
@@ -8,85 +8,85 @@ use serde::{Deserialize, Serialize};
 use crate::entries::Entries;
 use crate::types::{HardState, NodeId, Snapshot};
 
-/// The receiver of [`MessageType::StorageAppend`]: the local log.
+/// The recipient of [`MessageType::StorageAppend`]: the local thread that writes the log.
 pub const APPEND_THREAD: NodeId = u64::MAX;
 
-/// The receiver of [`MessageType::StorageApply`]: the local state machine.
+/// The recipient of [`MessageType::StorageApply`]: the local thread that applies committed entries.
 pub const APPLY_THREAD: NodeId = u64::MAX - 1;
 
 /// Never comes from the network.
 const LOCAL: u8 = 1;
-/// An answer.
+/// A response to another message.
 const RESPONSE: u8 = 2;
-/// Of no term: on its way to the leader, or from this node's own caller.
+/// Needs no term, because it comes from the local application or is forwarded to the leader.
 pub(crate) const REQUEST: u8 = 4;
-/// Vouches for something that must be durable first.
+/// May be sent only after the state that it reports is durable.
 pub(crate) const PROMISE: u8 = 8;
 
-/// What a message asks or answers, in the order of etcd's own numbers.
+/// The type of a message. The variants are in the order of etcd's numeric values.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize,
 )]
 pub enum MessageType {
-    /// Local: campaign.
+    /// Local: starts an election.
     #[default]
     Hup,
-    /// Local: send heartbeats.
+    /// Local: makes the leader send heartbeats.
     Beat,
-    /// A proposal, forwarded to the leader.
+    /// Proposes entries. Followers forward this message to the leader.
     Prop,
-    /// Entries from the leader.
+    /// Replicates entries from the leader to a follower.
     App,
-    /// Answer to entries or to a snapshot.
+    /// The response to `App` or `Snap`.
     AppResp,
-    /// A candidate asks for a vote.
+    /// A candidate's vote request.
     Vote,
-    /// Answer to `Vote`.
+    /// The response to `Vote`.
     VoteResp,
     /// A snapshot from the leader.
     Snap,
-    /// The leader is alive.
+    /// A heartbeat from the leader.
     Heartbeat,
-    /// Answer to `Heartbeat`.
+    /// The response to `Heartbeat`.
     HeartbeatResp,
-    /// Local: the last message to a member did not arrive.
+    /// Local: reports that a message to a member could not be delivered.
     Unreachable,
-    /// Local: how sending a snapshot ended.
+    /// Local: reports the result of sending a snapshot.
     SnapStatus,
-    /// Local: the leader looks whether a quorum is still active.
+    /// Local: makes the leader check that a quorum is still active.
     CheckQuorum,
-    /// Hand leadership to `from`.
+    /// Asks the leader to transfer leadership to `from`.
     TransferLeader,
-    /// The leader asks its successor to campaign at once.
+    /// Tells the target of a leadership transfer to campaign immediately.
     TimeoutNow,
-    /// A linearizable read wants an index.
+    /// Requests the index for a linearizable read.
     ReadIndex,
-    /// Answer to `ReadIndex`.
+    /// The response to `ReadIndex`.
     ReadIndexResp,
-    /// A pre-candidate asks whether it would get a vote.
+    /// A pre-candidate's pre-vote request.
     PreVote,
-    /// Answer to `PreVote`.
+    /// The response to `PreVote`.
     PreVoteResp,
-    /// Local: write entries, hard state or a snapshot, then deliver the responses.
+    /// Local: asks the append thread to write entries, hard state or a snapshot, and then deliver the responses.
     StorageAppend,
-    /// Local: the write is durable.
+    /// Local: reports that a write is durable.
     StorageAppendResp,
-    /// Local: apply committed entries, then deliver the responses.
+    /// Local: asks the apply thread to apply committed entries and then deliver the responses.
     StorageApply,
-    /// Local: the entries were applied.
+    /// Local: reports that entries have been applied.
     StorageApplyResp,
-    /// A follower is to forget its leader.
+    /// Makes a follower forget its current leader.
     ForgetLeader,
 }
 
 impl MessageType {
-    /// Messages that never come from the network.
+    /// Whether this type is local to a node. Local messages never come from the network.
     #[inline]
     pub fn is_local(self) -> bool {
         self.is(LOCAL)
     }
 
-    /// Answers, which a node outside the configuration must not give cause for.
+    /// Whether this type is a response. A node rejects responses from nodes outside its configuration.
     #[inline]
     pub fn is_response(self) -> bool {
         self.is(RESPONSE)
@@ -97,7 +97,7 @@ impl MessageType {
         self.kinds() & kind != 0
     }
 
-    /// What a message of the type is, as a set of bits.
+    /// Returns the flags that classify this type.
     #[inline]
     const fn kinds(self) -> u8 {
         match self {
@@ -122,7 +122,7 @@ impl MessageType {
         }
     }
 
-    /// etcd's name of the type.
+    /// Returns the name that etcd uses for this type, such as `MsgApp`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Hup => "MsgHup",
@@ -159,58 +159,59 @@ impl fmt::Display for MessageType {
     }
 }
 
-/// One message. Which fields mean something depends on the type; the others are zero.
+/// A Raft message. The type determines which fields are used; unused fields are zero.
 ///
-/// What few messages carry is kept apart, so that a message is moved in a few instructions: on its
-/// way it is moved several times.
+/// Rarely used fields are boxed in `attachment`. This keeps the struct cheap to move, and a message is moved several
+/// times before delivery.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(from = "crate::message_serde::Read")]
 pub struct Message {
-    /// What the message asks or answers.
+    /// The message type, which determines the meaning of the other fields.
     pub msg_type: MessageType,
-    /// The answer is no.
+    /// In a response, whether the request was rejected.
     pub reject: bool,
-    /// The receiver.
+    /// The ID of the recipient.
     pub to: NodeId,
-    /// The sender.
+    /// The ID of the sender.
     pub from: NodeId,
-    /// The sender's term; zero for local messages.
+    /// The sender's term. Zero for requests from the local application.
     pub term: u64,
     /// The term of the entry at `index`.
     pub log_term: u64,
-    /// The entry before `entries`, the candidate's last entry, or what is acknowledged.
+    /// A log index: the entry before `entries` in an append, the candidate's last entry in a vote request, or the
+    /// acknowledged entry in a response.
     pub index: u64,
     /// The sender's commit index.
     pub commit: u64,
-    /// Where the sender guesses that the logs agree.
+    /// In a rejected append response, the last index at which the logs might match.
     pub reject_hint: u64,
     /// Entries to append, propose or apply.
     pub entries: Entries,
-    /// What else the message carries.
+    /// Rarely used fields.
     pub attachment: Option<Box<Attachment>>,
 }
 
-/// What few messages carry.
+/// The fields that only a few messages use.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Attachment {
-    /// The round of reads that is being confirmed, or the kind of campaign.
+    /// Identifies the read round that a heartbeat confirms, or the kind of campaign in a vote request.
     pub context: Bytes,
     /// The snapshot to install or to store.
     pub snapshot: Option<Snapshot>,
     /// The vote to store (`StorageAppend` only).
     pub vote: NodeId,
-    /// What to deliver once a storage message was carried out.
+    /// The messages to deliver after a storage thread has processed this message.
     pub responses: Vec<Message>,
 }
 
 impl Message {
-    /// A message of this type with every other field zero.
+    /// Creates a message of the given type with all other fields zero.
     #[inline]
     pub fn new(msg_type: MessageType) -> Self {
         Self { msg_type, ..Self::default() }
     }
 
-    /// The message with this context; see [`Attachment`].
+    /// Sets the context; see [`Attachment`].
     #[must_use]
     pub fn with_context(mut self, context: impl Into<Bytes>) -> Self {
         self.set_context(context.into());
@@ -223,14 +224,14 @@ impl Message {
         }
     }
 
-    /// The message with this snapshot.
+    /// Attaches a snapshot.
     #[must_use]
     pub fn with_snapshot(mut self, snapshot: Snapshot) -> Self {
         self.attachment.get_or_insert_default().snapshot = Some(snapshot);
         self
     }
 
-    /// The round of reads that is being confirmed, or the kind of campaign.
+    /// Identifies the read round that a heartbeat confirms, or the kind of campaign in a vote request.
     pub fn context(&self) -> &[u8] {
         self.attachment.as_ref().map_or(&[], |attachment| &attachment.context)
     }
@@ -240,31 +241,31 @@ impl Message {
         self.attachment.as_ref()?.snapshot.as_ref()
     }
 
-    /// What to deliver once a storage message was carried out.
+    /// The messages to deliver after a storage thread has processed this message.
     pub fn responses(&self) -> &[Message] {
         self.attachment.as_ref().map_or(&[], |attachment| &attachment.responses)
     }
 
-    /// Takes what is to be delivered once a storage message was carried out.
+    /// Removes and returns the messages to deliver after a storage thread has processed this message.
     pub fn take_responses(&mut self) -> Vec<Message> {
         let attachment = self.attachment.as_mut();
         attachment.map(|attachment| std::mem::take(&mut attachment.responses)).unwrap_or_default()
     }
 
-    /// The hard state that a [`MessageType::StorageAppend`] wants stored, if any.
+    /// Returns the hard state to persist for a [`MessageType::StorageAppend`], if there is one.
     pub fn hard_state(&self) -> Option<HardState> {
         let vote = self.attachment.as_ref().map_or(0, |attachment| attachment.vote);
         let state = HardState { term: self.term, vote, commit: self.commit };
         (!state.is_empty()).then_some(state)
     }
 
-    /// Whether the receiver is one of the local storage threads.
+    /// Whether the recipient is a local storage thread.
     pub fn is_to_local_thread(&self) -> bool {
         is_local_thread(self.to)
     }
 }
 
-/// Whether the id names a storage thread rather than a member.
+/// Whether `id` refers to a storage thread instead of a member.
 pub(crate) fn is_local_thread(id: NodeId) -> bool {
     id == APPEND_THREAD || id == APPLY_THREAD
 }

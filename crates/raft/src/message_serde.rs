@@ -1,4 +1,4 @@
-//! A message as serde sees it: one flat record, whatever is kept apart in memory.
+//! Serializes a message as one flat record, including the fields of its attachment.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, Serializer};
@@ -7,7 +7,7 @@ use crate::entries::Entries;
 use crate::message::{Attachment, Message, MessageType};
 use crate::types::{NodeId, Snapshot};
 
-/// What is written.
+/// The borrowed form, for serialization.
 #[derive(Serialize)]
 #[serde(rename = "Message")]
 struct Written<'a> {
@@ -27,7 +27,7 @@ struct Written<'a> {
     responses: &'a [Message],
 }
 
-/// What is read.
+/// The owned form, for deserialization.
 #[derive(Deserialize)]
 #[serde(rename = "Message")]
 pub(crate) struct Read {

@@ -1,5 +1,4 @@
-//! What comes out of a node: whether there is anything to do, taking it, and hearing that it was
-//! done.
+//! The output side of `RawNode`: `has_ready`, `ready` and `advance`.
 
 use std::mem::swap;
 
@@ -13,17 +12,17 @@ use crate::storage::Storage;
 use crate::types::{HardState, NONE};
 
 impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
-    /// Whether [`ready`](Self::ready) has anything to give.
+    /// Whether [`ready`](Self::ready) would return any work.
     #[inline]
     pub fn has_ready(&self) -> bool {
         !self.raft.messages.is_empty() || self.has_news()
     }
 
-    /// Whether there is anything but messages that may be sent at once.
+    /// Whether there is work other than messages that can be sent immediately.
     #[inline]
     fn has_news(&self) -> bool {
         let raft = &self.raft;
-        // What is most often the reason comes first.
+        // The most common conditions come first.
         !raft.messages_after_append.is_empty()
             || self.hard_state() != self.told_hard_state
             || raft.soft_state() != self.told_soft_state
@@ -35,7 +34,7 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
             || raft.appends_due
     }
 
-    /// What is to be stored.
+    /// Returns the hard state to persist.
     #[inline]
     fn hard_state(&self) -> HardState {
         let hard_state = self.raft.hard_state();
@@ -43,15 +42,18 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         if is_forgotten { HardState { vote: NONE, ..hard_state } } else { hard_state }
     }
 
-    /// Takes everything that is to be done now; see [`Ready`] for what is to become of it.
+    /// Returns all pending work. See [`Ready`] for how to process it.
+    ///
+    /// Without asynchronous storage writes, panics if [`advance`](Self::advance) was not called for the previous
+    /// `Ready`.
     pub fn ready(&mut self) -> Result<Ready> {
         let mut ready = Ready::default();
         self.take_ready(&mut ready)?;
         Ok(ready)
     }
 
-    /// As [`ready`](Self::ready), in place of an earlier one, whose memory is used again. Says
-    /// whether there was anything to do; if not, `ready` is as it was.
+    /// Like [`ready`](Self::ready), but overwrites an earlier `Ready` and reuses its buffers. If there is no work,
+    /// returns false and leaves `ready` unchanged.
     pub fn ready_into(&mut self, ready: &mut Ready) -> Result<bool> {
         let has_ready = self.has_ready();
         if has_ready {
@@ -70,15 +72,15 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         if self.raft.async_storage_writes {
             self.write_by_messages(ready);
         } else {
-            // They are sent after the write.
+            // The caller sends these messages after the write.
             move_all(&mut self.raft.messages_after_append, &mut ready.messages);
             self.in_advance = true;
         }
         Ok(())
     }
 
-    /// Takes all but the messages, and notes what is to be heard when it was carried out. Apart, so
-    /// that a Ready with nothing but messages is not held up by it.
+    /// Fills in everything except the messages, and records what `advance` must acknowledge. This is a separate
+    /// function to keep a `Ready` that has only messages fast.
     #[inline(never)]
     fn take_news(&mut self, ready: &mut Ready) -> Result<()> {
         self.raft.send_due_appends()?;
@@ -105,14 +107,14 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         Ok(())
     }
 
-    /// With asynchronous storage writes: what is to be written and applied goes out in messages too.
+    /// Adds the messages to the append and apply threads, for asynchronous storage writes.
     fn write_by_messages(&mut self, ready: &mut Ready) {
         let append = self.raft.storage_append(ready);
         let apply = storage_apply(self.raft.id, &ready.committed_entries);
         ready.messages.extend(append.into_iter().chain(apply));
     }
 
-    /// The states, if they changed.
+    /// Sets `must_sync`, and sets the soft and hard state if they changed.
     #[inline]
     fn tell_states(&mut self, ready: &mut Ready) {
         let (soft_state, hard_state) = (self.raft.soft_state(), self.hard_state());
@@ -127,7 +129,9 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         }
     }
 
-    /// The last [`Ready`] was written, sent and applied. Not with asynchronous storage writes.
+    /// Notifies the node that the last [`Ready`] has been written, sent and applied.
+    ///
+    /// Panics if asynchronous storage writes are enabled.
     pub fn advance(&mut self) -> Result<()> {
         assert!(
             !self.raft.async_storage_writes,
@@ -137,7 +141,7 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         if !self.own_answers.is_empty() {
             self.step_own_answers()?;
         }
-        // Looked at where they are: they were written just now, field by field.
+        // Borrow these values instead of moving them. They were just written field by field, so a move would stall.
         self.raft.stored(&self.stored)?;
         self.stored = Stored::default();
         self.raft.applied(&self.applied)?;
@@ -145,7 +149,7 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         Ok(())
     }
 
-    /// An error is fatal: what is left then is never heard.
+    /// Processes the node's responses to itself. An error is fatal, so the remaining responses do not matter.
     fn step_own_answers(&mut self) -> Result<()> {
         for answer in &mut self.own_answers {
             self.raft.step_routine(answer).unwrap_or_else(|| self.raft.step(answer))?;
@@ -154,14 +158,14 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         Ok(())
     }
 
-    /// The caller writes before it applies, so that what is not durable yet may be applied; with
-    /// asynchronous writes it does both at a time.
+    /// Whether entries may be returned for applying before they are durable. This is safe when the caller writes before
+    /// it applies, but not with asynchronous writes, where both happen concurrently.
     fn applies_unstable(&self) -> bool {
         !self.raft.async_storage_writes
     }
 }
 
-/// Puts all of `from` behind what is in `to`.
+/// Moves all elements of `from` to the end of `to`.
 #[inline]
 fn move_all<T>(from: &mut Vec<T>, to: &mut Vec<T>) {
     if from.is_empty() {

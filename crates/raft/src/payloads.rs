@@ -1,24 +1,27 @@
-//! Payloads of a chunk of the log: copied one behind the other as long as all are small, which costs
-//! four bytes each; a handle of each otherwise.
+//! Stores the entry payloads of one log chunk.
+//!
+//! While all payloads are small, they are copied into one buffer with four bytes of overhead each. Otherwise each
+//! payload is kept as a separate `Bytes` handle.
 
 use std::mem::take;
 use std::ops::Range;
 
 use bytes::Bytes;
 
-/// Bytes up to which a copy is cheaper than to hold on to the memory that a payload lies in.
+/// Payloads up to this size in bytes are cheaper to copy than to keep their source buffer alive.
 const SMALL: usize = 128;
-/// Bytes up to which a copy is cheaper than the second handle of a payload, which mostly allocates.
+/// Unshared payloads up to this size in bytes are cheaper to copy than to share, because the first clone of a `Bytes`
+/// usually allocates.
 const SMALL_WITH_ONE_HANDLE: usize = 256;
 
-/// Payloads in a row.
+/// A sequence of payloads.
 #[derive(Clone, Debug)]
 pub(crate) enum Payloads {
-    /// Copies of small ones, and where each ends.
+    /// Small payloads in one buffer, with the end offset of each.
     Copied { bytes: Vec<u8>, ends: Vec<u32> },
-    /// The same, when no more are to come: they can be shared.
+    /// Like `Copied`, but closed for appending, so that the buffer can be shared.
     Packed { bytes: Bytes, ends: Vec<u32> },
-    /// A handle of each.
+    /// One handle per payload.
     Apart(Vec<Bytes>),
 }
 
@@ -29,7 +32,7 @@ impl Default for Payloads {
 }
 
 impl Payloads {
-    /// None yet, and room for so many if they are like these.
+    /// Creates an empty sequence with capacity for `count` payloads, using the current buffer size as an estimate.
     pub(crate) fn with_room_like(&self, count: usize) -> Self {
         let size = if let Self::Copied { bytes, .. } = self { bytes.len() } else { 0 };
         Self::Copied { bytes: Vec::with_capacity(size), ends: Vec::with_capacity(count) }
@@ -42,7 +45,7 @@ impl Payloads {
         }
     }
 
-    /// Gives those at these positions, one by one.
+    /// Calls `take` with each payload in `places`.
     #[inline]
     pub(crate) fn for_each(&self, places: Range<usize>, mut take: impl FnMut(Bytes)) {
         match self {
@@ -56,7 +59,7 @@ impl Payloads {
         }
     }
 
-    /// The bytes of one of them.
+    /// Returns the size in bytes of the payload at position `at`.
     #[inline]
     pub(crate) fn size(&self, at: usize) -> usize {
         match self {
@@ -72,7 +75,7 @@ impl Payloads {
         }
     }
 
-    /// Pushes what others keep too.
+    /// Appends payloads that the caller continues to hold.
     #[inline]
     pub(crate) fn extend<'a>(&mut self, mut payloads: impl Iterator<Item = &'a Bytes>) {
         while !matches!(self, Self::Apart(_)) {
@@ -84,7 +87,7 @@ impl Payloads {
         self.apart().extend(payloads.cloned());
     }
 
-    /// Copies the payload if all before it were copied.
+    /// Copies the payload into the buffer if the sequence is still `Copied`. Returns whether it did so.
     #[inline]
     fn copies(&mut self, payload: &[u8]) -> bool {
         let Self::Copied { bytes, ends } = self else { return false };
@@ -93,7 +96,7 @@ impl Payloads {
         true
     }
 
-    /// The handles: from now on there is one for each.
+    /// Switches to one handle per payload and returns the handles.
     #[inline]
     fn apart(&mut self) -> &mut Vec<Bytes> {
         if !matches!(self, Self::Apart(_)) {
@@ -112,7 +115,7 @@ impl Payloads {
         *self = Self::Apart(all);
     }
 
-    /// No more are to come, unless some are dropped first.
+    /// Freezes the buffer so that it can be shared. `truncate` reopens it.
     pub(crate) fn close(&mut self) {
         if let Self::Copied { bytes, ends } = self {
             let bytes = Bytes::from(take(bytes).into_boxed_slice());
@@ -120,7 +123,7 @@ impl Payloads {
         }
     }
 
-    /// Drops all but the first so many.
+    /// Keeps only the first `len` payloads.
     pub(crate) fn truncate(&mut self, len: usize) {
         if let Self::Packed { bytes, ends } = self {
             *self = Self::Copied { bytes: bytes.to_vec(), ends: take(ends) };
@@ -136,13 +139,13 @@ impl Payloads {
     }
 }
 
-/// Whether a copy of a payload that others keep too is cheaper than another handle of it.
+/// Whether copying a borrowed payload is cheaper than cloning its handle.
 #[inline]
 fn is_cheaply_copied(payload: &Bytes) -> bool {
     payload.len() <= SMALL || payload.len() <= SMALL_WITH_ONE_HANDLE && payload.is_unique()
 }
 
-/// Where in the bytes of all a payload lies.
+/// Returns the byte range of payload `at` in the buffer.
 fn place(ends: &[u32], at: usize) -> Range<usize> {
     let start = at.checked_sub(1).map_or(0, |before| ends[before]);
     start as usize..ends[at] as usize

@@ -1,4 +1,4 @@
-//! What a leader knows of one follower's log: Raft 5.3, and thesis 10.2.1 for sending ahead.
+//! Tracks a follower's replication progress on the leader (Raft 5.3; thesis 10.2.1 for pipelining).
 //!
 //! ```text
 //!            snapshot needed             acknowledged
@@ -12,15 +12,15 @@ use std::fmt;
 
 use crate::inflights::Inflights;
 
-/// How entries are sent to a follower.
+/// How the leader sends entries to a follower.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ProgressState {
-    /// One message at a time, until it is known where the logs agree.
+    /// The leader sends one append at a time until it finds the index at which the logs match.
     #[default]
     Probe,
-    /// Message after message, without waiting for answers.
+    /// The leader pipelines appends without waiting for responses.
     Replicate,
-    /// Nothing: the follower waits for a snapshot.
+    /// The leader sends no entries while the follower waits for a snapshot.
     Snapshot,
 }
 
@@ -34,27 +34,27 @@ impl fmt::Display for ProgressState {
     }
 }
 
-/// A follower as the leader sees it.
+/// The leader's record of a follower's replication progress.
 ///
-/// Invariants: `match_index < next_index`; `pending_snapshot` is zero unless in `Snapshot`;
-/// nothing is in flight unless in `Replicate`.
+/// Invariants: `match_index < next_index`; `pending_snapshot` is nonzero only in the `Snapshot` state; `inflights` is
+/// non-empty only in the `Replicate` state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     /// The last index at which both logs are known to agree.
     pub match_index: u64,
-    /// The first index to send next.
+    /// The index of the next entry to send.
     pub next_index: u64,
     /// The highest commit index sent so far in this state.
     sent_commit: u64,
-    /// How entries are sent.
+    /// How the leader currently sends entries to the follower.
     pub state: ProgressState,
-    /// The index of the snapshot on its way.
+    /// The index of the in-flight snapshot, or zero.
     pub pending_snapshot: u64,
-    /// Whether the follower was heard of since the last look at the quorum.
+    /// Whether the follower has responded since the last quorum check.
     pub recent_active: bool,
-    /// Whether to wait for an answer before the next append.
+    /// Whether the leader must wait for a response before it sends another append.
     pub flow_paused: bool,
-    /// What is on its way.
+    /// The unacknowledged append messages.
     pub inflights: Inflights,
     /// Whether the follower is a learner.
     pub is_learner: bool,
@@ -65,7 +65,7 @@ impl Progress {
         Self { next_index, inflights, is_learner, ..Self::default() }
     }
 
-    /// Whether nothing may be sent now.
+    /// Whether sending appends to the follower is paused.
     pub fn is_paused(&self) -> bool {
         match self.state {
             ProgressState::Probe | ProgressState::Replicate => self.flow_paused,
@@ -81,7 +81,7 @@ impl Progress {
     }
 
     pub(crate) fn become_probe(&mut self) {
-        // A snapshot that arrived saves probing below it.
+        // After a delivered snapshot, there is no need to probe below its index.
         let after_snapshot = match self.state {
             ProgressState::Snapshot => self.pending_snapshot + 1,
             ProgressState::Probe | ProgressState::Replicate => 0,
@@ -103,7 +103,7 @@ impl Progress {
         self.sent_commit = index;
     }
 
-    /// An append with that many entries, at least one, was sent.
+    /// Records that a non-empty append was sent.
     #[inline]
     pub(crate) fn sent_entries(&mut self, entries: u64, bytes: u64) {
         match self.state {
@@ -117,7 +117,7 @@ impl Progress {
         }
     }
 
-    /// Whether telling `commit` would move the follower's commit index.
+    /// Whether sending `commit` could advance the follower's commit index.
     pub(crate) fn can_bump_commit(&self, commit: u64) -> bool {
         commit > self.sent_commit && self.sent_commit < self.next_index - 1
     }
@@ -126,7 +126,7 @@ impl Progress {
         self.sent_commit = commit;
     }
 
-    /// The follower has everything up to `index`; says whether that is news.
+    /// Records that the follower's log matches up to `index`. Returns false if the acknowledgment is stale.
     #[inline]
     pub(crate) fn maybe_update(&mut self, index: u64) -> bool {
         if index <= self.match_index {
@@ -138,8 +138,8 @@ impl Progress {
         true
     }
 
-    /// The follower refused an append behind `rejected` and guesses that the logs agree at `hint`;
-    /// says whether that is news.
+    /// Lowers the next index after the follower rejected the append that follows `rejected`. `hint` is the follower's
+    /// guess at the last matching index. Returns false if the rejection is stale.
     pub(crate) fn maybe_decrease(&mut self, rejected: u64, hint: u64) -> bool {
         if self.state == ProgressState::Replicate {
             if rejected <= self.match_index {
@@ -149,7 +149,7 @@ impl Progress {
             self.limit_sent_commit();
             return true;
         }
-        // One append at a time is sent: an answer to any other is old.
+        // Only one probe is outstanding at a time, so a response to any other append is stale.
         if self.next_index - 1 != rejected {
             return false;
         }
@@ -159,14 +159,14 @@ impl Progress {
         true
     }
 
-    /// The follower lost what it had: it is probed as a new one, from where it refused an append.
+    /// Resets the progress of a follower that lost its log. Probing restarts from the rejected append.
     pub(crate) fn forget_match(&mut self, rejected: u64) {
         self.reset(ProgressState::Probe);
         self.match_index = 0;
         self.next_index = rejected + 1;
     }
 
-    /// What was sent beyond the next index probably did not arrive.
+    /// Lowers `sent_commit`, because messages beyond the next index were probably lost.
     fn limit_sent_commit(&mut self) {
         assert!(self.match_index < self.next_index, "what matches is not sent again");
         self.sent_commit = self.sent_commit.min(self.next_index - 1);

@@ -1,5 +1,5 @@
-//! Raft 5.3, 6: what a leader takes into its log. A change of the configuration is taken only where it
-//! could be made at once.
+//! Validates proposals and appends them to the leader's log (Raft 5.3, 6). The leader accepts a configuration change
+//! only if it could be applied immediately.
 
 use crate::bugs::Bug;
 use crate::changer::Changer;
@@ -19,7 +19,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         if entries.is_empty() {
             return Err(Error::InvalidMessage("empty MsgProp".into()));
         }
-        // Removed from the group while still leader: there is no way to commit.
+        // The leader has been removed from the group, so it accepts no more proposals.
         if !self.tracker.progress.contains(self.id) {
             return Err(Error::ProposalDropped);
         }
@@ -56,7 +56,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         self.append_entries(entries)
     }
 
-    /// A configuration change that may not be made now becomes an empty entry.
+    /// Checks a proposed configuration change, and replaces it with an empty entry if it is not allowed now.
     #[inline(never)]
     fn admit_conf_change(&mut self, entry: &mut Entry, index: u64) -> Result<()> {
         let change = AnyConfChange::of_entry(entry)
@@ -80,7 +80,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// Why a configuration change may not be made now.
+    /// Returns the reason why `change` is not allowed now, if there is one.
     pub(crate) fn refusal(&self, change: &ConfChangeV2) -> Option<String> {
         if self.disable_conf_change_validation {
             return None;
@@ -97,14 +97,14 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         } else if !is_joint && leaves_joint {
             Some("not in joint state; refusing empty conf change".to_owned())
         } else {
-            // Nothing is pending, so that the change will meet this configuration. One that cannot
-            // be made would stop every member that applies it.
+            // No change is pending, so this change will apply to the current configuration. An invalid change would be
+            // fatal for every member that applies it.
             let changer = Changer::new(&self.tracker, self.log.last_index());
             changer.change(change).err().map(|error| error.to_string())
         }
     }
 
-    /// Appends to the leader's own log; refuses what is beyond the limit of uncommitted bytes.
+    /// Appends entries to the leader's log. Drops them if they would exceed the limit on uncommitted bytes.
     #[inline]
     pub(crate) fn append_entries(&mut self, entries: Entries) -> Result<()> {
         if !self.increase_uncommitted_size(&entries) {
@@ -119,7 +119,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
         self.log.append(entries)?;
         let index = self.log.last_index();
-        // The leader's own log counts towards the quorum like any other: once it is durable.
+        // Like a follower's entries, the leader's entries count toward the quorum only once they are durable.
         self.acknowledge(self.id, index);
         if self.bugs.has(Bug::OwnAppendNotAwaited) {
             let own = self.tracker.progress.get_mut(self.id);
@@ -129,7 +129,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// The first entry is let through whatever its size, and an empty one always.
+    /// Adds `entries` to the uncommitted size, or returns false if that would exceed the limit. Empty payloads are
+    /// always accepted, and so is any proposal while the uncommitted size is zero.
     fn increase_uncommitted_size(&mut self, entries: &[Entry]) -> bool {
         let size = payload_size(entries);
         let total = self.uncommitted_size.saturating_add(size);
@@ -141,7 +142,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
     }
 
     pub(crate) fn reduce_uncommitted_size(&mut self, size: u64) {
-        // A new leader does not know the size of what it inherited.
+        // Saturate, because entries inherited from earlier terms were never counted.
         self.uncommitted_size = self.uncommitted_size.saturating_sub(size);
     }
 }

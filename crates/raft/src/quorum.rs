@@ -1,54 +1,54 @@
-//! Majorities, and the joint ones that a change of configuration passes through.
+//! Computes commit indexes and vote results for majority and joint quorums.
 //!
-//! Raft 6: in a joint configuration both majorities must agree.
+//! In a joint configuration, a decision needs a majority of both voter sets (Raft 6).
 
 use std::fmt;
 
 use crate::ids::IdSet;
 use crate::types::NodeId;
 
-/// How an election stands.
+/// The outcome of a vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VoteResult {
-    /// Neither won nor lost yet.
+    /// More votes are needed to decide the outcome.
     Pending,
-    /// A quorum said no, or can no longer say yes.
+    /// Too many voters rejected the request for it to reach a quorum.
     Lost,
-    /// A quorum said yes.
+    /// A quorum granted the request.
     Won,
 }
 
-/// The voters of the group, incoming and (while joint) outgoing.
+/// The group's voters: the incoming set and, in a joint configuration, the outgoing set.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JointConfig {
-    /// The configuration that is or will be in force.
+    /// The current voters or, in a joint configuration, the new voters.
     pub incoming: IdSet,
-    /// The configuration that is being left; empty unless joint.
+    /// The old voters in a joint configuration. Empty otherwise.
     pub outgoing: IdSet,
 }
 
 impl JointConfig {
-    /// Whether two configurations are in force.
+    /// Whether this is a joint configuration.
     pub fn is_joint(&self) -> bool {
         !self.outgoing.is_empty()
     }
 
-    /// Whether the node votes in either configuration.
+    /// Whether `id` is in either voter set.
     pub fn contains(&self, id: NodeId) -> bool {
         self.incoming.contains(id) || self.outgoing.contains(id)
     }
 
-    /// Everyone who votes in either configuration.
+    /// Returns the union of both voter sets.
     pub fn ids(&self) -> IdSet {
         self.incoming.iter().chain(self.outgoing.iter()).collect()
     }
 
-    /// The largest index that a quorum of both configurations has acknowledged.
+    /// Returns the highest index that a majority of each voter set has acknowledged.
     pub fn committed_index(&self, acked: impl Fn(NodeId) -> Option<u64>) -> u64 {
         majority_index(&self.incoming, &acked).min(majority_index(&self.outgoing, &acked))
     }
 
-    /// How an election stands in both configurations together.
+    /// Tallies the votes across both voter sets. `vote` returns `None` for a node that has not voted.
     pub fn vote_result(&self, vote: impl Fn(NodeId) -> Option<bool>) -> VoteResult {
         match (majority_vote(&self.incoming, &vote), majority_vote(&self.outgoing, &vote)) {
             (VoteResult::Lost, _) | (_, VoteResult::Lost) => VoteResult::Lost,
@@ -68,12 +68,12 @@ impl fmt::Display for JointConfig {
     }
 }
 
-/// The largest index that a majority has acknowledged; a majority of nobody has everything.
+/// Returns the highest index that a majority has acknowledged, or `u64::MAX` if there are no voters.
 pub(crate) fn majority_index(voters: &IdSet, acked: impl Fn(NodeId) -> Option<u64>) -> u64 {
     majority_of(voters.len(), voters.iter().map(|id| acked(id).unwrap_or(0)))
 }
 
-/// The same of so many voters' indexes.
+/// Like `majority_index`, given the number of voters and their acknowledged indexes.
 #[inline]
 pub(crate) fn majority_of(voters: usize, acked: impl Iterator<Item = u64>) -> u64 {
     if voters == 0 {
@@ -97,7 +97,7 @@ pub(crate) fn majority_of(voters: usize, acked: impl Iterator<Item = u64>) -> u6
     sorted[voters - (voters / 2 + 1)]
 }
 
-/// How an election stands; a majority of nobody agrees to everything.
+/// Tallies the votes of one voter set. An empty set always returns `Won`.
 pub(crate) fn majority_vote(voters: &IdSet, vote: impl Fn(NodeId) -> Option<bool>) -> VoteResult {
     let quorum = voters.len() / 2 + 1;
     let (mut yes, mut missing) = (0, 0);

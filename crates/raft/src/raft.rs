@@ -1,5 +1,7 @@
-//! One node: its state, how it starts, and where its messages wait. What it does with time is in
-//! `time`, with messages in `election`, `leader`, `follower`, `reads`, `transfer` and `membership`.
+//! Defines a node's state, its initialization and its outgoing message queues.
+//!
+//! Ticks are handled in `time`. Messages are handled in `election`, `leader`, `follower`, `reads`, `transfer` and
+//! `membership`.
 
 use crate::bugs::Bugs;
 use crate::changer;
@@ -15,10 +17,10 @@ use crate::tracker::Tracker;
 use crate::types::{EntryId, HardState, NONE, NodeId, Role, SoftState};
 use crate::validate::MAX_NUMBER;
 
-/// One node of a group.
+/// The Raft state of one node.
 ///
-/// Invariants: term and commit index never go back; at most one vote a term; a leader's log is
-/// only appended to; only a leader has `lead_transferee`.
+/// Invariants: the term and commit index never decrease; the node votes at most once per term; a leader only appends to
+/// its log; `lead_transferee` is set only on a leader.
 #[derive(Clone, Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "each is an option of its own, named as upstream")]
 pub(crate) struct Raft<S, R, L> {
@@ -31,25 +33,25 @@ pub(crate) struct Raft<S, R, L> {
     pub(crate) log: RaftLog<S, L>,
     pub(crate) tracker: Tracker,
 
-    /// With `coalesce_appends`: the followers are to be told of what is new.
+    /// With `coalesce_appends`, whether the next `Ready` must send updates to the followers.
     pub(crate) appends_due: bool,
-    /// To be sent at once.
+    /// Messages that can be sent immediately.
     pub(crate) messages: Vec<Message>,
-    /// To be sent when what is appended now is durable; with asynchronous storage writes, also to
-    /// this node.
+    /// Messages to send once the pending writes are durable. With asynchronous storage writes, this includes the node's
+    /// messages to itself.
     pub(crate) messages_after_append: Vec<Message>,
-    /// Those to this node, without asynchronous storage writes.
+    /// The node's messages to itself, when storage writes are synchronous.
     pub(crate) own_answers: Vec<Message>,
     pub(crate) read_states: Vec<ReadState>,
 
     pub(crate) read_only: ReadOnly,
-    /// Reads that came before the first commit of the leader's term. As upstream's they outlive its
-    /// office: should it lead again, what is committed then answers them.
+    /// Reads that arrived before the first commit in the leader's term. As in upstream, they stay queued if the leader
+    /// steps down. If the node is elected again, it serves them with the commit index of that later term.
     pub(crate) pending_reads: Vec<Message>,
     pub(crate) lead_transferee: NodeId,
-    /// Configuration changes are refused until this index is applied.
+    /// The leader rejects configuration changes until this index has been applied.
     pub(crate) pending_conf_index: u64,
-    /// Who was removed in this term, with the last index that it may have acknowledged before.
+    /// Members removed in this term, each with the last index that it could have acknowledged before its removal.
     pub(crate) removed: IdMap<u64>,
     pub(crate) uncommitted_size: u64,
 
@@ -73,7 +75,7 @@ pub(crate) struct Raft<S, R, L> {
 }
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// A follower in the state that storage remembers.
+    /// Creates a follower from the state in `storage`.
     pub(crate) fn new(config: &Config, storage: S, randomness: R, logger: L) -> Result<Self> {
         let (hard_state, conf_state) = storage.initial_state()?;
         let log = RaftLog::new(storage, logger, config.max_committed_size_per_ready)?;
@@ -178,7 +180,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         SoftState { lead: self.lead, role: self.role }
     }
 
-    /// Answers to entries that the log has everything up to `index`, once that is durable.
+    /// Queues an append response that acknowledges `index`. The response is sent once the entries are durable.
     pub(crate) fn acknowledge(&mut self, to: NodeId, index: u64) {
         let (from, term) = (self.id, self.term);
         let response =
@@ -186,7 +188,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         push_built(self.promises_to(to), response);
     }
 
-    /// Where messages to a node wait that vouch for what is not durable yet.
+    /// Returns the queue for messages to `to` that must wait for a durable write.
     #[inline]
     fn promises_to(&mut self, to: NodeId) -> &mut Vec<Message> {
         if to == self.id && !self.async_storage_writes {
@@ -196,7 +198,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// Sends now, or, where the message vouches for something, once that is durable.
+    /// Queues a message. A message that reports durable state is held until the pending writes complete.
     pub(crate) fn send(&mut self, mut message: Message) {
         if message.from == NONE {
             message.from = self.id;
@@ -209,11 +211,11 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
                 | MessageType::PreVote
                 | MessageType::PreVoteResp
         ) {
-            // Pre-votes are of a term that is not the node's own; so campaigns set it themselves.
+            // Vote messages carry an explicit term, because a pre-vote's term differs from the node's term.
             assert!(message.term != 0, "term should be set when sending {msg_type}");
         } else {
             assert!(message.term == 0, "term should not be set when sending {msg_type}");
-            // What is forwarded to the leader is of no term.
+            // Requests that are forwarded to the leader carry no term.
             if !matches!(msg_type, MessageType::Prop | MessageType::ReadIndex) {
                 message.term = self.term;
             }
@@ -226,7 +228,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// Whether the node may become leader: a voter that has its snapshot.
+    /// Whether the node may become leader: it must be a voter and have no pending snapshot.
     pub(crate) fn is_promotable(&self) -> bool {
         let own = self.tracker.progress.get(self.id);
         own.is_some_and(|progress| !progress.is_learner) && !self.log.has_snapshot()
@@ -237,8 +239,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
     }
 }
 
-/// Pushes a message that is built where it will lie. Built elsewhere by stores of a few bytes and
-/// then moved in larger ones, it would keep the processor waiting for the stores.
+/// Builds a message directly in the vector. Building it elsewhere with narrow stores and then moving it with wide loads
+/// would cause a store-forwarding stall.
 #[inline]
 pub(crate) fn push_built(
     messages: &mut Vec<Message>,

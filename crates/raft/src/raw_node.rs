@@ -1,5 +1,4 @@
-//! The interface of one node: what goes in, and its state to look at. What comes out is in
-//! `output.rs`.
+//! The public interface of a node: inputs and state accessors. The output methods are in `output.rs`.
 
 use std::borrow::BorrowMut;
 
@@ -21,53 +20,53 @@ use crate::tracker::Config as GroupConfig;
 use crate::types::{ConfState, Entry, EntryType, HardState, NONE, NodeId, Role, SoftState};
 use crate::validate;
 
-/// A member that a new group begins with.
+/// An initial member of a new group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Peer {
-    /// The member's id.
+    /// The member's node ID.
     pub id: NodeId,
-    /// The application's own data, carried by the entry that adds the member.
+    /// Application data to store in the log entry that adds the member.
     pub context: Bytes,
 }
 
-/// How sending a snapshot ended.
+/// The result of sending a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotStatus {
-    /// It was sent.
+    /// The snapshot was sent successfully.
     Finish,
-    /// It was not.
+    /// The snapshot could not be sent.
     Failure,
 }
 
-/// One node, driven by one caller.
+/// A Raft node, driven by a single caller.
 ///
-/// Invariants: without asynchronous writes, every [`Ready`](crate::Ready) is advanced before the
-/// next is taken.
+/// Unless asynchronous storage writes are enabled, the caller must call `advance` for each [`Ready`](crate::Ready)
+/// before it takes the next.
 #[derive(Clone, Debug)]
 pub struct RawNode<S, R, L = Silent> {
     pub(crate) raft: Raft<S, R, L>,
-    /// What the last [`Ready`](crate::Ready) that had them said of the states.
+    /// The soft and hard state most recently reported in a [`Ready`](crate::Ready).
     pub(crate) told_soft_state: SoftState,
     pub(crate) told_hard_state: HardState,
-    /// What the node answers itself when the accepted [`Ready`](crate::Ready) was carried out,
+    /// The node's responses to itself, to be processed once the current [`Ready`](crate::Ready) is complete.
     pub(crate) own_answers: Vec<Message>,
-    /// what is durable then,
+    /// The write that `advance` marks as durable.
     pub(crate) stored: Stored,
-    /// and what is applied.
+    /// The entries that `advance` marks as applied.
     pub(crate) applied: Applied,
     /// Whether a [`Ready`](crate::Ready) was accepted and not yet advanced.
     pub(crate) in_advance: bool,
 }
 
 impl<S: Storage, R: Randomness> RawNode<S, R> {
-    /// A follower in the state that storage remembers.
+    /// Creates a node from the state in `storage`, with logging disabled. The node starts as a follower.
     pub fn new(config: Config, storage: S, randomness: R) -> Result<Self> {
         Self::with_logger(config, storage, randomness, Silent)
     }
 }
 
 impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
-    /// As [`RawNode::new`], with a place for log lines.
+    /// Like [`RawNode::new`], but sends log lines to `logger`.
     pub fn with_logger(config: Config, storage: S, randomness: R, logger: L) -> Result<Self> {
         let config = config.validated()?;
         let raft = Raft::new(&config, storage, randomness, logger)?;
@@ -82,8 +81,9 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         })
     }
 
-    /// Begins a new group: the members are added by committed entries of term 1. The storage must
-    /// be empty, and every member must begin with the same ones in the same order.
+    /// Initializes a new group by appending one committed configuration change per peer in term 1.
+    ///
+    /// The storage must be empty. Every initial member must pass the same peers in the same order.
     pub fn bootstrap(&mut self, peers: &[Peer]) -> Result<()> {
         if peers.is_empty() {
             return Err(Error::Config("must provide at least one peer to Bootstrap".into()));
@@ -91,7 +91,7 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         if self.storage().last_index()? != 0 {
             return Err(Error::Config("can't bootstrap a nonempty Storage".into()));
         }
-        // The first Ready shall contain the hard state.
+        // Make sure that the first Ready includes the hard state.
         self.told_hard_state = HardState::default();
         self.raft.become_follower(1, NONE);
         let changes: Vec<_> = peers.iter().map(addition).collect();
@@ -99,34 +99,34 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
             changes.iter().zip(1..).map(|(change, index)| entry_of(change, index)).collect();
         self.raft.log.append(entries.clone())?;
         self.raft.log.committed = entries.len() as u64;
-        // Already now, so that the node knows its group from the start; the application applies them
-        // again, which changes nothing. Only then may the node campaign.
+        // Apply the changes now, so that the node has its configuration from the start. The application applies them
+        // again, which has no effect. The node cannot campaign until then.
         for change in changes {
             self.raft.apply_conf_change(&change.into())?;
         }
         Ok(())
     }
 
-    /// Time passes by one tick.
+    /// Advances the node's logical clock by one tick.
     pub fn tick(&mut self) -> Result<()> {
         self.raft.tick()
     }
 
-    /// Campaigns at once, without waiting for the election timeout.
+    /// Starts an election without waiting for the election timeout.
     pub fn campaign(&mut self) -> Result<()> {
         self.raft.start_election()
     }
 
-    /// Takes a message from another member, or, with asynchronous storage writes, the answers of
-    /// this node's own storage threads.
+    /// Processes a message from another member or, with asynchronous storage writes, a response from a local storage
+    /// thread.
     ///
-    /// Whoever takes messages from a network sees to it that `from` is who sent it: an answer of a
-    /// storage thread, or of this node to itself, is believed. Otherwise any message may come here.
-    /// One that makes no sense is [`Error::InvalidMessage`], [`Error::StepLocalMsg`] or
-    /// [`Error::StepPeerNotFound`] and changes nothing; one whose claims contradict what is
-    /// committed here is [`Error::Fatal`], as it is for a real server.
+    /// The transport must verify that `from` is the real sender, because the node trusts responses that appear to come
+    /// from its storage threads or from itself. No other validation is needed. An invalid message returns
+    /// [`Error::InvalidMessage`], [`Error::StepLocalMsg`] or [`Error::StepPeerNotFound`] and leaves the node unchanged.
+    /// A message that conflicts with the node's committed log returns [`Error::Fatal`]; it would also crash real etcd.
     ///
-    /// The message may be lent: what the node keeps of it is taken out of it.
+    /// The message can be passed by value or by mutable reference. The node moves the data that it keeps out of the
+    /// message.
     pub fn step(&mut self, mut message: impl BorrowMut<Message>) -> Result<()> {
         let message = message.borrow_mut();
         if message.from != self.raft.id
@@ -137,7 +137,7 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         self.step_checked(message)
     }
 
-    /// Takes a message of whatever kind, after every check.
+    /// Validates and processes a message of any type.
     #[inline(never)]
     fn step_checked(&mut self, message: &mut Message) -> Result<()> {
         let from_thread = is_local_thread(message.from);
@@ -161,16 +161,17 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         self.raft.step(message)
     }
 
-    /// Proposes an entry; the leader's address is found by the followers.
+    /// Proposes a log entry. A follower forwards the proposal to the leader. `Ok` does not mean that the entry will be
+    /// committed.
     pub fn propose(&mut self, data: impl Into<Bytes>) -> Result<()> {
         self.propose_entry(Entry::normal(data))
     }
 
-    /// Proposes a change of the configuration.
+    /// Proposes a configuration change.
     ///
-    /// The leader turns it into an empty entry when it may not be made now: one is pending, the joint
-    /// configuration must be left first, or nobody would be left to vote. Only the leader itself can
-    /// say so.
+    /// The leader appends an empty entry instead if the change is not allowed now: for example, if another change is
+    /// pending, the group must first leave a joint configuration, or no voters would remain. The result reports this
+    /// only when this node is the leader.
     pub fn propose_conf_change(&mut self, change: impl Into<AnyConfChange>) -> Result<Proposed> {
         let change = change.into();
         let (entry_type, data) = (change.entry_type(), change.encode());
@@ -193,55 +194,60 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         self.raft.step(&mut Message { from, entries: entry.into(), ..proposal })
     }
 
-    /// Makes a committed change; to be called for each such entry when it is applied, also for one
-    /// that the application refuses (with the node ids set to zero).
+    /// Applies a committed configuration change and returns the new configuration.
+    ///
+    /// Call this for every configuration change entry when applying it. If the application rejects the change, set its
+    /// node IDs to zero and still call this method.
     pub fn apply_conf_change(&mut self, change: impl Into<ConfChangeV2>) -> Result<ConfState> {
         self.raft.apply_conf_change(&change.into())
     }
 
-    /// Asks for the index that a linearizable read must wait for; it comes as a
-    /// [`ReadState`](crate::ReadState) with this context, which must be unique. The request may be
-    /// lost without notice, like any message; where no leader is known it is
-    /// [`Error::ReadDropped`].
+    /// Requests the index that must be applied before a linearizable read can be served.
+    ///
+    /// The result arrives in a later `Ready` as a [`ReadState`](crate::ReadState) with the same `context`, which must
+    /// be unique. Like any message, the request can be lost without an error. Returns [`Error::ReadDropped`] if no
+    /// leader is known.
     pub fn read_index(&mut self, context: impl Into<Bytes>) -> Result<()> {
         let entries = Entry::normal(context).into();
         self.raft.step(&mut Message { entries, ..Message::new(MessageType::ReadIndex) })?;
         if self.raft.lead == NONE { Err(Error::ReadDropped) } else { Ok(()) }
     }
 
-    /// Asks the leader to hand over. Whether it did is seen by who leads: the wish may be lost or not
-    /// be granted, without notice, and is lost at once where no leader is known.
+    /// Asks the leader to transfer leadership to node `to`.
+    ///
+    /// The request can be lost or ignored without an error, and is always dropped if no leader is known. Watch for a
+    /// leader change to find out whether it succeeded.
     pub fn transfer_leader(&mut self, to: NodeId) -> Result<()> {
         self.raft.step(&mut Message { from: to, ..Message::new(MessageType::TransferLeader) })
     }
 
-    /// Makes a follower forget its leader, so that it may vote for another one at once.
+    /// Makes a follower forget its leader, so that it can vote for another candidate immediately.
     pub fn forget_leader(&mut self) -> Result<()> {
         self.raft.step(&mut Message::new(MessageType::ForgetLeader))
     }
 
-    /// The last message to the member did not arrive.
+    /// Reports that the last message to member `id` could not be delivered.
     pub fn report_unreachable(&mut self, id: NodeId) -> Result<()> {
         self.raft.step(&mut Message { from: id, ..Message::new(MessageType::Unreachable) })
     }
 
-    /// How sending a snapshot to the member ended.
+    /// Reports the result of sending a snapshot to member `id`.
     pub fn report_snapshot(&mut self, id: NodeId, status: SnapshotStatus) -> Result<()> {
         let reject = status == SnapshotStatus::Failure;
         self.raft.step(&mut Message { from: id, reject, ..Message::new(MessageType::SnapStatus) })
     }
 
-    /// The durable part of the log.
+    /// Returns the storage that holds the stable part of the log.
     pub fn storage(&self) -> &S {
         &self.raft.log.storage
     }
 
-    /// The durable part of the log, to write to.
+    /// Returns the storage, so that the caller can write a `Ready` to it.
     pub fn storage_mut(&mut self) -> &mut S {
         &mut self.raft.log.storage
     }
 
-    /// The node's own state; nothing is allocated.
+    /// Returns the node's state without allocating.
     pub fn basic_status(&self) -> BasicStatus {
         BasicStatus {
             id: self.raft.id,
@@ -254,8 +260,8 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         }
     }
 
-    /// The node's state, its configuration and, on a leader, its members' progress, copied; what is
-    /// looked at often is read in place by the calls that follow.
+    /// Returns a copy of the node's state, its configuration and, on a leader, each member's progress. For frequent
+    /// polling, use `basic_status`, `config` and `members`, which do not allocate.
     pub fn status(&self) -> Status {
         let is_leader = self.raft.role == Role::Leader;
         let progress = self.members().filter(|_| is_leader);
@@ -266,43 +272,42 @@ impl<S: Storage, R: Randomness, L: Logger> RawNode<S, R, L> {
         }
     }
 
-    /// The configuration in force.
+    /// Returns the active configuration.
     pub fn config(&self) -> &GroupConfig {
         &self.raft.tracker.config
     }
 
-    /// What the leader knows of each member, by ascending id.
+    /// Returns each member's progress in ascending ID order. Progress is meaningful only on the leader.
     pub fn members(&self) -> impl Iterator<Item = (NodeId, &Progress)> {
         self.raft.tracker.progress.iter()
     }
 
-    /// What the leader knows of a member.
+    /// Returns the progress of member `id`. Progress is meaningful only on the leader.
     pub fn progress(&self, id: NodeId) -> Option<&Progress> {
         self.raft.tracker.progress.get(id)
     }
 
-    /// The configuration in force, as snapshots carry it.
+    /// Returns the active configuration in the form that snapshots store.
     pub fn conf_state(&self) -> ConfState {
         self.config().conf_state()
     }
 
-    /// Read access to the log.
+    /// Returns a read-only view of the log.
     pub fn log(&self) -> LogView<'_, S, L> {
         LogView { log: &self.raft.log }
     }
 
-    /// Where log lines go.
+    /// Returns the logger that the node was created with.
     pub fn logger(&self) -> &L {
         &self.raft.log.logger
     }
 
-    /// Draws from another source from now on. An election timeout that was drawn already stays.
+    /// Replaces the source of randomness. The current election timeout is not affected.
     pub fn set_randomness(&mut self, randomness: R) {
         self.raft.randomness = randomness;
     }
 
-    /// Sets how many ticks without a leader start the next election, in place of what was drawn:
-    /// where one member shall be the first to campaign.
+    /// Overrides the current randomized election timeout, in ticks. Use this to control which member campaigns first.
     pub fn set_randomized_election_timeout(&mut self, ticks: u32) {
         self.raft.randomized_election_timeout = ticks;
     }

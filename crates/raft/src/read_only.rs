@@ -1,12 +1,12 @@
-//! Linearizable reads: which index a read must wait for.
+//! Tracks linearizable reads until a quorum confirms them (thesis 6.4).
 //!
-//! Raft thesis 6.4. *Safe* reads ask a quorum, with a heartbeat, whether this is still the leader;
-//! *lease* reads trust the clock instead, and are right only as far as clocks are.
+//! For a *safe* read, the leader confirms its leadership with a round of heartbeats. A *lease-based* read relies on the
+//! leader's lease instead, and is correct only if clock drift is bounded.
 //!
-//! The heartbeats of each read carry a round of their own, counted up within the leader's term, and
-//! not the reader's context as upstream's do: a reader that asks again with the same context would
-//! else be answered on an acknowledgement of its first attempt, which proves nothing about now
-//! (etcd 20418). A follower gives back whatever it got, so both kinds work with both.
+//! Upstream puts the reader's context in the heartbeats. This implementation uses a round number that increases within
+//! the leader's term. With upstream's scheme, a read that is retried with the same context can be confirmed by a stale
+//! acknowledgment of the first attempt (etcd 20418). Followers echo any context unchanged, so the two implementations
+//! interoperate.
 
 use std::collections::VecDeque;
 
@@ -16,22 +16,22 @@ use crate::ids::IdSet;
 use crate::message::Message;
 use crate::types::NodeId;
 
-/// How the leader makes sure that it still is one before it serves a read.
+/// How the leader confirms its leadership before it serves a read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ReadOnlyOption {
-    /// By a round of heartbeats.
+    /// Waits for a quorum to acknowledge a round of heartbeats.
     #[default]
     Safe,
-    /// By its lease; needs `check_quorum`.
+    /// Relies on the leader's lease, and therefore on bounded clock drift. Requires `check_quorum`.
     LeaseBased,
 }
 
-/// A read may be served once everything up to `index` is applied.
+/// A confirmed read. The application may serve it once it has applied all entries up to `index`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReadState {
-    /// The commit index when the read came in.
+    /// The leader's commit index when it processed the read request.
     pub index: u64,
-    /// What the reader gave to [`read_index`](crate::RawNode::read_index).
+    /// The context that was passed to [`read_index`](crate::RawNode::read_index).
     pub request_context: Bytes,
 }
 
@@ -44,9 +44,9 @@ struct Pending {
     acks: IdSet,
 }
 
-/// Reads that wait for their quorum, oldest first.
+/// The reads that are waiting for a quorum, oldest first.
 ///
-/// Invariants: rounds increase, and none is used twice in the leader's term.
+/// Invariant: round numbers increase and are never reused within the leader's term.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ReadOnly {
     pub(crate) option: ReadOnlyOption,
@@ -59,8 +59,8 @@ impl ReadOnly {
         Self { option, ..Self::default() }
     }
 
-    /// A read came in at this commit index; gives the context of its round. Asked again while it
-    /// waits, the same reader waits for the round that is on its way.
+    /// Queues a read at commit index `index` and returns the heartbeat context for its round. A retry of a read that is
+    /// still queued joins the existing round.
     pub(crate) fn add_request(&mut self, index: u64, request: Message) -> Bytes {
         let context = &request.entries[0].data;
         let is_same = |pending: &&Pending| {
@@ -75,7 +75,7 @@ impl ReadOnly {
         wire(round)
     }
 
-    /// A node acknowledged the heartbeat with this context; gives everyone who did.
+    /// Records that `id` acknowledged the heartbeat with this context. Returns all nodes that have acknowledged it.
     pub(crate) fn receive_ack(&mut self, id: NodeId, context: &[u8]) -> Option<&IdSet> {
         let slot = self.find(context)?;
         let pending = &mut self.queue[slot];
@@ -83,13 +83,13 @@ impl ReadOnly {
         Some(&pending.acks)
     }
 
-    /// The read with this context has its quorum, and so have all before it.
+    /// Removes and returns the read with this context and all earlier reads, which the same quorum confirms.
     pub(crate) fn advance(&mut self, context: &[u8]) -> Vec<(Message, u64)> {
         let Some(slot) = self.find(context) else { return Vec::new() };
         self.queue.drain(..=slot).map(|pending| (pending.request, pending.index)).collect()
     }
 
-    /// The context of the newest read that waits: its quorum serves all.
+    /// Returns the context of the newest queued read. A quorum for that read confirms all queued reads.
     pub(crate) fn last_context(&self) -> Bytes {
         self.queue.back().map_or_else(Bytes::new, |pending| wire(pending.round))
     }
@@ -100,7 +100,7 @@ impl ReadOnly {
     }
 }
 
-/// A round as heartbeats carry it.
+/// Encodes a round number as a heartbeat context.
 fn wire(round: u64) -> Bytes {
     Bytes::copy_from_slice(&round.to_be_bytes())
 }

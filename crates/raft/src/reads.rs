@@ -1,4 +1,4 @@
-//! Thesis 6.4: linearizable reads on the leader.
+//! Handles linearizable read requests on the leader (thesis 6.4).
 
 use crate::bugs::Bug;
 use crate::config::Randomness;
@@ -12,8 +12,8 @@ use crate::storage::Storage;
 use crate::types::{EntryId, NONE};
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// A leader knows what is committed only once it committed something of its own term; reads
-    /// that come earlier wait.
+    /// Starts a read, or defers it until the leader has committed an entry in its term. Before that, the leader's
+    /// commit index may be stale.
     pub(crate) fn handle_read_index(&mut self, message: Message) -> Result<()> {
         if message.entries.len() != 1 {
             return Err(Error::InvalidMessage("MsgReadIndex without one context".into()));
@@ -30,7 +30,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         self.log.matches(EntryId { term: self.term, index: self.log.committed })
     }
 
-    /// Serves the reads that waited for the first commit of the term.
+    /// Starts the reads that were deferred until the first commit in the term.
     pub(crate) fn release_pending_reads(&mut self) -> Result<()> {
         if self.pending_reads.is_empty() {
             return Ok(());
@@ -62,7 +62,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// A follower acknowledged a heartbeat that carried a read.
+    /// Handles a heartbeat response that acknowledges a read round.
     pub(crate) fn handle_read_ack(&mut self, message: &Message) {
         let context = message.context();
         if self.read_only.option != ReadOnlyOption::Safe || context.is_empty() {

@@ -1,5 +1,5 @@
-//! What a node wants done, and the messages by which it hears that it was done. A leader's entries are
-//! sent while it still writes them: thesis 10.2.1.
+//! Defines `Ready` and the storage messages that acknowledge its writes and applied entries. A leader may send entries
+//! while it is still writing them (thesis 10.2.1).
 
 use crate::config::Randomness;
 use crate::entries::Entries;
@@ -11,40 +11,42 @@ use crate::read_only::ReadState;
 use crate::storage::{Storage, encoded_size, payload_size};
 use crate::types::{Entry, EntryId, HardState, NodeId, Snapshot, SoftState};
 
-/// What a node wants written, sent and applied.
+/// A batch of work for the application: state to write, messages to send and entries to apply.
 ///
-/// Without asynchronous storage writes, the caller, in this order:
+/// Without asynchronous storage writes, do the following in order:
 ///
-/// 1. writes `snapshot`, `entries` and `hard_state`, durably where `must_sync`;
-/// 2. sends `messages` (a leader may send them while it writes);
-/// 3. applies `snapshot` and `committed_entries`;
-/// 4. calls [`advance`](crate::RawNode::advance).
+/// 1. Write `snapshot`, `entries` and `hard_state`. Sync the write if `must_sync` is set or there is a snapshot.
+/// 2. Send `messages`. A leader may send them while it writes.
+/// 3. Apply `snapshot` and `committed_entries`.
+/// 4. Call [`advance`](crate::RawNode::advance).
 ///
-/// With asynchronous storage writes, `messages` alone says all: those to
-/// [`APPEND_THREAD`] and [`APPLY_THREAD`] are carried out, each thread's in order, and their
-/// `responses` delivered when that is done, all others are sent at once, but for a
-/// [`MessageType::Vote`], which waits for the write as a response does. `advance` is not called.
-/// A snapshot may overtake entries that wait to be applied: those below
-/// [`first_index`](crate::LogView::first_index) are left out then, changes of the configuration too,
-/// since the snapshot's configuration is in force already.
+/// With asynchronous storage writes, `messages` describes all writing, sending and applying. Do not call `advance`.
+///
+/// - Process the messages to [`APPEND_THREAD`] and [`APPLY_THREAD`] in order for each thread. After processing a
+///   message, deliver its `responses`.
+/// - Hold each [`MessageType::Vote`] until the write from the same `Ready` is durable, as if it were a response.
+/// - Send all other messages immediately.
+/// - A snapshot can overtake entries that are still queued for applying. In that case, skip the entries below
+///   [`first_index`](crate::LogView::first_index). Skip configuration changes too, because the snapshot's configuration
+///   is already active.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Ready {
-    /// Leader and role, if they changed.
+    /// The current leader and this node's role, if either changed.
     pub soft_state: Option<SoftState>,
-    /// Term, vote and commit index, if they changed.
+    /// The term, vote and commit index to persist, if any of them changed.
     pub hard_state: Option<HardState>,
-    /// Reads that may be served once their index is applied.
+    /// Confirmed reads. Serve each read once its index has been applied.
     pub read_states: Vec<ReadState>,
-    /// To be appended to storage.
+    /// Entries to append to storage. They overwrite stored entries from their first index on.
     pub entries: Entries,
-    /// To be stored in place of everything before.
+    /// A snapshot to store and apply. It replaces the existing log and application state.
     pub snapshot: Option<Snapshot>,
-    /// To be applied.
+    /// Entries to apply to the state machine, in order.
     pub committed_entries: Entries,
-    /// To be sent.
+    /// Outgoing messages. Preserve their order for each recipient.
     pub messages: Vec<Message>,
-    /// Whether `hard_state` and `entries` must be durable before anything else; if not, they may
-    /// be lost in a crash.
+    /// Whether `hard_state` and `entries` must be durable before the caller continues. If false, it is safe to lose
+    /// this write in a crash.
     pub must_sync: bool,
 }
 
@@ -54,7 +56,7 @@ impl Ready {
         *self == Self::default()
     }
 
-    /// Leaves nothing to do, but keeps memory for what there will be.
+    /// Clears all fields but keeps the buffers for reuse.
     #[inline]
     pub(crate) fn clear(&mut self) {
         self.soft_state = None;
@@ -68,13 +70,14 @@ impl Ready {
     }
 }
 
-/// Whether a write must be durable before its node goes on: always, but for a commit index alone.
+/// Whether a write must be synced. No sync is needed if only the commit index changed.
 pub(crate) fn must_sync(state: &HardState, previous: &HardState, entries: usize) -> bool {
     entries != 0 || state.vote != previous.vote || state.term != previous.term
 }
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// The message to the append thread, if there is anything for it; takes what must wait for it.
+    /// Builds the message to the append thread, if one is needed. Messages that must wait for the write become its
+    /// responses.
     pub(crate) fn storage_append(&mut self, ready: &Ready) -> Option<Message> {
         let mut responses = std::mem::take(&mut self.messages_after_append);
         let nothing_to_write =
@@ -82,7 +85,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         if nothing_to_write && responses.is_empty() {
             return None;
         }
-        // Behind the leader's acknowledgement of its own entries.
+        // This response must come after the leader's acknowledgment of its own entries.
         let stored = self.stored_when_written(ready);
         responses.extend(stored.map(|stored| stored.message(self.id, ready.snapshot.as_ref())));
         let state = ready.hard_state.unwrap_or_default();
@@ -103,13 +106,13 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         })
     }
 
-    /// What to tell the node when its entries and snapshot are durable.
+    /// Builds the acknowledgment to process once the entries and snapshot in `ready` are durable.
     ///
-    /// The answer to *every* append names the last entry of the log, also when that one is being
-    /// written by an earlier append, and is ignored when the term changed since. Otherwise an entry
-    /// (index 5, term 2) could be acknowledged that was overwritten by term 3 and written again
-    /// after, while its second write is still on its way: the last answer of a term is known to
-    /// come after every write of that term.
+    /// Every acknowledgment names the last log entry, even if an earlier append is writing that entry. The node ignores
+    /// the acknowledgment if its term has changed since. This prevents an ABA problem: entry (index 5, term 2) can be
+    /// overwritten in term 3 and later appended again. The acknowledgment of the first write must not mark the entry as
+    /// durable while the second write is still in flight. The last acknowledgment in a term always follows all writes
+    /// in that term.
     pub(crate) fn stored_when_written(&self, ready: &Ready) -> Option<Stored> {
         let has_entries = self.log.unstable.has_entries();
         if !has_entries && ready.snapshot.is_none() {
@@ -120,9 +123,9 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Some(Stored { term: self.term, last, snapshot_index })
     }
 
-    /// A write is durable.
+    /// Handles the acknowledgment of a durable write.
     pub(crate) fn stored(&mut self, stored: &Stored) -> Result<()> {
-        // The entries may have been replaced in the meantime; a snapshot was not.
+        // After a term change, the entries may have been replaced. A snapshot remains valid.
         if stored.last.index != 0 && stored.term < self.term {
             log!(
                 self.log.logger,
@@ -142,7 +145,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// Entries were applied.
+    /// Handles the acknowledgment of applied entries.
     pub(crate) fn applied(&mut self, applied: &Applied) -> Result<()> {
         if applied.index != 0 {
             self.applied_to(applied.index, applied.encoded_size)?;
@@ -152,7 +155,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
     }
 }
 
-/// A node's write, as it will be told that it is durable. Zeros stand for nothing.
+/// The acknowledgment of a durable write. A zero index means that the write had no entries or no snapshot.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Stored {
     /// The term in which the write began.
@@ -162,7 +165,7 @@ pub(crate) struct Stored {
 }
 
 impl Stored {
-    /// As a [`MessageType::StorageAppendResp`] says it.
+    /// Reads the acknowledgment from a [`MessageType::StorageAppendResp`].
     pub(crate) fn of(message: &Message) -> Self {
         Self {
             term: message.term,
@@ -187,7 +190,8 @@ impl Stored {
     }
 }
 
-/// Entries that were applied: how far, and what of the limits they give back. Zero stands for none.
+/// The acknowledgment of applied entries: their last index, and the sizes to release from the limits. An index of zero
+/// means no entries.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Applied {
     pub(crate) index: u64,
@@ -196,7 +200,7 @@ pub(crate) struct Applied {
 }
 
 impl Applied {
-    /// That these were applied, if there are any.
+    /// Returns the acknowledgment for `entries`, or `None` if there are none.
     pub(crate) fn of(entries: &[Entry]) -> Option<Self> {
         let index = entries.last()?.index;
         let (encoded_size, payload_size) = (encoded_size(entries), payload_size(entries));
@@ -204,7 +208,7 @@ impl Applied {
     }
 }
 
-/// The message to the apply thread, if there is anything to apply.
+/// Builds the message to the apply thread, if there are entries to apply.
 pub(crate) fn storage_apply(id: NodeId, committed: &Entries) -> Option<Message> {
     if committed.is_empty() {
         return None;

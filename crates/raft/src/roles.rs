@@ -1,4 +1,4 @@
-//! Raft 5.1: how a node takes a role, and what is forgotten with each.
+//! Implements role transitions and the state that each transition resets (Raft 5.1).
 
 use crate::bugs::Bug;
 use crate::config::Randomness;
@@ -19,7 +19,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         log!(self.log.logger, Info, "{:x} became follower at term {}", self.id, self.term);
     }
 
-    /// Asking costs nothing: neither term nor vote changes.
+    /// Becomes a pre-candidate. The term and the vote do not change.
     pub(crate) fn become_pre_candidate(&mut self) {
         assert!(self.role != Role::Leader, "invalid transition [leader -> pre-candidate]");
         self.tracker.reset_votes();
@@ -45,11 +45,12 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         let own = own.expect("a leader is a member of its configuration");
         own.become_replicate();
         own.recent_active = true;
-        // There may be a change among the uncommitted entries: wait until all are applied.
+        // The uncommitted entries may include a configuration change, so wait until all of them are applied.
         if !self.bugs.has(Bug::ChangeBeforeCommit) {
             self.pending_conf_index = self.log.last_index();
         }
-        // Raft 8: an entry of the new term, without which earlier ones are not known committed.
+        // Append an empty entry. Entries from earlier terms can only be committed with an entry from this term (Raft
+        // 8).
         let (term, index) = (self.term, self.log.last_index() + 1);
         let entry = Entry { term, index, ..Entry::default() };
         let appended = self.append_entries(entry.into());
@@ -62,7 +63,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// A new term, or a new role in the same one.
+    /// Resets the node's state for a new term, or for a new role in the same term.
     fn reset(&mut self, term: u64) {
         assert!(term >= self.term, "the term never goes back");
         if self.term != term {

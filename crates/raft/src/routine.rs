@@ -1,5 +1,5 @@
-//! What a group does most of the time: one leader, its followers, one term. Messages of this kind
-//! take the short way to their handlers; it does what the long way ([`Raft::step`]) would do.
+//! The fast path for steady-state messages between a leader and its followers in the current term. It behaves exactly
+//! like the general path, [`Raft::step`].
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "all other types of messages take the long way")]
 
@@ -13,9 +13,8 @@ use crate::types::{NONE, Role};
 use crate::validate;
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// Takes the message if it is routine: of the current term, from a follower to its leader or
-    /// the other way, and neither its fields nor anything attached need a closer look. If not, says
-    /// so and leaves all as it is.
+    /// Handles a steady-state message: one between leader and follower in the current term, with valid numbers and no
+    /// attachment. Returns `None` and changes nothing for any other message.
     #[inline]
     pub(crate) fn step_routine(&mut self, message: &mut Message) -> Option<Result<()>> {
         let is_plain = message.term == self.term

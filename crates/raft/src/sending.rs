@@ -1,4 +1,4 @@
-//! Raft 5.3, 7: what a leader sends: entries, snapshots where the log has them no more, heartbeats.
+//! Sends appends and heartbeats from the leader, and snapshots if the entries have been compacted (Raft 5.3, 7).
 
 use std::mem::take;
 
@@ -14,7 +14,8 @@ use crate::storage::{Storage, StorageError, payload_size};
 use crate::types::{NodeId, Snapshot};
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// Tells every follower what is new, at once or with the next `Ready`.
+    /// Sends new entries and the commit index to every follower. With `coalesce_appends`, defers this until the next
+    /// `Ready`.
     #[inline]
     pub(crate) fn broadcast_append(&mut self) -> Result<()> {
         if self.coalesce_appends {
@@ -29,7 +30,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// Sends what waited for the next `Ready`; nothing to those who have heard it meanwhile.
+    /// Sends the deferred appends, skipping followers that are already up to date.
     pub(crate) fn send_due_appends(&mut self) -> Result<()> {
         if !take(&mut self.appends_due) {
             return Ok(());
@@ -50,7 +51,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         self.maybe_send_append(slot, true)
     }
 
-    /// Sends all entries that were not sent, as far as the window allows.
+    /// Sends unsent entries until none are left or the in-flight window is full.
     pub(crate) fn send_entries(&mut self, slot: usize) -> Result<()> {
         loop {
             let before = self.messages.len();
@@ -61,8 +62,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// Sends the next entries, or, where the log no longer has them, a snapshot, if it may: there is a
-    /// message more then.
+    /// Queues at most one message for the member: the next entries, or a snapshot if they have been compacted. Sends
+    /// nothing while the member is paused.
     pub(crate) fn maybe_send_append(&mut self, slot: usize, send_if_empty: bool) -> Result<()> {
         let progress = self.tracker.progress.at(slot);
         let (index, last) = (progress.next_index - 1, self.log.last_index());
@@ -72,8 +73,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         let Some(log_term) = self.log.term_if_known(index)? else {
             return self.maybe_send_snapshot(slot);
         };
-        // With a full window only an empty append goes out, which keeps the flow alive even when
-        // everything in flight was lost.
+        // If the window is full, send only an empty append. That keeps replication going even if all in-flight messages
+        // were lost.
         let throttled = progress.state == ProgressState::Replicate && progress.inflights.is_full();
         let is_empty = index == last || throttled;
         if is_empty && !send_if_empty {
@@ -87,7 +88,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         });
         let progress = self.tracker.progress.at_mut(slot);
         if is_empty {
-            // Until now it was not.
+            // The flow was not paused before this message.
             progress.flow_paused = throttled;
         } else {
             let max_size = self.max_message_size;
@@ -128,7 +129,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// The snapshot to send, if there is one now and the member is there to take it.
+    /// Returns the snapshot to send, if one is available and the member was recently active.
     fn snapshot_for(&self, slot: usize, to: NodeId) -> Result<Option<Snapshot>> {
         if !self.tracker.progress.at(slot).recent_active {
             log!(
@@ -155,8 +156,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// A heartbeat tells no commit index beyond what is known to match: the follower may not have
-    /// more.
+    /// Sends heartbeats. The commit index is capped at each follower's match index, because the follower may not have
+    /// later entries.
     pub(crate) fn broadcast_heartbeat(&mut self, context: &Bytes) {
         for slot in 0..self.tracker.progress.len() {
             let to = self.tracker.progress.id_at(slot);

@@ -1,35 +1,35 @@
-//! How a node sees itself and its group.
+//! Status reports for a node and its group.
 
 use crate::progress::Progress;
 use crate::tracker::Config;
 use crate::types::{HardState, NodeId, SoftState};
 
-/// A node's own state; copying it allocates nothing.
+/// A node's local state. Copying it does not allocate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BasicStatus {
-    /// The node.
+    /// The ID of this node.
     pub id: NodeId,
-    /// Term, vote and commit index.
+    /// The term, vote and commit index.
     pub hard_state: HardState,
-    /// Leader and role.
+    /// The current leader and this node's role.
     pub soft_state: SoftState,
     /// The last index that was applied.
     pub applied: u64,
-    /// To whom leadership is being handed; zero for nobody.
+    /// The target of the leadership transfer in progress, or zero.
     pub lead_transferee: NodeId,
-    /// Ticks since the last sign of a leader, or since the leader's last look at its quorum.
+    /// Ticks since the node last heard from a leader. On a leader, ticks since the last quorum check.
     pub election_elapsed: u32,
-    /// How many such ticks start an election.
+    /// The value of `election_elapsed` at which the node starts an election.
     pub randomized_election_timeout: u32,
 }
 
-/// A node's state with its configuration and, on a leader, what it knows of each member.
+/// A node's local state, its configuration and, on a leader, each member's progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// The node's own state.
+    /// The node's local state.
     pub basic: BasicStatus,
-    /// The configuration in force.
+    /// The active configuration.
     pub config: Config,
-    /// Members by ascending id; empty unless leader.
+    /// Each member's progress in ascending ID order. Empty unless the node is the leader.
     pub progress: Vec<(NodeId, Progress)>,
 }

@@ -1,4 +1,4 @@
-//! What the core asks of durable storage.
+//! The interface through which a node reads its stable log, and helpers for entry size limits.
 
 use thiserror::Error;
 
@@ -9,60 +9,60 @@ use crate::types::{
     varint_size,
 };
 
-/// Why storage did not answer.
+/// An error from a storage operation.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum StorageError {
-    /// The index is at or below the last compaction.
+    /// The index has been compacted.
     #[error("requested index is unavailable due to compaction")]
     Compacted,
     /// The index is beyond the end of the log.
     #[error("requested entry at index is unavailable")]
     Unavailable,
-    /// There is a newer snapshot.
+    /// The storage already has a snapshot at this index or a later one.
     #[error("requested index is older than the existing snapshot")]
     SnapOutOfDate,
-    /// The snapshot is being made; ask again.
+    /// The snapshot is still being prepared. The leader retries later.
     #[error("snapshot is temporarily unavailable")]
     SnapshotTemporarilyUnavailable,
-    /// The request makes no sense for this log; etcd's storage panics with this message.
+    /// The request is invalid for this log. etcd's storage panics with this message.
     #[error("{0}")]
     Broken(String),
 }
 
-/// The durable part of the log, read only.
+/// Read-only access to the stable part of the log.
 ///
-/// Entries run from `first_index` to `last_index` without a gap. The term of the entry before the
-/// first one is known too (the *sentinel*), so that `term` answers from `first_index - 1` on.
+/// The entries from `first_index` to `last_index` must be contiguous. The storage must also keep the term of the entry
+/// just before the first entry (the *sentinel*), so that `term` works from `first_index - 1` on.
 ///
-/// A node asks how far the log goes once, when it starts: from then on it is what the node handed out
-/// and heard to be written. Only the front may be compacted, up to what was applied. Entries that
-/// are on their way to be applied are not read back.
+/// A node reads the end of the log at startup and then tracks it from acknowledged writes. Apart from those writes, the
+/// application may only compact the start of the log, up to the applied index. The node keeps new entries in memory
+/// until it returns them for applying, so it does not read them back.
 pub trait Storage {
-    /// What was saved last: hard state and the configuration at the newest snapshot.
+    /// Returns the last saved hard state and the configuration of the latest snapshot.
     fn initial_state(&self) -> Result<(HardState, ConfState), StorageError>;
 
-    /// Entries `lo..hi`, as many as fit in `max_size` bytes of their encoded form, at least one.
+    /// Returns the entries in `lo..hi`, limited to `max_size` encoded bytes but at least one entry.
     fn entries(&self, lo: u64, hi: u64, max_size: u64) -> Result<Entries, StorageError>;
 
-    /// The term of the entry at `index`, from the sentinel on.
+    /// Returns the term of the entry at `index`, which may be the sentinel's index.
     fn term(&self, index: u64) -> Result<u64, StorageError>;
 
-    /// The last index of the log; the sentinel's when the log is empty.
+    /// Returns the index of the last entry, or the sentinel's index if the log is empty.
     fn last_index(&self) -> Result<u64, StorageError>;
 
-    /// The first index that `entries` can give: one after the sentinel.
+    /// Returns the first index that `entries` can return, which is the sentinel's index plus one.
     fn first_index(&self) -> Result<u64, StorageError>;
 
-    /// The newest snapshot.
+    /// Returns the latest snapshot.
     fn snapshot(&self) -> Result<Snapshot, StorageError>;
 }
 
-/// How many of the entries fit in `max_size` bytes; at least one.
+/// Returns how many of the entries fit in `max_size` encoded bytes. The first entry always counts.
 pub(crate) fn fitting<'a>(
     entries: impl Iterator<Item = &'a Entry> + Clone,
     max_size: u64,
 ) -> usize {
-    // Most often all do, as a rough look tells; it ends where they might not.
+    // Usually all entries fit, and a cheap upper bound on their size proves it.
     let mut rough = 0_u64;
     let surely_fits = |entry: &Entry| {
         rough = rough.saturating_add(entry.payload_size() + MAX_ENCODED_OVERHEAD);
@@ -83,7 +83,7 @@ pub(crate) fn fitting<'a>(
     count
 }
 
-/// Bytes of all entries, which follow one another, in their encoded form.
+/// Returns the total encoded size of consecutive entries, in bytes.
 #[inline]
 pub(crate) fn encoded_size(entries: &[Entry]) -> u64 {
     match entries {
@@ -95,7 +95,7 @@ pub(crate) fn encoded_size(entries: &[Entry]) -> u64 {
 #[inline(never)]
 fn encoded_size_of_several(entries: &[Entry]) -> u64 {
     let [first, .., last] = entries else { return 0 };
-    // Most often they are alike but for their payloads.
+    // Usually all entries have the same header size, so only the payloads need to be summed.
     if first.term != last.term || varint_size(first.index) != varint_size(last.index) {
         return entries.iter().map(Entry::encoded_size).sum();
     }
@@ -103,7 +103,7 @@ fn encoded_size_of_several(entries: &[Entry]) -> u64 {
     entries.len() as u64 * encoded_head(first.term, first.index) + payloads
 }
 
-/// Bytes of all entries' payloads.
+/// Returns the total payload size in bytes.
 #[inline]
 pub(crate) fn payload_size(entries: &[Entry]) -> u64 {
     match entries {
@@ -112,7 +112,7 @@ pub(crate) fn payload_size(entries: &[Entry]) -> u64 {
     }
 }
 
-/// A position in a slice from a distance in the log.
+/// Converts a difference of log indexes to a slice position.
 pub(crate) fn position(distance: u64) -> usize {
     usize::try_from(distance).expect("a log in memory is shorter than the address space")
 }
@@ -125,7 +125,7 @@ mod tests {
         Entry { term, index, data: vec![7; payload].into(), ..Entry::default() }
     }
 
-    /// Rows whose numbers take as many bytes, and rows whose numbers do not.
+    /// Batches with equal and with varying varint sizes for terms and indexes.
     fn rows() -> Vec<Vec<Entry>> {
         let row = |terms: [u64; 4], first: u64, payload| {
             (first..).zip(terms).map(|(index, term)| entry(term, index, payload)).collect()

@@ -1,5 +1,5 @@
-//! Raft 5.2, 5.6, thesis 6.2: time passes. A leader sends heartbeats and looks for its quorum; anyone
-//! else waits for a heartbeat, and then campaigns.
+//! Handles ticks (Raft 5.2, 5.6; thesis 6.2). A leader sends heartbeats and checks its quorum. Other nodes campaign
+//! when their election timeout expires.
 
 use crate::bugs::Bug;
 use crate::config::Randomness;
@@ -10,7 +10,7 @@ use crate::storage::Storage;
 use crate::types::{NONE, Role};
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// Raft 5.2, 5.6: time passes; a leader sends heartbeats, anyone else waits for one.
+    /// Advances the heartbeat and election timers by one tick.
     pub(crate) fn tick(&mut self) -> Result<()> {
         match self.role {
             Role::Leader => {
@@ -38,7 +38,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
             if self.check_quorum {
                 self.check_quorum_is_active();
             }
-            // A transfer that takes longer has failed: the leader goes on.
+            // Abort a leadership transfer that has not completed within an election timeout.
             if self.role == Role::Leader {
                 self.abort_leader_transfer();
             }
@@ -49,7 +49,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         }
     }
 
-    /// Thesis 6.2: a leader that hears of no quorum cannot know that it still is one.
+    /// Steps down if a quorum has not responded, because another leader may have been elected (thesis 6.2).
     pub(crate) fn check_quorum_is_active(&mut self) {
         if !self.tracker.is_quorum_active() && !self.bugs.has(Bug::ReadWithoutQuorum) {
             log!(

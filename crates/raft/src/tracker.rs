@@ -1,5 +1,5 @@
-//! The configuration in force, with what the leader knows of each member and who voted how; what is
-//! on a quorum of logs: Raft 5.3.
+//! Tracks the active configuration, each member's progress and the votes received, and computes the highest index that
+//! a quorum has stored (Raft 5.3).
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -10,24 +10,24 @@ use crate::progress::Progress;
 use crate::quorum::{JointConfig, VoteResult, majority_of};
 use crate::types::{ConfState, NodeId};
 
-/// Who is in the group, as what.
+/// The members of a group and their roles.
 ///
-/// Invariants: a learner is no voter; `learners_next` are voters of the outgoing configuration;
-/// `learners_next` and `auto_leave` mean something only while joint.
+/// Invariants: no node is both a learner and a voter; every node in `learners_next` is an outgoing voter;
+/// `learners_next` and `auto_leave` apply only in a joint configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Config {
-    /// Who votes.
+    /// The voting members.
     pub voters: JointConfig,
-    /// Whether the leader leaves the joint configuration by itself.
+    /// Whether the leader leaves the joint configuration automatically.
     pub auto_leave: bool,
-    /// Who replicates without voting.
+    /// Members that receive the log but do not vote.
     pub learners: IdSet,
-    /// Outgoing voters that become learners when the joint configuration is left.
+    /// Outgoing voters that become learners when the group leaves the joint configuration.
     pub learners_next: IdSet,
 }
 
 impl Config {
-    /// The configuration as storage and snapshots carry it.
+    /// Converts the configuration to the form that storage and snapshots use.
     pub fn conf_state(&self) -> ConfState {
         ConfState {
             voters: self.voters.incoming.to_vec(),
@@ -55,10 +55,10 @@ impl fmt::Display for Config {
     }
 }
 
-/// The members of a group and what its leader knows of each.
+/// A group's configuration and each member's replication progress.
 #[derive(Clone, Debug, Default)]
 pub struct Tracker {
-    /// Who is in the group, as what.
+    /// The active configuration.
     pub config: Config,
     /// Each member's progress.
     pub progress: IdMap<Progress>,
@@ -68,7 +68,7 @@ pub struct Tracker {
 }
 
 impl Tracker {
-    /// Nobody yet; of each member, so many appends and payload bytes may be on their way.
+    /// Creates a tracker with no members. The arguments limit the in-flight appends and payload bytes per member.
     pub fn new(max_inflight: usize, max_inflight_bytes: u64) -> Self {
         Self { max_inflight, max_inflight_bytes, ..Self::default() }
     }
@@ -77,13 +77,13 @@ impl Tracker {
         Inflights::new(self.max_inflight, self.max_inflight_bytes)
     }
 
-    /// Whether this one is the only voter.
+    /// Whether `id` is the only voter.
     pub(crate) fn is_only_voter(&self, id: NodeId) -> bool {
         let voters = &self.config.voters;
         voters.incoming.len() == 1 && voters.incoming.contains(id) && !voters.is_joint()
     }
 
-    /// The largest index that a quorum has, if it is beyond `index`.
+    /// Returns the highest index that a quorum has stored, if it is greater than `index`.
     #[inline]
     pub(crate) fn committed_beyond(&self, index: u64) -> Option<u64> {
         let (mut ahead, mut least) = (0, u64::MAX);
@@ -93,7 +93,7 @@ impl Tracker {
                 least = least.min(progress.match_index);
             }
         }
-        // Most often one look is enough: there is no quorum yet, or just one.
+        // Usually one pass is enough, because either fewer than a quorum or exactly a quorum of voters are ahead.
         match ahead.cmp(&(self.config.voters.incoming.len() / 2 + 1)) {
             Ordering::Less => None,
             Ordering::Equal if !self.config.voters.is_joint() => Some(least),
@@ -103,7 +103,7 @@ impl Tracker {
         }
     }
 
-    /// The largest index that a quorum has.
+    /// Returns the highest index that a quorum has stored.
     pub(crate) fn committed(&self) -> u64 {
         if self.config.voters.is_joint() {
             let acked = |id| self.progress.get(id).map(|progress| progress.match_index);
@@ -114,7 +114,7 @@ impl Tracker {
         majority_of(self.config.voters.incoming.len(), acked)
     }
 
-    /// Whether a quorum was heard of lately.
+    /// Whether a quorum has responded since the last quorum check.
     pub(crate) fn is_quorum_active(&self) -> bool {
         let active = |id| {
             let progress = self.progress.get(id).filter(|progress| !progress.is_learner);
@@ -127,14 +127,14 @@ impl Tracker {
         self.votes.clear();
     }
 
-    /// The first answer of a node counts.
+    /// Records a vote. Only a node's first response counts.
     pub(crate) fn record_vote(&mut self, id: NodeId, granted: bool) {
         if !self.votes.contains(id) {
             self.votes.insert(id, granted);
         }
     }
 
-    /// Granted and refused votes of voters, and what they come to.
+    /// Returns the numbers of granted and rejected votes, and the result. Learners are not counted.
     pub(crate) fn tally(&self) -> (usize, usize, VoteResult) {
         let of_voters = || {
             let voters = self.progress.iter().filter(|(_, progress)| !progress.is_learner);

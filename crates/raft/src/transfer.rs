@@ -1,4 +1,4 @@
-//! Thesis 3.10: handing leadership over.
+//! Implements leadership transfer (thesis 3.10).
 
 use crate::config::Randomness;
 use crate::error::Result;
@@ -9,8 +9,8 @@ use crate::storage::Storage;
 use crate::types::{NONE, NodeId};
 
 impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
-    /// Brings the successor up to date first; proposals are dropped meanwhile. After an election
-    /// timeout the leader goes on as if nothing had been asked.
+    /// Starts a leadership transfer. The leader first brings the target's log up to date, and drops proposals in the
+    /// meantime. It aborts the transfer after an election timeout.
     pub(crate) fn handle_transfer_leader(&mut self, slot: usize) -> Result<()> {
         let (id, term) = (self.id, self.term);
         let to = self.tracker.progress.id_at(slot);
@@ -33,8 +33,8 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         Ok(())
     }
 
-    /// Whether the wish for this successor is to be followed: a later one takes the place of an
-    /// earlier one, also when it is only that the leader stays.
+    /// Whether a transfer to `to` should start. A request for a different target cancels the transfer in progress, even
+    /// if the new target is the leader itself.
     fn begins_transfer(&mut self, slot: usize, to: NodeId) -> bool {
         let (id, term) = (self.id, self.term);
         let logger = &self.log.logger;
@@ -70,7 +70,7 @@ impl<S: Storage, R: Randomness, L: Logger> Raft<S, R, L> {
         to != self.id
     }
 
-    /// The successor has caught up: let it campaign.
+    /// Tells the transfer target to campaign if it has caught up.
     pub(crate) fn continue_transfer(&mut self, slot: usize, from: NodeId) {
         if from != self.lead_transferee || !self.has_caught_up(slot) {
             return;

@@ -1,7 +1,7 @@
-//! What consensus is about: entries, hard and soft state, configurations, snapshots.
+//! Basic Raft data types: entries, hard and soft state, configurations and snapshots.
 //!
-//! Plain data, shared with whoever stores or shows it. Its mapping to etcd's `raftpb` lives in the
-//! `etcd` room; only the size of an entry is counted here as `raftpb` has it, since limits count so.
+//! These types are plain data. The `etcd` crate maps them to etcd's `raftpb` messages. This module only computes the
+//! `raftpb` size of an entry, because size limits are based on it.
 
 use std::fmt;
 
@@ -9,23 +9,23 @@ use bytes::Bytes;
 use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize, Serializer};
 
-/// A member of the group. Zero means nobody.
+/// The ID of a group member. Zero means no node.
 pub type NodeId = u64;
 
-/// The id that means nobody: no vote, no leader.
+/// The ID that means no node, as in no vote or no leader.
 pub const NONE: NodeId = 0;
 
-/// What an entry's data is.
+/// The kind of payload in a log entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-// As wide as the place it takes in an entry, which is then moved in whole words.
+// Fills its whole slot in `Entry`, so that an entry is moved in whole words.
 #[repr(u64)]
 pub enum EntryType {
-    /// Opaque to consensus; empty data marks the start of a leader's term.
+    /// Application data, opaque to Raft. A new leader appends an empty normal entry at the start of its term.
     #[default]
     Normal,
-    /// A [`ConfChange`](crate::ConfChange) in its wire form.
+    /// An encoded [`ConfChange`](crate::ConfChange).
     ConfChange,
-    /// A [`ConfChangeV2`](crate::ConfChangeV2) in its wire form.
+    /// An encoded [`ConfChangeV2`](crate::ConfChangeV2).
     ConfChangeV2,
 }
 
@@ -39,24 +39,24 @@ impl fmt::Display for EntryType {
     }
 }
 
-/// One position of the replicated log. Cloning shares the payload.
+/// An entry in the replicated log. Clones share the payload.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(from = "SerializedEntry")]
-// The payload's handle comes first, so that it is moved by the same loads and stores alone and
-// within its entry: the processor waits where a load does not fit the stores before it.
+// `data` comes first, so that it is moved with the same loads and stores on its own and as part of an entry. A load
+// that does not line up with earlier stores causes a store-forwarding stall.
 #[repr(C)]
 pub struct Entry {
-    /// The payload.
+    /// The payload, in the format given by `entry_type`.
     pub data: Bytes,
     /// The term whose leader created the entry.
     pub term: u64,
-    /// The position in the log; the first entry ever has index 1.
+    /// The position in the log, starting at 1.
     pub index: u64,
-    /// What `data` is.
+    /// The kind of payload in `data`.
     pub entry_type: EntryType,
 }
 
-/// An entry as serde reads it: in the order of etcd's fields, wherever they lie in memory.
+/// The serialized form of an entry. It uses etcd's field order instead of the in-memory order.
 #[derive(Deserialize)]
 #[serde(rename = "Entry")]
 struct SerializedEntry {
@@ -73,7 +73,7 @@ impl From<SerializedEntry> for Entry {
     }
 }
 
-/// In the same order.
+/// Uses the field order of `SerializedEntry`.
 impl Serialize for Entry {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut fields = serializer.serialize_struct("Entry", 4)?;
@@ -86,44 +86,44 @@ impl Serialize for Entry {
 }
 
 impl Entry {
-    /// An opaque entry whose term and index the leader fills in.
+    /// Creates a normal entry. The leader assigns its term and index.
     pub fn normal(data: impl Into<Bytes>) -> Self {
         Self { data: data.into(), ..Self::default() }
     }
 
-    /// Where the entry stands in the log.
+    /// Returns the entry's term and index.
     pub fn id(&self) -> EntryId {
         EntryId { term: self.term, index: self.index }
     }
 
-    /// Bytes of payload: what the limits on uncommitted and in-flight data count.
+    /// Returns the payload size in bytes. The limits on uncommitted and in-flight data use this size.
     pub fn payload_size(&self) -> u64 {
         self.data.len() as u64
     }
 
-    /// Bytes of the entry in its protobuf form: what the limits per message count.
+    /// Returns the protobuf-encoded size in bytes. The limits per message and per `Ready` use this size.
     pub fn encoded_size(&self) -> u64 {
         encoded_size(self.term, self.index, self.data.len())
     }
 }
 
-/// Bytes of an entry in its protobuf form.
+/// Returns the protobuf-encoded size of an entry with `payload` bytes of data.
 #[inline]
 pub(crate) fn encoded_size(term: u64, index: u64, payload: usize) -> u64 {
     encoded_head(term, index) + encoded_payload(payload)
 }
 
-/// An entry's protobuf form takes no more bytes beyond its payload than this.
+/// The most bytes that the protobuf encoding adds to an entry's payload.
 pub(crate) const MAX_ENCODED_OVERHEAD: u64 = 2 + 11 + 11 + 11;
 
-/// Bytes of all but the payload.
+/// Returns the encoded size of the type, term and index fields.
 #[inline]
 pub(crate) fn encoded_head(term: u64, index: u64) -> u64 {
     let kind = 2;
     kind + 1 + varint_size(term) + 1 + varint_size(index)
 }
 
-/// Bytes of a payload with what names it.
+/// Returns the encoded size of the payload field, including its tag and length.
 #[inline]
 pub(crate) fn encoded_payload(payload: usize) -> u64 {
     match payload as u64 {
@@ -132,14 +132,14 @@ pub(crate) fn encoded_payload(payload: usize) -> u64 {
     }
 }
 
-/// How many bytes a protobuf varint takes.
+/// Returns the size of `value` as a protobuf varint, in bytes.
 #[inline]
 pub(crate) fn varint_size(value: u64) -> u64 {
-    // Seven bits a byte: a seventh is taken as 9/64, which is the same up to 64 bits.
+    // Each byte holds seven bits. Multiplying by 9/64 gives the same result as dividing by 7 for up to 64 bits.
     u64::from(((value | 1).ilog2() * 9 + 73) / 64)
 }
 
-/// Term and index of an entry, which together name its whole prefix of the log.
+/// The term and index of an entry. Together they identify the entire log up to that entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct EntryId {
     /// The entry's term.
@@ -148,35 +148,35 @@ pub struct EntryId {
     pub index: u64,
 }
 
-/// What must be durable before a message that depends on it leaves.
+/// The state that a node must persist before it sends messages that depend on it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct HardState {
     /// The highest term seen.
     pub term: u64,
-    /// Who got this node's vote in `term`; zero for nobody.
+    /// The candidate that this node voted for in `term`, or zero.
     pub vote: NodeId,
     /// The highest index known to be committed.
     pub commit: u64,
 }
 
 impl HardState {
-    /// Nothing was ever decided.
+    /// Whether the term, vote and commit index are all zero.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 }
 
-/// What a node is at this moment.
+/// A node's current role.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Role {
-    /// Answers and waits.
+    /// Responds to leaders and candidates.
     #[default]
     Follower,
-    /// Asks for votes in its term.
+    /// Requests votes in its current term.
     Candidate,
-    /// Replicates its log.
+    /// Accepts proposals and replicates its log to the other members.
     Leader,
-    /// Asks whether it would get votes in the next term.
+    /// Requests pre-votes to check whether it could win an election in the next term.
     PreCandidate,
 }
 
@@ -191,37 +191,37 @@ impl fmt::Display for Role {
     }
 }
 
-/// What a node knows but need not remember across a restart.
+/// Volatile node state that does not need to be persisted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SoftState {
-    /// The leader of the current term, as far as known; zero for unknown.
+    /// The leader of the current term, or zero if it is unknown.
     pub lead: NodeId,
-    /// What this node is.
+    /// This node's role.
     pub role: Role,
 }
 
-/// The configuration of the group as snapshots and storage carry it.
+/// A group's configuration in the form that snapshots and storage use.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConfState {
-    /// Voters of the incoming configuration, or of the only one.
+    /// The voters. In a joint configuration, the incoming voters.
     pub voters: Vec<NodeId>,
-    /// Members that replicate but never vote.
+    /// Members that receive the log but do not vote.
     pub learners: Vec<NodeId>,
-    /// Voters of the outgoing configuration while the group is in a joint one.
+    /// The outgoing voters in a joint configuration. Empty otherwise.
     pub voters_outgoing: Vec<NodeId>,
-    /// Outgoing voters that become learners when the joint configuration is left.
+    /// Outgoing voters that become learners when the group leaves the joint configuration.
     pub learners_next: Vec<NodeId>,
-    /// Whether the leader leaves the joint configuration by itself.
+    /// Whether the leader leaves the joint configuration automatically.
     pub auto_leave: bool,
 }
 
 impl ConfState {
-    /// A configuration of voters alone.
+    /// Creates a non-joint configuration with these voters and no learners.
     pub fn of_voters(voters: impl Into<Vec<NodeId>>) -> Self {
         Self { voters: voters.into(), ..Self::default() }
     }
 
-    /// Whether both describe the same configuration, whatever the order of ids.
+    /// Whether both values describe the same configuration, ignoring the order of IDs.
     pub fn is_equivalent(&self, other: &Self) -> bool {
         self.sorted() == other.sorted()
     }
@@ -236,33 +236,33 @@ impl ConfState {
     }
 }
 
-/// Where in the log a snapshot stands.
+/// The log position and configuration of a snapshot.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotMetadata {
     /// The configuration at `index`.
     pub conf_state: ConfState,
-    /// The last entry that the snapshot covers.
+    /// Identifies the last entry that the snapshot covers.
     pub index: u64,
-    /// The term of that entry.
+    /// The term of the entry at `index`.
     pub term: u64,
 }
 
-/// The application's state at one index, in place of the log up to it.
+/// The application's state at a log index. A snapshot replaces all entries up to that index.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Snapshot {
-    /// The application's state, opaque to consensus.
+    /// The application's state, opaque to Raft.
     pub data: Bytes,
-    /// Where the snapshot stands.
+    /// The snapshot's log position and configuration.
     pub metadata: SnapshotMetadata,
 }
 
 impl Snapshot {
-    /// A snapshot at index zero stands for nothing.
+    /// Whether the index is zero, which means that there is no snapshot.
     pub fn is_empty(&self) -> bool {
         self.metadata.index == 0
     }
 
-    /// The last entry that the snapshot covers.
+    /// Identifies the last entry that the snapshot covers.
     pub fn id(&self) -> EntryId {
         EntryId { term: self.metadata.term, index: self.metadata.index }
     }

@@ -1,5 +1,7 @@
-//! The end of the log that is not yet known to be durable, behind what is durable and not yet handed
-//! out for applying: entries on their way are not read back.
+//! The in-memory tail of the log.
+//!
+//! It holds the entries that are not yet known to be durable. It also keeps durable entries until they are returned for
+//! applying, so that they do not have to be read back from storage.
 //!
 //! ```text
 //!  storage …  | kept … offset … offset_in_progress … |
@@ -14,16 +16,18 @@ use crate::logger::{Logger, log};
 use crate::storage::{fitting, position};
 use crate::types::{Entry, EntryId, Snapshot};
 
-/// Entries, and perhaps a snapshot below them, that storage does not have yet; behind entries that
-/// it has and that were not yet handed out for applying.
+/// Entries and an optional snapshot that storage does not have yet, preceded by stored entries that have not been
+/// returned for applying.
 ///
-/// Entries come into a row. One that is handed out alone is cloned; once several are handed out
-/// together, to storage, to members or to be applied, the row becomes a piece, which is shared from
-/// then on and never moved or copied.
+/// New entries go into `row`. A single entry is cloned when it is read. When several entries are read together for
+/// writing, sending or applying, `row` becomes a shared element of `pieces` and is no longer moved or copied.
 ///
-/// Invariants: the pieces are not empty; they, and the row behind them, follow one another from `kept`
-/// to just before `end`; `kept <= offset <= offset_in_progress <= end`; with a snapshot, `offset` is
-/// one beyond it; a snapshot is in progress only if there is one.
+/// Invariants:
+///
+/// - No piece is empty. The pieces, followed by `row`, cover `kept..end` without gaps.
+/// - `kept <= offset <= offset_in_progress <= end`.
+/// - If there is a snapshot, `offset` is its index plus one.
+/// - `snapshot_in_progress` is set only if there is a snapshot.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unstable {
     snapshot: Option<Snapshot>,
@@ -36,7 +40,7 @@ pub(crate) struct Unstable {
     offset_in_progress: u64,
 }
 
-/// Entries for which there is room in a new row, if the one before had so many.
+/// Maximum initial capacity of a new `row`, which is otherwise sized like the previous row.
 const ROOM: usize = 64;
 
 impl Unstable {
@@ -103,13 +107,13 @@ impl Unstable {
         self.row.last().filter(|entry| entry.index == index)
     }
 
-    /// Entries that were not yet handed out for writing.
+    /// Returns the entries that have not been returned for writing yet.
     pub(crate) fn next_entries(&mut self) -> Entries {
         self.share();
         self.slice(self.offset_in_progress, self.end, NO_LIMIT)
     }
 
-    /// Several entries are handed out: what is in the row is shared from now on.
+    /// Turns `row` into a shared piece, so that several entries can be read without copying.
     pub(crate) fn share(&mut self) {
         if self.row.is_empty() {
             return;
@@ -126,7 +130,7 @@ impl Unstable {
         self.offset < self.end
     }
 
-    /// The snapshot, if it was not yet handed out for writing.
+    /// Returns the snapshot if it has not been returned for writing yet.
     pub(crate) fn next_snapshot(&self) -> Option<&Snapshot> {
         self.snapshot.as_ref().filter(|_| !self.snapshot_in_progress)
     }
@@ -135,20 +139,20 @@ impl Unstable {
         self.snapshot.as_ref()
     }
 
-    /// Everything was handed out for writing.
+    /// Marks all entries and the snapshot as being written.
     pub(crate) fn accept_in_progress(&mut self) {
         self.offset_in_progress = self.end;
         self.snapshot_in_progress = self.snapshot.is_some();
     }
 
-    /// All entries are durable.
+    /// Marks all entries as durable.
     #[inline]
     pub(crate) fn all_stable(&mut self) {
         self.offset = self.end;
         self.offset_in_progress = self.end;
     }
 
-    /// Entries up to `id` are durable, unless they were replaced since.
+    /// Marks the entries up to `id` as durable, unless they have been replaced since.
     pub(crate) fn stable_to(&mut self, id: EntryId, logger: &impl Logger) {
         if id.index < self.offset {
             self.log_stable_already(id.index, logger);
@@ -183,8 +187,7 @@ impl Unstable {
         }
     }
 
-    /// Gives away the entry at `lo`, to be applied, if it is durable and nothing else is here or
-    /// wanted.
+    /// Moves out the entry at `lo` for applying, if it is durable and is the only entry held and requested.
     #[inline]
     pub(crate) fn give_only(&mut self, lo: u64, hi: u64) -> Option<Entry> {
         let is_only = lo == self.kept && hi == lo + 1 && hi == self.end && hi <= self.offset;
@@ -193,7 +196,7 @@ impl Unstable {
         Some(entry)
     }
 
-    /// Entries up to `index` were handed out for applying.
+    /// Drops the durable entries up to `index`, which have been returned for applying.
     #[inline]
     pub(crate) fn handed_out(&mut self, index: u64) {
         let kept = self.offset.min(index + 1);
@@ -203,7 +206,7 @@ impl Unstable {
         }
     }
 
-    /// The snapshot at `index` is durable.
+    /// Marks the snapshot at `index` as durable.
     pub(crate) fn stable_snapshot_to(&mut self, index: u64) {
         if self.snapshot.as_ref().is_some_and(|snapshot| snapshot.metadata.index == index) {
             self.snapshot = None;
@@ -211,7 +214,7 @@ impl Unstable {
         }
     }
 
-    /// The log begins anew behind the snapshot.
+    /// Discards all entries and restarts the log after the snapshot.
     pub(crate) fn restore(&mut self, snapshot: Snapshot) {
         self.offset = snapshot.metadata.index + 1;
         self.kept = self.offset;
@@ -223,7 +226,7 @@ impl Unstable {
         self.snapshot_in_progress = false;
     }
 
-    /// Puts the entry in place of whatever was there from its index on.
+    /// Appends an entry, replacing existing entries from its index on.
     #[inline]
     pub(crate) fn push(&mut self, entry: Entry, logger: &impl Logger) {
         self.open_at(entry.index, logger);
@@ -232,8 +235,7 @@ impl Unstable {
         self.check();
     }
 
-    /// Puts the entries, of which there are some, in place of whatever was there from the first one's
-    /// index on.
+    /// Appends a non-empty batch, replacing existing entries from its first index on.
     pub(crate) fn extend(&mut self, entries: Entries, logger: &impl Logger) {
         self.open_at(entries[0].index, logger);
         self.end += entries.len() as u64;
@@ -245,7 +247,7 @@ impl Unstable {
         self.check();
     }
 
-    /// Makes `index` the one that comes next.
+    /// Prepares to append at `index`, truncating the log if necessary.
     #[inline]
     fn open_at(&mut self, index: u64, logger: &impl Logger) {
         if index != self.end {
@@ -256,8 +258,7 @@ impl Unstable {
         }
     }
 
-    /// Makes the last piece the row again, so that more becomes part of it, if it was not yet handed
-    /// out to anyone.
+    /// Turns the last piece back into `row` so that it can grow, unless it is shared or is being written.
     #[inline(never)]
     fn reopen(&mut self) {
         let next = self.offset_in_progress;
@@ -281,7 +282,7 @@ impl Unstable {
         self.drop_back(from);
     }
 
-    /// Drops entries before `kept`, which is within the log or at its end.
+    /// Drops the entries before `kept`, which must not be greater than `end`.
     fn drop_front(&mut self, kept: u64) {
         let in_row = kept.saturating_sub(self.row_start());
         self.row.drain(..position(in_row));
@@ -313,8 +314,8 @@ impl Unstable {
         }
     }
 
-    /// Entries `lo..hi`, all of which must be here, as far as they fit in `max_size`, at least one:
-    /// shared if all are in one piece.
+    /// Returns the entries in `lo..hi`, limited to `max_size` bytes but at least one entry. The whole range must be
+    /// present. The result is shared if the range is within one piece.
     pub(crate) fn slice(&self, lo: u64, hi: u64, max_size: u64) -> Entries {
         let range = self.range(lo, hi);
         if lo < self.row_start() {
@@ -327,7 +328,7 @@ impl Unstable {
         range.clone().take(fitting(range, max_size)).cloned().collect()
     }
 
-    /// Entries `lo..hi`, all of which must be here.
+    /// Iterates over the entries in `lo..hi`. The whole range must be present.
     pub(crate) fn range(&self, lo: u64, hi: u64) -> impl Iterator<Item = &Entry> + Clone {
         assert!(lo <= hi, "invalid unstable.slice {lo} > {hi}");
         let (kept, upper) = (self.kept, self.end);

@@ -1,4 +1,4 @@
-//! Claims of upstream's tests about the unstable end of the log.
+//! Tests the unstable log behavior that upstream's unit tests specify.
 
 use super::Unstable;
 use crate::entries::Entries;
@@ -14,7 +14,7 @@ fn snapshot(term: u64, index: u64) -> Snapshot {
     Snapshot { metadata, ..Snapshot::default() }
 }
 
-/// As the log puts entries there.
+/// Appends entries in the same way as `RaftLog`.
 fn append(unstable: &mut Unstable, entries: Entries) {
     match entries.into_only() {
         Ok(entry) => unstable.push(entry, &Silent),
@@ -22,7 +22,7 @@ fn append(unstable: &mut Unstable, entries: Entries) {
     }
 }
 
-/// Entries from index 5 on, of these terms.
+/// Builds entries with the given terms, starting at index 5.
 fn of(terms: &[u64]) -> Unstable {
     let mut unstable = Unstable::new(5);
     let entries: Entries = terms.iter().zip(5..).map(|(term, index)| entry(*term, index)).collect();
@@ -118,7 +118,7 @@ fn unstable_accept_in_progress() {
     }
 }
 
-/// The entries' terms, what is acknowledged; then the offset and how many are left; why.
+/// The entries' terms, the acknowledged entry, the expected offset and entry count, and a description.
 type StableCase<'a> = (&'a [u64], (u64, u64), (u64, usize), &'a str);
 
 #[test]
@@ -151,7 +151,7 @@ fn unstable_stable_to() {
 
 type Ids<'a> = &'a [(u64, u64)];
 
-/// Terms, whether they are being written, what comes; then offset, what is being written, all.
+/// Inputs: the terms, whether they are being written, and the new entries. Expected: both offsets and all entries.
 type AppendCase<'a> = (&'a [u64], bool, Ids<'a>, (u64, u64), Ids<'a>);
 
 #[test]
@@ -178,7 +178,7 @@ fn unstable_truncate_and_append() {
     }
 }
 
-/// Whatever is shared, handed out, cut and appended: entries are read as from a plain row.
+/// After any sequence of sharing, applying, truncating and appending, reads match a plain vector.
 #[test]
 fn unstable_entries_are_those_of_a_plain_row() {
     let mut state = 7_u64;
@@ -192,7 +192,7 @@ fn unstable_entries_are_those_of_a_plain_row() {
         let (kept, end) = (unstable.kept, unstable.end);
         match below(8) {
             0..=2 => {
-                // Behind the last one, or in place of some.
+                // Append at the end, or overwrite the last few entries.
                 let lowest = unstable.offset.max(end.saturating_sub(3));
                 let first = if below(4) == 0 { lowest + below(end - lowest + 1) } else { end };
                 let count = if below(2) == 0 { 1 } else { 1 + below(5) };

@@ -1,7 +1,7 @@
-//! Messages from other machines that make no sense, found before they change anything.
+//! Rejects malformed messages before they can change the node's state.
 //!
-//! The core trusts that members follow the protocol, as upstream does; what is refused here would
-//! break its own invariants, whoever sent it.
+//! Like upstream, the node trusts other members to follow the protocol. These checks only reject messages that would
+//! violate the node's internal invariants.
 
 #![allow(
     clippy::wildcard_enum_match_arm,
@@ -15,10 +15,10 @@ use crate::message::{Message, MessageType, PROMISE, REQUEST, is_local_thread};
 use crate::tracker::Tracker;
 use crate::types::{ConfState, NONE, NodeId, Snapshot};
 
-/// Indexes and terms beyond this are damage: one a nanosecond would take three centuries.
+/// Larger indexes and terms are treated as corrupt. Reaching this value at one per nanosecond takes three centuries.
 pub(crate) const MAX_NUMBER: u64 = u64::MAX / 2;
 
-/// Members of a group, or changes in one step, beyond this are damage.
+/// A configuration with more members, or a change with more operations, is treated as corrupt.
 const MAX_MEMBERS: usize = 1024;
 
 pub(crate) fn check(message: &Message) -> Result<()> {
@@ -54,15 +54,15 @@ fn check_numbers(message: &Message) -> Result<()> {
     Ok(())
 }
 
-/// Whether all of a message's own numbers are possible.
+/// Whether the message's terms and indexes are at most `MAX_NUMBER`. Does not check its entries.
 #[inline]
 pub(crate) fn are_numbers_in_range(message: &Message) -> bool {
     let Message { term, log_term, index, commit, reject_hint, .. } = message;
-    // One too large sets the top bit, whichever it is.
+    // Any out-of-range value sets the top bit.
     (term | log_term | index | commit | reject_hint) <= MAX_NUMBER
 }
 
-/// What is forwarded to the leader or comes from this node is of no term; all else is of one.
+/// Requires a term, except in local messages and in requests that are forwarded to the leader.
 fn check_term(message: &Message) -> Result<()> {
     let msg_type = message.msg_type;
     if message.term == 0 && !msg_type.is_local() && !msg_type.is(REQUEST) {
@@ -86,13 +86,13 @@ pub(crate) fn check_entries(message: &Message) -> Result<()> {
     Ok(())
 }
 
-/// Nobody's message, or one that claims to be from this node itself, must not be answered.
+/// Rejects a message that has no sender or that falsely claims to come from this node.
 pub(crate) fn check_sender(message: &Message, id: NodeId, is_async: bool) -> Result<()> {
     let msg_type = message.msg_type;
     if msg_type.is(REQUEST) {
         return Ok(());
     }
-    // What waits for a write comes back through the storage thread; nobody refuses himself.
+    // A node's responses to itself come back through the append thread, and are never rejections.
     let waited_for_write = msg_type.is(PROMISE) && !message.reject;
     match message.from {
         NONE => refuse_type(msg_type, "without a sender"),
@@ -111,7 +111,7 @@ fn check_snapshot(snapshot: &Snapshot, term: u64) -> Result<()> {
     Ok(())
 }
 
-/// An empty configuration passes: nobody is in it, and so nobody takes the snapshot.
+/// An empty configuration is accepted here. No node restores such a snapshot, because no node is a member.
 fn check_conf_state(state: &ConfState) -> Result<()> {
     let members = [&state.voters, &state.learners, &state.voters_outgoing, &state.learners_next];
     if members.iter().map(|ids| ids.len()).sum::<usize>() > MAX_MEMBERS {
@@ -128,8 +128,8 @@ fn check_conf_state(state: &ConfState) -> Result<()> {
     Ok(())
 }
 
-/// A proposed change is of no more members than a group may have, and of no storage thread. Whether
-/// it can be made now is for the leader to say.
+/// Checks that a change has at most `MAX_MEMBERS` operations and does not name a storage thread. The leader separately
+/// checks whether the change is allowed now.
 pub(crate) fn check_change(change: &ConfChangeV2) -> Result<()> {
     if change.changes.len() > MAX_MEMBERS {
         return refuse("too many changes in one step");

@@ -1,11 +1,11 @@
-//! A small key-value store on three servers, in one process and with nothing left to chance.
+//! A small replicated key-value store. Three servers run deterministically in one process.
 //!
-//! `cargo run -p quorarium-raft --example kv` tells the story: an election, writes, a read, a
-//! fourth server that joins (first as a learner), one that falls behind and gets a snapshot, one
-//! that crashes and comes back, and a leader that hands over and is removed.
+//! Run it with `cargo run -p quorarium-raft --example kv`. The example elects a leader, writes and reads keys, and adds
+//! a fourth server, first as a learner. Then one server falls behind and receives a snapshot, and one crashes and
+//! restarts. Finally the leader transfers leadership and is removed.
 //!
-//! `server` has the loop that drives a node, `store` what the entries mean, and this file the
-//! network and the clock.
+//! `server` contains the Ready loop and `store` contains the state machine. This file simulates the network and the
+//! clock.
 
 mod server;
 mod store;
@@ -19,12 +19,12 @@ use server::{Disk, Failure, Server};
 /// Servers, and the network between them.
 struct Cluster {
     servers: BTreeMap<NodeId, Server>,
-    /// Messages on their way, oldest first.
+    /// In-flight messages, oldest first.
     wires: VecDeque<Message>,
-    /// Servers that nobody reaches.
+    /// Servers that are partitioned from all others.
     cut_off: BTreeSet<NodeId>,
     reads: u64,
-    /// What happened so far.
+    /// The lines that the example prints.
     story: Vec<String>,
 }
 
@@ -46,7 +46,7 @@ impl Cluster {
         self.story.push(event.into());
     }
 
-    /// Every server works and every message arrives, until nothing is left to do.
+    /// Runs every server and delivers messages until the cluster is idle.
     fn settle(&mut self) -> Result<(), Failure> {
         loop {
             for server in self.servers.values_mut() {
@@ -58,7 +58,7 @@ impl Cluster {
         }
     }
 
-    /// A message to somebody who is not there is lost; so is one that the receiver has no use for.
+    /// Delivers a message. Drops it if the recipient is unreachable, is not running, or rejects it.
     fn deliver(&mut self, message: Message) -> Result<(), Failure> {
         let is_cut = |id| self.cut_off.contains(&id);
         if is_cut(message.from) || is_cut(message.to) {
@@ -71,7 +71,7 @@ impl Cluster {
         }
     }
 
-    /// Time passes for everybody.
+    /// Advances every server's clock by `ticks`.
     fn pass(&mut self, ticks: u32) -> Result<(), Failure> {
         for _ in 0..ticks {
             for server in self.servers.values_mut() {
@@ -82,7 +82,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Waits for a leader among those that are reached.
+    /// Ticks until a reachable server is the leader.
     fn leader(&mut self) -> Result<NodeId, Failure> {
         for _ in 0..200 {
             let reached = |id: &NodeId| !self.cut_off.contains(id);
@@ -95,13 +95,13 @@ impl Cluster {
         Err("no leader".into())
     }
 
-    /// A client writes by any server.
+    /// Writes a key through server `by`, which need not be the leader.
     fn put(&mut self, by: NodeId, key: &str, value: &str) -> Result<(), Failure> {
         self.at(by).node.propose(format!("{key}={value}"))?;
         self.settle()
     }
 
-    /// A client reads, linearizably, by any server.
+    /// Performs a linearizable read through server `by`, which need not be the leader.
     fn get(&mut self, by: NodeId, key: &str) -> Result<Option<String>, Failure> {
         self.reads += 1;
         let context = format!("{}:{key}", self.reads);
@@ -124,7 +124,7 @@ impl Cluster {
     }
 }
 
-/// The whole story; gives what it told.
+/// Runs the whole example and returns the final cluster.
 fn run() -> Result<Cluster, Failure> {
     let mut cluster = Cluster::new(&[1, 2, 3])?;
     let first = cluster.leader()?;
@@ -145,7 +145,7 @@ fn write_and_read(cluster: &mut Cluster, leader: NodeId) -> Result<(), Failure> 
     Ok(())
 }
 
-/// A new server first learns the log without a vote, so that it is of use when it gets one.
+/// Adds a server as a learner first, so that it has caught up by the time it becomes a voter.
 fn join(cluster: &mut Cluster) -> Result<(), Failure> {
     cluster.tell("server 4 joins");
     cluster.servers.insert(4, Server::boot(4, Disk::default())?);
@@ -155,7 +155,7 @@ fn join(cluster: &mut Cluster) -> Result<(), Failure> {
     cluster.pass(2)
 }
 
-/// While a server is away, the others write so much that their logs no longer begin where it is.
+/// Partitions a server while the others write enough to compact the entries that it still needs.
 fn fall_behind(cluster: &mut Cluster) -> Result<(), Failure> {
     cluster.tell("nobody reaches server 3; the others write 25 keys");
     cluster.cut_off.insert(3);
@@ -185,7 +185,7 @@ fn crash(cluster: &mut Cluster) -> Result<(), Failure> {
     Ok(())
 }
 
-/// A leader that shall go hands over first, so that nobody waits for an election.
+/// Transfers leadership before removing the leader, which avoids waiting for an election timeout.
 fn leave(cluster: &mut Cluster) -> Result<(), Failure> {
     let leader = cluster.leader()?;
     let successor = (1..=4).find(|id| *id != leader).expect("there are four");

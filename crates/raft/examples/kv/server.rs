@@ -1,4 +1,4 @@
-//! One server: a node of the core, the disk that it writes, the store that it applies to.
+//! A server that combines a Raft node, a simulated disk and the key-value store.
 
 use raft::{
     AnyConfChange, ConfState, Config, Entry, EntryType, MemoryStorage, Message, NodeId, Peer,
@@ -7,16 +7,16 @@ use raft::{
 
 use crate::store::Store;
 
-/// Applied entries after which the log becomes a snapshot.
+/// Number of applied entries between snapshots.
 const SNAPSHOT_EVERY: u64 = 10;
 
-/// Entries kept behind the snapshot, for followers that are only a little late.
+/// Number of entries that compaction keeps, so that slightly lagging followers do not need a snapshot.
 const KEEP: u64 = 3;
 
-/// A failure that ends the server.
+/// An error that stops the server.
 pub(crate) type Failure = Box<dyn std::error::Error>;
 
-/// The spread of election timeouts: each server draws its own numbers, always the same ones.
+/// A seeded generator for election timeouts. Each server has a different, reproducible sequence.
 #[derive(Debug)]
 pub(crate) struct Seeded(u64);
 
@@ -27,8 +27,8 @@ impl Randomness for Seeded {
     }
 }
 
-/// What a crash leaves. A real server has a write-ahead log and snapshot files; here the same type
-/// that the node reads its log from stands for both, and a clone for a write that was synced.
+/// The state that survives a crash. A real server has a write-ahead log and snapshot files. This example simulates a
+/// synced write by cloning the node's `MemoryStorage`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Disk(MemoryStorage);
 
@@ -43,15 +43,15 @@ pub(crate) struct Server {
     conf_state: ConfState,
     /// Reads that wait until their index is applied.
     waiting: Vec<ReadState>,
-    /// Reads that were answered: the key, and what the store had.
+    /// Completed reads, as key and value.
     pub(crate) answers: Vec<(String, Option<String>)>,
-    /// What happened, to be told.
+    /// Events that have not been printed yet.
     pub(crate) events: Vec<String>,
 }
 
 impl Server {
-    /// A member of a group that begins. Its log begins with an entry for each founder, so that
-    /// whoever joins later learns of them like of everything else.
+    /// Creates an initial member of a new group. The log starts with one entry per initial member, so servers that join
+    /// later learn the membership from the log.
     pub(crate) fn found(id: NodeId, founders: &[NodeId]) -> Result<Self, Failure> {
         let mut server = Self::boot(id, Disk::default())?;
         let peer = |id: &NodeId| Peer { id: *id, ..Peer::default() };
@@ -59,8 +59,8 @@ impl Server {
         Ok(server)
     }
 
-    /// Starts from what the disk holds: the snapshot becomes the store, and what was committed
-    /// behind it comes once more to be applied.
+    /// Starts a server from its disk. The store is restored from the snapshot, and the committed entries after the
+    /// snapshot are applied again.
     pub(crate) fn boot(id: NodeId, disk: Disk) -> Result<Self, Failure> {
         let snapshot = raft::Storage::snapshot(&disk.0)?;
         let index = snapshot.metadata.index;
@@ -86,7 +86,7 @@ impl Server {
         })
     }
 
-    /// The power goes: only what was synced is left.
+    /// Simulates a power loss. Only synced data survives.
     pub(crate) fn crash(self) -> Disk {
         self.disk
     }
@@ -95,10 +95,9 @@ impl Server {
         self.node.basic_status().soft_state.role == Role::Leader
     }
 
-    /// Does everything that the node wants done; gives the messages that it wants sent.
+    /// Runs the Ready loop from the crate documentation and returns the messages to send.
     ///
-    /// This is the loop of the crate's head. The order matters: what is to be durable is so before
-    /// a message leaves that vouches for it, and before anything of it is applied.
+    /// The order matters: data must be durable before a message acknowledges it and before it is applied.
     pub(crate) fn work(&mut self) -> Result<Vec<Message>, Failure> {
         let mut messages = Vec::new();
         while self.node.has_ready() {
@@ -123,7 +122,7 @@ impl Server {
         Ok(messages)
     }
 
-    /// Appends to the log that the node reads, and syncs it to disk where that must be.
+    /// Writes a `Ready` to the node's storage and syncs it to disk if required.
     fn write(&mut self, ready: &Ready) -> Result<(), Failure> {
         let log = self.node.storage_mut();
         if let Some(snapshot) = &ready.snapshot {
@@ -158,20 +157,20 @@ impl Server {
         Ok(())
     }
 
-    /// A read is served once everything up to its index is applied: then the store has every write
-    /// that was acknowledged before the read was asked for.
+    /// Serves the reads whose index has been applied. At that point the store contains every write that was
+    /// acknowledged before the read started.
     fn answer_reads(&mut self) {
         let applied = self.applied;
         for read in self.waiting.extract_if(.., |read| read.index <= applied) {
             let context = String::from_utf8_lossy(&read.request_context).into_owned();
-            // The context must be unique; here it is the key behind a number.
+            // The context must be unique, so it has the form `NUMBER:KEY`.
             let key = context.split_once(':').map_or("", |(_, key)| key).to_owned();
             let value = self.store.get(&key).map(str::to_owned);
             self.answers.push((key, value));
         }
     }
 
-    /// Makes a snapshot now and then, and drops the log before it.
+    /// Takes a snapshot every `SNAPSHOT_EVERY` entries and compacts the log.
     fn compact(&mut self) -> Result<(), Failure> {
         if self.applied < self.snapshot_index + SNAPSHOT_EVERY {
             return Ok(());

@@ -1,14 +1,14 @@
-//! The state machine: keys and values, changed by committed commands alone.
+//! The replicated state machine: a key-value map that only committed commands can change.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-/// Keys and values. Every server that applied the same commands has the same.
+/// A key-value map. Servers that have applied the same commands have identical maps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Store(BTreeMap<String, String>);
 
 impl Store {
-    /// The command that an entry carries; what is no command changes nothing, on every server.
+    /// Applies a `KEY=VALUE` command. Every server ignores any other payload.
     pub(crate) fn apply(&mut self, command: &[u8]) {
         let text = std::str::from_utf8(command).unwrap_or_default();
         if let Some((key, value)) = text.split_once('=') {
@@ -24,7 +24,7 @@ impl Store {
         self.0.len()
     }
 
-    /// The bytes of a snapshot: a line for each key.
+    /// Encodes the store as a snapshot with one line per key.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut text = String::new();
         for (key, value) in &self.0 {
@@ -33,7 +33,7 @@ impl Store {
         text.into_bytes()
     }
 
-    /// Reads a snapshot; says which line is none.
+    /// Decodes a snapshot. The error names the first malformed line.
     pub(crate) fn decode(data: &[u8]) -> Result<Self, String> {
         let text = std::str::from_utf8(data).map_err(|error| error.to_string())?;
         let mut keys = BTreeMap::new();

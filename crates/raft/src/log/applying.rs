@@ -1,4 +1,4 @@
-//! How far the log is applied, and what is to be applied next.
+//! Tracks the applied index and selects the next committed entries to apply.
 
 use super::RaftLog;
 use crate::entries::Entries;
@@ -7,20 +7,20 @@ use crate::logger::Logger;
 use crate::storage::Storage;
 
 impl<S: Storage, L: Logger> RaftLog<S, L> {
-    /// How far entries may be applied: not beyond what is durable, unless `allow_unstable`.
+    /// Returns the highest index that may be applied. Only durable entries qualify unless `allow_unstable` is set.
     fn max_appliable(&self, allow_unstable: bool) -> u64 {
         if allow_unstable { self.committed } else { self.committed.min(self.unstable.offset() - 1) }
     }
 
     pub(crate) fn has_next_committed(&self, allow_unstable: bool) -> bool {
-        // Most often everything that is committed was handed out.
+        // Test the common case first: all committed entries have already been returned.
         self.applying < self.committed
             && self.applying < self.max_appliable(allow_unstable)
             && !self.applying_paused
             && !self.has_snapshot()
     }
 
-    /// Puts entries to apply next, as far as the limit allows, into `entries`, which are none.
+    /// Fills `entries` with the next entries to apply, up to the size limit. `entries` must be empty.
     #[inline]
     pub(crate) fn take_committed(
         &mut self,
@@ -61,8 +61,8 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         }
     }
 
-    /// Entries up to `index` were handed out for applying. Applying pauses when the limit is
-    /// reached, or when the limit is why they were not more.
+    /// Records that entries up to `index` were returned for applying. Applying pauses if the size limit was reached or
+    /// cut the batch short.
     pub(crate) fn accept_applying(&mut self, index: u64, size: u64, allow_unstable: bool) {
         assert!(
             index <= self.committed,

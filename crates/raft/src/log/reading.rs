@@ -1,4 +1,4 @@
-//! Entries of the log, from storage and from the unstable end.
+//! Reads ranges of log entries from storage and from the unstable log.
 
 use super::{RaftLog, fatal_storage};
 use crate::entries::Entries;
@@ -8,10 +8,10 @@ use crate::storage::{Storage, StorageError, encoded_size};
 use crate::types::Entry;
 
 impl<S: Storage, L: Logger> RaftLog<S, L> {
-    /// Puts entries that were not yet handed out for writing into `entries`.
+    /// Fills `entries` with the entries that have not been returned for writing yet.
     #[inline]
     pub(crate) fn next_entries_into(&mut self, entries: &mut Entries) {
-        // Most often it is one.
+        // Fast path for a single entry.
         if let Some(entry) = self.unstable.last_at(self.unstable.offset_in_progress()) {
             *entries = entry.clone().into();
         } else {
@@ -19,7 +19,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         }
     }
 
-    /// Puts entries from `index` to the end, as far as they fit in `max_size`, into `entries`.
+    /// Fills `entries` with the entries from `index` on, limited to `max_size` bytes.
     #[inline]
     pub(crate) fn entries_into(
         &mut self,
@@ -38,7 +38,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         Ok(())
     }
 
-    /// Entries from `index` to the end, as far as they fit in `max_size`.
+    /// Returns the entries from `index` on, limited to `max_size` bytes.
     #[inline]
     pub(crate) fn entries(&self, index: u64, max_size: u64) -> Result<Entries> {
         if index > self.last.index {
@@ -47,7 +47,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         self.slice(index, self.last.index + 1, max_size)
     }
 
-    /// Entries `lo..hi`, as far as they fit in `max_size`, at least one.
+    /// Returns the entries in `lo..hi`, limited to `max_size` bytes but at least one entry.
     #[inline]
     pub(crate) fn slice(&self, lo: u64, hi: u64, max_size: u64) -> Result<Entries> {
         match self.recent(lo, hi, max_size) {
@@ -56,7 +56,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         }
     }
 
-    /// Entries `lo..hi` as [`slice`](Self::slice) gives them, if storage need not be asked.
+    /// Like [`slice`](Self::slice), but returns `None` if the range would require a storage read.
     #[inline]
     fn recent(&self, lo: u64, hi: u64, max_size: u64) -> Option<Entries> {
         let is_here = lo >= self.unstable.kept() && lo < hi && hi <= self.last.index + 1;
@@ -91,7 +91,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         }
     }
 
-    /// Stored entries, and as many of the unstable ones behind them as still fit.
+    /// Returns `stored` followed by as many unstable entries as fit in `max_size`.
     fn with_unstable(&self, stored: &Entries, hi: u64, max_size: u64) -> Entries {
         let mut size = encoded_size(stored);
         let fits = |entry: &&Entry| {
@@ -117,7 +117,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
         Ok(())
     }
 
-    /// Whether an entry in `lo..hi` satisfies the predicate; reads page by page.
+    /// Whether any entry in `lo..hi` satisfies the predicate. Reads the range in size-limited pages.
     pub(crate) fn any(
         &self,
         mut lo: u64,
@@ -136,7 +136,7 @@ impl<S: Storage, L: Logger> RaftLog<S, L> {
     }
 }
 
-/// What storage gave must be what was asked for, or the beginning of it.
+/// Checks that storage returned the requested range or a prefix of it.
 #[inline]
 fn check_stored(entries: Entries, lo: u64, hi: u64) -> Result<Entries> {
     let follow = entries.iter().zip(lo..).all(|(entry, index)| entry.index == index);
