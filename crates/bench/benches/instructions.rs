@@ -1,7 +1,7 @@
-//! Instructions of the consensus core's main cases, counted by gungraun.
+//! Counts the instructions of the main Raft benchmarks with gungraun.
 //!
-//! `cargo xtask bench --check-instructions` runs this and holds the counts against the committed
-//! ones. Only the blocks that are timed elsewhere count, not what prepares them.
+//! `cargo xtask bench --check-instructions` runs this benchmark and compares the counts with the committed baseline.
+//! Only the timed blocks are counted, not their setup.
 
 #![allow(missing_docs, reason = "the macros write items without")]
 

@@ -1,13 +1,12 @@
-//! What is measured: cases, the harness that runs them, the report.
+//! Benchmark cases, the harness that runs them, and the comparison report.
 //!
-//! `cargo xtask bench AREA` builds this crate, the peers' programs (`peers/`, which take
-//! [`shared`] in by its path) and, if asked, the same cases in wasm, and starts the report. The
-//! report runs every contender's program in turn, several times, and gathers what they print: see
-//! [`report`].
+//! `cargo xtask bench AREA` builds this crate and the benchmark programs for other implementations (`peers/`, which
+//! include [`shared`] by path). It can also build the cases as WebAssembly. It then runs each program several times and
+//! collects the results; see [`report`]. Each program in the comparison is called a *contender*.
 //!
-//! An area is one file that gives an [`Area`], and one line in [`AREAS`].
+//! To add an area, write a module that defines an [`Area`] and add it to [`AREAS`].
 
-// The cases are run in wasm by way of this library; natively by the program beside it.
+// WebAssembly runs the cases through this library. Native runs use the binary in `main.rs`.
 #[cfg(feature = "etcd")]
 pub mod etcd;
 #[cfg(feature = "raft")]
@@ -24,7 +23,7 @@ pub mod zookeeper;
 
 use shared::measure::{Effort, Measurement};
 
-/// What can be measured: each area is a feature of this crate.
+/// All benchmark areas. Each area is a cargo feature of this crate.
 pub const AREAS: &[Area] = &[
     #[cfg(feature = "raft")]
     raft::AREA,
@@ -36,51 +35,51 @@ pub const AREAS: &[Area] = &[
     zookeeper::AREA,
 ];
 
-/// Hears of each result as it comes.
+/// A callback that receives each result as soon as it is measured.
 pub type Listener<'a> = &'a mut dyn FnMut(&Measurement);
 
-/// A part of the project that has measurements.
+/// A group of benchmarks for one part of the project.
 #[derive(Clone, Copy, Debug)]
 pub struct Area {
-    /// As the command names it.
+    /// The area's name on the command line.
     pub name: &'static str,
-    /// Runs the cases that were asked for, each result as it comes.
+    /// Runs the selected cases and passes each result to the listener.
     pub run: fn(&Selection, Listener<'_>),
-    /// What the numbers shall be.
+    /// The performance targets for the area's cases.
     pub targets: &'static [Target],
 }
 
-/// Which cases, how, and for how long.
+/// Selects which cases to run and for how long.
 #[derive(Clone, Debug)]
 pub struct Selection {
-    /// Only cases whose names contain this.
+    /// Runs only the cases whose names contain this string.
     pub filter: String,
-    /// How long.
+    /// How long to measure each case.
     pub effort: Effort,
 }
 
-/// What a case shall reach.
+/// The performance target for one case.
 #[derive(Clone, Copy, Debug)]
 pub struct Target {
     /// The case's name.
     pub case: &'static str,
-    /// Nanoseconds for an operation, at most.
+    /// Maximum nanoseconds per operation in a native build.
     pub ns: Option<f64>,
-    /// The same in wasm.
+    /// Maximum nanoseconds per operation in WebAssembly.
     pub wasm_ns: Option<f64>,
-    /// How many times faster than every peer.
+    /// Minimum speedup over every peer implementation.
     pub times_peer: Option<f64>,
-    /// Bytes that an entry may hold beyond its payload.
+    /// Maximum memory overhead per log entry in bytes, excluding its payload.
     pub bytes_per_entry: Option<f64>,
 }
 
 impl Target {
-    /// Nothing is asked of this case yet.
+    /// Creates a target with no limits.
     pub const fn of(case: &'static str) -> Self {
         Self { case, ns: None, wasm_ns: None, times_peer: None, bytes_per_entry: None }
     }
 
-    /// Whether there is nothing to meet.
+    /// Whether the target has no limits.
     pub const fn asks_nothing(&self) -> bool {
         self.ns.is_none()
             && self.wasm_ns.is_none()
@@ -89,7 +88,7 @@ impl Target {
     }
 }
 
-/// The area of this name, or a sentence that says what there is.
+/// Looks up an area by name. The error lists the available areas.
 pub fn area(name: &str) -> Result<&'static Area, String> {
     AREAS.iter().find(|area| area.name == name).ok_or_else(|| {
         let names: Vec<&str> = AREAS.iter().map(|area| area.name).collect();

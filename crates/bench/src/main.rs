@@ -1,4 +1,5 @@
-//! Measures (one contender, one line for a case) or reports (all contenders, in turn).
+//! The benchmark binary. `measure` runs this project's cases and prints one line per case. `report` runs all contenders
+//! and compares them.
 //!
 //! ```text
 //! quorarium-bench measure AREA [--filter WORD] [--budget-ms N] [--blocks N]
@@ -51,7 +52,7 @@ fn run(mut words: impl Iterator<Item = String>) -> Result<(), String> {
     }
 }
 
-/// What the words of the command line ask for.
+/// The parsed command-line options.
 struct Request {
     filter: String,
     effort: Effort,

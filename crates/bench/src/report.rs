@@ -1,8 +1,7 @@
-//! The report: for each case every contender's program runs in turn, several times, and what they print
-//! is gathered.
+//! Runs every contender's program for each case, in several rounds, and collects the results into a report.
 //!
-//! A machine that others use too is now quick, now half as quick, for seconds at a time. So contenders
-//! are compared with what ours took in the same round, and the median of those ratios counts.
+//! The speed of a shared machine can halve for seconds at a time. To cancel this out, each contender is compared with
+//! this project's result from the same round, and the report uses the median of those ratios.
 
 use std::path::Path;
 use std::process::Command;
@@ -12,15 +11,15 @@ use serde_json::{Value, json};
 use crate::shared::measure::Measurement;
 use crate::{Area, Target, table};
 
-/// Makes Node compile wasm once and well, not quickly first.
+/// Makes Node.js skip its baseline WebAssembly compiler and use only the optimizing compiler.
 const NO_BASELINE: &str = "--no-liftoff";
 
-/// What a contender is to the comparison.
+/// A contender's role in the comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// What is measured.
+    /// This project's native build.
     Ours,
-    /// The same, in wasm.
+    /// This project's WebAssembly build.
     OursInWasm,
     /// Another implementation.
     Peer,
@@ -29,9 +28,9 @@ pub enum Part {
 /// A program that measures all cases.
 #[derive(Clone, Debug)]
 pub struct Contender {
-    /// As the report names it.
+    /// The name shown in the report.
     pub name: String,
-    /// What it is to the comparison.
+    /// The contender's role in the comparison.
     pub part: Part,
     program: String,
     before: Vec<String>,
@@ -39,7 +38,7 @@ pub struct Contender {
 }
 
 impl Contender {
-    /// This program.
+    /// Returns the contender for the current executable.
     pub fn ourselves(area: &Area) -> Result<Self, String> {
         let program = std::env::current_exe().map_err(|error| format!("who am I: {error}"))?;
         Ok(Self {
@@ -51,7 +50,8 @@ impl Contender {
         })
     }
 
-    /// Another program that speaks as this one does: `PROGRAM [OPTIONS] --filter F --budget-ms N`.
+    /// Returns a contender for another implementation. Its program must accept
+    /// `PROGRAM [OPTIONS] --filter F --budget-ms N` and print results in the same format as this program.
     pub fn peer(name: &str, program: &str, options: &str) -> Self {
         Self {
             name: name.to_owned(),
@@ -62,7 +62,8 @@ impl Contender {
         }
     }
 
-    /// This program's cases in wasm under Node; the folder holds what `wasm-bindgen` made.
+    /// Returns a contender that runs this project's cases as WebAssembly in Node.js. `folder` holds the `wasm-bindgen`
+    /// output.
     pub fn wasm(area: &Area, folder: &str) -> Self {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("node.mjs");
         let script = script.to_string_lossy().into_owned();
@@ -70,8 +71,8 @@ impl Contender {
             name: "ours in wasm".to_owned(),
             part: Part::OursInWasm,
             program: "node".to_owned(),
-            // Compiled well from the beginning: else it is by chance how much of a case runs before
-            // the engine is done with that, beside the program.
+            // Optimize from the start. Otherwise an unpredictable part of each case would run before background
+            // compilation finishes.
             before: [NO_BASELINE, &script, folder, area.name].map(str::to_owned).to_vec(),
             options: Vec::new(),
         }
@@ -96,16 +97,16 @@ impl Contender {
     }
 }
 
-/// What is to be measured, by whom.
+/// The parameters of a comparison run.
 #[derive(Clone, Debug)]
 pub struct Order {
-    /// Everyone who is measured; ourselves first.
+    /// The programs to measure. This project's native build must be first.
     pub contenders: Vec<Contender>,
-    /// Only cases whose names contain this.
+    /// Runs only the cases whose names contain this string.
     pub filter: String,
     /// Milliseconds of measured time for a case in one run of a program.
     pub budget_ms: f64,
-    /// How often every program is run.
+    /// The number of times to run each program.
     pub repetitions: usize,
 }
 
@@ -114,33 +115,33 @@ pub struct Order {
 pub struct Row {
     /// The case's name.
     pub case: String,
-    /// What it shall reach.
+    /// The case's performance target, if it has one.
     pub target: Option<Target>,
-    /// Results in the order of the contenders; none where one lacks the case.
+    /// One result per contender, or `None` if the contender does not implement the case.
     pub results: Vec<Option<Measurement>>,
-    /// How many times our time each contender took, compared round by round.
+    /// Each contender's time divided by this project's time, as the median over all rounds.
     pub ratios: Vec<Option<f64>>,
 }
 
-/// Everything that was found.
+/// The results of a comparison run.
 #[derive(Clone, Debug)]
 pub struct Report {
-    /// What was measured.
+    /// The name of the benchmark area.
     pub area: &'static str,
-    /// On what.
+    /// A description of the machine.
     pub machine: String,
-    /// By whom.
+    /// Each contender's name and role.
     pub contenders: Vec<(String, Part)>,
-    /// How often.
+    /// The number of rounds.
     pub repetitions: usize,
     /// One row for each case.
     pub rows: Vec<Row>,
 }
 
-/// What each contender took in one round, in their order.
+/// The results of one round, in contender order.
 type Round = Vec<Option<Measurement>>;
 
-/// Runs every contender in turn for each case, as often as the order says.
+/// Runs each case on every contender in turn, for `order.repetitions` rounds.
 pub fn gather(area: &'static Area, order: &Order) -> Result<Report, String> {
     let brief = order.contenders[0].measure(&order.filter, 0.0)?;
     if brief.is_empty() {
@@ -183,7 +184,7 @@ fn median(numbers: impl Iterator<Item = f64>) -> Option<f64> {
     sorted.get(sorted.len() / 2).copied()
 }
 
-/// The median of the rounds' medians and the least of their minima.
+/// Combines rounds into one result, with the median of their medians and the lowest of their minimums.
 fn over_rounds(rounds: &[&Measurement]) -> Option<Measurement> {
     Some(Measurement {
         median_ns: median(rounds.iter().map(|one| one.median_ns))?,
@@ -213,17 +214,17 @@ impl Row {
         }
     }
 
-    /// Our own result.
+    /// Returns the result of this project's native build.
     pub fn ours(&self) -> Option<&Measurement> {
         self.results.first()?.as_ref()
     }
 
-    /// How many times our time another contender took.
+    /// Returns a contender's time divided by this project's time.
     pub fn ratio(&self, contender: usize) -> Option<f64> {
         *self.ratios.get(contender)?
     }
 
-    /// What of the target is missed, in words; empty if nothing is.
+    /// Describes each limit in the target that this case missed.
     pub fn missed(&self, contenders: &[(String, Part)]) -> Vec<String> {
         let (Some(target), Some(ours)) = (self.target, self.ours()) else { return Vec::new() };
         let mut missed = Vec::new();
@@ -254,12 +255,12 @@ impl Row {
 }
 
 impl Report {
-    /// For people.
+    /// Formats the report as a Markdown table.
     pub fn table(&self) -> String {
         table::render(self)
     }
 
-    /// For programs: one document.
+    /// Formats the report as one JSON document.
     pub fn json(&self) -> String {
         let cases: Vec<Value> = self.rows.iter().map(|row| self.case_json(row)).collect();
         let document = json!({
@@ -296,7 +297,7 @@ impl Report {
     }
 }
 
-/// The processor, how many of it, and the system.
+/// Describes the CPU model, the number of cores and the operating system.
 fn machine() -> String {
     let info = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let model = info.lines().find_map(|line| line.strip_prefix("model name")?.split(": ").nth(1));
@@ -338,7 +339,7 @@ mod tests {
 
     #[test]
     fn contenders_are_compared_within_a_round() {
-        // The machine is half as quick in the second round, and from the middle of the third.
+        // The machine runs at half speed in the second round and in the second half of the third round.
         let rounds = [(10.0, 40.0), (20.0, 80.0), (10.0, 80.0)].map(|(ours, other)| {
             vec![Some(found("a", ours, ours)), Some(found("a", other, other)), None]
         });

@@ -1,4 +1,5 @@
-//! The world: whole runs of the general hunting ground, and what a host does with a world.
+//! Benchmarks the simulator: complete runs of the stress scenario `chaos.scn`, cloning a world, an idle cluster and
+//! linearizability checking.
 
 use std::hint::black_box;
 
@@ -8,14 +9,14 @@ use ::sim::{Scenario, World, hunt};
 use crate::shared::measure::{Effort, Measurement, blocks};
 use crate::{Area, Listener, Target};
 
-/// The cases of `crates/sim`.
+/// The benchmarks for `crates/sim`.
 pub const AREA: Area = Area {
     name: "sim",
     run: |selection, report| run(&selection.filter, selection.effort, report),
     targets: TARGETS,
 };
 
-/// An hour has 3.6e12 ns: 10,000 runs of it are 360 ms each, 3,000 are 1.2 s.
+/// 10,000 runs per hour allow 360 ms per run, and 3,000 runs per hour allow 1.2 s.
 const TARGETS: &[Target] = &[
     Target { ns: Some(3.6e8), wasm_ns: Some(1.2e9), ..Target::of("chaos/run-of-60s") },
     Target { ns: Some(1e6), ..Target::of("world/clone/10000-keys") },
@@ -25,11 +26,11 @@ const TARGETS: &[Target] = &[
 
 const CHAOS: &str = include_str!("../../../www/scenarios/chaos.scn");
 
-/// Seeds that one block runs, so that no lucky one speaks for all.
+/// Each block runs several seeds, so that one unusually fast seed cannot skew the result.
 const SEEDS: std::ops::Range<u64> = 1..5;
 
-/// The fingerprints of the hunting ground's runs with these seeds, a line each: two machines, and
-/// native and wasm, must say the same.
+/// Returns one line per seed with the fingerprint of the stress scenario's run. The output must be identical across
+/// machines, and between native and WebAssembly builds.
 pub fn fingerprints(seeds: std::ops::Range<u64>) -> String {
     let scenario = scenario(CHAOS);
     let line = |seed| {
@@ -57,9 +58,8 @@ fn scenario(text: &str) -> Scenario {
     Scenario::parse(text).expect("a scenario of this file")
 }
 
-/// The hunting ground on three machines, all members at the beginning, with log, store and backend,
-/// clients, faults, all checks. An operation is one run of 60 virtual seconds, and then one event of
-/// such a run.
+/// Runs the stress scenario on three initial members, with full storage, clients, faults and all invariant checks.
+/// Reports the time per run of 60 simulated seconds, and the time per event.
 fn chaos(effort: Effort, report: Listener<'_>) {
     let scenario = scenario(&CHAOS.replace("nodes=5 members=1..5", "nodes=3"));
     assert_eq!((scenario.cluster.nodes, scenario.cluster.founders()), (3, 3), "as the case says");
@@ -67,7 +67,8 @@ fn chaos(effort: Effort, report: Listener<'_>) {
     let mut events = 0;
     for seed in SEEDS {
         let run = hunt::run(&scenario, seed, &[]);
-        // What a broken run costs is no answer, but hunting is another command's work.
+        // A run that violates an invariant is not a valid measurement. Only warn, because the seed search covers
+        // failures.
         for violation in &run.violations {
             tell(&format!("seed {seed}: broken promise {:?}", violation.promise));
         }
@@ -99,17 +100,17 @@ fn chaos(effort: Effort, report: Listener<'_>) {
     });
 }
 
-/// Says something that is no result.
+/// Prints a diagnostic to stderr.
 #[cfg(not(target_arch = "wasm32"))]
 fn tell(words: &str) {
     eprintln!("{words}");
 }
 
-/// Nobody listens in wasm: the native program says the same.
+/// Does nothing in WebAssembly. The native run prints the same diagnostics.
 #[cfg(target_arch = "wasm32")]
 fn tell(_words: &str) {}
 
-/// A world in which three nodes have 10,000 keys, copied as branches and shrinking copy it.
+/// Clones a three-node world with 10,000 keys, as branching and shrinking do.
 fn clone(case: &str, effort: Effort) -> Measurement {
     let mut world = World::of_scenario(&scenario(
         "cluster etcd nodes=3 seed=1\n2s load put key=k/{0..999999} value=100B rate=1000/s count=10100\n",
@@ -127,7 +128,7 @@ fn clone(case: &str, effort: Effort) -> Measurement {
     )
 }
 
-/// A cluster of 101 that nobody asks for anything; an operation is one virtual second.
+/// Runs an idle 101-node cluster. One operation is one simulated second.
 fn idle(case: &str, effort: Effort) -> Measurement {
     let mut world = World::of_scenario(&scenario("cluster etcd nodes=101 seed=1\n"));
     world.run_until(10_000_000_000);
@@ -146,8 +147,8 @@ fn idle(case: &str, effort: Effort) -> Measurement {
     )
 }
 
-/// 10,000 operations on 10 keys by 10 clients that overlap, half of them writes of values of their
-/// own: what each saw is what it would see if it took effect in the middle of its time.
+/// Checks a history of 10,000 overlapping operations on 10 keys from 10 clients. Half are writes of unique values. Each
+/// operation takes effect in the middle of its interval.
 fn linearizability(case: &str, effort: Effort) -> Measurement {
     let mut history = Vec::new();
     let mut values = [0; 10];
@@ -162,7 +163,7 @@ fn linearizability(case: &str, effort: Effort) -> Measurement {
         } else {
             Branch::read(key, *value)
         };
-        // Ten at a time, none begins or ends with another one.
+        // About ten operations overlap at a time, with varying start and end times.
         let middle = 1_000 + number * 100;
         let spread = 1 + (random >> 40) % 500;
         let (from, to) = (middle - spread, middle + 1_001 - spread);

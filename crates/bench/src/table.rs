@@ -1,10 +1,9 @@
-//! The report for people: Markdown, so that it can be pasted where people read it.
+//! Formats a benchmark report as Markdown.
 
 use std::fmt::Write;
 
 use crate::report::{Part, Report, Row};
 
-/// The whole report.
 pub(crate) fn render(report: &Report) -> String {
     let mut text = format!("{}\n\n", report.machine);
     let _ = writeln!(

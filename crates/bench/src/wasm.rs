@@ -1,12 +1,12 @@
-//! The cases for a host that runs wasm; `node.mjs` is one.
+//! Exports the benchmarks to a WebAssembly host, such as `node.mjs`.
 
 use wasm_bindgen::prelude::wasm_bindgen;
 
 use crate::Selection;
 use crate::shared::measure::Effort;
 
-/// Measures an area's cases whose names contain `filter`; returns the lines that the native program would
-/// print, or throws what is wrong.
+/// Measures the area's cases whose names contain `filter`. Returns the same lines as the native program, or throws an
+/// error message.
 #[wasm_bindgen]
 pub fn measure(area: &str, filter: &str, budget_ms: f64) -> Result<String, String> {
     let effort = Effort { budget_ms, blocks: None };
@@ -19,7 +19,7 @@ pub fn measure(area: &str, filter: &str, budget_ms: f64) -> Result<String, Strin
     Ok(lines)
 }
 
-/// The fingerprints of the hunting ground's runs with the seeds from `from` up to but without `to`.
+/// Returns the stress scenario's fingerprints for the seeds in `from..to`.
 #[cfg(feature = "sim")]
 #[wasm_bindgen]
 pub fn fingerprints(from: u64, to: u64) -> String {

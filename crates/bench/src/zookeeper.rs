@@ -1,4 +1,5 @@
-//! Restoring what a ZooKeeper server had: 200,000 nodes with 100 bytes of data each, from a snapshot and from a log.
+//! Benchmarks restoring a ZooKeeper database from a snapshot and from a transaction log. The database has 200,000
+//! znodes with 100 bytes of data each.
 
 use bytes::Bytes;
 use files::DataFile;
@@ -10,7 +11,7 @@ use crate::shared::allocation::live_bytes;
 use crate::shared::measure::{Effort, Measurement, blocks};
 use crate::{Area, Listener, Selection, Target};
 
-/// The cases of `crates/zookeeper`.
+/// The benchmarks for `crates/zookeeper`.
 pub const AREA: Area = Area { name: "zookeeper", run, targets: TARGETS };
 
 const TARGETS: &[Target] = &[
@@ -50,7 +51,7 @@ fn measure(case: &str, files: &Files, effort: Effort) -> Measurement {
     Measurement { bytes_per_entry, ..found }
 }
 
-/// The node of a number: a thousand children below each of the first ones.
+/// Returns the path of znode `number`. The first `PARENTS` znodes are the parents of all others.
 fn path(number: u32) -> String {
     let parent = number % PARENTS;
     if number < PARENTS { format!("/p{number}") } else { format!("/p{parent}/node-{number}") }

@@ -1,5 +1,5 @@
-//! What the consensus core may not allocate for. One test, since the counter is of the whole
-//! program.
+//! Checks that Raft status calls and steady-state replication allocate only for payloads. This binary has a single
+//! test, because the allocation counter is process-wide.
 
 #![cfg(feature = "raft")]
 

@@ -1,5 +1,5 @@
-//! What a database that need not fit memory may take of it. One test, since the counter is of the
-//! whole program.
+//! Checks that the memory used to verify, repair and export a database depends on its keys and not on its values. This
+//! binary has a single test, because the allocation counter is process-wide.
 
 #![cfg(feature = "etcd")]
 

@@ -1,4 +1,5 @@
-//! What the search for an order takes of memory. One test, since the counter is of the whole program.
+//! Checks that the linearizability search stays within its memory limit. This binary has a single test, because the
+//! allocation counter is process-wide.
 
 #![cfg(feature = "sim")]
 

@@ -1,4 +1,5 @@
-//! What the past of a run may take of memory. One test, since the counter is of the whole program.
+//! Checks the memory used by a run's timeline. This binary has a single test, because the allocation counter is
+//! process-wide.
 
 #![cfg(feature = "sim")]
 
@@ -42,7 +43,7 @@ fn history_bytes(scenario: &Scenario, play: impl FnOnce(Timeline)) -> u64 {
     with_history - (live_bytes() - before)
 }
 
-/// Also says how long the farthest moments take, for whoever runs it with `--release --nocapture`.
+/// Also prints the slowest seek times. Run with `--release --nocapture` to see them.
 #[test]
 #[ignore = "long tier: slow"]
 fn a_busy_minute_keeps_at_most_50_mb_of_history_and_a_large_database_400() {

@@ -1,4 +1,4 @@
-//! The language of the case files: commands with the output that is expected of them.
+//! Parses data-driven test files, which list commands and their expected output.
 //!
 //! ```text
 //! # A comment.
@@ -8,7 +8,7 @@
 //! output, up to a blank line
 //! ```
 //!
-//! Output that holds blank lines stands between `----` doubled and `----` doubled again.
+//! Output that contains blank lines is enclosed between two pairs of `----` lines.
 
 use std::iter::Peekable;
 use std::str::Lines;
@@ -18,7 +18,7 @@ const FENCE: &str = "----";
 /// One command of a case file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Command {
-    /// The line in the file at which the command stands, from one.
+    /// The command's line number, starting at 1.
     pub(crate) line: usize,
     pub(crate) name: String,
     pub(crate) arguments: Vec<Argument>,
@@ -33,7 +33,7 @@ pub(crate) struct Argument {
     pub(crate) values: Vec<String>,
 }
 
-/// All commands of a file, in order.
+/// Parses all commands in a file, in order.
 pub(crate) fn parse(text: &str) -> Vec<Command> {
     let mut lines = text.lines().peekable();
     let (mut commands, mut line) = (Vec::new(), 0);
@@ -121,31 +121,31 @@ fn argument(word: &str) -> Argument {
 }
 
 impl Command {
-    /// The numbers that stand without a key.
+    /// Parses all positional arguments as numbers.
     pub(crate) fn numbers(&self) -> Result<Vec<u64>, String> {
         let plain = self.arguments.iter().filter(|argument| argument.values.is_empty());
         plain.map(|argument| number(&argument.key)).collect()
     }
 
-    /// The word at this position, which has no key.
+    /// Returns the positional argument at `position`.
     pub(crate) fn word(&self, position: usize) -> Result<&str, String> {
         let missing = || format!("{}: argument {} is missing", self.name, position + 1);
         self.arguments.get(position).map(|argument| &argument.key[..]).ok_or_else(missing)
     }
 
-    /// The number at this position, which has no key.
+    /// Parses the positional argument at `position` as a number.
     pub(crate) fn number(&self, position: usize) -> Result<u64, String> {
         number(self.word(position)?)
     }
 
-    /// The values of a key, one after the other.
+    /// Returns all values of `key`, in order.
     pub(crate) fn values<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
         let with_key = self.arguments.iter().filter(move |argument| argument.key == key);
         with_key.flat_map(|argument| argument.values.iter().map(String::as_str))
     }
 }
 
-/// A number, or what is wrong with it.
+/// Parses a number. The error quotes the invalid text.
 pub(crate) fn number<T: std::str::FromStr>(text: &str) -> Result<T, String> {
     text.parse().map_err(|_| format!("{text}: not a number"))
 }

@@ -1,4 +1,4 @@
-//! `simple`, `enter-joint` and `leave-joint` on a configuration that begins empty.
+//! Runs the `simple`, `enter-joint` and `leave-joint` commands, starting from an empty configuration.
 //!
 //! ```text
 //! enter-joint autoleave=true
@@ -11,7 +11,7 @@ use raft::{ChangeError, Changer, ConfChangeSingle, ConfChangeType, GroupConfig, 
 use crate::Subject;
 use crate::case::{Command, number};
 
-/// A configuration; each command counts as one more entry of the log.
+/// The configuration under test. Each command advances the last log index by one.
 pub(crate) struct Changes {
     tracker: Tracker,
     last_index: u64,
@@ -54,7 +54,7 @@ impl Subject for Changes {
     }
 }
 
-/// Changes as words: `v1` a voter, `l1` a learner, `r1` removed, `u1` updated.
+/// Parses a list of changes: `v1` adds voter 1, `l1` adds it as a learner, `r1` removes it, and `u1` updates it.
 pub(crate) fn changes(text: &str) -> Result<Vec<ConfChangeSingle>, String> {
     text.split_whitespace().map(change).collect()
 }

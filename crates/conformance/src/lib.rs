@@ -1,9 +1,8 @@
-//! Runs data-driven cases of etcd-io/raft over our core and compares the output word for word.
+//! Runs the data-driven tests of etcd-io/raft against this project's Raft crate.
 //!
-//! A folder holds up to three kinds of cases, each in a folder of its own: `interaction` (a cluster
-//! under commands), `quorum` (indexes and votes over configurations) and `confchange` (a
-//! configuration under changes). Nothing is normalised: a command passes when what it prints is
-//! what the file says, byte for byte.
+//! A test directory has up to three subdirectories: `interaction` (commands on a cluster), `quorum` (commit indexes and
+//! vote results) and `confchange` (configuration changes). Output is not normalized. A command passes only if its
+//! output matches the file byte for byte.
 
 mod case;
 mod confchange;
@@ -15,31 +14,31 @@ use std::path::Path;
 
 use case::Command;
 
-/// What became of the cases of one folder.
+/// The results for one test directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// Commands that printed what was expected.
+    /// The number of commands whose output matched.
     pub passed: usize,
-    /// Commands that did not, and files that could not be read.
+    /// The number of commands whose output differed, plus the number of unreadable files.
     pub failed: usize,
     /// The first failure of each file.
     pub mismatches: Vec<Mismatch>,
-    /// Folders that are missing.
+    /// The subdirectories that were missing.
     pub skipped: Vec<String>,
 }
 
-/// A command that printed something else than was expected.
+/// A command whose output differed from the expected output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mismatch {
     /// File, line and command.
     pub place: String,
-    /// What the file says.
+    /// The output in the test file.
     pub expected: String,
-    /// What our core did.
+    /// The output that the command produced.
     pub actual: String,
 }
 
-/// Runs every case under a folder; none when it is missing.
+/// Runs all tests under `folder`. Returns `None` if the directory does not exist.
 pub fn run_dir(folder: &Path) -> Option<Report> {
     if !folder.is_dir() {
         return None;
@@ -51,20 +50,20 @@ pub fn run_dir(folder: &Path) -> Option<Report> {
     Some(report)
 }
 
-/// Runs interaction cases that stand in the folder itself.
+/// Runs the interaction tests that are directly in `folder`.
 pub fn run_interactions(folder: &Path) -> Report {
     let mut report = Report::default();
     report.run_kind(folder, interaction::Cluster::new);
     report
 }
 
-/// What a command is done to; fresh for each file.
+/// The state that commands operate on. Each test file starts with a new instance.
 trait Subject {
     fn run(&mut self, command: &Command) -> String;
 }
 
 impl Report {
-    /// Whether something ran and all of it passed.
+    /// Whether at least one command ran and none failed.
     pub fn is_success(&self) -> bool {
         self.passed > 0 && self.failed == 0
     }
@@ -108,7 +107,7 @@ impl Report {
     }
 }
 
-/// The diffs, what was skipped, and a last line with the numbers.
+/// Prints the diffs, the skipped directories and a summary line.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.mismatches.iter().try_for_each(|mismatch| writeln!(f, "{mismatch}"))?;
@@ -117,7 +116,7 @@ impl fmt::Display for Report {
     }
 }
 
-/// Lines of both sides that differ, between what they have in common at the ends.
+/// Prints the expected and actual lines, omitting their common prefix and suffix.
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}", self.place)?;

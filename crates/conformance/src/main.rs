@@ -1,4 +1,4 @@
-//! `conformance DIR` runs the cases in a folder; the exit code is 1 when any failed or none ran.
+//! `conformance DIR` runs the data-driven tests in a directory. It exits with code 1 if any test failed or none ran.
 
 use std::path::Path;
 use std::process::ExitCode;

@@ -1,11 +1,11 @@
-//! `committed` and `vote` over one majority or two joint ones.
+//! Runs the `committed` and `vote` commands on a majority or joint configuration.
 //!
 //! ```text
 //! committed cfg=(1,2,3) cfgj=(3,4) idx=(100,_,7,8)
 //! vote cfg=(1,2,3) votes=(y,n,_)
 //! ```
 //!
-//! `_` is a voter that was not heard of; a voter of both configurations is listed once.
+//! `_` marks a voter that has not responded. A voter that is in both configurations has only one value.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -17,7 +17,7 @@ use crate::case::{Command, number};
 
 type Acked = BTreeMap<NodeId, u64>;
 
-/// Commands need nothing from those before them.
+/// Runs quorum commands, which are stateless.
 pub(crate) struct Quorum;
 
 impl Subject for Quorum {
@@ -57,7 +57,7 @@ fn ids(command: &Command, key: &str) -> Result<Vec<NodeId>, String> {
     command.values(key).filter(|value| *value != "zero").map(number).collect()
 }
 
-/// What is known of each voter, without those of whom nothing is.
+/// Pairs each voter with its parsed value, omitting the voters marked `_`.
 fn known<'a, T>(
     voters: &[NodeId],
     values: impl Iterator<Item = &'a str>,
@@ -108,7 +108,7 @@ fn joint(incoming: &IdSet, outgoing: &IdSet) -> JointConfig {
     JointConfig { incoming: incoming.clone(), outgoing: outgoing.clone() }
 }
 
-/// The slow way: the largest acknowledged index that a majority has reached.
+/// A naive reference implementation that returns the highest index acknowledged by a majority.
 fn by_counting(voters: &IdSet, acked: &Acked) -> u64 {
     if voters.is_empty() {
         return u64::MAX;
@@ -121,7 +121,7 @@ fn by_counting(voters: &IdSet, acked: &Acked) -> u64 {
     of_voters.filter(|index| reached(*index)).max().unwrap_or(0)
 }
 
-/// A picture of who acknowledged how much: the longer the bar, the more are behind.
+/// Draws a bar chart of the acknowledged indexes. A voter's bar grows with the number of voters behind it.
 fn describe(voters: &IdSet, acked: &Acked) -> String {
     if voters.is_empty() {
         return "<empty majority quorum>".to_owned();
@@ -158,7 +158,7 @@ fn vote(config: &JointConfig, answers: &BTreeMap<NodeId, bool>) -> String {
     text + name(result)
 }
 
-/// An index, of which there is no end where nobody votes.
+/// Formats an index. The maximum value, which an empty quorum returns, is printed as `∞`.
 struct Index(u64);
 
 impl std::fmt::Display for Index {

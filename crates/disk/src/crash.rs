@@ -1,4 +1,4 @@
-//! Faults: bit rot, and the power cut with one decision for each thing that was not yet durable.
+//! Simulates power loss and bit rot. In a power loss, each unsynced change survives or is lost independently.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,51 +8,51 @@ use crate::file::File;
 use crate::page::{PAGE_BYTES, SECTOR_BYTES, SECTORS_PER_PAGE, page_of};
 use crate::{Disk, DiskError, FileId};
 
-/// Something that is live and not durable: the unit of decision of a crash.
+/// A change that is live but not durable. A crash keeps or discards each change as a whole.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Unsynced {
     /// A file or directory was created under a name, or moved to it.
     Name {
-        /// The directory of the name.
+        /// The parent directory.
         directory: FileId,
-        /// The name.
+        /// The name within `directory`.
         name: String,
-        /// What has it now.
+        /// The file or directory that now has the name.
         file: FileId,
     },
     /// A name was removed.
     Removal {
-        /// The directory of the name.
+        /// The parent directory.
         directory: FileId,
-        /// The name.
+        /// The name within `directory`.
         name: String,
-        /// What had it.
+        /// The file or directory that had the name.
         file: FileId,
     },
     /// The length of a file changed.
     Length {
-        /// The file.
+        /// The affected file.
         file: FileId,
         /// Length in bytes if the change is lost.
         durable: u64,
         /// Length in bytes if it survives.
         live: u64,
     },
-    /// A sector was written (or cut off, when its live content is zeros).
+    /// A sector was written, or was zeroed by a truncation.
     Sector {
-        /// The file.
+        /// The affected file.
         file: FileId,
         /// Offset in the file divided by [`SECTOR_BYTES`].
         sector: u64,
     },
 }
 
-/// What became of the things that were not synced.
+/// The unsynced changes that survived a crash and those that were lost.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CrashReport {
-    /// What survived, in the order in which it was offered.
+    /// The changes that survived, in the order in which the crash considered them.
     pub survived: Vec<Unsynced>,
-    /// What is gone.
+    /// The changes that were lost.
     pub lost: Vec<Unsynced>,
 }
 
@@ -65,43 +65,43 @@ impl CrashReport {
     }
 }
 
-/// A mutating operation, as a [`Watch`] tells them apart.
+/// A kind of mutating operation that a [`Watch`] can match.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Operation {
     /// A file or directory is created.
     Create,
     /// Bytes are written.
     Write,
-    /// A length is set.
+    /// A file is truncated or extended.
     SetLen,
-    /// Something gets another name.
+    /// A file or directory is renamed.
     Rename,
-    /// A name is taken away.
+    /// A file or directory is removed.
     Remove,
-    /// A sync of a file is asked for.
+    /// A file sync is started.
     SyncFile,
-    /// A sync of a directory is asked for.
+    /// A directory sync is started.
     SyncDir,
 }
 
-/// Waits for an operation on a path, after which the power goes.
+/// A trigger that cuts the power right after a matching operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Watch {
-    /// The operation.
+    /// The kind of operation to match.
     pub operation: Operation,
-    /// What the path (of a renaming: the new one) must contain.
+    /// A substring that the path must contain. For a rename, the new path is matched.
     pub path_contains: &'static str,
-    /// Which one of those to come, from 1.
+    /// Which of the future matches triggers the power loss, starting at 1.
     pub nth: u32,
 }
 
-/// What an operation is about.
+/// The path or file that an operation affects.
 pub(crate) enum Subject<'a> {
     Path(&'a str),
     File(FileId),
 }
 
-/// Counts down to a power cut in the middle of what a process does.
+/// Counts down to a power loss between two operations of a process.
 #[derive(Clone, Default)]
 pub(crate) struct Power {
     operations_left: Option<u32>,
@@ -110,29 +110,29 @@ pub(crate) struct Power {
 }
 
 impl Disk {
-    /// Lets the `operations`-th next mutating operation, and every later one, fail with
-    /// [`DiskError::PowerLost`] and do nothing; 0 and 1 both mean the next one. Reading goes on.
+    /// Arms a power loss after `operations - 1` more mutating operations. From then on, mutating operations fail with
+    /// [`DiskError::PowerLost`] and have no effect, but reads still work. Both 0 and 1 make the next operation fail.
     pub fn arm_crash(&mut self, operations: u32) {
         self.power.operations_left = Some(operations.max(1) - 1);
     }
 
-    /// Forgets what was armed, and every watch.
+    /// Cancels the armed crash and all watches.
     pub fn disarm_crash(&mut self) {
         self.power = Power::default();
     }
 
-    /// Lets the power go right after an operation: that one is done, every later one fails with
-    /// [`DiskError::PowerLost`]. Replaces the watches of before.
+    /// Replaces the current watches. The operation that triggers a watch still completes, and every later mutating
+    /// operation fails with [`DiskError::PowerLost`].
     pub fn watch(&mut self, watches: Vec<Watch>) {
         self.power.watches = watches;
     }
 
-    /// The watches that wait, in the order in which they were given.
+    /// Returns the pending watches in their original order.
     pub fn watches(&self) -> &[Watch] {
         &self.power.watches
     }
 
-    /// Whether the armed crash has hit.
+    /// Whether an armed crash or a watch has cut the power.
     pub fn tripped(&self) -> bool {
         self.power.lost
     }
@@ -174,7 +174,7 @@ impl Disk {
         self.power.lost |= lost;
     }
 
-    /// Flips bits of one byte in both images: bit rot. Beyond the end nothing happens.
+    /// Simulates bit rot by flipping the `xor` bits of one byte in both images. Does nothing past the end of the file.
     pub fn corrupt(&mut self, path: &str, offset: u64, xor: u8) -> Result<(), DiskError> {
         let file = self.open(path)?;
         let target = self.file_mut(file)?;
@@ -186,9 +186,10 @@ impl Disk {
         Ok(())
     }
 
-    /// Cuts the power. Offers everything that is not durable, in a fixed order: changes of names
-    /// from the oldest on; then, file by file of those that still have a name, the length and the
-    /// sectors from the first on. Afterwards both images are equal, no sync is under way, and no
+    /// Cuts the power, calling `survives` for each unsynced change.
+    ///
+    /// The order is fixed. Directory changes come first, oldest first. Then, for each file that still has a name, come
+    /// its length and its sectors in ascending order. Afterwards the two images are equal, no sync is in flight, and no
     /// crash is armed.
     pub fn crash(&mut self, survives: &mut dyn FnMut(Unsynced) -> bool) -> CrashReport {
         let mut report = CrashReport::default();

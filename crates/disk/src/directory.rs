@@ -1,8 +1,8 @@
-//! Names: directories in two images, and the journal of changes between them.
+//! Directories, with their live and durable entries and the journal of unsynced changes.
 //!
-//! Creating, renaming and removing are each one change that survives a power cut whole or not at
-//! all, as on a journaling file system, but independent of its neighbours and of the file's
-//! bytes. A file has one name: placing it somewhere takes it away from everywhere else.
+//! Each create, rename and remove is atomic across a power loss, as on a journaling file system. However, it survives
+//! or is lost independently of other changes and of the file's contents. A file has only one name, so giving it a name
+//! removes any other name.
 
 use ordered::Map;
 
@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::FileId;
 
-/// Name → inode, by name.
+/// Maps names to inodes, in name order.
 pub(crate) type Entries = Map<String, FileId>;
 
-/// A directory.
+/// A directory's live and durable entries.
 #[derive(Clone, Default)]
 pub(crate) struct Directory {
     pub(crate) live: Entries,
@@ -32,7 +32,7 @@ pub(crate) struct Change {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum ChangeKind {
-    /// Created, or moved here from a name in `from`. Replaces what had the name.
+    /// The file was created, or was moved here from the directory `from`. It replaces any entry with that name.
     Place {
         from: Option<FileId>,
     },
@@ -50,14 +50,14 @@ impl Change {
         self.directory == directory || from == Some(directory)
     }
 
-    /// Whether this change, coming later, decides what `earlier` was about.
+    /// Whether this later change overrides `earlier`, because it affects the same name or file.
     fn supersedes(&self, earlier: &Change) -> bool {
         let same_name = self.directory == earlier.directory && self.name == earlier.name;
         same_name || self.file == earlier.file
     }
 }
 
-/// The changes that are not yet durable, by number, oldest first.
+/// The directory changes that are not yet durable, keyed by sequence number.
 #[derive(Clone, Default)]
 pub(crate) struct Journal {
     pub(crate) next: u64,
@@ -70,8 +70,8 @@ impl Journal {
         self.next += 1;
     }
 
-    /// Takes out the changes that a sync of `directory` covers. Older changes elsewhere about the
-    /// same file or name are decided by them and go too.
+    /// Removes and returns the changes that a sync of `directory` covers. Also drops the older changes in other
+    /// directories that they supersede.
     pub(crate) fn take_synced(&mut self, directory: FileId, before: u64) -> Vec<Change> {
         let covered = |(_, change): &(&u64, &Change)| change.touches(directory);
         let numbers: Vec<u64> =

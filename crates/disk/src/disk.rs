@@ -1,4 +1,4 @@
-//! The disk: what a process may do with it, and what its machine decides.
+//! Defines `Disk` and its operations for reading, writing and resizing files.
 
 use ordered::{Map, Set};
 use std::ops::Range;
@@ -15,28 +15,27 @@ use crate::page::PAGE_BYTES;
 use crate::sync::Sync;
 use crate::{DiskError, Ticket};
 
-/// An inode number: the identity of a file or directory whatever its name, never used twice on
-/// one disk.
+/// An inode number. It identifies a file or directory across renames and is never reused on the same disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FileId(pub u32);
 
 pub(crate) const ROOT: FileId = FileId(0);
 
-/// Whether a name leads to a file or to a directory.
+/// Whether a directory entry is a file or a directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EntryKind {
-    /// Bytes.
+    /// A regular file.
     File,
-    /// Names.
+    /// A directory.
     Directory,
 }
 
-/// One row of [`Disk::list`].
+/// A directory entry returned by [`Disk::list`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DirEntry {
     /// The name within its directory.
     pub name: String,
-    /// What it leads to.
+    /// Whether the entry is a file or a directory.
     pub kind: EntryKind,
     /// The inode.
     pub file: FileId,
@@ -50,10 +49,10 @@ pub(crate) enum Inode {
     Directory(Directory),
 }
 
-/// A disk with all its files. A clone shares every page.
+/// A disk and all its files. Clones share their pages.
 ///
-/// Invariants: the root is a directory and has no name; every entry in either image names an
-/// inode that is there; an inode that neither image nor the journal can reach is freed.
+/// Invariants: the root is a directory and has no name; every entry in either image refers to an existing inode; an
+/// inode is freed when it is unreachable from both images and from the journal.
 #[derive(Clone)]
 pub struct Disk {
     pub(crate) capacity_bytes: u64,
@@ -70,7 +69,7 @@ pub struct Disk {
 }
 
 impl Disk {
-    /// An empty disk. Live pages that are no holes count against the capacity.
+    /// Creates an empty disk. Only allocated live pages count against the capacity; holes do not.
     pub fn new(capacity_bytes: u64) -> Disk {
         let root = Arc::new(Inode::Directory(Directory::default()));
         Disk {
@@ -88,17 +87,17 @@ impl Disk {
         }
     }
 
-    /// How often [`Disk::corrupt`] changed something: what was read before may be different now.
+    /// Returns how many times [`Disk::corrupt`] has changed a byte. When this count changes, cached reads may be stale.
     pub fn corruptions(&self) -> u32 {
         self.corruptions
     }
 
-    /// Length in bytes, 0 for what is no file.
+    /// Returns the file's length in bytes, or 0 if `file` is not a regular file.
     pub fn len(&self, file: FileId) -> u64 {
         self.file(file).map_or(0, |file| file.live.len)
     }
 
-    /// Fills `buf` from `offset` on as far as the file reaches, and says how far.
+    /// Reads into `buf` from `offset`, stopping at the end of the file. Returns the number of bytes read.
     pub fn read(&self, file: FileId, offset: u64, buf: &mut [u8]) -> Result<usize, DiskError> {
         let image = &self.file(file)?.live;
         let end = image.len.min(offset.saturating_add(buf.len() as u64));
@@ -106,8 +105,8 @@ impl Disk {
         Ok(image.read(offset, buf))
     }
 
-    /// The bytes of `range` as far as the file reaches. The caller bounds the range: see
-    /// [`Disk::data_end`] for files that are mostly a hole.
+    /// Reads `range`, stopping at the end of the file. The caller must limit the size of the range; use
+    /// [`Disk::data_end`] for sparse files.
     pub fn read_range(&self, file: FileId, range: Range<u64>) -> Result<Vec<u8>, DiskError> {
         let image = &self.file(file)?.live;
         let end = range.end.min(image.len);
@@ -118,17 +117,17 @@ impl Disk {
         Ok(bytes)
     }
 
-    /// Where the last page with data ends; from there to the file's length all bytes are zero.
+    /// Returns the end offset of the last allocated page, capped at the file's length. All later bytes are zero.
     pub fn data_end(&self, file: FileId) -> u64 {
         self.file(file).map_or(0, |file| file.live.data_end())
     }
 
-    /// Whether these bytes of a file would survive a power cut now, if its name does.
+    /// Whether this range of the file would survive a power loss now, provided that the file's name survives.
     pub fn is_durable(&self, file: FileId, range: Range<u64>) -> bool {
         self.file(file).is_ok_and(|file| file.is_durable(range))
     }
 
-    /// Writes at `offset`; beyond the end, the gap becomes a hole.
+    /// Writes `data` at `offset`. Writing past the end of the file leaves a hole.
     pub fn write(&mut self, file: FileId, offset: u64, data: &[u8]) -> Result<(), DiskError> {
         self.operate(Operation::Write, &Subject::File(file))?;
         let end = offset.checked_add(data.len() as u64);
@@ -152,7 +151,7 @@ impl Disk {
         Ok(())
     }
 
-    /// Cuts the file, or lets it grow by a hole.
+    /// Truncates the file, or extends it with a hole.
     pub fn set_len(&mut self, file: FileId, len: u64) -> Result<(), DiskError> {
         self.operate(Operation::SetLen, &Subject::File(file))?;
         if len > FILE_BYTES_MAX {
@@ -167,7 +166,7 @@ impl Disk {
         Ok(())
     }
 
-    /// Bytes of live pages that are no holes.
+    /// Returns the total size of the allocated live pages, in bytes.
     pub fn used_bytes(&self) -> u64 {
         let pages = |inode: &Arc<Inode>| match inode.as_ref() {
             Inode::File(file) => bytes_of_pages(file.live.pages.count()),

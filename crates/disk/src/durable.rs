@@ -1,4 +1,4 @@
-//! What becomes durable of names, and what nobody can reach any more.
+//! Applies directory changes to the durable image and frees unreachable inodes.
 
 use ordered::Set;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use crate::disk::{Inode, ROOT};
 use crate::{Disk, FileId};
 
 impl Disk {
-    /// Applies one change of a name to the durable image.
+    /// Applies one directory change to the durable image.
     pub(crate) fn make_durable(&mut self, change: &Change) {
         let at_name = |disk: &Disk| disk.durable_entry(change) == Some(change.file);
         match change.kind {
@@ -45,7 +45,7 @@ impl Disk {
         }
     }
 
-    /// Frees what neither image nor a change that may still become durable can reach.
+    /// Frees the inodes that are unreachable from both images and from the journal.
     pub(crate) fn free_unreachable(&mut self) {
         let mut reached = Set::from([ROOT]);
         let mut to_visit = vec![ROOT];

@@ -1,65 +1,65 @@
-//! What can go wrong with a disk, told to the server that uses it or to the host that imports it.
+//! Errors from disk operations and from importing a stored disk.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{FileId, PageKey};
 
-/// Why an operation of a process on its disk failed. A failed operation changed nothing.
+/// An error from a disk operation. A failed operation has no effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum DiskError {
     /// No such file or directory.
     #[error("{path}: no such file or directory")]
     NotFound {
-        /// The path asked for.
+        /// The requested path.
         path: String,
     },
-    /// The name is taken.
+    /// The path already exists.
     #[error("{path}: file exists")]
     Exists {
-        /// The path asked for.
+        /// The requested path.
         path: String,
     },
-    /// A directory was needed here.
+    /// The operation requires a directory.
     #[error("{path}: not a directory")]
     NotADirectory {
-        /// The path asked for.
+        /// The requested path.
         path: String,
     },
-    /// A file was needed here.
+    /// The operation requires a regular file.
     #[error("{path}: is a directory")]
     IsADirectory {
-        /// The path asked for.
+        /// The requested path.
         path: String,
     },
     /// Only an empty directory can be removed or replaced.
     #[error("{path}: directory not empty")]
     NotEmpty {
-        /// The path asked for.
+        /// The requested path.
         path: String,
     },
-    /// Not an absolute path of plain names, or a directory moved into itself.
+    /// The path is not absolute or has an invalid component, or a rename would move a directory into itself.
     #[error("{path}: invalid path")]
     InvalidPath {
-        /// The path asked for.
+        /// The requested path.
         path: String,
     },
-    /// The capacity of the disk, or the largest size of a file, is reached.
+    /// The disk is full, or the file would exceed the maximum file size.
     #[error("no space left on device")]
     NoSpace,
-    /// The file behind this identity has been removed.
+    /// The file has been removed.
     #[error("file {} was removed", file.0)]
     Removed {
-        /// The identity that the caller kept.
+        /// The caller's stale file ID.
         file: FileId,
     },
     /// The device failed.
     #[error("{}input/output error", prefix(detail))]
     Io {
-        /// What the process was doing, as Go words it: `read /path`. Empty for an fdatasync, which
-        /// Go hands on as the system words it.
+        /// The failed operation in Go's wording, such as `read /path`. Empty for an fdatasync, because Go returns that
+        /// system error without context.
         detail: String,
     },
-    /// The power went away: the process is dead and does not know it yet.
+    /// The power has been lost. The simulator has not stopped the process yet.
     #[error("power lost")]
     PowerLost,
 }
@@ -68,29 +68,29 @@ fn prefix(detail: &str) -> String {
     if detail.is_empty() { String::new() } else { format!("{detail}: ") }
 }
 
-/// Why stored metadata and pages are not a disk. The host's data is untrusted input.
+/// An error from importing stored metadata and pages, which are untrusted input.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ImportError {
     /// The metadata cannot be decoded.
     #[error("disk metadata: {detail}")]
     Metadata {
-        /// What was wrong.
+        /// A description of the problem.
         detail: String,
     },
-    /// The metadata decodes but contradicts itself.
+    /// The metadata can be decoded but is inconsistent.
     #[error("disk metadata: inode {}: {detail}", file.0)]
     Inode {
-        /// The inode in question.
+        /// The inconsistent inode.
         file: FileId,
-        /// What was wrong.
+        /// A description of the problem.
         detail: String,
     },
     /// A page's record cannot be decoded, or belongs to no file.
     #[error("page {} of file {}: {detail}", key.page, key.file.0)]
     Page {
-        /// Which page.
+        /// The invalid page.
         key: PageKey,
-        /// What was wrong.
+        /// A description of the problem.
         detail: String,
     },
 }

@@ -1,15 +1,17 @@
-//! What a device does wrong: standing faults that a process meets when it reads, writes or syncs.
+//! Injects persistent device faults that affect reads, writes and syncs.
 //!
-//! | fault | what the process sees | what is on the platter |
+//! | Fault | What the process sees | Effect on the durable image |
 //! |---|---|---|
-//! | full | no space, for whatever needs more than is reserved | nothing new |
-//! | unreadable sector | an I/O error when it reads there | lost, until written over whole |
-//! | failing sync | an I/O error from the sync | the old bytes; the cached pages count as clean, as on Linux, and no later sync writes them |
-//! | lying sync | success | the old bytes, as above |
-//! | misdirected write | success | one sector's bytes stand somewhere else in the file |
+//! | Full disk | "No space" for operations that need unreserved space | None |
+//! | Unreadable sector | An I/O error when reading the sector | The sector is lost until it is fully overwritten |
+//! | Failing sync | An I/O error from the sync | The old data remains |
+//! | Lying sync | Success | The old data remains |
+//! | Misdirected write | Success | One sector is written to the wrong offset in the file |
 //!
-//! Space is reserved by [`Disk::set_len`], as `fallocate` does: on a full disk, writing inside a
-//! file's length goes on. Faults survive a power cut; they end with [`Disk::mend`].
+//! After a failing or lying sync, the cached pages count as clean, as on Linux, so later syncs do not write them.
+//!
+//! [`Disk::set_len`] reserves space like `fallocate`, so writes within a file's length still succeed on a full disk.
+//! Faults persist across a power loss until [`Disk::mend`] clears them.
 
 use ordered::Set;
 use std::ops::Range;
@@ -21,37 +23,37 @@ use crate::page::{PAGE_BYTES, SECTOR_BYTES, SECTORS_PER_PAGE, page_of};
 use crate::sync::FileSync;
 use crate::{Disk, DiskError, FileId};
 
-/// The standing faults of a disk.
+/// A disk's active faults.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Faults {
-    /// Nothing more can be reserved.
+    /// Whether the disk is full, so that no more space can be reserved.
     pub is_full: bool,
-    /// So many of the next syncs fail.
+    /// The number of upcoming syncs that will fail.
     pub failing_syncs: u32,
-    /// So many of the next syncs of a file succeed and write nothing.
+    /// The number of upcoming file syncs that will report success without writing anything.
     pub lying_syncs: u32,
-    /// The first sector that the next sync of a file writes stands so many sectors further on.
+    /// Shifts the first sector that the next file sync writes forward by this many sectors.
     pub misdirect_by: Option<u32>,
-    /// Sectors that cannot be read: file, and offset divided by [`SECTOR_BYTES`].
+    /// The unreadable sectors, each as a file and an offset divided by [`SECTOR_BYTES`].
     pub unreadable: Set<(FileId, u64)>,
-    /// What of it a process met so far.
+    /// How often each fault has taken effect.
     pub met: Met,
 }
 
-/// How often a fault did something. Reading errors are not counted here: who reads is told.
+/// Counts how often each fault has taken effect. Read errors are only returned to the reader and are not counted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Met {
-    /// Operations refused because the disk is full.
+    /// Operations rejected because the disk was full.
     pub full: u32,
     /// Syncs that failed.
     pub failed_syncs: u32,
-    /// Syncs that lied.
+    /// Syncs that reported success without writing.
     pub lying_syncs: u32,
-    /// Writes that went elsewhere.
+    /// Sectors written to the wrong offset.
     pub misdirected: u32,
 }
 
-/// What a completed sync does to the platter.
+/// The effect of a completed sync on the durable image.
 enum Writing {
     All,
     Nothing,
@@ -59,23 +61,23 @@ enum Writing {
 }
 
 impl Disk {
-    /// The standing faults.
+    /// Returns the active faults.
     pub fn faults(&self) -> &Faults {
         &self.faults
     }
 
-    /// Sets the standing faults; who keeps a disk elsewhere keeps them beside it.
+    /// Replaces the active faults. Faults are not exported, so a backing store must save them separately.
     pub fn set_faults(&mut self, faults: Faults) {
         self.faults = faults;
     }
 
-    /// Ends all standing faults; what they did stays.
+    /// Clears all active faults. Damage that they have already caused remains.
     pub fn mend(&mut self) {
         let met = self.faults.met;
         self.faults = Faults { met, ..Faults::default() };
     }
 
-    /// Makes a sector unreadable. Says whether the file reaches so far.
+    /// Makes a sector unreadable. Returns false if the sector is past the end of the file.
     pub fn spoil(&mut self, path: &str, sector: u64) -> Result<bool, DiskError> {
         let file = self.open(path)?;
         let reaches = sector.checked_mul(SECTOR_BYTES as u64).is_some_and(|at| at < self.len(file));
@@ -85,8 +87,8 @@ impl Disk {
         Ok(reaches)
     }
 
-    /// An un-synced page reaches the platter before anybody asks for it. Says whether there was
-    /// something to write.
+    /// Writes an unsynced page to the durable image without a sync, like background writeback. Returns whether there
+    /// was anything to write.
     pub fn flush_page(&mut self, path: &str, page: u32) -> Result<bool, DiskError> {
         let file = self.open(path)?;
         let flushed = self.file_mut(file)?.flush_page(page);
@@ -97,8 +99,8 @@ impl Disk {
         Ok(flushed)
     }
 
-    /// An un-synced page counts as clean: nothing writes it, not even a sync that is under way, unless
-    /// it is written to again. Says whether it was un-synced.
+    /// Marks an unsynced page as clean without writing it. No sync writes the page until it is modified again, not even
+    /// a sync that is in flight. Returns whether the page was unsynced.
     pub fn forget_page(&mut self, path: &str, page: u32) -> Result<bool, DiskError> {
         let file = self.open(path)?;
         let forgets = self.file_mut(file)?.clean_page(page);
@@ -110,8 +112,7 @@ impl Disk {
         Ok(forgets)
     }
 
-    /// A new disk in the old one's place: no file is left, nothing is under way, the faults are
-    /// gone with the device.
+    /// Simulates replacing the device, which removes all files, in-flight syncs and faults.
     pub fn wipe(&mut self) {
         self.crash(&mut |_| false);
         let root = self.directory_mut(ROOT);
@@ -121,7 +122,7 @@ impl Disk {
         self.mend();
     }
 
-    /// Where a file stands in the live tree.
+    /// Returns the file's path in the live image.
     pub fn path_of(&self, file: FileId) -> Option<String> {
         let mut path = String::new();
         let mut at = file;
@@ -153,7 +154,7 @@ impl Disk {
         }
     }
 
-    /// A sector that is written whole is readable again: the device puts it elsewhere.
+    /// Makes fully overwritten sectors readable again, as if the device had remapped them.
     pub(crate) fn wrote(&mut self, file: FileId, offset: u64, len: usize) {
         if self.faults.unreadable.is_empty() {
             return;
@@ -163,7 +164,7 @@ impl Disk {
         self.faults.unreadable.retain(|(of, at)| *of != file || !whole.contains(at));
     }
 
-    /// Refuses what a full disk has no room for.
+    /// Returns `NoSpace` if the full-disk fault is active.
     pub(crate) fn check_room(&mut self) -> Result<(), DiskError> {
         if self.faults.is_full {
             self.faults.met.full += 1;
@@ -177,7 +178,7 @@ impl Disk {
         DiskError::Io { detail: format!("{doing} {path}") }
     }
 
-    /// Whether the sync of a directory that completes now fails.
+    /// Whether the directory sync that is completing now should fail.
     pub(crate) fn fails_sync(&mut self) -> bool {
         let fails = self.faults.failing_syncs > 0;
         if fails {
@@ -187,7 +188,7 @@ impl Disk {
         fails
     }
 
-    /// Completes the sync of a file as the device's faults have it.
+    /// Completes a file sync, applying any active faults.
     pub(crate) fn write_through(
         &mut self,
         file: FileId,
@@ -228,7 +229,7 @@ impl Disk {
 }
 
 impl crate::file::File {
-    /// Writes one un-synced page as it is now, and as much of the length as it needs.
+    /// Makes one unsynced page durable, and extends the durable length to cover it.
     pub(crate) fn flush_page(&mut self, page: u32) -> bool {
         if !self.unsynced.remove(&page) {
             return false;
@@ -240,12 +241,12 @@ impl crate::file::File {
         true
     }
 
-    /// Takes an un-synced page for clean.
+    /// Marks an unsynced page as clean without writing it.
     pub(crate) fn clean_page(&mut self, page: u32) -> bool {
         self.unsynced.contains(&page) && self.cleaned.insert(page)
     }
 
-    /// What a sync covered is taken for clean, and the platter stays as it was.
+    /// Marks the pages that a sync covered as clean, without changing the durable image.
     pub(crate) fn complete_nothing(&mut self, covers: FileSync) {
         for (page, slot) in covers.pages {
             if crate::page::is_shared(slot.as_ref(), self.live.pages.get(page)) {
@@ -254,8 +255,8 @@ impl crate::file::File {
         }
     }
 
-    /// As a sync completes, but the first sector that changes lands further on. Gives the pages
-    /// that it touched beyond those that it covered.
+    /// Completes a sync, but writes the first changed sector `by_sectors` too far. Returns the pages that it changed in
+    /// addition to the covered pages.
     pub(crate) fn complete_misdirected(&mut self, covers: FileSync, by_sectors: u32) -> Vec<u32> {
         let astray = covers.pages.iter().find_map(|(page, slot)| {
             let (new, old) = (page_of(slot.as_ref()), page_of(self.durable.pages.get(*page)));
@@ -278,7 +279,7 @@ impl crate::file::File {
         vec![to_page]
     }
 
-    /// Puts bytes on the platter behind the cache's back.
+    /// Writes a sector directly to the durable image, bypassing the page cache.
     fn place_sector(&mut self, page: u32, sector: usize, bytes: &[u8]) {
         self.durable.pages.get_mut(page).sector_mut(sector).copy_from_slice(bytes);
         let len = self.durable.len;

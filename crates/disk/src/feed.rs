@@ -1,7 +1,6 @@
-//! The feed of a backing store: which pages changed, one page as a record, all else as metadata,
-//! and back.
+//! Exports a disk incrementally to a backing store, and imports it again.
 //!
-//! A page's record, at most 8,195 bytes:
+//! Each page is exported as a record of at most 8,195 bytes:
 //!
 //! ```text
 //! u16 LE  n          live bytes, zeros at the end left out
@@ -10,9 +9,9 @@
 //! 512 bytes each     the durable image of those sectors, lowest first
 //! ```
 //!
-//! Metadata is a postcard of directories, lengths, un-synced changes of names and next numbers.
-//! Syncs under way and an armed crash are not part of it: who imports a disk lets it crash before
-//! a server boots from it.
+//! Everything else is exported as postcard-encoded metadata: directories, file lengths, unsynced directory changes and
+//! ID counters. In-flight syncs and an armed crash are not exported, so the caller must crash an imported disk before
+//! it boots a server from it.
 
 use ordered::{Map, Set};
 use std::sync::Arc;
@@ -26,7 +25,7 @@ use crate::file::{FILE_BYTES_MAX, File, page_number};
 use crate::page::{PAGE_BYTES, Page, SECTOR_BYTES, SECTORS_PER_PAGE, Slot, page_of};
 use crate::{Disk, FileId, ImportError};
 
-/// One page of one file, both images.
+/// Identifies one page of a file, in both images.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct PageKey {
     /// The file's inode.
@@ -35,12 +34,12 @@ pub struct PageKey {
     pub page: u32,
 }
 
-/// What changed since the last call of [`Disk::take_dirty`].
+/// The changes since the last call to [`Disk::take_dirty`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Dirty {
-    /// Pages of which either image changed, ascending.
+    /// The pages that changed in either image, in ascending order.
     pub pages: Vec<PageKey>,
-    /// Whether [`Disk::export_metadata`] gives something new.
+    /// Whether the result of [`Disk::export_metadata`] has changed.
     pub metadata: bool,
 }
 
@@ -73,13 +72,13 @@ enum InodeMetadata {
 }
 
 impl Disk {
-    /// What changed since the last call.
+    /// Returns the changes since the last call.
     pub fn take_dirty(&mut self) -> Dirty {
         let feed = std::mem::take(&mut self.feed);
         Dirty { pages: feed.pages.into_iter().collect(), metadata: feed.metadata }
     }
 
-    /// Every page that is no hole in both images: what a backing store that has nothing needs.
+    /// Returns every page that is allocated in either image. Use this to fill an empty backing store.
     pub fn pages(&self) -> Vec<PageKey> {
         let mut keys = Vec::new();
         for (id, inode) in &self.inodes {
@@ -92,14 +91,14 @@ impl Disk {
         keys
     }
 
-    /// One page as a record, or `None` when both images have a hole there.
+    /// Encodes a page as a record, or returns `None` if the page is all zeros in both images.
     pub fn export_page(&self, key: PageKey) -> Option<Vec<u8>> {
         let (live, durable) = self.file(key.file).ok()?.slots(key.page);
         let (live, durable) = (page_of(live.as_ref()), page_of(durable.as_ref()));
         (!live.is_zero() || !durable.is_zero()).then(|| encode_page(live, durable))
     }
 
-    /// Everything but the pages.
+    /// Encodes everything except the page contents.
     pub fn export_metadata(&self) -> Vec<u8> {
         let metadata = Metadata {
             capacity_bytes: self.capacity_bytes,
@@ -112,7 +111,7 @@ impl Disk {
         postcard::to_allocvec(&metadata).expect("plain data encodes")
     }
 
-    /// A disk from what was exported. Bytes come from outside: whatever they hold, this returns.
+    /// Rebuilds a disk from exported metadata and pages. Invalid input returns an error and never panics.
     pub fn import(
         metadata: &[u8],
         pages: impl IntoIterator<Item = (PageKey, Vec<u8>)>,
@@ -150,7 +149,7 @@ impl Disk {
     }
 }
 
-/// A record may hold bytes beyond the length; an image never does.
+/// Zeroes any bytes past the file's length. A record may contain such bytes, but an image must not.
 fn fitted(mut page: Page, number: u32, len: u64) -> Slot {
     let within = len.saturating_sub(u64::from(number) * PAGE_BYTES as u64);
     let keep = usize::try_from(within).map_or(PAGE_BYTES, |within| within.min(PAGE_BYTES));
@@ -234,7 +233,7 @@ fn check_inodes(metadata: &Metadata) -> Result<(), ImportError> {
     Ok(())
 }
 
-/// Every entry names an inode that is there and is not the root, and no inode has two names.
+/// Checks that every entry refers to an existing inode other than the root, and that no inode has two names.
 fn check_entries(
     metadata: &Metadata,
     entries: &Entries,
@@ -267,7 +266,7 @@ fn check_numbers(metadata: &Metadata) -> Result<(), ImportError> {
             return Err(bad("un-synced change has no proper name"));
         }
     }
-    // Far from the ends, so that counting on never overflows.
+    // Leave enough headroom for the counters never to overflow.
     if metadata.next_ticket > u64::MAX / 2 || metadata.next_change > u64::MAX / 2 {
         return Err(bad("a next number is out of range"));
     }

@@ -1,4 +1,4 @@
-//! One file: two images and the set of pages in which they may differ.
+//! A file's live and durable images, and the set of pages in which they may differ.
 
 use ordered::Set;
 use std::ops::Range;
@@ -7,13 +7,12 @@ use crate::page::{PAGE_BYTES, Page, Slot, ZERO, is_shared, page_of};
 use crate::page_table::PageTable;
 use crate::sync::FileSync;
 
-/// No file is longer: page numbers stay far inside 32 bits.
+/// The maximum file length in bytes. It keeps page numbers well within 32 bits.
 pub const FILE_BYTES_MAX: u64 = 1 << 40;
 
 const PAGE_BYTES_U64: u64 = PAGE_BYTES as u64;
 
-/// Bytes and length. Invariant: every byte at or beyond `len` is zero, and pages wholly beyond it
-/// are holes.
+/// One image of a file. Invariant: all bytes from `len` on are zero, and pages entirely past `len` are holes.
 #[derive(Clone, Default)]
 pub(crate) struct Image {
     pub(crate) len: u64,
@@ -31,12 +30,12 @@ impl Image {
         wanted
     }
 
-    /// End of the last page that is no hole, at most the length.
+    /// Returns the end offset of the last allocated page, capped at the length.
     pub(crate) fn data_end(&self) -> u64 {
         self.pages.last().map_or(0, |page| self.len.min(page_end(page)))
     }
 
-    /// Cuts what lies beyond `len` and returns the pages that changed.
+    /// Truncates the image to `len` and returns the pages that changed.
     pub(crate) fn truncate(&mut self, len: u64) -> Vec<u32> {
         self.len = len;
         let first = page_number(len);
@@ -53,15 +52,14 @@ impl Image {
     }
 }
 
-/// A file. Invariants: a page that is not in `unsynced` is the same in both images; `cleaned` is
-/// part of `unsynced`.
+/// A regular file. Invariants: a page that is not in `unsynced` is identical in both images, and `cleaned` is a subset
+/// of `unsynced`.
 #[derive(Clone, Default)]
 pub(crate) struct File {
     pub(crate) live: Image,
     pub(crate) durable: Image,
     pub(crate) unsynced: Set<u32>,
-    /// Pages that differ and that no sync writes any more, because one went wrong: until they are
-    /// written to again.
+    /// Unsynced pages that a fault has marked as clean. Syncs skip them until they are modified again.
     pub(crate) cleaned: Set<u32>,
 }
 
@@ -83,7 +81,7 @@ impl File {
         if data.is_empty() { 0..0 } else { page_number(offset)..page_number(end - 1) + 1 }
     }
 
-    /// Changes the live length and returns the pages that lost bytes. Growing makes a hole.
+    /// Sets the live length and returns the pages that were truncated. Extending the file creates a hole.
     pub(crate) fn set_len(&mut self, len: u64) -> Vec<u32> {
         if len >= self.live.len {
             self.live.len = len;
@@ -101,14 +99,14 @@ impl File {
         self.cleaned.remove(&page);
     }
 
-    /// What a sync issued now covers.
+    /// Captures the state that a sync started now would make durable.
     pub(crate) fn sync(&self) -> FileSync {
         let page = |page: &u32| (*page, self.live.pages.get(*page).cloned());
         let covered = self.unsynced.difference(&self.cleaned);
         FileSync { len: self.live.len, pages: covered.map(page).collect() }
     }
 
-    /// Makes what a sync covered durable.
+    /// Makes the captured state durable.
     pub(crate) fn complete(&mut self, sync: FileSync) {
         for (page, slot) in sync.pages {
             if is_shared(slot.as_ref(), self.live.pages.get(page)) {
@@ -120,7 +118,7 @@ impl File {
         self.durable.len = sync.len;
     }
 
-    /// Whether bytes and length up to the range's end are the same in both images.
+    /// Whether both images agree on the contents of `range` and on the length up to its end.
     pub(crate) fn is_durable(&self, range: Range<u64>) -> bool {
         let mut touched = self.unsynced.range(page_number(range.start)..).copied();
         let is_changed = |page: u32| {
@@ -139,7 +137,7 @@ impl File {
                     .any(is_changed)
     }
 
-    /// After a power cut a process reads what survived.
+    /// Resets the live image to the durable image after a power loss.
     pub(crate) fn settle(&mut self) {
         let len = self.durable.len;
         self.durable.truncate(len);
@@ -148,7 +146,7 @@ impl File {
         self.cleaned.clear();
     }
 
-    /// Flips bits of one byte in both images, as far as they reach.
+    /// Flips bits of one byte in each image that contains `offset`.
     pub(crate) fn corrupt(&mut self, offset: u64, xor: u8) {
         let (page, within) = (page_number(offset), within_page(offset));
         for image in [&mut self.live, &mut self.durable] {
@@ -159,13 +157,13 @@ impl File {
         self.unsynced.insert(page);
     }
 
-    /// How many live pages a write would turn from hole to data.
+    /// Returns how many new live pages a write would allocate.
     pub(crate) fn pages_needed(&self, offset: u64, len: usize) -> u32 {
         let is_hole = |page: u32| u32::from(self.live.pages.get(page).is_none());
         parts(offset, len).map(|part| is_hole(part.page)).sum()
     }
 
-    /// All pages that either image has.
+    /// Returns the pages that are allocated in either image.
     pub(crate) fn page_numbers(&self) -> Set<u32> {
         self.live.pages.numbers_from(0).chain(self.durable.pages.numbers_from(0)).collect()
     }

@@ -1,30 +1,29 @@
-//! A disk that can lose, tear, rot and lie.
+//! A simulated disk with power loss, torn writes, bit rot and device faults.
 //!
-//! A [`Disk`] is a tree of directories and files with two images of everything:
+//! A [`Disk`] is a tree of directories and files. It keeps two images of that tree:
 //!
-//! * **live**: what a running process reads, changed at once by every operation;
-//! * **durable**: what survives a power cut, changed only when a sync completes.
+//! * The **live** image is what a running process reads. Every operation changes it immediately.
+//! * The **durable** image is what survives a power loss. It changes when a sync completes.
 //!
-//! A sync is a [`Ticket`]. It covers what was live when it was issued, and takes effect when the
-//! machine that owns the disk says so with [`Disk::complete`]. A file's ticket covers its bytes
-//! and its length; its name is durable only after a sync of the directory. [`Disk::crash`] decides
-//! one un-synced thing at a time (512-byte sector, length, change of a name) what survived, and
-//! afterwards both images are equal.
+//! Starting a sync returns a [`Ticket`]. The sync covers the live state at that time, and takes effect when the
+//! simulated machine calls [`Disk::complete`]. Syncing a file covers its contents and length. The file's name becomes
+//! durable only when its directory is synced. [`Disk::crash`] decides separately whether each unsynced 512-byte sector,
+//! length change and directory change survives. After a crash, the two images are equal.
 //!
-//! Bytes live in shared 4096-byte pages that are copied on write; pages of zeros are holes. So a
-//! clone of a whole disk costs one reference a file, which is what rewinding depends on.
+//! File contents are stored in shared, copy-on-write 4096-byte pages, and pages of zeros are holes. Cloning a disk
+//! therefore costs one reference per file, which makes rewinding a simulation cheap.
 //!
-//! [`Disk::map`] gives a file's bytes as they are at one moment, for a process that keeps them in
-//! its memory: a [`Mapping`] changes only where its owner asks for it.
+//! [`Disk::map`] returns a point-in-time view of a file, for a process that memory-maps it. A [`Mapping`] changes only
+//! when its owner refreshes it.
 //!
-//! A backing store follows a disk through [`Disk::take_dirty`], [`Disk::export_page`] and
-//! [`Disk::export_metadata`], and brings it back with [`Disk::import`].
+//! A backing store persists a disk incrementally with [`Disk::take_dirty`], [`Disk::export_page`] and
+//! [`Disk::export_metadata`], and restores it with [`Disk::import`].
 //!
-//! What a device does wrong on its own (errors, lies, no space) are its [`Faults`].
+//! [`Faults`] injects device failures: I/O errors, syncs that falsely report success, and a full disk.
 //!
-//! Left out: hard and symbolic links, permissions and times of files. A sector that was written
-//! again while a sync of its older content was under way survives a crash with its durable or its
-//! live content, never with the one in between.
+//! The model has no hard links, symbolic links, permissions or timestamps. If a sector is overwritten while a sync of
+//! its previous contents is in flight, a crash leaves either the durable or the live contents, never the version in
+//! between.
 
 mod crash;
 mod directory;

@@ -1,8 +1,7 @@
-//! A file's bytes as they were at one moment, shared instead of copied.
+//! Point-in-time views of a file, which simulate a database's memory map.
 //!
-//! What a database maps into its memory: it goes on reading after the file was changed, renamed or
-//! removed, and sees nothing of that but what it asks for. Pages are given out as [`Bytes`] that
-//! keep them alive.
+//! A mapping shares the file's pages instead of copying them. It stays readable after the file is modified, renamed or
+//! removed, and shows changes only when its owner refreshes it. Pages are returned as [`Bytes`] that keep them alive.
 
 use std::fmt;
 use std::ops::Range;
@@ -14,7 +13,7 @@ use crate::file::{Image, page_number, parts};
 use crate::page::{PAGE_BYTES, Page, ZERO, page_of};
 use crate::{Disk, DiskError, FileId};
 
-/// The live bytes of a file at one moment. A clone shares everything.
+/// A point-in-time view of a file's live contents. Clones share all data.
 #[derive(Clone)]
 pub struct Mapping {
     image: Arc<Image>,
@@ -26,7 +25,7 @@ impl fmt::Debug for Mapping {
     }
 }
 
-/// A page that lends out its bytes.
+/// Lets a `Bytes` own a shared page.
 struct Lent(Arc<Page>);
 
 impl AsRef<[u8]> for Lent {
@@ -36,8 +35,8 @@ impl AsRef<[u8]> for Lent {
 }
 
 impl Disk {
-    /// The file's live bytes as they are now. Costs one reference for 64 pages. A process reads all
-    /// that it maps: a sector that cannot be read is met at once.
+    /// Maps the file's current live contents, at the cost of one reference per 64 pages. The process is assumed to read
+    /// the whole mapping, so an unreadable sector fails this call.
     pub fn map(&self, file: FileId) -> Result<Mapping, DiskError> {
         let live = &self.file(file)?.live;
         self.check_readable(file, 0..live.data_end())?;
@@ -51,23 +50,23 @@ impl Mapping {
         self.image.len
     }
 
-    /// Whether there are no bytes.
+    /// Whether the mapped length is zero.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// Where the last page with data ends; from there to the length all bytes are zero.
+    /// Returns the end offset of the last allocated page, capped at the length. All later bytes are zero.
     pub fn data_end(&self) -> u64 {
         self.image.data_end()
     }
 
-    /// Fills `buf` from `offset` on as far as the file reached, and says how far.
+    /// Reads into `buf` from `offset`, stopping at the mapped length. Returns the number of bytes read.
     pub fn read(&self, offset: u64, buf: &mut [u8]) -> usize {
         self.image.read(offset, buf)
     }
 
-    /// Takes over what is now in a range of the file, and the file's length; all other bytes stay
-    /// as they were. So a process sees what it wrote itself, and nothing that happened to the rest.
+    /// Updates the length and one range from the current file, leaving all other bytes unchanged. This lets a process
+    /// see its own writes without seeing changes to the rest of the file.
     pub fn refresh(
         &mut self,
         disk: &Disk,
@@ -97,7 +96,8 @@ impl Mapping {
         Ok(())
     }
 
-    /// The bytes of a range that lies in the file and in one page of [`PAGE_BYTES`].
+    /// Borrows the bytes in `range`. Returns `None` if the range is empty, extends past the end of the file, or spans
+    /// more than one page of [`PAGE_BYTES`].
     pub fn lent(&self, range: Range<u64>) -> Option<&[u8]> {
         if range.start >= range.end || range.end > self.len() {
             return None;
@@ -108,9 +108,8 @@ impl Mapping {
         page.bytes().get(within..within.checked_add(len)?)
     }
 
-    /// The bytes of a range that lies in the file, `None` of any other. Shared when they lie in one
-    /// page of [`PAGE_BYTES`], copied otherwise; the caller bounds the range: see
-    /// [`Mapping::data_end`].
+    /// Returns the bytes in `range`, or `None` if it is out of bounds. A range within one page of [`PAGE_BYTES`] is
+    /// shared. Any other range is copied, so the caller must limit its size; see [`Mapping::data_end`].
     pub fn bytes(&self, range: Range<u64>) -> Option<Bytes> {
         if range.start > range.end || range.end > self.len() {
             return None;

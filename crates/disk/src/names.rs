@@ -1,4 +1,4 @@
-//! Names: paths to inodes, and the changes that a process makes to them.
+//! Resolves paths, and creates, lists, renames and removes files and directories.
 
 use std::sync::Arc;
 
@@ -9,12 +9,12 @@ use crate::file::File;
 use crate::{Disk, DiskError, FileId};
 
 impl Disk {
-    /// Makes a directory; its parent must be there.
+    /// Creates a directory. Its parent must exist.
     pub fn create_dir(&mut self, path: &str) -> Result<(), DiskError> {
         self.add(path, Inode::Directory(Directory::default())).map(|_| ())
     }
 
-    /// Makes a directory and those above it that are missing.
+    /// Creates a directory and any missing parents.
     pub fn create_dir_all(&mut self, path: &str) -> Result<(), DiskError> {
         let names = components(path)?;
         let mut prefix = String::new();
@@ -29,12 +29,12 @@ impl Disk {
         Ok(())
     }
 
-    /// Makes an empty file; the name must be free.
+    /// Creates an empty file. Fails if the path already exists.
     pub fn create(&mut self, path: &str) -> Result<FileId, DiskError> {
         self.add(path, Inode::File(File::default()))
     }
 
-    /// The file at `path`.
+    /// Returns the ID of the regular file at `path`.
     pub fn open(&self, path: &str) -> Result<FileId, DiskError> {
         let found = self.resolve(path)?;
         match *self.inodes[&found] {
@@ -43,17 +43,17 @@ impl Disk {
         }
     }
 
-    /// Whether a file or directory has this name.
+    /// Whether a file or directory exists at `path`.
     pub fn exists(&self, path: &str) -> bool {
         self.resolve(path).is_ok()
     }
 
-    /// Whether a file or directory would still have this name after a power cut now.
+    /// Whether the file or directory at `path` would still have that path after a power loss now.
     pub fn is_name_durable(&self, path: &str) -> bool {
         self.durable_name(path).is_some()
     }
 
-    /// What has this name and would still have it after a power cut now.
+    /// Returns the file or directory at `path` if it would still have that path after a power loss now.
     pub fn durable_name(&self, path: &str) -> Option<FileId> {
         self.walk(path, |directory, name| {
             let live = directory.live.get(name)?;
@@ -61,13 +61,13 @@ impl Disk {
         })
     }
 
-    /// What a directory holds, by name.
+    /// Returns a directory's entries, sorted by name.
     pub fn list(&self, path: &str) -> Result<Vec<DirEntry>, DiskError> {
         let directory = self.directory(self.resolve(path)?, path)?;
         Ok(directory.live.iter().map(|(name, file)| self.entry(name, *file)).collect())
     }
 
-    /// Moves a file or directory, replacing a file or an empty directory of the new name.
+    /// Renames a file or directory, replacing any file or empty directory at the new path.
     pub fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
         self.operate(Operation::Rename, &Subject::Path(to))?;
         let (from_directory, from_name) = self.parent(from)?;
@@ -89,7 +89,7 @@ impl Disk {
         Ok(())
     }
 
-    /// Takes away the name of a file or of an empty directory.
+    /// Removes a file or an empty directory.
     pub fn remove(&mut self, path: &str) -> Result<(), DiskError> {
         self.operate(Operation::Remove, &Subject::Path(path))?;
         let (directory, name) = self.parent(path)?;
@@ -171,7 +171,7 @@ impl Disk {
         }
     }
 
-    /// Whether `path` leads through (not to) the inode.
+    /// Whether `inode` is one of the parent directories of `path`.
     fn is_within(&self, path: &str, inode: FileId) -> bool {
         let parents = path.char_indices().filter(|(at, c)| *c == '/' && *at > 0);
         parents.into_iter().any(|(at, _)| self.resolve(&path[..at]) == Ok(inode))
@@ -182,7 +182,7 @@ impl Disk {
         found.map_or_else(|| self.resolve_in_words(path), Ok)
     }
 
-    /// Follows a path from name to name; `None` where one of them leads nowhere.
+    /// Follows a path one component at a time. Returns `None` if a component does not exist.
     fn walk<'p>(
         &self,
         path: &'p str,
@@ -191,14 +191,14 @@ impl Disk {
         let rest = path.strip_prefix('/')?;
         let rest = rest.strip_suffix('/').unwrap_or(rest);
         let mut names = rest.split('/').filter(|_| !rest.is_empty());
-        // No entry is called "", "." or "..": a path with those ends here too.
+        // No entry is named "", "." or "..", so paths with such components also fail here.
         names.try_fold(ROOT, |at, name| match self.inodes[&at].as_ref() {
             Inode::Directory(directory) => next(directory, name),
             Inode::File(_) => None,
         })
     }
 
-    /// The same step by step, for the words when it does not succeed.
+    /// The slow path of `resolve`, which produces a precise error.
     fn resolve_in_words(&self, path: &str) -> Result<FileId, DiskError> {
         let mut at = ROOT;
         for name in components(path)? {
@@ -219,7 +219,7 @@ impl Disk {
     }
 }
 
-/// The names of an absolute path; `/` has none. No `.` and no `..`.
+/// Splits an absolute path into components; `/` has none. Rejects `.` and `..`.
 fn components(path: &str) -> Result<impl DoubleEndedIterator<Item = &str>, DiskError> {
     let invalid = || DiskError::InvalidPath { path: path.into() };
     let rest = path.strip_prefix('/').ok_or_else(invalid)?;

@@ -1,12 +1,11 @@
-//! One page of bytes. No page and a page of zeros mean the same: a hole.
+//! A page of file contents. A missing page is a hole, which is equivalent to a page of zeros.
 
 use std::sync::Arc;
 
-/// The unit that survives a power cut or does not.
+/// The sector size. In a power loss, each sector survives or is lost as a whole.
 pub const SECTOR_BYTES: usize = 512;
-/// The unit of sharing, of copying on write, and of the backing store.
+/// The page size. Pages are the unit of sharing, copy-on-write and export.
 pub const PAGE_BYTES: usize = 4096;
-/// How many sectors make a page.
 pub(crate) const SECTORS_PER_PAGE: usize = PAGE_BYTES / SECTOR_BYTES;
 
 pub(crate) static ZERO: Page = Page([0; PAGE_BYTES]);
@@ -16,14 +15,14 @@ pub(crate) static ZERO: Page = Page([0; PAGE_BYTES]);
 pub(crate) struct Page([u8; PAGE_BYTES]);
 
 impl Page {
-    /// A page that begins with `head`, at most a page long, and goes on with zeros.
+    /// Creates a page from `head`, padded with zeros. `head` must not be longer than a page.
     pub(crate) fn starting_with(head: &[u8]) -> Page {
         let mut page = ZERO.clone();
         page.0[..head.len()].copy_from_slice(head);
         page
     }
 
-    /// A page of just these bytes.
+    /// Creates a shared page with a copy of `bytes`.
     pub(crate) fn whole(bytes: &[u8; PAGE_BYTES]) -> Arc<Page> {
         Arc::new(Page(*bytes))
     }
@@ -52,12 +51,12 @@ impl Page {
 /// A page that may be a hole.
 pub(crate) type Slot = Option<Arc<Page>>;
 
-/// The page's bytes, holes being zeros.
+/// Returns the slot's page, or the zero page for a hole.
 pub(crate) fn page_of(slot: Option<&Arc<Page>>) -> &Page {
     slot.map_or(&ZERO, Arc::as_ref)
 }
 
-/// Whether both are the same shared page, which needs no look at the bytes.
+/// Whether both slots point to the same page or are both holes. Does not compare contents.
 pub(crate) fn is_shared(a: Option<&Arc<Page>>, b: Option<&Arc<Page>>) -> bool {
     match (a, b) {
         (Some(a), Some(b)) => Arc::ptr_eq(a, b),

@@ -1,5 +1,5 @@
-//! Page number → page, in shared chunks: the first write to a file after a clone copies one chunk
-//! and the list of chunks, not one reference a page.
+//! Maps page numbers to pages, in shared chunks. The first write after a clone copies only one chunk and the chunk
+//! list, instead of one reference per page.
 
 use ordered::Map;
 use std::sync::Arc;
@@ -20,8 +20,7 @@ impl Chunk {
     }
 }
 
-/// The pages of one image of one file. Invariants: no chunk is empty, `pages` counts the slots
-/// that are no holes.
+/// The pages of one image of a file. Invariants: no chunk is empty, and `pages` is the number of allocated slots.
 #[derive(Clone, Default)]
 pub(crate) struct PageTable {
     chunks: Map<u32, Arc<Chunk>>,
@@ -29,14 +28,14 @@ pub(crate) struct PageTable {
 }
 
 impl PageTable {
-    /// How many pages are no holes.
+    /// Returns the number of allocated pages.
     pub(crate) fn count(&self) -> u32 {
         self.pages
     }
 
     pub(crate) fn get(&self, page: u32) -> Option<&Arc<Page>> {
         let number = page / CHUNK_PAGES;
-        // Where no hole before it is large, a chunk stands at the place of its number.
+        // Fast path: unless an earlier hole spans a whole chunk, a chunk's position equals its number.
         let chunk = match self.chunks.at(number as usize) {
             Some((at, chunk)) if *at == number => chunk,
             Some(_) | None => self.chunks.get(&number)?,
@@ -44,7 +43,7 @@ impl PageTable {
         chunk.slots[slot_of(page)].as_ref()
     }
 
-    /// The page for writing, made of zeros when it was a hole, copied when it is shared.
+    /// Returns a page for writing. Allocates a zero page for a hole, and copies a shared page.
     pub(crate) fn get_mut(&mut self, page: u32) -> &mut Page {
         if self.get(page).is_none() {
             self.set(page, Some(Arc::new(Page::starting_with(&[]))));
@@ -55,7 +54,7 @@ impl PageTable {
         Arc::make_mut(slot.expect("the page was just put there"))
     }
 
-    /// Puts a page or a hole.
+    /// Stores a page, or makes a hole if `slot` is `None`.
     pub(crate) fn set(&mut self, page: u32, slot: Slot) {
         let number = page / CHUNK_PAGES;
         if slot.is_none() && !self.chunks.contains_key(&number) {
@@ -72,7 +71,7 @@ impl PageTable {
         }
     }
 
-    /// The numbers of the pages that are no holes, from `first` on, ascending.
+    /// Returns the numbers of the allocated pages from `first` on, in ascending order.
     pub(crate) fn numbers_from(&self, first: u32) -> impl Iterator<Item = u32> + '_ {
         self.chunks.range(first / CHUNK_PAGES..).flat_map(move |(number, chunk)| {
             (0..CHUNK_PAGES)
@@ -82,7 +81,7 @@ impl PageTable {
         })
     }
 
-    /// The last page that is no hole.
+    /// Returns the number of the last allocated page.
     pub(crate) fn last(&self) -> Option<u32> {
         let (number, chunk) = self.chunks.last_key_value()?;
         let slot = (0..CHUNK_PAGES).rev().find(|slot| chunk.slots[*slot as usize].is_some());

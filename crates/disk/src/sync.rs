@@ -1,4 +1,5 @@
-//! Syncs under way: what a ticket covers, and what its completion makes durable.
+//! Starts and completes syncs. A sync captures the live state when it starts and makes that state durable when it
+//! completes.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +7,7 @@ use crate::crash::{Operation, Subject};
 use crate::page::Slot;
 use crate::{Disk, DiskError, FileId};
 
-/// One sync that was asked for. Tickets of a disk ascend and are never used twice.
+/// Identifies a sync. A disk issues tickets in ascending order and never reuses them.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
@@ -19,24 +20,24 @@ pub(crate) struct FileSync {
     pub(crate) pages: Vec<(u32, Slot)>,
 }
 
-/// What one ticket makes durable.
+/// The state that an in-flight sync will make durable.
 #[derive(Clone)]
 pub(crate) enum Sync {
     File {
         file: FileId,
         covers: FileSync,
     },
-    /// Every change of a name in `directory` older than the change numbered `before`.
+    /// Covers the changes in `directory` with sequence numbers below `before`.
     Directory {
         directory: FileId,
         before: u64,
     },
-    /// A later sync of the same file completed first and covered all of this one.
+    /// Nothing is left to do, because a later sync of the same file completed first.
     Covered,
 }
 
 impl Sync {
-    /// Covers this page of a file no more.
+    /// Excludes a page of file `of` from this sync.
     pub(crate) fn leave_out(&mut self, of: FileId, page: u32) {
         if let Sync::File { file, covers } = self
             && *file == of
@@ -47,14 +48,14 @@ impl Sync {
 }
 
 impl Disk {
-    /// Asks for the file's bytes and length, as they are now, to become durable.
+    /// Starts a sync of the file's current contents and length.
     pub fn sync_file(&mut self, file: FileId) -> Result<Ticket, DiskError> {
         self.operate(Operation::SyncFile, &Subject::File(file))?;
         let covers = self.file(file)?.sync();
         Ok(self.issue(Sync::File { file, covers }))
     }
 
-    /// Asks for the names in a directory, as they are now, to become durable.
+    /// Starts a sync of the directory's current entries.
     pub fn sync_dir(&mut self, path: &str) -> Result<Ticket, DiskError> {
         self.operate(Operation::SyncDir, &Subject::Path(path))?;
         let directory = self.resolve(path)?;
@@ -71,19 +72,18 @@ impl Disk {
         ticket
     }
 
-    /// The tickets issued since the last call: the machine schedules their completion.
+    /// Returns the tickets issued since the last call, so that the machine can schedule their completion.
     pub fn take_issued(&mut self) -> Vec<Ticket> {
         std::mem::take(&mut self.issued)
     }
 
-    /// Makes durable what the ticket covered, on a device without [`Faults`](crate::Faults). A
-    /// ticket that a crash swept away is ignored.
+    /// Completes a sync on a disk without [`Faults`](crate::Faults). Ignores a ticket that a crash has canceled.
     pub fn complete(&mut self, ticket: Ticket) {
         self.end_sync(ticket).expect("a device without faults completes its syncs");
     }
 
-    /// Makes durable what the ticket covered, as far as the device's faults let it, and gives what
-    /// the process is told. A ticket that a crash swept away is ignored.
+    /// Completes a sync, applying any active faults, and returns the result that the process sees. Ignores a ticket
+    /// that a crash has canceled.
     pub fn end_sync(&mut self, ticket: Ticket) -> Result<(), DiskError> {
         match self.syncs.remove(&ticket) {
             Some(Sync::File { file, covers }) => return self.complete_file(ticket, file, covers),

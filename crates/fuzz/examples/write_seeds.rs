@@ -1,5 +1,5 @@
-//! Writes the seeds of all targets into folders below the one that is named, for cargo-fuzz:
-//! `cargo run -p quorarium-fuzz --example write_seeds fuzz/corpus`.
+//! Writes each target's seeds to a subdirectory of the given directory, for cargo-fuzz: `cargo run -p quorarium-fuzz
+//! --example write_seeds fuzz/corpus`.
 
 use std::path::Path;
 

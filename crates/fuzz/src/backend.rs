@@ -1,4 +1,4 @@
-//! The backend: bbolt files, and the keys in them.
+//! Fuzz targets for bbolt files and etcd database snapshots.
 
 use std::ops::ControlFlow;
 
@@ -9,12 +9,15 @@ use etcd::request::Range;
 
 use crate::import::pieces;
 
-/// Deepest nesting of buckets that is walked here.
+/// Maximum bucket nesting depth to traverse.
 const DEPTH_MAX: usize = 6;
 
-/// A bbolt file: a walk that finds nothing wrong gives keys in order, the same both ways; a walk
-/// that fails is known to the check. What can be salvaged of a bucket is in order too, no more than the
-/// file has, and all of it where nothing is wrong.
+/// Reads a bbolt file and checks these properties:
+///
+/// - A successful traversal returns the same sorted keys in both directions.
+/// - If a traversal fails, the consistency check also reports a problem.
+/// - Salvaged keys are sorted, and the salvaged data is no larger than the file.
+/// - Salvage recovers everything from an undamaged file.
 pub(crate) fn bolt(bytes: &[u8]) {
     let Ok(file) = File::open(Bytes::copy_from_slice(bytes), bytes.len() as u64) else { return };
     let check = file.check();
@@ -66,7 +69,7 @@ fn walk(bucket: &Bucket<'_>, depth: usize) -> Result<usize, Problem> {
     Ok(back)
 }
 
-/// A file that `etcdctl snapshot save` might have written, up to the keys in it.
+/// Reads the input as an `etcdctl snapshot save` file, including its keys.
 pub(crate) fn database_snapshot(bytes: &[u8]) {
     let file = DataFile::new("snapshot.db", Bytes::copy_from_slice(bytes), 0);
     let Ok(directory) = DataDir::from_files([file]) else { return };

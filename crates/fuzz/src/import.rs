@@ -1,9 +1,9 @@
-//! What somebody drops on the page, or names on the command line.
+//! The fuzz target for archives and files that users open in the web app or pass to the CLI.
 
 use etcd::datadir::{DataDir, Field, Piece};
 
-/// An archive or a file: what is taken from it stays within the limits, and each of its files has
-/// its fields inside.
+/// Reads an archive or a single file. Checks that extraction respects the limits, that no path escapes the directory,
+/// and that each file's fields are within bounds.
 pub(crate) fn archive(bytes: &[u8]) {
     let Ok(files) = files::archive::read("x", bytes) else { return };
     let total: u64 = files.iter().map(etcd::datadir::DataFile::len).sum();
@@ -23,7 +23,7 @@ pub(crate) fn archive(bytes: &[u8]) {
     }
 }
 
-/// The pieces of a file follow each other, with their fields inside.
+/// Checks that a file's pieces are in order and that each piece contains its fields.
 pub(crate) fn pieces(directory: &DataDir, path: &str) {
     let Ok(found) = directory.pieces(path) else { return };
     let mut at = 0;

@@ -1,27 +1,27 @@
-//! Readers of bytes from outside, each as a function of any bytes that returns or panics.
+//! Fuzz targets for every parser of untrusted input. Each target accepts arbitrary bytes and panics if it finds a bug.
 //!
-//! `fuzz/` feeds them to cargo-fuzz; the test beside this library feeds them the kept corpus, all
-//! [`seeds`], every truncation of them and a portion of their bit flips, on stable Rust.
+//! The `fuzz/` directory runs the targets with cargo-fuzz. This crate's tests run them on stable Rust with the saved
+//! corpus, all [`seeds`], every truncation of the seeds, and a sample of their bit flips.
 //!
-//! | target | reads |
+//! | Target | Input and operations |
 //! |---|---|
-//! | `wal_record` | one segment, record by record |
-//! | `wal_directory` | a log of several segments: replay in both modes, snapshots, inspection, verdict, repair |
-//! | `snap_file` | a `.snap` file and the v2 tree in it |
-//! | `database_snapshot` | a database file with or without its trailing hash, up to the keys |
-//! | `bolt` | a bbolt file: open, check, walks both ways, freelist |
-//! | `request` | the data of a log entry |
-//! | `member` | a database and the log that made it, with the damage that the bytes say: verdict, repair |
-//! | `archive` | an archive or a single file, up to what it is and holds |
-//! | `zk_txn` | a transaction of ZooKeeper: decoded, encoded, applied |
-//! | `zk_snapshot` | a snapshot of ZooKeeper that lacks its checksum |
-//! | `zk_directory` | a data directory of ZooKeeper: inspection, verdict, repair, export |
-//! | `http2` | a connection, through the header filter and the count of pings |
-//! | `grpc` | the body of a call: its messages, their lines in a recording, and a server that gets them |
-//! | `gateway` | a path and a JSON body, and from there the same |
-//! | `zk_wire` | the frames of a ZooKeeper client, and from there the same |
+//! | `wal_record` | One WAL segment, read record by record |
+//! | `wal_directory` | A multi-segment WAL: replay in both modes, snapshots, inspect, verify, repair |
+//! | `snap_file` | A `.snap` file and its v2 store |
+//! | `database_snapshot` | A database file with or without its trailing hash, including its keys |
+//! | `bolt` | A bbolt file: open, check, traverse in both directions, read the freelist |
+//! | `request` | The payload of a log entry |
+//! | `member` | Damage to apply to a valid database and WAL: verify, repair |
+//! | `archive` | An archive or a single file: detect its type and read its contents |
+//! | `zk_txn` | A ZooKeeper transaction: decode, encode, apply |
+//! | `zk_snapshot` | A ZooKeeper snapshot without its checksum |
+//! | `zk_directory` | A ZooKeeper data directory: inspect, verify, repair, export |
+//! | `http2` | An HTTP/2 connection, passed through the header filter and the ping counter |
+//! | `grpc` | A gRPC request body: parse, record, send to a server |
+//! | `gateway` | A path and a JSON body: parse, record, send to a server |
+//! | `zk_wire` | A ZooKeeper client's frames: parse, record, send to a server |
 //!
-//! Bytes become several files by [`split`].
+//! Targets that need several files divide their input with [`split`].
 
 #![allow(clippy::missing_panics_doc, reason = "a panic is what a target finds")]
 
@@ -36,7 +36,7 @@ mod zookeeper;
 
 pub use split::{join, split};
 
-/// A target: what it is called, and what it does with bytes.
+/// A fuzz target's name and function.
 pub type Target = (&'static str, fn(&[u8]));
 
 /// All targets.

@@ -1,4 +1,4 @@
-//! The log and what stands in it.
+//! Fuzz targets for etcd's WAL, `.snap` files and log entry payloads.
 
 use bytes::Bytes;
 use etcd::datadir::{DataDir, DataFile};
@@ -9,7 +9,7 @@ use etcd::wal::{Decoder, ReadMode, Segment, SegmentName, SnapshotMark, replay, v
 
 use crate::{import, split};
 
-/// One segment, record by record: each lies behind the one before and inside the file.
+/// Reads one segment. Checks that each record follows the previous record and ends within the file.
 pub(crate) fn record(bytes: &[u8]) {
     let name = SegmentName { sequence: 0, first_index: 0 };
     let len = bytes.len() as u64;
@@ -23,12 +23,12 @@ pub(crate) fn record(bytes: &[u8]) {
     }
 }
 
-/// A whole log, as a boot and as the inspection read it.
+/// Reads a multi-segment WAL in the same ways as server startup and `inspect`.
 pub(crate) fn directory(bytes: &[u8]) {
     let files: Vec<(SegmentName, Bytes)> = (0..)
         .zip(split(bytes))
         .map(|(sequence, file)| {
-            // The first index of a segment stands in its name: any will do to try the rules.
+            // A segment's name includes its first index. Any value exercises the checks.
             let first_index = sequence * 4;
             (SegmentName { sequence, first_index }, Bytes::copy_from_slice(file))
         })
@@ -57,7 +57,7 @@ fn inspect(files: impl Iterator<Item = DataFile>) {
     }
 }
 
-/// A `.snap` file; what is read is written and read again as the same.
+/// Reads a `.snap` file and checks that it survives an encoding round trip.
 pub(crate) fn snap_file(bytes: &[u8]) {
     let Ok(snapshot) = snap::decode("x.snap", &Bytes::copy_from_slice(bytes)) else { return };
     let again = snap::decode("x.snap", &snap::encode(&snapshot).into());
@@ -68,7 +68,7 @@ pub(crate) fn snap_file(bytes: &[u8]) {
     assert_eq!(again.to_json(), json, "the same tree");
 }
 
-/// The data of an entry, and how it is shown.
+/// Decodes and formats the payload of a log entry.
 pub(crate) fn request(bytes: &[u8]) {
     if let Ok(request) = LoggedRequest::decode(&Bytes::copy_from_slice(bytes)) {
         let _ = request.to_string();

@@ -1,7 +1,7 @@
-//! A whole member with damage: a database, and the log that made it.
+//! A fuzz target that damages a valid etcd data directory (a database and its WAL) and then repairs it.
 //!
-//! The input is the damage: four bytes for each place, which file, where in it, and which bits are turned over. The
-//! highest bit of the first byte says which member.
+//! Each four bytes of input describe one corruption: the file (one byte), the offset (two bytes) and the bits to flip
+//! (one byte). The top bit of the first input byte selects one of two data directories.
 
 use std::sync::LazyLock;
 
@@ -17,13 +17,13 @@ use prost::Message as _;
 const DB: &str = "member/snap/db";
 const WAL: &str = "member/wal/0000000000000000-0000000000000000.wal";
 const OWN_ID: u64 = 7;
-/// Entries in the log, and how many of them the database has.
+/// The number of entries in the WAL, and the number already applied to the database.
 const ENTRIES: u64 = 60;
 const APPLIED: u64 = 50;
-/// Places that are damaged at most.
+/// Maximum number of corruptions per input.
 const PLACES: usize = 8;
 
-/// All that a server would serve, bucket by bucket, with the last revision and the compact one.
+/// The state that a server would serve: the current revision, the compacted revision and each bucket's contents.
 type Held = (i64, i64, Vec<Vec<(Bytes, Bytes)>>);
 
 struct Whole {
@@ -31,7 +31,7 @@ struct Whole {
     held: Held,
 }
 
-/// Of a member that took part from the beginning, and of one whose log may be that of a restored store.
+/// Two undamaged directories: one from a founding member, and one whose WAL could follow a snapshot restore.
 static WHOLE: LazyLock<[Whole; 2]> = LazyLock::new(|| {
     [2, 1].map(|term| {
         let files = files(term);
@@ -40,7 +40,8 @@ static WHOLE: LazyLock<[Whole; 2]> = LazyLock::new(|| {
     })
 });
 
-/// Verifies and repairs: what nothing is said to be given up of is whole again.
+/// Verifies and repairs the damaged directory. If the repair reports no discarded data and no warnings, the result must
+/// equal the original state.
 pub(crate) fn damaged(bytes: &[u8]) {
     let whole = &WHOLE[usize::from(bytes.first().is_some_and(|first| *first >= 0x80))];
     let mut files = whole.files.clone();
@@ -69,7 +70,7 @@ fn held(files: &[DataFile]) -> Option<Held> {
     Some((store.revision(), store.compact_revision(), rows))
 }
 
-/// A log of this term, and the database that its first entries make.
+/// Builds a WAL with entries in `term`, and a database with the first `APPLIED` entries applied.
 fn files(term: u64) -> Vec<DataFile> {
     let alone = DataDir::from_files([DataFile::new(WAL, log(APPLIED, term), 0)]).expect("a log");
     let made =
@@ -107,7 +108,7 @@ fn entry(index: u64, term: u64) -> raft::Entry {
     raft::Entry { term, index, ..raft::Entry::normal(request.encode_to_vec()) }
 }
 
-/// Something of everything that a log makes.
+/// Returns the request for entry `index`. Together, the requests cover each kind of stored state.
 fn request(index: u64) -> InternalRaftRequest {
     let nothing = InternalRaftRequest::default();
     let put = |key: String, lease| rpc::PutRequest {

@@ -1,4 +1,5 @@
-//! What `serve` reads from the network. A request that is accepted must be recordable and must not stop the simulation.
+//! Fuzz targets for the network input of `serve`. An accepted request must be recordable and must not stop the
+//! simulation.
 
 use std::sync::{Arc, LazyLock};
 
@@ -11,10 +12,10 @@ use sim::scenario::{Does, MILLISECOND_NS, Node, Program, Scenario, parse_command
 use sim::{Action, World};
 use zookeeper::wire;
 
-/// Requests of one input that reach a server.
+/// Maximum number of requests per input to send to a server.
 const REQUESTS_MAX: usize = 32;
 
-/// However a connection is cut into pieces, the same bytes pass. What has passed once passes again unchanged.
+/// Checks that the HTTP/2 filter's output does not depend on how the input is split, and that the filter is idempotent.
 pub(crate) fn http2(bytes: &[u8]) {
     let whole = parsers::http2(bytes, usize::MAX);
     assert_eq!(parsers::http2(bytes, 7), whole, "in pieces");
@@ -32,7 +33,7 @@ pub(crate) fn grpc(bytes: &[u8]) {
     call(method.expect("there are that many"), messages);
 }
 
-/// The first line is the path below `/v3/`.
+/// The first line is the path after `/v3/`.
 pub(crate) fn gateway(bytes: &[u8]) {
     let Some(end) = bytes.iter().position(|byte| *byte == b'\n') else { return };
     let path = String::from_utf8_lossy(&bytes[..end]);
@@ -41,7 +42,7 @@ pub(crate) fn gateway(bytes: &[u8]) {
     }
 }
 
-/// Frames with their lengths, of which the first connects.
+/// Reads length-prefixed frames. The first frame is the connect request.
 pub(crate) fn zookeeper(mut bytes: &[u8]) {
     static SERVER: LazyLock<World> = LazyLock::new(|| started("cluster zookeeper", "create /a"));
     let frames = std::iter::from_fn(|| {
@@ -56,13 +57,13 @@ pub(crate) fn zookeeper(mut bytes: &[u8]) {
 }
 
 fn call(method: &str, messages: Vec<Bytes>) {
-    // Without the Auth service: hashing a password takes longer than a thousand other inputs.
+    // Auth is disabled, because hashing one password takes longer than a thousand other inputs.
     static SERVER: LazyLock<World> = LazyLock::new(|| started("cluster etcd nodes=1", "put a 1"));
     let calls = messages.into_iter().filter_map(|message| Call::new(method, message, false).ok());
     send(&SERVER, calls.map(|call| parsers::recorded(call, SERVER.spec().context()).into()));
 }
 
-/// A server that has done one request.
+/// Returns a world with a running server that has handled one request.
 fn started(cluster: &str, request: &str) -> World {
     let scenario = Scenario::parse(&format!("{cluster}\n1s {request}")).expect("a scenario");
     let mut world = World::of_scenario(&scenario);

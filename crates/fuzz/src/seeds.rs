@@ -1,5 +1,6 @@
-//! Valid inputs to begin with, made by our own writers. All are small, so that the tests can cut them
-//! at every byte, and turn every bit of some of them over.
+//! Valid seed inputs for the fuzz targets, generated with this project's encoders.
+//!
+//! The seeds are small enough for the tests to truncate each seed at every byte, and to flip every bit in some of them.
 
 use std::io::{Cursor, Write as _};
 
@@ -22,15 +23,15 @@ mod zookeeper;
 
 /// A valid file, and the fuzz target that reads its kind.
 pub struct ValidFile {
-    /// What it is.
+    /// A description of the file.
     pub name: &'static str,
-    /// Its kind, by the target that reads it.
+    /// The name of the fuzz target that reads this format.
     pub target: &'static str,
-    /// Its bytes, at most 32 KiB.
+    /// The contents, at most 32 KiB.
     pub bytes: Vec<u8>,
 }
 
-/// Files as they lie in a data directory, or hold one.
+/// Returns sample files from a data directory, and archives of such a directory.
 pub fn files() -> Vec<ValidFile> {
     let [first, second] = log().try_into().expect("two segments");
     let [tar, gzip, zip, _] = archives().try_into().expect("three archives and a file");
@@ -52,7 +53,7 @@ pub fn files() -> Vec<ValidFile> {
     files.map(|(name, target, bytes)| ValidFile { name, target, bytes }).into()
 }
 
-/// The seeds of a target.
+/// Returns the seed inputs for `target`.
 pub fn of(target: &str) -> Vec<Vec<u8>> {
     match target {
         "wal_record" => log(),
@@ -78,7 +79,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
     }
 }
 
-/// A directory as a tar, a gzipped tar and a zip, and a database file as it is.
+/// Builds tar, gzipped tar and zip archives of a data directory, and a plain database file.
 fn archives() -> Vec<Vec<u8>> {
     let segment = "n1.etcd/member/wal/0000000000000000-0000000000000000.wal";
     let snap = "n1.etcd/member/snap/0000000000000002-0000000000000009.snap";
@@ -116,7 +117,7 @@ fn put_request() -> Vec<u8> {
     .encode_to_vec()
 }
 
-/// Two segments, the second with a record of a snapshot.
+/// Builds two WAL segments. The second contains a snapshot record.
 fn log() -> Vec<Vec<u8>> {
     let mut encoder = Encoder::new(0);
     let metadata = Bytes::from_static(b"\x08\x01\x10\x02");
@@ -150,7 +151,7 @@ fn snap_file(tree: &V2Store) -> Vec<u8> {
     snap::encode(&raft::Snapshot { data, metadata })
 }
 
-/// A tree with what users of the second API wrote.
+/// Builds a v2 store with keys written through the v2 API.
 fn large_tree() -> V2Store {
     let key = |number| {
         format!(
@@ -171,13 +172,12 @@ fn large_tree() -> V2Store {
     V2Store::from_json(json.as_bytes()).expect("a tree as servers write it")
 }
 
-/// A backend with some keys, a deleted one, the buckets that a reader asks for, and one nested
-/// bucket.
+/// Builds a backend database with several keys, a deleted key, the required buckets and one nested bucket.
 fn database(page_bytes: u32, has_freelist: bool, batches: u64) -> Vec<u8> {
     database_of(page_bytes, has_freelist, batches, 8)
 }
 
-/// The same with as few pages as there can be.
+/// Like `database`, with as few pages as possible.
 fn small_database() -> Vec<u8> {
     database_of(1024, false, 1, 3)
 }
@@ -196,7 +196,7 @@ fn database_of(page_bytes: u32, has_freelist: bool, batches: u64, keys: u64) -> 
             tx.create_bucket_if_missing(root, name).expect("a bucket is made")
         };
         let (key, meta) = (make(&mut tx, b"key"), make(&mut tx, b"meta"));
-        // In a bucket that is not etcd's: a reader of keys refuses others.
+        // Nest the bucket in a non-etcd bucket, because the key reader rejects nested buckets in etcd's own buckets.
         let outer = make(&mut tx, b"outer");
         let nested = tx.create_bucket_if_missing(outer, b"nested").expect("a bucket is made");
         tx.put(nested, b"inner", Bytes::from_static(b"value")).expect("a key is put");
@@ -213,7 +213,7 @@ fn database_of(page_bytes: u32, has_freelist: bool, batches: u64, keys: u64) -> 
     disk.read_range(id, 0..len).expect("the file is there")
 }
 
-/// A revision as the `key` bucket keeps it; every fifth is a deletion.
+/// Builds a row of the `key` bucket. Every fifth revision is a deletion.
 fn pair(revision: u64) -> (Vec<u8>, Bytes) {
     let mut name = revision.to_be_bytes().to_vec();
     name.push(b'_');

@@ -1,10 +1,10 @@
-//! Several files in one input: each a length in two bytes, little-endian, and so many bytes; what
-//! is cut off at the end is a shorter last file.
+//! Packs several files into one fuzz input. Each file is a little-endian 16-bit length followed by its contents. A
+//! truncated input yields a shorter last file.
 
-/// Most files of an input.
+/// Maximum number of files per input.
 const FILES_MAX: usize = 8;
 
-/// The files of an input.
+/// Splits an input into at most eight files.
 pub fn split(mut input: &[u8]) -> Vec<&[u8]> {
     let mut files = Vec::new();
     while let Some((len, rest)) = input.split_first_chunk::<2>() {
@@ -19,7 +19,7 @@ pub fn split(mut input: &[u8]) -> Vec<&[u8]> {
     files
 }
 
-/// The input of some files, each cut at 65,535 bytes.
+/// Joins files into one input, truncating each file to 65,535 bytes.
 pub fn join(files: &[Vec<u8>]) -> Vec<u8> {
     let mut input = Vec::new();
     for file in files {

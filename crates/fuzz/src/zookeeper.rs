@@ -1,4 +1,4 @@
-//! Files of ZooKeeper.
+//! Fuzz targets for ZooKeeper transactions, snapshots and data directories.
 
 use files::DataFile;
 use zookeeper::database::Database;
@@ -8,10 +8,10 @@ use zookeeper::txn::{Logged, Txn};
 
 use crate::split;
 
-/// A transaction: whatever is decoded is encoded as the same transaction, and can be applied and shown.
+/// Checks that a decoded transaction survives an encoding round trip, and can be applied and formatted.
 pub(crate) fn transaction(bytes: &[u8]) {
     let Ok(logged) = Logged::decode(bytes) else { return };
-    // Two empty paths look like a digest; no path is empty.
+    // In a `CloseSession`, two empty paths are indistinguishable from a digest. Real paths are never empty.
     if !matches!(logged.txn, Txn::CloseSession { .. }) {
         assert_eq!(Logged::decode(&logged.encode()).as_ref(), Ok(&logged), "written and read back");
     }
@@ -20,7 +20,7 @@ pub(crate) fn transaction(bytes: &[u8]) {
     database.apply(&logged, &mut |_, _| {});
 }
 
-/// A snapshot without its seal, which is added: checksums keep nothing from being read.
+/// Appends a valid checksum to the input and reads it as a snapshot, so that fuzzing gets past the checksum check.
 pub(crate) fn sealed_snapshot(bytes: &[u8]) {
     let mut writer = Writer::default();
     writer.raw(bytes).long(simd_adler32::adler32(&bytes).into()).string("/");
@@ -29,7 +29,7 @@ pub(crate) fn sealed_snapshot(bytes: &[u8]) {
     directory_of(vec![DataFile::new("version-2/snapshot.1", bytes, len)]);
 }
 
-/// A snapshot and up to seven logs.
+/// Reads the input as a snapshot followed by up to seven transaction logs.
 pub(crate) fn directory(bytes: &[u8]) {
     let names = (0..).map(|number| match number {
         0 => "version-2/snapshot.0".to_string(),
@@ -40,7 +40,7 @@ pub(crate) fn directory(bytes: &[u8]) {
     directory_of(names.zip(split(bytes)).map(file).collect());
 }
 
-/// A directory is listed, judged and repaired, and what is repaired is not refused.
+/// Inspects, verifies and repairs a directory, and checks that a server would accept the repaired directory.
 fn directory_of(files: Vec<DataFile>) {
     let Ok(directory) = DataDir::from_files(files) else { return };
     let _ = directory.inspect();

@@ -1,4 +1,4 @@
-//! A sorted row of pairs, and of keys.
+//! A map and a set, each backed by a sorted `Vec`.
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -10,15 +10,15 @@ use serde::ser::{Serialize, Serializer};
 
 use crate::places;
 
-/// An ordered map in one sorted `Vec`.
+/// An ordered map backed by a sorted `Vec`.
 ///
-/// Invariant: keys rise strictly.
+/// Invariant: keys are strictly increasing.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Map<K, V> {
     rows: Vec<(K, V)>,
 }
 
-/// Pairs, in the order of their keys.
+/// An iterator over a map's entries in key order.
 pub type Iter<'a, K, V> =
     std::iter::Map<std::slice::Iter<'a, (K, V)>, fn(&'a (K, V)) -> (&'a K, &'a V)>;
 
@@ -27,87 +27,88 @@ fn pair<K, V>(row: &(K, V)) -> (&K, &V) {
 }
 
 impl<K, V> Map<K, V> {
-    /// Nothing.
+    /// Creates an empty collection without allocating.
     pub const fn new() -> Self {
         Self { rows: Vec::new() }
     }
 
-    /// How many pairs.
+    /// Returns the number of entries.
     pub fn len(&self) -> usize {
         self.rows.len()
     }
 
-    /// Whether there is none.
+    /// Whether the collection is empty.
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 
-    /// Forgets all pairs.
+    /// Removes all entries.
     pub fn clear(&mut self) {
         self.rows.clear();
     }
 
-    /// All pairs.
+    /// Iterates over the entries in key order.
     pub fn iter(&self) -> Iter<'_, K, V> {
         self.rows.iter().map(pair)
     }
 
-    /// All pairs, to change their values.
+    /// Iterates over the entries in key order, with mutable values.
     pub fn iter_mut(&mut self) -> impl DoubleEndedIterator<Item = (&K, &mut V)> {
         self.rows.iter_mut().map(|row| (&row.0, &mut row.1))
     }
 
-    /// All keys.
+    /// Iterates over the keys in ascending order.
     pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + ExactSizeIterator + Clone {
         self.rows.iter().map(|row| &row.0)
     }
 
-    /// All values.
+    /// Iterates over the values in key order.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> + ExactSizeIterator + Clone {
         self.rows.iter().map(|row| &row.1)
     }
 
-    /// All values, to change them.
+    /// Iterates mutably over the values in key order.
     pub fn values_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut V> {
         self.rows.iter_mut().map(|row| &mut row.1)
     }
 
-    /// All keys, taken out.
+    /// Consumes the map and yields its keys in ascending order.
     pub fn into_keys(self) -> impl DoubleEndedIterator<Item = K> {
         self.rows.into_iter().map(|row| row.0)
     }
 
-    /// All values, taken out.
+    /// Consumes the map and yields its values in key order.
     pub fn into_values(self) -> impl DoubleEndedIterator<Item = V> {
         self.rows.into_iter().map(|row| row.1)
     }
 
-    /// The pair of the smallest key.
+    /// Returns the entry with the smallest key.
     pub fn first_key_value(&self) -> Option<(&K, &V)> {
         self.rows.first().map(pair)
     }
 
-    /// The pair of the largest key.
+    /// Returns the entry with the largest key.
     pub fn last_key_value(&self) -> Option<(&K, &V)> {
         self.rows.last().map(pair)
     }
 
-    /// The pair at a place, counted from the smallest key.
+    /// Returns the entry at a zero-based position in key order.
     pub fn at(&self, place: usize) -> Option<(&K, &V)> {
         self.rows.get(place).map(pair)
     }
 
-    /// Takes the pair of the smallest key.
+    /// Removes and returns the entry with the smallest key.
     pub fn pop_first(&mut self) -> Option<(K, V)> {
         if self.rows.is_empty() { None } else { Some(self.rows.remove(0)) }
     }
 
-    /// Takes the pair of the largest key.
+    /// Removes and returns the entry with the largest key.
     pub fn pop_last(&mut self) -> Option<(K, V)> {
         self.rows.pop()
     }
 
-    /// Takes the pairs of which `takes` says so, as far as the iterator is driven.
+    /// Removes and yields the entries for which `takes` returns true. Entries that the iterator does not reach are
+    /// kept.
     pub fn extract_if(
         &mut self,
         mut takes: impl FnMut(&K, &mut V) -> bool,
@@ -115,14 +116,14 @@ impl<K, V> Map<K, V> {
         self.rows.extract_if(.., move |row| takes(&row.0, &mut row.1))
     }
 
-    /// Keeps the pairs of which `keep` says so.
+    /// Keeps only the entries for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
         self.rows.retain_mut(|row| keep(&row.0, &mut row.1));
     }
 }
 
 impl<K: Ord, V> Map<K, V> {
-    /// The place of a key, or the one where it would stand. Ever higher keys are the common case.
+    /// Returns the position of `key`, or its insertion point as an error. Optimized for ascending keys.
     fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where
         K: Borrow<Q>,
@@ -135,7 +136,7 @@ impl<K: Ord, V> Map<K, V> {
         }
     }
 
-    /// The value of a key.
+    /// Returns the value for `key`.
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -143,7 +144,7 @@ impl<K: Ord, V> Map<K, V> {
         self.find(key).ok().map(|place| &self.rows[place].1)
     }
 
-    /// The value of a key, to change it.
+    /// Returns a mutable reference to the value for `key`.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -151,7 +152,7 @@ impl<K: Ord, V> Map<K, V> {
         self.find(key).ok().map(|place| &mut self.rows[place].1)
     }
 
-    /// Whether a key is there.
+    /// Whether the map contains `key`.
     pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -159,7 +160,7 @@ impl<K: Ord, V> Map<K, V> {
         self.find(key).is_ok()
     }
 
-    /// Puts a value; gives the one that it replaces. A key that is there stays the one it was.
+    /// Inserts a value and returns the previous value, if any. An existing key is not replaced.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.find(&key) {
             Ok(place) => Some(std::mem::replace(&mut self.rows[place].1, value)),
@@ -170,7 +171,7 @@ impl<K: Ord, V> Map<K, V> {
         }
     }
 
-    /// Takes the value of a key.
+    /// Removes `key` and returns its value.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
@@ -178,7 +179,7 @@ impl<K: Ord, V> Map<K, V> {
         self.find(key).ok().map(|place| self.rows.remove(place).1)
     }
 
-    /// The value of a key; a key that is not there gets what `value` makes first.
+    /// Returns the value for `key`, first inserting the result of `value` if the key is missing.
     pub fn get_or_insert_with(&mut self, key: K, value: impl FnOnce() -> V) -> &mut V {
         let place = self.find(&key).unwrap_or_else(|place| {
             self.rows.insert(place, (key, value()));
@@ -187,7 +188,7 @@ impl<K: Ord, V> Map<K, V> {
         &mut self.rows[place].1
     }
 
-    /// The value of a key; a key that is not there gets the default one first.
+    /// Returns the value for `key`, first inserting the default value if the key is missing.
     pub fn get_or_default(&mut self, key: K) -> &mut V
     where
         V: Default,
@@ -195,7 +196,7 @@ impl<K: Ord, V> Map<K, V> {
         self.get_or_insert_with(key, V::default)
     }
 
-    /// The pairs within the bounds. Bounds that cross hold nothing.
+    /// Iterates over the entries within `bounds`. Inverted bounds yield an empty range.
     pub fn range<Q: Ord + ?Sized>(&self, bounds: impl RangeBounds<Q>) -> Iter<'_, K, V>
     where
         K: Borrow<Q>,
@@ -204,7 +205,7 @@ impl<K: Ord, V> Map<K, V> {
         self.rows[from..to].iter().map(pair)
     }
 
-    /// The pairs within the bounds, to change their values.
+    /// Iterates over the entries within `bounds`, with mutable values.
     pub fn range_mut<Q: Ord + ?Sized>(
         &mut self,
         bounds: impl RangeBounds<Q>,
@@ -216,7 +217,7 @@ impl<K: Ord, V> Map<K, V> {
         self.rows[from..to].iter_mut().map(|row| (&row.0, &mut row.1))
     }
 
-    /// Keeps the keys below `key`; gives the others.
+    /// Removes and returns the entries whose keys are greater than or equal to `key`.
     #[must_use]
     pub fn split_off<Q: Ord + ?Sized>(&mut self, key: &Q) -> Self
     where
@@ -326,56 +327,56 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for Pairs
     }
 }
 
-/// An ordered set in one sorted `Vec`.
+/// An ordered set backed by a sorted `Vec`.
 ///
-/// Invariant: members rise strictly.
+/// Invariant: elements are strictly increasing.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Set<K> {
     members: Vec<K>,
 }
 
 impl<K> Set<K> {
-    /// Nothing.
+    /// Creates an empty collection without allocating.
     pub const fn new() -> Self {
         Self { members: Vec::new() }
     }
 
-    /// How many members.
+    /// Returns the number of elements.
     pub fn len(&self) -> usize {
         self.members.len()
     }
 
-    /// Whether there is none.
+    /// Whether the collection is empty.
     pub fn is_empty(&self) -> bool {
         self.members.is_empty()
     }
 
-    /// Forgets all members.
+    /// Removes all elements.
     pub fn clear(&mut self) {
         self.members.clear();
     }
 
-    /// All members.
+    /// Iterates over the elements in ascending order.
     pub fn iter(&self) -> std::slice::Iter<'_, K> {
         self.members.iter()
     }
 
-    /// The smallest member.
+    /// Returns the smallest element.
     pub fn first(&self) -> Option<&K> {
         self.members.first()
     }
 
-    /// The largest member.
+    /// Returns the largest element.
     pub fn last(&self) -> Option<&K> {
         self.members.last()
     }
 
-    /// Takes the smallest member.
+    /// Removes and returns the smallest element.
     pub fn pop_first(&mut self) -> Option<K> {
         if self.members.is_empty() { None } else { Some(self.members.remove(0)) }
     }
 
-    /// Keeps the members of which `keep` says so.
+    /// Keeps only the elements for which `keep` returns true.
     pub fn retain(&mut self, keep: impl FnMut(&K) -> bool) {
         self.members.retain(keep);
     }
@@ -394,7 +395,7 @@ impl<K: Ord> Set<K> {
         }
     }
 
-    /// Whether a member is there.
+    /// Whether the set contains `key`.
     pub fn contains<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -402,7 +403,7 @@ impl<K: Ord> Set<K> {
         self.find(key).is_ok()
     }
 
-    /// Puts a member; whether it was not there.
+    /// Adds `key`. Returns false if it was already present.
     pub fn insert(&mut self, key: K) -> bool {
         let place = self.find(&key);
         if let Err(place) = place {
@@ -411,7 +412,7 @@ impl<K: Ord> Set<K> {
         place.is_err()
     }
 
-    /// Takes a member out; whether it was there.
+    /// Removes `key`. Returns false if it was not present.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -423,7 +424,7 @@ impl<K: Ord> Set<K> {
         place.is_ok()
     }
 
-    /// The members within the bounds. Bounds that cross hold nothing.
+    /// Iterates over the elements within `bounds`. Inverted bounds yield an empty range.
     pub fn range<Q: Ord + ?Sized>(&self, bounds: impl RangeBounds<Q>) -> std::slice::Iter<'_, K>
     where
         K: Borrow<Q>,
@@ -434,17 +435,17 @@ impl<K: Ord> Set<K> {
         self.members[from..to].iter()
     }
 
-    /// What is here and not there.
+    /// Iterates over the elements that are in `self` but not in `other`.
     pub fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a K> {
         self.members.iter().filter(|member| !other.contains(*member))
     }
 
-    /// What is in both.
+    /// Iterates over the elements that are in both sets.
     pub fn intersection<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a K> {
         self.members.iter().filter(|member| other.contains(*member))
     }
 
-    /// Whether all that is here is there.
+    /// Whether every element of `self` is in `other`.
     pub fn is_subset(&self, other: &Self) -> bool {
         self.members.iter().all(|member| other.contains(member))
     }

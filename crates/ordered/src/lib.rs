@@ -1,17 +1,17 @@
-//! Ordered tables whose code is small.
+//! Ordered collections that compile to little code.
 //!
-//! The worker holds some hundred tables of different keys and values, and a visitor downloads the
-//! code of each: a B-tree takes 4 to 6 KiB of WebAssembly a type, a sorted row of pairs a tenth.
+//! The web app's worker uses about a hundred different map and set types, and users download the code for each. A
+//! B-tree costs 4 to 6 KiB of WebAssembly per type. A sorted vector costs a tenth of that.
 //!
-//! | type | is | for |
+//! | Type | Representation | Use for |
 //! |---|---|---|
-//! | [`Map`], [`Set`] | one sorted `Vec` | what stays in the hundreds, or grows at its end |
-//! | [`SharedMap`], [`SharedSet`] | sorted blocks behind `Arc`s | large tables, and clones that are cheap |
-//! | [`SharedList`] | blocks behind `Arc`s | long rows that grow at their end, and their clones |
+//! | [`Map`], [`Set`] | One sorted `Vec` | Up to a few hundred entries, or keys inserted in ascending order |
+//! | [`SharedMap`], [`SharedSet`] | Sorted blocks behind `Arc`s | Large collections that must be cheap to clone |
+//! | [`SharedList`] | Blocks behind `Arc`s | Long lists that grow at the end and must be cheap to clone |
 //!
-//! All iterate in the order of their keys and look the same in serde's eyes as the standard
-//! library's. Lookups take logarithmic time. An insertion or a removal moves what lies behind it: in
-//! a [`Map`] all of it, in a [`SharedMap`] at most a block's pairs and a handle for each block.
+//! Maps and sets iterate in key order, and all types serialize like their standard library counterparts. Lookups take
+//! logarithmic time. Inserting or removing an entry shifts the entries after it. A [`Map`] shifts all of them. A
+//! [`SharedMap`] shifts at most one block's entries and one pointer per block.
 
 mod flat;
 mod list;
@@ -25,8 +25,8 @@ pub use sort::{sort_by, sort_by_key};
 
 use std::ops::{Bound, RangeBounds};
 
-/// First place in a row of `len` sorted keys that lies within the bounds, and the first behind them;
-/// `below` counts the keys below a key, `up_to` those below it and itself.
+/// Converts key bounds to a half-open range of positions in `len` sorted keys. `below` counts the keys that are less
+/// than a given key, and `up_to` counts the keys that are less than or equal to it.
 fn places<Q: ?Sized>(
     bounds: &impl RangeBounds<Q>,
     len: usize,

@@ -1,59 +1,59 @@
-//! A row of blocks behind `Arc`s: a clone is one handle.
+//! A copy-on-write list stored in blocks behind `Arc`s. Cloning it copies one pointer.
 
 use std::fmt;
 use std::sync::Arc;
 
-/// Members of a block.
+/// Number of elements in a full block.
 const BLOCK: usize = 64;
 
-/// A long row that grows at its end, cheap to clone.
+/// A list that grows at the end and is cheap to clone.
 ///
-/// Invariant: every block but the last holds `BLOCK` members, and none is empty.
+/// Invariant: no block is empty, and every block except the last holds `BLOCK` elements.
 #[derive(Clone, PartialEq, Eq)]
 pub struct SharedList<T> {
     blocks: Arc<Vec<Arc<Vec<T>>>>,
 }
 
 impl<T> SharedList<T> {
-    /// Nothing.
+    /// Creates an empty list.
     pub fn new() -> Self {
         Self { blocks: Arc::new(Vec::new()) }
     }
 
-    /// How many members.
+    /// Returns the number of elements.
     pub fn len(&self) -> usize {
         self.blocks.last().map_or(0, |last| (self.blocks.len() - 1) * BLOCK + last.len())
     }
 
-    /// Whether there is none.
+    /// Whether the list is empty.
     pub fn is_empty(&self) -> bool {
         self.blocks.is_empty()
     }
 
-    /// A member by its place.
+    /// Returns the element at a zero-based position.
     pub fn get(&self, place: usize) -> Option<&T> {
         self.blocks.get(place / BLOCK)?.get(place % BLOCK)
     }
 
-    /// The last member.
+    /// Returns the last element.
     pub fn back(&self) -> Option<&T> {
         self.blocks.last()?.last()
     }
 
-    /// All members.
+    /// Iterates over the elements from first to last.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &T> {
         self.blocks.iter().flat_map(|block| block.iter())
     }
 }
 
 impl<T: Clone> SharedList<T> {
-    /// A member by its place, to change it.
+    /// Returns a mutable reference to the element at a position, copying its block if it is shared.
     pub fn get_mut(&mut self, place: usize) -> Option<&mut T> {
         let block = Arc::make_mut(&mut self.blocks).get_mut(place / BLOCK)?;
         Arc::make_mut(block).get_mut(place % BLOCK)
     }
 
-    /// Puts a member at the end.
+    /// Appends an element.
     pub fn push_back(&mut self, member: T) {
         let blocks = Arc::make_mut(&mut self.blocks);
         match blocks.last_mut().filter(|last| last.len() < BLOCK) {
@@ -62,14 +62,14 @@ impl<T: Clone> SharedList<T> {
         }
     }
 
-    /// Takes the last member.
+    /// Removes and returns the last element.
     pub fn pop_back(&mut self) -> Option<T> {
         let last = self.back()?.clone();
         self.truncate(self.len() - 1);
         Some(last)
     }
 
-    /// Keeps the first members.
+    /// Keeps only the first `len` elements.
     pub fn truncate(&mut self, len: usize) {
         if len >= self.len() {
             return;

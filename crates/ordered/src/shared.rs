@@ -1,5 +1,6 @@
-//! Sorted blocks behind `Arc`s: a clone is one handle, and a change copies the block that it meets
-//! and the row of handles, each only when somebody else holds it too.
+//! A copy-on-write map and set, stored in sorted blocks behind `Arc`s.
+//!
+//! Clones share all blocks. A modification copies the affected block and the block list, and only if they are shared.
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -9,16 +10,18 @@ use std::sync::Arc;
 
 use crate::places;
 
-/// Most pairs of a block.
+/// Maximum number of entries in a block.
 const BLOCK: usize = 64;
 
 type Block<K, V> = Arc<Vec<(K, V)>>;
 
-/// An ordered map for many pairs, cheap to clone.
+/// An ordered map for many entries that is cheap to clone.
 ///
-/// Invariants: no block is empty or holds more than `BLOCK` pairs; keys rise strictly, within a
-/// block and from block to block; `firsts` has the first key of each block, so that a search meets
-/// one block alone; `len` counts the pairs.
+/// Invariants:
+///
+/// - Every block holds between 1 and `BLOCK` entries, and `len` is the total.
+/// - Keys are strictly increasing, within and across blocks.
+/// - `firsts` holds the first key of each block, so that a lookup reads only one block.
 #[derive(Clone)]
 pub struct SharedMap<K, V> {
     blocks: Arc<Vec<Block<K, V>>>,
@@ -26,54 +29,54 @@ pub struct SharedMap<K, V> {
     len: usize,
 }
 
-/// Where a key that is not in a map would stand, as long as no pair comes or goes.
+/// The insertion point of a missing key. It is valid until an entry is inserted or removed.
 #[derive(Clone, Copy, Debug)]
 pub struct Vacancy(usize, usize);
 
 impl<K, V> SharedMap<K, V> {
-    /// Nothing.
+    /// Creates an empty collection.
     pub fn new() -> Self {
         Self { blocks: Arc::new(Vec::new()), firsts: Arc::new(Vec::new()), len: 0 }
     }
 
-    /// How many pairs.
+    /// Returns the number of entries.
     pub fn len(&self) -> usize {
         self.len
     }
 
-    /// Whether there is none.
+    /// Whether the collection is empty.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// All pairs.
+    /// Iterates over the entries in key order.
     pub fn iter(&self) -> Iter<'_, K, V> {
         Iter { blocks: &self.blocks, front: (0, 0), back: (self.blocks.len(), 0) }
     }
 
-    /// All keys.
+    /// Iterates over the keys in ascending order.
     pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> {
         self.iter().map(|(key, _)| key)
     }
 
-    /// All values.
+    /// Iterates over the values in key order.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> {
         self.iter().map(|(_, value)| value)
     }
 
-    /// The pair of the smallest key.
+    /// Returns the entry with the smallest key.
     pub fn first_key_value(&self) -> Option<(&K, &V)> {
         self.iter().next()
     }
 
-    /// The pair of the largest key.
+    /// Returns the entry with the largest key.
     pub fn last_key_value(&self) -> Option<(&K, &V)> {
         self.iter().next_back()
     }
 }
 
 impl<K: Ord, V> SharedMap<K, V> {
-    /// The block in which a key is or would be; 0 when there is no block.
+    /// Returns the block that contains or would contain `key`, or 0 if the map is empty.
     fn block_of<Q: Ord + ?Sized>(&self, key: &Q) -> usize
     where
         K: Borrow<Q>,
@@ -81,7 +84,7 @@ impl<K: Ord, V> SharedMap<K, V> {
         self.firsts.partition_point(|first| first.borrow() <= key).saturating_sub(1)
     }
 
-    /// Block and row of a key, or where it would stand.
+    /// Returns the block and row of `key`, or its insertion point as an error.
     fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Result<(usize, usize), (usize, usize)>
     where
         K: Borrow<Q>,
@@ -94,7 +97,7 @@ impl<K: Ord, V> SharedMap<K, V> {
         }
     }
 
-    /// The value of a key.
+    /// Returns the value for `key`.
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -102,7 +105,7 @@ impl<K: Ord, V> SharedMap<K, V> {
         self.find(key).ok().map(|(block, row)| &self.blocks[block][row].1)
     }
 
-    /// Whether a key is there.
+    /// Whether the map contains `key`.
     pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -110,7 +113,7 @@ impl<K: Ord, V> SharedMap<K, V> {
         self.find(key).is_ok()
     }
 
-    /// Where a key would stand; nothing if it is there.
+    /// Returns the insertion point for `key`, or `None` if the key is present.
     pub fn vacancy<Q: Ord + ?Sized>(&self, key: &Q) -> Option<Vacancy>
     where
         K: Borrow<Q>,
@@ -118,12 +121,12 @@ impl<K: Ord, V> SharedMap<K, V> {
         self.find(key).err().map(|(block, row)| Vacancy(block, row))
     }
 
-    /// The pairs within the bounds. Bounds that cross hold nothing.
+    /// Iterates over the entries within `bounds`. Inverted bounds yield an empty range.
     pub fn range<Q: Ord + ?Sized>(&self, bounds: impl RangeBounds<Q>) -> Iter<'_, K, V>
     where
         K: Borrow<Q>,
     {
-        // Places are numbered through, so that two of them compare and cross as numbers do.
+        // Encode each (block, row) position as one number, so that positions can be compared.
         let number = |(block, row): (usize, usize)| block * (BLOCK + 1) + row;
         let below = |key: &Q| number(self.find(key).unwrap_or_else(|place| place));
         let up_to = |key: &Q| match self.find(key) {
@@ -136,7 +139,7 @@ impl<K: Ord, V> SharedMap<K, V> {
         Iter { blocks: &self.blocks, front: self.tidy(place(from)), back: self.tidy(place(to)) }
     }
 
-    /// The place behind a block's last row is the next block's first one.
+    /// Normalizes the position after a block's last row to the first row of the next block.
     fn tidy(&self, (block, row): (usize, usize)) -> (usize, usize) {
         let is_behind = self.blocks.get(block).is_some_and(|rows| rows.len() == row);
         if is_behind { (block + 1, 0) } else { (block, row) }
@@ -148,7 +151,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         Arc::make_mut(&mut Arc::make_mut(&mut self.blocks)[block])
     }
 
-    /// The value of a key, to change it.
+    /// Returns a mutable reference to the value for `key`.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -157,8 +160,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         Some(&mut self.rows_mut(block)[row].1)
     }
 
-    /// Where a key is, or where it would stand. Ever higher keys are the common case: they are compared
-    /// with the last one only.
+    /// Like `find`, with a fast path for ascending keys that compares only with the last key.
     fn find_to_insert(&self, key: &K) -> Result<(usize, usize), (usize, usize)> {
         match self.blocks.last() {
             Some(rows) if rows[rows.len() - 1].0 < *key => Err((self.blocks.len() - 1, rows.len())),
@@ -166,7 +168,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         }
     }
 
-    /// Puts a value; gives the one that it replaces. A key that is there stays the one it was.
+    /// Inserts a value and returns the previous value, if any. An existing key is not replaced.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.find_to_insert(&key) {
             Ok((block, row)) => Some(std::mem::replace(&mut self.rows_mut(block)[row].1, value)),
@@ -177,12 +179,12 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         }
     }
 
-    /// Puts a pair where its key was found to be missing.
+    /// Inserts an entry at the position that `vacancy` returned for its key.
     pub fn fill(&mut self, Vacancy(block, row): Vacancy, key: K, value: V) {
         self.insert_at((block, row), (key, value));
     }
 
-    /// The value of a key; a key that is not there gets the default one first.
+    /// Returns the value for `key`, first inserting the default value if the key is missing.
     pub fn get_or_default(&mut self, key: K) -> &mut V
     where
         V: Default,
@@ -192,7 +194,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         &mut self.rows_mut(block)[row].1
     }
 
-    /// Puts a pair where it belongs; gives the place that it has then.
+    /// Inserts an entry at its insertion point and returns its final position.
     fn insert_at(&mut self, (block, row): (usize, usize), pair: (K, V)) -> (usize, usize) {
         self.len += 1;
         let blocks = Arc::make_mut(&mut self.blocks);
@@ -205,7 +207,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
                 blocks.insert(block + 1, Arc::new(upper));
                 if row <= BLOCK / 2 { (block, row) } else { (block + 1, row - BLOCK / 2) }
             }
-            // Ever higher keys, of the map or of a part of it, leave full blocks behind.
+            // Start a new block instead of splitting, so that ascending insertions leave full blocks behind.
             found => {
                 let next = if found.is_some() { block + 1 } else { 0 };
                 Arc::make_mut(&mut self.firsts).insert(next, pair.0.clone());
@@ -220,7 +222,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         (block, row)
     }
 
-    /// Takes the value of a key.
+    /// Removes `key` and returns its value.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
@@ -239,7 +241,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
         Some(value)
     }
 
-    /// Puts what is left of a block to its successor's, when that leaves room to grow.
+    /// Merges a block with the next block if the result still has space to grow.
     fn join(&mut self, block: usize) {
         let blocks = Arc::make_mut(&mut self.blocks);
         let left = blocks[block].len();
@@ -247,7 +249,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
             Some(next) if left + next.len() <= BLOCK / 2 => {
                 let mut next = std::mem::take(Arc::make_mut(next));
                 Arc::make_mut(&mut blocks[block]).append(&mut next);
-                // A block that had nothing left begins with its successor's first key now.
+                // If the block was empty, its first key is now the first key of the next block.
                 (block + 1, if left == 0 { block } else { block + 1 })
             }
             Some(_) | None if left == 0 => (block, block),
@@ -258,12 +260,12 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
     }
 }
 
-/// Pairs, in the order of their keys.
+/// An iterator over a map's entries in key order.
 pub struct Iter<'a, K, V> {
     blocks: &'a [Block<K, V>],
-    /// Block and row of the first pair.
+    /// Block and row of the first remaining entry.
     front: (usize, usize),
-    /// Block and row behind the last one.
+    /// Block and row just past the last remaining entry.
     back: (usize, usize),
 }
 
@@ -350,41 +352,41 @@ impl<'a, K, V> IntoIterator for &'a SharedMap<K, V> {
     }
 }
 
-/// An ordered set for many members, cheap to clone: a [`SharedMap`] of nothing.
+/// An ordered set for many elements that is cheap to clone. It is a [`SharedMap`] with `()` values.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct SharedSet<K> {
     members: SharedMap<K, ()>,
 }
 
 impl<K> SharedSet<K> {
-    /// Nothing.
+    /// Creates an empty collection.
     pub fn new() -> Self {
         Self { members: SharedMap::new() }
     }
 
-    /// How many members.
+    /// Returns the number of elements.
     pub fn len(&self) -> usize {
         self.members.len()
     }
 
-    /// Whether there is none.
+    /// Whether the collection is empty.
     pub fn is_empty(&self) -> bool {
         self.members.is_empty()
     }
 
-    /// All members.
+    /// Iterates over the elements in ascending order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &K> + Clone {
         self.members.iter().map(|(member, ())| member)
     }
 
-    /// The smallest member.
+    /// Returns the smallest element.
     pub fn first(&self) -> Option<&K> {
         self.iter().next()
     }
 }
 
 impl<K: Ord + Clone> SharedSet<K> {
-    /// Whether a member is there.
+    /// Whether the set contains `key`.
     pub fn contains<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -392,12 +394,12 @@ impl<K: Ord + Clone> SharedSet<K> {
         self.members.contains_key(key)
     }
 
-    /// Puts a member; whether it was not there.
+    /// Adds `key`. Returns false if it was already present.
     pub fn insert(&mut self, key: K) -> bool {
         self.members.insert(key, ()).is_none()
     }
 
-    /// Takes a member out; whether it was there.
+    /// Removes `key`. Returns false if it was not present.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -405,7 +407,7 @@ impl<K: Ord + Clone> SharedSet<K> {
         self.members.remove(key).is_some()
     }
 
-    /// The members within the bounds. Bounds that cross hold nothing.
+    /// Iterates over the elements within `bounds`. Inverted bounds yield an empty range.
     pub fn range<Q: Ord + ?Sized>(
         &self,
         bounds: impl RangeBounds<Q>,

@@ -1,15 +1,16 @@
-//! Sorting with one sorting algorithm in the program: the standard library's takes 4 KiB a type.
+//! Stable sorting with a single copy of the algorithm for all element types. The standard library's sort adds 4 KiB of
+//! code per type.
 
 use std::cmp::Ordering;
 
-/// Sorts; equal rows keep their order.
+/// Sorts with a comparison function. The sort is stable.
 pub fn sort_by<T>(rows: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
     let mut order: Vec<usize> = (0..rows.len()).collect();
     sort_places(&mut order, &|one, other| compare(&rows[one], &rows[other]));
     put_in_order(rows, order);
 }
 
-/// Sorts by a key; equal rows keep their order.
+/// Sorts by a key. The sort is stable.
 pub fn sort_by_key<T, K: Ord>(rows: &mut [T], key: impl Fn(&T) -> K) {
     sort_by(rows, |one, other| key(one).cmp(&key(other)));
 }
@@ -18,7 +19,7 @@ fn sort_places(places: &mut [usize], compare: &dyn Fn(usize, usize) -> Ordering)
     places.sort_unstable_by(|one, other| compare(*one, *other).then(one.cmp(other)));
 }
 
-/// Brings the row of `order[n]` to place `n`, for all `n`, cycle by cycle.
+/// Moves the element at `order[n]` to position `n` for every `n`, one permutation cycle at a time.
 fn put_in_order<T>(rows: &mut [T], mut order: Vec<usize>) {
     for start in 0..order.len() {
         let mut hole = start;

@@ -1,4 +1,4 @@
-//! `say!` and `#[derive(Say)]`. They are used through the crate `phrase`, which documents them.
+//! Implements `say!` and `#[derive(Say)]`. The `phrase` crate re-exports and documents them.
 
 mod sentence;
 
@@ -9,14 +9,14 @@ use syn::{Attribute, Data, DeriveInput, Error, Fields, parse_macro_input};
 
 use sentence::Sentence;
 
-/// Makes a `Phrase` of the arguments of `format!`, which `"context" =>` may precede.
+/// Creates a `Phrase` from `format!` arguments, optionally preceded by `"context" =>`.
 #[proc_macro]
 pub fn say(input: TokenStream) -> TokenStream {
     let sentence = parse_macro_input!(input as Sentence);
     sentence.expand(&[]).unwrap_or_else(Error::into_compile_error).into()
 }
 
-/// Implements `Say` and `Display` by the `#[say(…)]` of a struct or of each variant.
+/// Implements `Say` and `Display` from the `#[say(…)]` attribute on a struct or on each enum variant.
 #[proc_macro_derive(Say, attributes(say))]
 pub fn derive_say(input: TokenStream) -> TokenStream {
     let input = parse_macro_input!(input as DeriveInput);
@@ -55,7 +55,7 @@ fn derive(input: &DeriveInput) -> syn::Result<Tokens> {
     })
 }
 
-/// Binds the fields of a variant, those of a tuple as `field0`, `field1`, …, and says its sentence.
+/// Generates the match arm that builds a variant's phrase. Tuple fields are bound as `field0`, `field1` and so on.
 fn arm(path: &Tokens, attributes: &[Attribute], fields: &Fields) -> syn::Result<Tokens> {
     let attribute = attributes.iter().find(|attribute| attribute.path().is_ident("say"));
     let attribute = attribute.ok_or_else(|| Error::new_spanned(path, "`#[say(…)]` is missing"))?;

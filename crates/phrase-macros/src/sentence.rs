@@ -1,11 +1,11 @@
-//! The arguments of `say!`, and the call that they become.
+//! Parses the arguments of `say!` and generates the call that builds the phrase.
 
 use proc_macro2::{Ident, Span, TokenStream as Tokens};
 use quote::{ToTokens as _, format_ident, quote};
 use syn::parse::{Parse, ParseStream};
 use syn::{Error, Expr, LitStr, Token};
 
-/// As in `phrase::form`.
+/// These markers must match the constants in `phrase::form`.
 const HOLE: char = '\u{1a}';
 const CONTEXT_END: char = '\u{4}';
 
@@ -43,7 +43,7 @@ impl Parse for Sentence {
 }
 
 impl Sentence {
-    /// Writes the call. `{0}`, `{1}`, … are the `fields` of a tuple, if there are some.
+    /// Generates the call. If `fields` is not empty, `{0}`, `{1}` and so on refer to those tuple fields.
     pub(crate) fn expand(&self, fields: &[Ident]) -> syn::Result<Tokens> {
         let (pattern, placeholders) = self.split()?;
         let bound: Vec<Ident> = (0..self.arguments.len())
@@ -87,7 +87,8 @@ impl Sentence {
         })
     }
 
-    /// A value with a format of its own is text; any other one keeps what it says.
+    /// Generates one argument. A value with a format spec becomes plain text; other values stay translatable if they
+    /// implement `Say`.
     fn fact(&self, value: &Tokens, spec: &str) -> Tokens {
         if spec.is_empty() {
             return quote!((&::phrase::fact::Value(#value)).fact());
@@ -100,7 +101,7 @@ impl Sentence {
         self.arguments.iter().position(|(one, _)| one.as_ref().is_some_and(|one| one == name))
     }
 
-    /// Takes the placeholders out of the format, and leaves a hole for each.
+    /// Replaces each placeholder in the format string with `HOLE`. Returns the pattern and the placeholders.
     fn split(&self) -> syn::Result<(String, Vec<Placeholder>)> {
         let context = self.context.as_ref().map(|one| format!("{}{CONTEXT_END}", one.value()));
         let (mut pattern, mut placeholders) = (context.unwrap_or_default(), Vec::new());

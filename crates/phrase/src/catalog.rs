@@ -1,10 +1,10 @@
-//! The translations of one language, and which language this program speaks.
+//! Translation catalogs, and the current thread's display language.
 
 use std::cell::Cell;
 
 use crate::form::CONTEXT_END;
 
-/// Patterns with their translations, sorted. The default one is empty, which is English.
+/// One language's translations, sorted by pattern. The default catalog is empty, which selects English.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Catalog(&'static [(&'static str, &'static str)]);
 
@@ -13,8 +13,8 @@ thread_local! {
 }
 
 impl Catalog {
-    /// Reads a language as `cargo xtask` writes it for the site: the patterns in the order of their bytes, each followed by
-    /// its translation, with a NUL after each of both. It stays in memory.
+    /// Parses a catalog in the format that `cargo xtask` writes for the site: alternating patterns and translations,
+    /// each terminated by NUL, sorted bytewise by pattern. The file's memory is never freed.
     pub fn of(file: String) -> Option<Catalog> {
         let (mut rest, mut rows): (&str, _) = (file.leak(), Vec::new());
         while !rest.is_empty() {
@@ -39,12 +39,13 @@ impl Catalog {
     }
 }
 
-/// Makes `Display` of every phrase and text write this language from now on, on this thread.
+/// Sets the language that `Display` uses for all phrases and texts on this thread.
 pub fn speak(catalog: Catalog) {
     SPOKEN.set(catalog);
 }
 
-/// Translates a text that comes from a file, such as a sentence of a story. One that the language lacks stays as it is.
+/// Translates text that was loaded from a file, such as a sentence in a story. Returns the text unchanged if it has no
+/// translation.
 pub fn looked_up<'a>(context: &str, text: &'a str) -> &'a str {
     Catalog::spoken().get(&format!("{context}{CONTEXT_END}{text}")).unwrap_or(text)
 }

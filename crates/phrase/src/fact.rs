@@ -1,16 +1,16 @@
-//! How `say!` tells a value that is said from one that is only displayed.
+//! Lets `say!` distinguish arguments that implement `Say` from arguments that only implement `Display`.
 //!
-//! It calls `(&Value(x)).fact()`. Method lookup finds [`OfSay`] without a further reference, and so prefers it.
+//! The macro calls `(&Value(x)).fact()`. Method lookup prefers [`OfSay`], because it applies without an extra autoref.
 
 use std::fmt::Display;
 
 use crate::Say;
 
-/// What fills a hole of a pattern.
+/// An argument for a placeholder in a pattern.
 pub enum Fact<'a> {
-    /// A phrase of its own.
+    /// A nested message, which is translated too.
     Said(&'a dyn Say),
-    /// The same text in every language.
+    /// Plain text, which is the same in every language.
     Shown(&'a dyn Display),
 }
 

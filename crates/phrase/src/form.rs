@@ -1,4 +1,4 @@
-//! A phrase as one string, in which it is kept, sent and stored.
+//! Encodes a phrase as a single string (its *form*), which is used in memory, in messages and in storage.
 //!
 //! ```text
 //! form     = { text | sentence }
@@ -6,7 +6,8 @@
 //! pattern  = [ context CONTEXT_END ] { text | HOLE }
 //! ```
 //!
-//! In text, `ESCAPE` precedes the three marks and itself. Any string can be written out: a stored one may be damaged.
+//! In text, `OPEN`, `NEXT`, `CLOSE` and `ESCAPE` are each preceded by `ESCAPE`. Rendering accepts any string, because a
+//! stored form may be corrupt.
 
 use crate::Catalog;
 
@@ -17,7 +18,7 @@ const ESCAPE: char = '\u{10}';
 pub(crate) const CONTEXT_END: char = '\u{4}';
 pub(crate) const HOLE: char = '\u{1a}';
 
-/// Sentences within sentences. Each level copies its text once.
+/// Maximum nesting depth of sentences. Each level copies its text once.
 const DEPTH_MAX: usize = 32;
 
 /// Appends text that is the same in every language.
@@ -35,7 +36,7 @@ pub(crate) fn english(pattern: &str) -> &str {
     pattern.split_once(CONTEXT_END).map_or(pattern, |(_, text)| text)
 }
 
-/// Measures the longest beginning of a form that fits and does not end within a sentence.
+/// Returns the length of the longest prefix that fits in `bytes_max` and does not end inside a sentence.
 pub(crate) fn whole_bytes(form: &str, bytes_max: usize) -> usize {
     let (mut whole, mut depth, mut is_escaped) = (0, 0_usize, false);
     for (at, letter) in form[..form.floor_char_boundary(bytes_max)].char_indices() {
@@ -53,12 +54,12 @@ pub(crate) fn whole_bytes(form: &str, bytes_max: usize) -> usize {
     whole
 }
 
-/// Writes a form in the language of a catalog.
+/// Renders a form in the catalog's language.
 pub(crate) fn written(form: &str, catalog: Catalog) -> String {
     written_part(&mut form.chars(), catalog, 0).0
 }
 
-/// Writes up to the end of a pattern or fact, and says whether another fact follows.
+/// Renders up to the end of a pattern or argument. Also returns whether another argument follows.
 fn written_part(
     letters: &mut std::str::Chars<'_>,
     catalog: Catalog,
@@ -85,7 +86,8 @@ fn written_part(
     (text, false)
 }
 
-/// English has its facts in their order. In a translation, a letter after each hole says which one it takes: `a` is the first.
+/// Substitutes the arguments into a pattern. English patterns use them in order. In a translation, a letter after each
+/// placeholder selects the argument, starting with `a`.
 fn fill(text: &mut String, pattern: &str, translation: Option<&str>, facts: &mut [String]) {
     let mut letters = translation.unwrap_or_else(|| english(pattern)).chars();
     let mut holes = 0;
@@ -96,7 +98,7 @@ fn fill(text: &mut String, pattern: &str, translation: Option<&str>, facts: &mut
         }
         let named = translation.and_then(|_| letters.next());
         let at = named.map_or(holes, |named| (named as usize).wrapping_sub('a' as usize));
-        // Taken, so that no form is written out to many times its length.
+        // Use each argument only once, so that the output cannot grow to many times the size of the form.
         text.push_str(&facts.get_mut(at).map(std::mem::take).unwrap_or_default());
         holes += 1;
     }

@@ -1,8 +1,10 @@
-//! What is said, as a pattern and its facts, so that a page can write it in any language.
+//! Translatable messages. A message keeps its pattern and arguments separate, so the web app can display it in any
+//! supported language.
 //!
-//! [`say!`] takes the arguments of `format!`. Its [`Phrase`] is the English sentence for whoever reads it as a `str`, and
-//! keeps apart the pattern and each fact. A fact that is itself said ([`Say`]) stays a phrase; any other one is text, and
-//! is never translated. Only a program that calls [`speak`] gets another language out of `Display`, and only the page does.
+//! [`say!`] takes the same arguments as `format!` and returns a [`Phrase`]. Used as a `str`, a phrase is its English
+//! text. An argument (a *fact* in this crate's API) is translated too if it implements [`Say`]. Any other argument
+//! becomes plain text and is never translated. `Display` produces English unless the program has called [`speak`],
+//! which only the web app does.
 //!
 //! ```
 //! use phrase::{Say, say};
@@ -17,11 +19,11 @@
 //! assert_eq!(say!("{node} does not start: {}", Cause::Gap(7)), "n2 does not start: entry 7 is missing");
 //! ```
 //!
-//! A pattern is a whole sentence or clause, since languages order their words differently. Where English has a singular and
-//! a plural, there are two patterns. Where one English text has two meanings, a context tells them apart:
-//! `text!("keyboard" => "Keys")`. `cargo xtask words` collects the patterns of all crates for the files of the languages.
+//! A pattern must be a whole sentence or clause, because word order differs between languages. Use separate patterns
+//! for the singular and the plural. If one English text has two meanings, add a context to distinguish them:
+//! `text!("keyboard" => "Keys")`. `cargo xtask words` collects the patterns from all crates into the translation files.
 
-// The macros name this crate from outside.
+// The macros expand to `::phrase` paths, which must also resolve inside this crate.
 extern crate self as phrase;
 
 mod catalog;
@@ -37,9 +39,9 @@ pub use crate::catalog::{Catalog, looked_up, speak};
 pub use crate::sentence::Phrase;
 pub use crate::text::Text;
 
-/// Something that can be said in any language. For errors and other plain types it is derived.
+/// A value that can be converted to a translatable message. Errors and other plain types derive this trait.
 pub trait Say {
-    /// Gives its pattern and facts.
+    /// Returns the message for this value.
     fn say(&self) -> Phrase;
 }
 

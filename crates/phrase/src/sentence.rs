@@ -1,7 +1,7 @@
-//! A sentence with its facts.
+//! Defines `Phrase`, a translatable message with its arguments.
 //!
-//! Compared, hashed, debugged and written as JSON, a phrase is its English text. A binary format gets one string too, which
-//! keeps pattern and facts; so a field can change from `String` to `Phrase`, and what was stored before still opens.
+//! Comparison, hashing, `Debug` and JSON use the English text. Binary formats store one string that preserves the
+//! pattern and arguments. A field can therefore change from `String` to `Phrase` without breaking stored data.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -13,20 +13,21 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::fact::Fact;
 use crate::{Catalog, Say, Text, form, say, text};
 
-/// Begins a serialised form. It is no character of any text.
+/// Marks a serialized form. This Unicode noncharacter does not occur in normal text.
 const SERIALISED: char = '\u{fdd0}';
 
-/// See the module's head. One that is made `from` a string is the same in every language.
+/// A translatable message that dereferences to its English text. A phrase created `from` a string is never translated.
 #[derive(Clone, Default)]
 pub struct Phrase(
-    /// Boxed, since errors and views have many: each move of one is code that a visitor downloads.
+    /// Boxed to reduce the download size: errors and views hold many phrases, and moving a larger value takes more
+    /// code.
     Option<Box<Parts>>,
 );
 
 #[derive(Clone, Default)]
 struct Parts {
     english: String,
-    /// Empty where there is nothing to translate.
+    /// The encoded pattern and arguments. Empty if there is nothing to translate.
     form: String,
 }
 
@@ -47,7 +48,7 @@ impl From<Parts> for Phrase {
 }
 
 impl Phrase {
-    /// Makes an empty one.
+    /// Creates an empty phrase without allocating.
     pub const fn new() -> Phrase {
         Phrase(None)
     }
@@ -70,7 +71,7 @@ impl Phrase {
         parts.into()
     }
 
-    /// Joins phrases with a separator that is itself a text, such as `text!("; ")`.
+    /// Joins phrases with a translatable separator, such as `text!("; ")`.
     pub fn join<T: Say>(items: impl IntoIterator<Item = T>, separator: Text) -> Phrase {
         let mut all = Phrase::new();
         for (at, item) in items.into_iter().enumerate() {
@@ -87,11 +88,12 @@ impl Phrase {
         Phrase::join(items, text!("list" => ", "))
     }
 
-    /// Joins sentences that have their full stops.
+    /// Joins complete sentences, which must already have their final punctuation.
     pub fn sentences<T: Say>(items: impl IntoIterator<Item = T>) -> Phrase {
         let mut items = items.into_iter();
         let mut all = items.next().map(|first| first.say()).unwrap_or_default();
-        // Not every language has a blank there, and no translation is empty.
+        // Some languages put no space between sentences. The pattern includes the next sentence because a translation
+        // cannot be empty.
         items.for_each(|next| all.push(&say!("a sentence after another" => " {next}")));
         all
     }
@@ -108,7 +110,7 @@ impl Phrase {
         parts.append(&next);
     }
 
-    /// Counts what a binary format keeps of it: pattern and facts take more room than the English text.
+    /// Returns the size in bytes that a binary format stores. With a pattern, this is larger than the English text.
     pub fn stored_bytes(&self) -> usize {
         match self.form() {
             "" => self.len(),
@@ -116,7 +118,8 @@ impl Phrase {
         }
     }
 
-    /// Drops its end, so that at most so many bytes are [stored](Phrase::stored_bytes). A sentence stays whole or goes.
+    /// Shortens the phrase to at most `bytes_max` [stored bytes](Phrase::stored_bytes). Each translatable sentence is
+    /// kept or removed as a whole.
     pub fn truncate(&mut self, bytes_max: usize) {
         let room = bytes_max.saturating_sub(SERIALISED.len_utf8());
         *self = match self.form() {
@@ -125,22 +128,22 @@ impl Phrase {
         };
     }
 
-    /// Returns it in English, whatever is spoken.
+    /// Returns the English text, regardless of the current language.
     pub fn english(&self) -> &str {
         self.0.as_ref().map_or("", |parts| &parts.english)
     }
 
-    /// Returns it in English, and forgets its pattern.
+    /// Converts the phrase into its English text, discarding the pattern.
     pub fn into_english(self) -> String {
         self.0.map(|parts| parts.english).unwrap_or_default()
     }
 
-    /// Returns it in the language that is spoken.
+    /// Returns the text in the current language.
     pub fn spoken(&self) -> String {
         self.translated().unwrap_or_else(|| self.english().to_owned())
     }
 
-    /// Does the same with one that is not needed any more.
+    /// Converts the phrase into its text in the current language.
     pub fn into_spoken(self) -> String {
         self.translated().unwrap_or_else(|| self.into_english())
     }

@@ -1,4 +1,4 @@
-//! A sentence without facts, for constants and tables.
+//! Defines `Text`, a translatable message without arguments, for use in constants and tables.
 
 use std::fmt;
 
@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use crate::{Catalog, Phrase, Say, form};
 
-/// Makes a [`Text`] of a literal, which `"context" =>` may precede. Braces in it are only braces.
+/// Creates a [`Text`] from a string literal, optionally preceded by `"context" =>`. Braces have no special meaning.
 #[macro_export]
 macro_rules! text {
     ($text:literal $(,)?) => {
@@ -17,28 +17,29 @@ macro_rules! text {
     };
 }
 
-/// A constant text. [`text!`] marks it as translatable with the character that ends a context, even an empty context.
+/// A constant message. [`text!`] marks it as translatable by including the context terminator, even if the context is
+/// empty.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Text(&'static str);
 
 impl Text {
-    /// Makes a text that is never translated, such as a name from the source code in a table of texts.
+    /// Creates a text that is never translated, such as an identifier in a table of texts.
     pub const fn of(name: &'static str) -> Text {
         Text(name)
     }
 
-    /// Returns it in English.
+    /// Returns the English text.
     pub fn english(self) -> &'static str {
         form::english(self.0)
     }
 
-    /// Returns it in the language that is spoken.
+    /// Returns the text in the current language.
     pub fn spoken(self) -> &'static str {
         let translated = self.pattern().and_then(|pattern| Catalog::spoken().get(pattern));
         translated.unwrap_or_else(|| self.english())
     }
 
-    /// Returns its key in a catalog. A name has none.
+    /// Returns the catalog key, or `None` if the text is not translatable.
     fn pattern(self) -> Option<&'static str> {
         let (context, text) = self.0.split_once(form::CONTEXT_END)?;
         Some(if context.is_empty() { text } else { self.0 })

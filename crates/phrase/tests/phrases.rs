@@ -1,4 +1,4 @@
-//! A phrase is English for the command, keeps its facts on its way to the page, and is written there in any language.
+//! Tests that a phrase prints as English by default, keeps its arguments when serialized, and can then be translated.
 
 use phrase::{Catalog, Phrase, Say, Text, looked_up, say, speak, text};
 use proptest::prelude::*;

@@ -52,7 +52,7 @@ impl Unstable {
         self.offset
     }
 
-    /// The first index that need not be read from storage.
+    /// Returns the first index held in memory. Earlier entries must be read from storage.
     pub(crate) fn kept(&self) -> u64 {
         self.kept
     }
@@ -65,12 +65,12 @@ impl Unstable {
         position(self.end - self.offset)
     }
 
-    /// The first index, if a snapshot decides it.
+    /// Returns the first index of the log if a pending snapshot determines it.
     pub(crate) fn first_index(&self) -> Option<u64> {
         self.snapshot.as_ref().map(|snapshot| snapshot.metadata.index + 1)
     }
 
-    /// The term at `index`, if it is not storage's.
+    /// Returns the term at `index`, or `None` if that entry is not held here.
     pub(crate) fn term(&self, index: u64) -> Option<u64> {
         if index >= self.kept {
             return self.entry(index).map(|entry| entry.term);
@@ -94,14 +94,14 @@ impl Unstable {
         self.end - self.row.len() as u64
     }
 
-    /// The piece that holds the entry at `index`, which must be in one, and where in it.
+    /// Returns the piece that contains `index` and the entry's position in it. The entry must be in a piece.
     fn locate(&self, index: u64) -> (&Entries, usize) {
         let number = self.pieces.partition_point(|piece| piece[0].index <= index) - 1;
         let piece = &self.pieces[number];
         (piece, position(index - piece[0].index))
     }
 
-    /// The entry at `index`, if it is the last one and not shared.
+    /// Returns the entry at `index` if it is the last entry of `row`.
     #[inline]
     pub(crate) fn last_at(&self, index: u64) -> Option<&Entry> {
         self.row.last().filter(|entry| entry.index == index)

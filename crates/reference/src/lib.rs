@@ -1,8 +1,8 @@
-//! What tests need from outside the repository: reference data, the programs of real servers, and the test tier.
+//! Gives tests access to external resources: reference data, real server binaries and the current test tier.
 //!
-//! The data is in the folder `QUORARIUM_SHARED`, by default `shared` beside the checkout. A test that lacks data or a
-//! program prints `SKIPPED: TEST needs WHAT` and returns; `cargo xtask test` counts it as skipped. With
-//! `QUORARIUM_REQUIRE_SHARED=1` it fails instead.
+//! Reference data is read from the directory `QUORARIUM_SHARED`, which defaults to `shared` next to the checkout. If
+//! data or a binary is missing, the test prints `SKIPPED: TEST needs WHAT` and returns, and `cargo xtask test` counts
+//! it as skipped. With `QUORARIUM_REQUIRE_SHARED=1`, the test fails instead.
 
 use std::env;
 use std::io::Write as _;
@@ -23,10 +23,11 @@ pub fn data(name: &str) -> Option<PathBuf> {
     is_there.then_some(path)
 }
 
-/// Returns whether `command` runs and prints `version`. Otherwise reports that the test is skipped for lack of `name`.
+/// Returns whether `command` runs and prints `version`. Otherwise reports that the test is skipped because `name` is
+/// missing.
 ///
 /// # Panics
-/// In the short tier, which installs no real server: the test needs `#[ignore]`.
+/// Panics in the short tier, which does not install real servers. Mark the test with `#[ignore]`.
 #[must_use]
 pub fn program(name: &str, command: &mut Command, version: &str) -> bool {
     assert!(!is_tier("short"), "a test that needs {name} belongs to the long tier");
@@ -36,20 +37,22 @@ pub fn program(name: &str, command: &mut Command, version: &str) -> bool {
     found(command.output().is_ok_and(has_version), name)
 }
 
-/// Returns `is_there`. If it is false, reports that the test is skipped for lack of `what`.
+/// Returns `is_there`. If it is false, reports that the test is skipped because `what` is missing.
 ///
 /// # Panics
-/// If `what` is missing and required.
+/// Panics if `what` is missing and `QUORARIUM_REQUIRE_SHARED=1` is set.
 #[must_use]
 pub fn found(is_there: bool, what: &str) -> bool {
     if !is_there {
         let is_required = env::var("QUORARIUM_REQUIRE_SHARED").is_ok_and(|value| value == "1");
         assert!(!is_required, "missing and required: {what}");
-        // libtest names a thread after its test. The process tells apart equal names of different packages.
+        // libtest names each thread after its test. The process ID distinguishes tests with the same name in different
+        // packages.
         let test = std::thread::current();
         let test = test.name().expect("call this on the thread of the test");
         let line = format!("SKIPPED: {test} (process {}) needs {what}\n", process::id());
-        // Not `eprintln!`, which libtest captures. One write keeps the lines of two threads apart.
+        // Avoid `eprintln!`, which libtest captures. A single write keeps lines from different threads from
+        // interleaving.
         let _ = std::io::stderr().write_all(line.as_bytes());
     }
     is_there
@@ -59,16 +62,17 @@ fn is_tier(name: &str) -> bool {
     env::var("QUORARIUM_TIER").is_ok_and(|tier| tier == name)
 }
 
-/// Returns `long` with `QUORARIUM_TIER=long`, as `cargo xtask test --long` sets it, and otherwise `short`.
+/// Returns `long` if `QUORARIUM_TIER=long` is set, as it is by `cargo xtask test --long`. Otherwise returns `short`.
 #[must_use]
 pub fn by_tier<T>(short: T, long: T) -> T {
     if is_tier("long") { long } else { short }
 }
 
-/// The range `FROM..TO` of an environment variable, for a long campaign; `portion` without it.
+/// Reads a range `FROM..TO` from an environment variable, for longer test runs. Returns `portion` if the variable is
+/// not set.
 ///
 /// # Panics
-/// If the variable is no such range.
+/// Panics if the value is not a valid range.
 #[must_use]
 pub fn range(variable: &str, portion: Range<u64>) -> Range<u64> {
     let Ok(text) = env::var(variable) else { return portion };
@@ -77,11 +81,11 @@ pub fn range(variable: &str, portion: Range<u64>) -> Range<u64> {
     range.unwrap_or_else(|| panic!("{variable}={text}: expected FROM..TO"))
 }
 
-/// An address of this machine that nobody else listens on, for one server: it can use its usual ports. A port that was
-/// free a moment ago may belong to another server now.
+/// Returns a unique loopback address for one server, so that the server can use its default ports. Picking a free port
+/// instead would race with other servers.
 ///
 /// # Panics
-/// In a process that starts more than 253 servers.
+/// Panics if a process requests more than 253 addresses.
 #[must_use]
 pub fn own_address() -> Ipv4Addr {
     static LAST: AtomicU8 = AtomicU8::new(1);

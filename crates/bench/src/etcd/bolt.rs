@@ -1,4 +1,4 @@
-//! Commits of sorted keys into a bbolt file.
+//! Benchmarks committing sorted keys to a bbolt file.
 
 use bytes::Bytes;
 use disk::{Disk, FileId};
@@ -6,11 +6,10 @@ use etcd::bolt::{Db, DbOptions, Progress};
 
 use crate::shared::measure::{Effort, Measurement, blocks};
 
-/// Batches that an empty store takes before a new one is begun.
+/// Number of batches to commit before starting again with an empty database.
 const BATCHES: u64 = 20;
 
-/// Commits of 1,000 and 10,000 keys into a store of up to twenty such batches; an operation is one
-/// key.
+/// Measures commits of 1,000 and 10,000 keys to a database that holds up to 20 such batches. One operation is one key.
 pub(super) fn run(filter: &str, effort: Effort, report: &mut dyn FnMut(&Measurement)) {
     for (case, count) in [("bolt/commit/1000-keys", 1000), ("bolt/commit/10000-keys", 10_000)] {
         if !case.contains(filter) {
@@ -34,7 +33,7 @@ pub(super) fn run(filter: &str, effort: Effort, report: &mut dyn FnMut(&Measurem
     }
 }
 
-/// A batch of `count` keys as etcd's `key` bucket gets them: 17 bytes that ascend, values of 100.
+/// Builds `count` pairs like those in etcd's `key` bucket: ascending 17-byte keys and 100-byte values.
 fn batch(first: u64, count: u64) -> Vec<(Vec<u8>, Vec<u8>)> {
     let key = |number: u64| {
         let mut key = number.to_be_bytes().to_vec();

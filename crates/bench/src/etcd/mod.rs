@@ -1,6 +1,6 @@
-//! Storage: etcd's log, its store and its database file, and what the numbers shall be.
+//! Benchmarks and performance targets for etcd's WAL, MVCC store and bbolt backend.
 //!
-//! Everything lies on the simulator's disk, in memory: no number has a sync of the host in it.
+//! All files are on the in-memory simulated disk, so the results do not include real fsync time.
 
 mod bolt;
 mod mvcc;
@@ -9,7 +9,7 @@ mod wal;
 use crate::shared::measure::Effort;
 use crate::{Area, Listener, Target};
 
-/// The cases of `crates/etcd`.
+/// The benchmarks for `crates/etcd`.
 pub const AREA: Area = Area {
     name: "etcd",
     run: |selection, report| {
@@ -21,7 +21,7 @@ pub const AREA: Area = Area {
     targets: TARGETS,
 };
 
-/// One case, if it is asked for.
+/// The filter, effort and result listener for a benchmark run.
 struct Asked<'a, 'b> {
     filter: &'a str,
     effort: Effort,

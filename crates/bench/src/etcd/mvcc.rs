@@ -1,4 +1,4 @@
-//! The store: puts, ranges, restores and the walk of a compaction over the index.
+//! Benchmarks the MVCC store: puts, range reads, restore and index compaction.
 
 use std::hint::black_box;
 
@@ -59,7 +59,7 @@ impl OnDisk {
         }
     }
 
-    /// Closes the batch, with all of its syncs.
+    /// Commits the open batch and completes all its syncs.
     fn commit(&mut self) {
         let (backend, disk) = (self.store.backend_mut(), &mut self.disk);
         backend.begin_commit(disk).expect("a sound disk");
@@ -70,7 +70,7 @@ impl OnDisk {
     }
 }
 
-/// Keys spread over the key space, as random keys are.
+/// Generates keys that are spread evenly over the key space, like random keys.
 fn keys(count: u64) -> Vec<Bytes> {
     let mixed = |number: u64| number.wrapping_mul(0x9e37_79b9_7f4a_7c15);
     let key = |number| format!("user/{:016x}/{number:032}", mixed(number)).into();
@@ -80,8 +80,8 @@ fn keys(count: u64) -> Vec<Bytes> {
 /// A block is 1,000 puts.
 const BATCH: usize = 1000;
 
-/// 10,000 keys in batches of a thousand, then all of them again in a new store; the commit of each
-/// batch is measured with it, or not. `is_update`: all keys were there before.
+/// Puts 10,000 keys in batches of 1,000, then starts over with a new store. `with_commit` includes each batch's commit
+/// in the measurement. With `is_update`, all keys already exist.
 fn put(asked: &mut Asked<'_, '_>, case: &str, is_update: bool, with_commit: bool) {
     if !case.contains(asked.filter) {
         return;
@@ -119,8 +119,8 @@ fn put(asked: &mut Asked<'_, '_>, case: &str, is_update: bool, with_commit: bool
     (asked.report)(&found);
 }
 
-/// Ranges over 10,000 keys, all committed; in the last case with another thousand in the open batch, as a
-/// server that is written to has them.
+/// Measures range reads over 10,000 committed keys. The last case adds 1,000 uncommitted keys, as on a server under
+/// write load.
 fn ranges(asked: &mut Asked<'_, '_>) {
     let mut keys = keys(KEYS);
     let mut at = OnDisk::new();
@@ -153,7 +153,7 @@ fn read(asked: &mut Asked<'_, '_>, at: &mut OnDisk, what: &str, ranges: &[KeyRan
     (asked.report)(&blocks(&case, ranges.len() as u64, asked.effort, at, |_| (), all));
 }
 
-/// 10,000 keys with ten revisions each; an operation is one revision.
+/// Restores 10,000 keys with ten revisions each. One operation is one revision.
 fn restore(asked: &mut Asked<'_, '_>) {
     let case = "mvcc/restore";
     if !case.contains(asked.filter) {
@@ -179,8 +179,8 @@ fn restore(asked: &mut Asked<'_, '_>) {
     (asked.report)(&found);
 }
 
-/// One compaction at the last revision over 10,000 keys, each with one revision; over a clone, as
-/// it is done. `ten-each`: keys with ten revisions, of which nine go.
+/// Compacts a clone of a 10,000-key index at the latest revision. Each key has one revision, except in `ten-each`,
+/// where compaction removes nine of ten revisions.
 fn compact_index(asked: &mut Asked<'_, '_>) {
     for (case, times) in
         [("mvcc/compact-index/10000-keys", 1), ("mvcc/compact-index/10000-keys-ten-each", 10)]

@@ -1,4 +1,4 @@
-//! The write-ahead log: entries into frames, and frames into checked entries.
+//! Benchmarks encoding, verifying and decoding write-ahead log records.
 
 use std::hint::black_box;
 
@@ -33,13 +33,13 @@ fn entries(size: usize, count: u64) -> Vec<Entry> {
     (0..count).map(entry).collect()
 }
 
-/// A batch is what one `Ready` brings: entries and a hard state. An operation is one entry.
+/// Encodes batches of entries and a hard state, one batch per `Ready`. One operation is one entry.
 fn encode(asked: &mut Asked<'_, '_>, size: usize, batch: u64) {
     let case = format!("wal/encode/{size}B/batch-{batch}");
     if !case.contains(asked.filter) {
         return;
     }
-    // A block is a thousand entries, however they are cut into batches.
+    // Each block encodes 1,000 entries, regardless of the batch size.
     let batches = 1000 / batch;
     let entries = entries(size, batch);
     let mut state = (Encoder::new(0), Vec::new());
@@ -63,7 +63,7 @@ fn encode(asked: &mut Asked<'_, '_>, size: usize, batch: u64) {
     (asked.report)(&found);
 }
 
-/// Eight megabytes of log. `verify` follows frames and checksums, `read` makes entries of them.
+/// Reads an 8 MB log. `verify` checks only frames and checksums, and `read` also decodes the entries.
 fn read(asked: &mut Asked<'_, '_>, size: usize) {
     if !asked.is_for("wal/verify") && !asked.is_for("wal/read") {
         return;

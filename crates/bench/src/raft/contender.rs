@@ -1,4 +1,4 @@
-//! Our core as a contender: a group of [`RawNode`]s that passes messages on in memory.
+//! Adapts this project's Raft crate to the shared benchmarks, as a group of [`RawNode`]s with an in-memory network.
 
 use std::mem::{swap, take};
 
@@ -10,7 +10,7 @@ use raft::{
 
 use crate::shared::cluster::{Cluster, Log, Setup};
 
-/// No spread of timeouts: nothing is left to chance here.
+/// Disables the randomization of election timeouts.
 #[derive(Clone, Copy, Debug)]
 pub struct Fixed;
 
@@ -22,10 +22,10 @@ impl Randomness for Fixed {
 
 type Node = RawNode<MemoryStorage, Fixed>;
 
-/// Bytes of memory from which payloads are cut.
+/// Size in bytes of the shared buffers that payloads are sliced from.
 const CHUNK: usize = 64 << 10;
 
-/// Where payloads come from.
+/// Allocates payloads, either individually or from a shared buffer.
 #[derive(Debug, Default)]
 struct Payloads {
     shared: bool,
@@ -45,15 +45,15 @@ impl Payloads {
     }
 }
 
-/// One of our nodes.
+/// A node and its applied index.
 struct Member {
     node: Node,
     applied: u64,
-    /// Whether it has heard anything since it last had no work.
+    /// Whether the node has received input since it was last idle.
     is_awake: bool,
 }
 
-/// A group of our nodes.
+/// An in-memory Raft group.
 pub struct Group {
     members: Vec<Member>,
     cut: Option<u64>,
@@ -63,13 +63,13 @@ pub struct Group {
     payloads: Payloads,
 }
 
-/// The slot of a node in the group.
+/// Converts a node ID to its position in `members`.
 fn slot(id: u64) -> usize {
     usize::try_from(id - 1).expect("a group is small")
 }
 
 impl Member {
-    /// Carries out all that the node wants done: write, send, apply, in the documented order.
+    /// Runs the node's Ready loop: write, send, then apply.
     fn work(&mut self, ready: &mut Ready, wire: &mut Vec<Message>) {
         let node = &mut self.node;
         while node.ready_into(ready).expect("the storage answers") {
@@ -92,7 +92,7 @@ impl Member {
 }
 
 impl Group {
-    /// The node, which has work from now on.
+    /// Marks a node as having work and returns it.
     fn wake(&mut self, id: u64) -> &mut Node {
         let member = &mut self.members[slot(id)];
         member.is_awake = true;

@@ -1,4 +1,4 @@
-//! Consensus: our core, and what the numbers shall be.
+//! Benchmarks and performance targets for the Raft crate.
 
 mod contender;
 
@@ -7,7 +7,7 @@ use ::raft::MemoryStorage;
 use crate::shared::consensus::{self, Options};
 use crate::{Area, Target};
 
-/// The cases of `crates/raft`.
+/// The benchmarks for `crates/raft`.
 pub const AREA: Area = Area {
     name: "raft",
     run: |selection, report| {

@@ -1,8 +1,7 @@
-//! How many allocations were made, and how many bytes are live.
+//! A global allocator that counts allocations and live bytes.
 //!
-//! The system's allocator with two numbers beside it. They are stored, not added atomically: a
-//! measuring program is one thread, and a locked instruction for each allocation would be charged
-//! to whoever allocates most.
+//! It wraps the system allocator. The counters use plain stores instead of atomic additions, because benchmark programs
+//! are single-threaded and a locked instruction would penalize the contender that allocates most.
 
 #![allow(
     unsafe_code,
@@ -20,12 +19,12 @@ struct Counting;
 #[global_allocator]
 static COUNTING: Counting = Counting;
 
-/// How many times memory was asked for since the program began; growing counts too.
+/// Returns the number of allocations since the program started, including reallocations.
 pub fn allocations() -> u64 {
     ALLOCATIONS.load(Ordering::Relaxed)
 }
 
-/// Bytes that were asked for and not given back.
+/// Returns the number of bytes that are currently allocated.
 pub fn live_bytes() -> u64 {
     LIVE_BYTES.load(Ordering::Relaxed)
 }
@@ -39,30 +38,30 @@ fn count(taken: usize, given_back: usize) {
     }
 }
 
-// SAFETY: every call goes on to the system's allocator as it came, and its answer comes back as it
-// is; the numbers beside it touch no memory that is handed out.
+// SAFETY: every call is forwarded unchanged to the system allocator, and its result is returned unchanged. The counters
+// never touch allocated memory.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size(), 0);
-        // SAFETY: the caller's promises are passed on.
+        // SAFETY: the caller meets the requirements of this method, which are the same for `System`.
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         count(layout.size(), 0);
-        // SAFETY: the caller's promises are passed on.
+        // SAFETY: the caller meets the requirements of this method, which are the same for `System`.
         unsafe { System.alloc_zeroed(layout) }
     }
 
     unsafe fn dealloc(&self, memory: *mut u8, layout: Layout) {
         count(0, layout.size());
-        // SAFETY: the caller's promises are passed on.
+        // SAFETY: the caller meets the requirements of this method, which are the same for `System`.
         unsafe { System.dealloc(memory, layout) }
     }
 
     unsafe fn realloc(&self, memory: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         count(size, layout.size());
-        // SAFETY: the caller's promises are passed on.
+        // SAFETY: the caller meets the requirements of this method, which are the same for `System`.
         unsafe { System.realloc(memory, layout, size) }
     }
 }

@@ -1,11 +1,10 @@
-//! A clock that only goes forward: the processor time of this thread, or in wasm the host's
-//! `performance.now`.
+//! A monotonic benchmark clock: the thread's CPU time, or the host's `performance.now` in WebAssembly.
 //!
-//! Nothing that is measured waits for anything, so that processor time is time. On a machine that
-//! does other things the system's clock would count those too, in every block that is longer than a
-//! time slice, and so make long blocks look several times slower than short ones.
+//! The benchmarks never block, so CPU time is an accurate measure. On a busy machine, wall-clock time would include
+//! other processes in every block that is longer than a scheduler time slice. Long blocks would then appear several
+//! times slower than short blocks.
 
-/// Nanoseconds since some moment before; in wasm in steps of about a microsecond.
+/// Returns nanoseconds since an arbitrary start. In WebAssembly, the resolution is about one microsecond.
 #[cfg(unix)]
 pub fn now_ns() -> f64 {
     use rustix::time::{ClockId, clock_gettime};
@@ -13,7 +12,7 @@ pub fn now_ns() -> f64 {
     now.tv_sec as f64 * 1e9 + now.tv_nsec as f64
 }
 
-/// Nanoseconds since some moment before, by the system's clock.
+/// Returns wall-clock nanoseconds since the first call.
 #[cfg(not(any(unix, target_arch = "wasm32")))]
 pub fn now_ns() -> f64 {
     use std::sync::OnceLock;
@@ -22,7 +21,7 @@ pub fn now_ns() -> f64 {
     START.get_or_init(Instant::now).elapsed().as_nanos() as f64
 }
 
-/// Nanoseconds since some moment before; in wasm in steps of about a microsecond.
+/// Returns nanoseconds since an arbitrary start. In WebAssembly, the resolution is about one microsecond.
 #[cfg(target_arch = "wasm32")]
 pub fn now_ns() -> f64 {
     use wasm_bindgen::prelude::wasm_bindgen;

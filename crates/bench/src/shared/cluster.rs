@@ -1,22 +1,22 @@
-//! What a contender must be able to do: a whole group in memory, and a log in memory.
+//! The traits that each Raft implementation provides for the benchmarks: an in-memory group and an in-memory log.
 
-/// How a group begins.
+/// The initial configuration of a group.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
-    /// Members, from 1 on, all voters.
+    /// The number of members. All are voters, with IDs starting at 1.
     pub nodes: u64,
-    /// Whether candidates ask first whether they would win.
+    /// Whether pre-vote is enabled.
     pub pre_vote: bool,
-    /// Bytes of entries in a message.
+    /// Maximum size of the entries in one message, in bytes.
     pub max_message_bytes: u64,
-    /// The contender may use what it has for sending fewer messages than etcd would.
+    /// Whether the implementation may batch appends into fewer messages than etcd would send.
     pub may_batch: bool,
-    /// Payloads are cut from larger pieces of memory where the contender can share them.
+    /// Whether to slice payloads from shared buffers, if the implementation supports that.
     pub shared_chunks: bool,
 }
 
 impl Setup {
-    /// Messages of up to 1 MiB, each payload in memory of its own, nothing special.
+    /// Returns the default setup: messages of up to 1 MiB, one allocation per payload, and no optional features.
     pub const fn of(nodes: u64) -> Self {
         Self {
             nodes,
@@ -28,29 +28,29 @@ impl Setup {
     }
 }
 
-/// A group in memory: messages travel in a queue and are never lost, unless a member is cut off.
+/// An in-memory Raft group. Messages pass through a queue and are lost only if a member is partitioned.
 ///
-/// Each node has storage in memory, which it writes to as the contender's documentation asks for.
+/// Each node writes to in-memory storage as its implementation's documentation requires.
 pub trait Cluster: Sized {
-    /// A group in which nothing has happened; node 1 is elected by [`campaign`](Self::campaign).
+    /// Creates a group without a leader. Call [`campaign`](Self::campaign) to elect node 1.
     fn start(setup: Setup) -> Self;
 
-    /// The node campaigns. [`settle`](Self::settle) does the rest.
+    /// Starts an election on `node`. Call [`settle`](Self::settle) to complete it.
     fn campaign(&mut self, node: u64);
 
-    /// One entry with a copy of this payload is proposed to node 1.
+    /// Proposes one entry with a copy of `payload` to node 1.
     fn propose(&mut self, payload: &[u8]);
 
-    /// So many entries with a copy of this payload each are proposed to node 1 in one message.
+    /// Proposes `count` entries to node 1 in one message, each with a copy of `payload`.
     fn propose_together(&mut self, payload: &[u8], count: usize);
 
-    /// A tick of node 1, which is the leader: heartbeats go out.
+    /// Ticks node 1, the leader, so that it sends heartbeats.
     fn tick(&mut self);
 
-    /// Takes every node's work and delivers every message, until there is neither.
+    /// Processes pending work and delivers messages until the group is idle.
     fn settle(&mut self);
 
-    /// Messages to and from the node are lost from now on, or no longer.
+    /// Drops all messages to and from `node`. `None` heals the partition.
     fn cut(&mut self, node: Option<u64>);
 
     /// How many entries the node has applied.
@@ -59,25 +59,25 @@ pub trait Cluster: Sized {
     /// Whether the node is leader.
     fn is_leader(&self, node: u64) -> bool;
 
-    /// Drops from each node's log what it has applied, but for a few.
+    /// Compacts each node's log, keeping only a few applied entries.
     fn compact(&mut self);
 }
 
-/// The contender's log in memory, alone.
+/// An implementation's in-memory log storage, without a node.
 pub trait Log: Sized {
-    /// What is appended at a time, made beforehand.
+    /// A batch of entries, built before the measurement starts.
     type Batch;
 
     /// A log without entries.
     fn new() -> Self;
 
-    /// Entries from this index on with a payload each; `shared_chunks` as in [`Setup`].
+    /// Builds `count` entries starting at index `first`. See [`Setup`] for `shared_chunks`.
     fn batch(first: u64, count: u64, payload: &[u8], shared_chunks: bool) -> Self::Batch;
 
-    /// Appends what was made.
+    /// Appends a prepared batch.
     fn append(&mut self, batch: &Self::Batch);
 
-    /// Drops entries up to and with this index.
+    /// Discards the entries up to and including `index`.
     fn compact(&mut self, index: u64);
 
     /// The last index.

@@ -1,19 +1,19 @@
-//! The cases of consensus: what is done, how often, and what an operation is.
+//! The Raft benchmark cases, which every implementation runs.
 
 use super::allocation;
 use super::cluster::{Cluster, Log, Setup};
 use super::measure::{Effort, Measurement, blocks};
 
-/// Which contender's options a run may use; each is a contender of its own in the report.
+/// Implementation options for a run. Each set of options appears as a separate contender in the report.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Options {
     /// See [`Setup::may_batch`].
     pub may_batch: bool,
 }
 
-/// Operations in a block of the small cases: shorter than the turns that a busy machine gives.
+/// Operations per block in the small cases, chosen so that a block fits in a scheduler time slice.
 const BLOCK: u64 = 64;
-/// Entries by which a follower lags, and in the log that is compacted.
+/// The number of entries that a lagging follower must catch up on.
 const BEHIND: u64 = 100_000;
 const MILLION: u64 = 1_000_000;
 
@@ -27,7 +27,7 @@ pub fn run<C: Cluster, L: Log>(
     let setup = |nodes| Setup { may_batch: options.may_batch, ..Setup::of(nodes) };
     let together = |cluster: &mut C, payload: &[u8]| cluster.propose_together(payload, 64);
     let mut case = |name: &str, run: &mut dyn FnMut(&str) -> Measurement| {
-        // Batching of messages changes nothing where there is one message.
+        // Batching only affects the cases that propose several entries at once.
         if name.contains(filter) && (!options.may_batch || name.starts_with("batch64/")) {
             report(&run(name));
         }
@@ -83,7 +83,7 @@ pub fn run<C: Cluster, L: Log>(
     }
 }
 
-/// A group with node 1 as leader and nothing left to do.
+/// Returns an idle group with node 1 as its leader.
 fn elected<C: Cluster>(setup: Setup, cut: Option<u64>) -> C {
     let mut cluster = C::start(setup);
     cluster.cut(cut);
@@ -93,7 +93,7 @@ fn elected<C: Cluster>(setup: Setup, cut: Option<u64>) -> C {
     cluster
 }
 
-/// One proposal at a time, until every node has applied it.
+/// Proposes one entry at a time and waits until every node has applied it.
 fn propose<C: Cluster>(case: &str, setup: Setup, bytes: usize, effort: Effort) -> Measurement {
     let payload = vec![7; bytes];
     let mut cluster: C = elected(setup, None);
@@ -110,7 +110,7 @@ fn propose<C: Cluster>(case: &str, setup: Setup, bytes: usize, effort: Effort) -
     result
 }
 
-/// 64 proposals at a time; an operation is one proposal.
+/// Proposes 64 entries at a time. One operation is one proposal.
 fn batches<C: Cluster>(
     case: &str,
     setup: Setup,
@@ -132,7 +132,7 @@ fn batches<C: Cluster>(
     result
 }
 
-/// Heartbeats to all and every answer.
+/// Measures a round of heartbeats to all followers, including their responses.
 fn heartbeats<C: Cluster>(case: &str, setup: Setup, effort: Effort) -> Measurement {
     let mut cluster: C = elected(setup, None);
     blocks(
@@ -150,7 +150,7 @@ fn heartbeats<C: Cluster>(case: &str, setup: Setup, effort: Effort) -> Measureme
     )
 }
 
-/// From a campaign until the first entry of the term is applied everywhere.
+/// Measures an election, from the campaign until every node has applied the new term's first entry.
 fn elections<C: Cluster>(case: &str, setup: Setup, effort: Effort) -> Measurement {
     let mut cluster: C = elected(setup, None);
     let mut leader = 1;
@@ -165,7 +165,7 @@ fn elections<C: Cluster>(case: &str, setup: Setup, effort: Effort) -> Measuremen
     result
 }
 
-/// A follower comes back and gets what it missed; an operation is one entry.
+/// Measures a reconnected follower catching up. One operation is one entry.
 fn catch_up<C: Cluster>(case: &str, setup: Setup, effort: Effort) -> Measurement {
     let payload = vec![7; 256];
     let mut cluster: Option<C> = None;
@@ -189,12 +189,12 @@ fn catch_up<C: Cluster>(case: &str, setup: Setup, effort: Effort) -> Measurement
     })
 }
 
-/// A million entries in batches of 64; an operation is one entry.
+/// Appends a million entries in batches of 64. One operation is one entry.
 fn append<L: Log>(case: &str, shared: bool, effort: Effort) -> Measurement {
     let payload = [7; 64];
     let step = 64;
     let mut log = L::new();
-    // An entry's payload is made beforehand and stays; what is beyond it is what the log adds.
+    // Payloads are allocated in advance and stay live, so any additional memory is the log's overhead.
     let before = allocation::live_bytes();
     let mut next = 1;
     let mut batches = Vec::new();
@@ -223,7 +223,7 @@ fn append<L: Log>(case: &str, shared: bool, effort: Effort) -> Measurement {
     Measurement { bytes_per_entry, ..result }
 }
 
-/// Compacts a log of a million entries by so many at a time; an operation is one entry dropped.
+/// Compacts a log of a million entries in steps of `count`. One operation is one discarded entry.
 fn compact<L: Log>(case: &str, count: u64, effort: Effort) -> Measurement {
     let payload = [7; 64];
     let mut log = L::new();
@@ -247,7 +247,7 @@ fn compact<L: Log>(case: &str, count: u64, effort: Effort) -> Measurement {
     )
 }
 
-/// A number of things that are in memory.
+/// Converts a count of in-memory items to `usize`.
 fn number(count: u64) -> usize {
     usize::try_from(count).expect("what is in memory can be counted")
 }

@@ -1,35 +1,37 @@
-//! Timing in blocks: a block is a number of operations that is long for the clock and short for
-//! the machine's other work, so that the median of blocks is that of undisturbed ones.
+//! Times operations in blocks.
+//!
+//! A block is long enough for the clock's resolution, but short enough that other processes rarely interrupt it. The
+//! median block therefore represents undisturbed performance.
 
 use super::allocation;
 use super::clock::now_ns;
 
-/// What one run of one case found.
+/// The result of one run of one case.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
-    /// Which case.
+    /// The case's name.
     pub case: String,
-    /// Nanoseconds for an operation, in the median block.
+    /// Nanoseconds per operation in the median block.
     pub median_ns: f64,
-    /// Nanoseconds for an operation, in the fastest block.
+    /// Nanoseconds per operation in the fastest block.
     pub min_ns: f64,
-    /// Allocations for an operation, over all blocks.
+    /// Allocations per operation, averaged over all blocks.
     pub allocations: f64,
-    /// Operations that were measured.
+    /// The number of measured operations.
     pub operations: u64,
-    /// Bytes that an entry holds beyond its payload, where that was asked.
+    /// Memory overhead per log entry in bytes, excluding its payload, if the case measures it.
     pub bytes_per_entry: Option<f64>,
 }
 
 impl Measurement {
-    /// As one line, for the program that gathers.
+    /// Formats the result as a tab-separated line for the report program.
     pub fn line(&self) -> String {
         let bytes = self.bytes_per_entry.map_or_else(|| "-".to_owned(), |bytes| bytes.to_string());
         let Self { case, median_ns, min_ns, allocations, operations, .. } = self;
         format!("{case}\t{median_ns}\t{min_ns}\t{allocations}\t{operations}\t{bytes}")
     }
 
-    /// Reads a line.
+    /// Parses the output of `line`.
     pub fn parse(line: &str) -> Option<Self> {
         let mut fields = line.split('\t');
         let case = fields.next()?.to_owned();
@@ -44,16 +46,16 @@ impl Measurement {
 /// How long a case is measured.
 #[derive(Clone, Copy, Debug)]
 pub struct Effort {
-    /// Milliseconds of measured time for a case; at least three blocks are measured anyway.
+    /// Milliseconds of measured time per case. At least three blocks are always measured.
     pub budget_ms: f64,
-    /// Measures this many blocks instead, after one block of warming up: for counting instructions.
+    /// If set, measures exactly this many blocks after one warm-up block. Used for counting instructions.
     pub blocks: Option<usize>,
 }
 
-/// How long a case runs before it counts: wasm is compiled while it runs.
+/// Warm-up time per case, which lets the WebAssembly engine finish compiling.
 const WARMING_NS: f64 = 30e6;
 
-/// Measures blocks of so many operations; `prepare` is not measured.
+/// Measures blocks of `operations` operations each. Time spent in `prepare` is excluded.
 pub fn blocks<S>(
     case: &str,
     operations: u64,
@@ -98,7 +100,7 @@ pub fn blocks<S>(
     }
 }
 
-/// What counts; a function of its own so that a profiler finds it by name, as
+/// Runs the measured code. This is a separate function so that a profiler can find it by name, as
 /// `benches/instructions.rs` does.
 #[inline(never)]
 fn measured<S>(state: &mut S, run: &mut impl FnMut(&mut S)) {

@@ -1,8 +1,8 @@
-//! What a program that measures consists of, ours and each peer's: counting, timing, and the cases,
-//! written once against traits that every contender implements.
+//! Benchmark code that this project shares with the peer programs: allocation counting, timing and the cases.
 //!
-//! A peer's program takes this folder in by its path and depends on nothing else of ours, so that
-//! the same source measures both sides. Nothing here knows an implementation of consensus.
+//! The cases are written against traits that every contender implements, and do not depend on any Raft implementation.
+//! A peer program includes this directory by path and uses nothing else from this project, so the same code measures
+//! both sides.
 
 #![allow(
     dead_code,

@@ -1,7 +1,7 @@
-//! The commands, and what they take.
+//! Parses and runs the commands of interaction tests.
 //!
-//! Beyond upstream's: `read-index ID CONTEXT`, `restart ID`, `tick ID COUNT`, and of `add-nodes` the
-//! limits `max-size-per-msg`, `max-inflight-bytes` and `max-uncommitted-size`.
+//! In addition to upstream's commands, this module supports `read-index ID CONTEXT`, `restart ID` and `tick ID COUNT`.
+//! `add-nodes` also accepts `max-size-per-msg`, `max-inflight-bytes` and `max-uncommitted-size`.
 
 use raft::{
     AnyConfChange, ConfChange, ConfChangeTransition, ConfChangeV2, Config, MessageType,
@@ -39,7 +39,7 @@ impl Cluster {
         }
     }
 
-    /// Commands that are a call to one node.
+    /// Runs a command that calls a method on one node.
     fn dispatch_to_node(&mut self, command: &Command) -> Result<(), String> {
         let key = if command.name == "transfer-leadership" { "from" } else { "" };
         let id = match command.values(key).next() {
@@ -202,7 +202,7 @@ fn value<T: std::str::FromStr>(command: &Command, key: &str) -> Result<T, String
     number(command.values(key).next().ok_or_else(|| format!("{key} is missing"))?)
 }
 
-/// The configuration of nodes to add: three ticks to an election, no limits unless given.
+/// Builds the options for `add-nodes`. By default, the election timeout is three ticks and there are no limits.
 fn configuration(command: &Command) -> Result<Config, String> {
     let mut config = Config {
         election_tick: 3,
@@ -241,7 +241,7 @@ fn read_only_option(name: &str) -> Result<ReadOnlyOption, String> {
     }
 }
 
-/// What the nodes begin with: a snapshot of term 1, or nothing.
+/// Builds the initial snapshot for new nodes. It either has term 1 or is empty.
 fn first_snapshot(command: &Command, index: u64) -> Result<Snapshot, String> {
     let ids = |key| command.values(key).map(number).collect::<Result<Vec<u64>, _>>();
     let mut snapshot = Snapshot::default();
@@ -281,7 +281,7 @@ fn proposed_change(command: &Command) -> Result<AnyConfChange, String> {
     }
 }
 
-/// A type of message by upstream's name of it.
+/// Looks up a message type by its upstream name.
 fn message_type(name: &str) -> Result<MessageType, String> {
     let all = [
         MessageType::Prop,

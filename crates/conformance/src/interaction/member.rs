@@ -1,7 +1,7 @@
-//! One node of the cluster with its storage, its state machine and its storage threads.
+//! A test node with its storage, state machine and storage threads.
 //!
-//! The state machine appends what it applies to its state; so the state after each entry is known,
-//! and with the configuration of that moment makes a snapshot that is always up to date.
+//! The state machine appends each applied entry to its state. That state and the current configuration form a snapshot
+//! that is always up to date.
 
 use std::collections::VecDeque;
 
@@ -13,7 +13,7 @@ use raft::{
 
 use super::output::Output;
 
-/// No spread: elections begin after exactly the election timeout, unless a command says otherwise.
+/// Disables timeout randomization. Elections start after exactly the election timeout, unless a command overrides it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Spread;
 
@@ -23,7 +23,7 @@ impl Randomness for Spread {
     }
 }
 
-/// A log in memory whose snapshot is the state machine's newest state.
+/// An in-memory log whose snapshot is the state machine's latest state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Disk {
     pub(crate) log: MemoryStorage,
@@ -56,19 +56,19 @@ impl Storage for Disk {
     }
 }
 
-/// One node with all that belongs to it.
+/// A node with its options and storage thread queues.
 #[derive(Debug)]
 pub(crate) struct Member {
     pub(crate) node: RawNode<Disk, Spread, Output>,
     pub(crate) config: Config,
-    /// What the append thread is still to do; only with asynchronous writes.
+    /// Pending messages for the append thread. Used only with asynchronous storage writes.
     pub(crate) append_work: VecDeque<Message>,
-    /// What the apply thread is still to do; only with asynchronous writes.
+    /// Pending messages for the apply thread. Used only with asynchronous storage writes.
     pub(crate) apply_work: VecDeque<Message>,
 }
 
 impl Member {
-    /// A node that begins with this snapshot, unless that is empty.
+    /// Creates a node, restoring `snapshot` unless it is empty.
     pub(crate) fn new(config: Config, snapshot: &Snapshot, output: Output) -> Result<Self, Error> {
         let mut disk = Disk { newest: snapshot.clone(), ..Disk::default() };
         if !snapshot.is_empty() {
@@ -83,7 +83,7 @@ impl Member {
         Ok(Self { node, config, append_work, apply_work })
     }
 
-    /// The node stops and begins again from what it stored; what was applied stays so.
+    /// Restarts the node from its storage. The state machine keeps its applied state.
     pub(crate) fn restart(&mut self) -> Result<(), Error> {
         let disk = self.node.storage().clone();
         let mut config = self.config.clone();

@@ -1,7 +1,7 @@
-//! A cluster under commands: nodes, what is on its way between them, and what they print.
+//! The test cluster for interaction tests: its nodes, in-flight messages and output.
 //!
-//! Node 1 is the first that was added. Messages wait in one queue, in the order in which they were
-//! sent, until a command delivers or drops them.
+//! Nodes are numbered from 1 in the order in which they are added. Messages wait in one FIFO queue until a command
+//! delivers or drops them.
 
 mod commands;
 mod member;
@@ -14,10 +14,10 @@ use crate::case::Command;
 use member::Member;
 use output::Output;
 
-/// More rounds than any case needs; a cluster that still has work is going in circles.
+/// More rounds than any test needs. A cluster that is still busy after this many rounds is in a livelock.
 const MAX_ROUNDS: u32 = 10_000;
 
-/// A cluster that begins without nodes.
+/// A test cluster, initially without nodes.
 pub(crate) struct Cluster {
     members: Vec<Member>,
     messages: Vec<Message>,
@@ -40,7 +40,7 @@ impl Subject for Cluster {
     }
 }
 
-/// Local messages do not get lost.
+/// Whether the message stays within one node. Such messages are never dropped.
 fn is_local(message: &Message) -> bool {
     let is_thread = |id| id == APPEND_THREAD || id == APPLY_THREAD;
     message.from == message.to || is_thread(message.from) || is_thread(message.to)
@@ -61,7 +61,7 @@ impl Cluster {
         (1..).take(self.members.len()).collect()
     }
 
-    /// Runs something whose output is to be indented.
+    /// Calls `run` and indents its output.
     fn indented(
         &mut self,
         run: impl FnOnce(&mut Self) -> Result<(), String>,
@@ -140,7 +140,7 @@ impl Cluster {
         self.messages.extend(responses);
     }
 
-    /// Delivers or drops what waits for a node; says how many messages that were.
+    /// Delivers or drops the pending messages for a node, and returns their number.
     fn deliver(&mut self, to: NodeId, of_type: Option<MessageType>, drop: bool) -> usize {
         let is_meant = |message: &Message| {
             message.to == to
@@ -167,7 +167,7 @@ impl Cluster {
         count
     }
 
-    /// Goes on until none of the nodes has anything to do.
+    /// Processes work and messages until the given nodes are idle.
     fn stabilize(&mut self, ids: &[NodeId]) -> Result<(), String> {
         for _ in 0..MAX_ROUNDS {
             let mut is_done = true;
@@ -196,7 +196,7 @@ impl Cluster {
         Err(format!("not stable after {MAX_ROUNDS} rounds"))
     }
 
-    /// Storage threads do all they have to; says whether they had nothing.
+    /// Runs the storage threads until their queues are empty. Returns true if they had no work.
     fn run_threads(&mut self, ids: &[NodeId]) -> Result<bool, String> {
         let mut is_done = true;
         for &id in ids {

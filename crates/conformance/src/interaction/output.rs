@@ -1,4 +1,4 @@
-//! What a command prints, log lines of the core included.
+//! Collects a command's output, including the nodes' log lines.
 
 use std::cell::RefCell;
 use std::fmt;
@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use raft::{Level, Logger};
 
-/// Log levels by rising weight; the last one silences everything, not only the log.
+/// Log levels in order of increasing severity. `NONE` suppresses all output, not only log lines.
 const LEVELS: [&str; 6] = ["DEBUG", "INFO", "WARN", "ERROR", "FATAL", "NONE"];
 const NONE: usize = LEVELS.len() - 1;
 
@@ -16,7 +16,7 @@ struct State {
     level: usize,
 }
 
-/// The output of a cluster, to which all its nodes write.
+/// The output buffer that all nodes of a cluster share.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Output(Rc<RefCell<State>>);
 

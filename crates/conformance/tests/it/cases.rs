@@ -1,4 +1,4 @@
-//! All of upstream's cases that are there, and our own.
+//! Runs all available upstream data-driven tests, and this project's additional cases.
 use std::path::Path;
 
 #[test]

@@ -1,5 +1,5 @@
-//! Every claim of upstream's unit tests that applies is proved by a test of its name, and
-//! `docs/internals/raft-claims.md` names those that do not apply and tests that there are.
+//! Checks that each applicable upstream unit test has a test with the same name here. `docs/internals/raft-claims.md`
+//! must list the upstream tests that do not apply, and every test that it cites must exist.
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;

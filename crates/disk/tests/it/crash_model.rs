@@ -1,5 +1,5 @@
-//! The disk against a model that keeps whole byte vectors, over random operations, syncs that
-//! complete late and out of order, and crashes that keep an arbitrary subset.
+//! Compares the disk with a simple model that stores whole byte vectors. The test uses random operations, delayed and
+//! reordered syncs, and crashes that keep an arbitrary subset of changes.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What a failing device does to a process, and what a power cut then leaves.
+//! Tests how device faults appear to a process, and what data survives a subsequent power loss.
 
 use disk::{Disk, DiskError, Faults, FileId, Operation, PAGE_BYTES, SECTOR_BYTES, Watch};
 

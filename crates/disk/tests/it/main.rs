@@ -1,4 +1,4 @@
-//! All integration tests of the disk in one program.
+//! The disk crate's integration tests, linked into one binary.
 #![allow(
     clippy::missing_assert_message,
     clippy::unwrap_used,

@@ -1,4 +1,4 @@
-//! What a process may rely on, and what it may not.
+//! Tests the disk's durability guarantees and their limits.
 
 use disk::{Disk, DiskError, PAGE_BYTES, Unsynced};
 

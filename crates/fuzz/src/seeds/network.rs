@@ -1,8 +1,9 @@
-//! What clients send: an HTTP/2 connection, gRPC calls, posts to the gateway, and ZooKeeper sessions.
+//! Seeds for the network targets: HTTP/2 connections, gRPC calls, gateway requests and ZooKeeper sessions.
 
 use etcd::request::Call;
 
-/// Headers in one frame with a Huffman string, then in two with padding, priority and an index into the table.
+/// Sends headers first in one frame with a Huffman-coded string, then in two frames with padding, priority and a table
+/// index.
 pub(super) fn connections() -> Vec<Vec<u8>> {
     let frame = |kind: u8, flags: u8, stream: u8, payload: &[u8]| {
         let length = u8::try_from(payload.len()).expect("a short frame");
@@ -43,7 +44,7 @@ pub(super) fn posts() -> Vec<Vec<u8>> {
     POSTS.iter().map(|post| post.replacen(' ', "\n", 1).into_bytes()).collect()
 }
 
-/// The same requests as gRPC has them.
+/// Returns the gateway seeds converted to gRPC.
 pub(super) fn calls() -> Vec<Vec<u8>> {
     let call = |post: &&str| {
         let (path, body) = post.split_once(' ')?;
@@ -55,7 +56,7 @@ pub(super) fn calls() -> Vec<Vec<u8>> {
     POSTS.iter().map(|post| call(post).expect("the gateway accepts its seeds")).collect()
 }
 
-/// Each connects, and sends some requests.
+/// Returns sessions that each connect and send a few requests.
 pub(super) fn sessions() -> Vec<Vec<u8>> {
     let int = |number: i32| number.to_be_bytes().to_vec();
     let (a, b, data, any) = (counted(b"/a"), counted(b"/a/b"), counted(b"1"), int(-1));
@@ -91,7 +92,7 @@ pub(super) fn sessions() -> Vec<Vec<u8>> {
     sessions.map(session).into()
 }
 
-/// Bytes after their number, as both protocols write it.
+/// Prefixes `bytes` with their big-endian 32-bit length, as gRPC and ZooKeeper both do.
 fn counted(bytes: &[u8]) -> Vec<u8> {
     let length = u32::try_from(bytes.len()).expect("a short seed");
     [&length.to_be_bytes()[..], bytes].concat()

@@ -1,4 +1,4 @@
-//! Files of ZooKeeper: a transaction of every type, a log of them, a snapshot.
+//! Seeds for the ZooKeeper file targets: one transaction of each type, a transaction log and a snapshot.
 
 use bytes::Bytes;
 use zookeeper::database::Database;
@@ -9,7 +9,7 @@ use zookeeper::{Acl, Zxid};
 
 use crate::join;
 
-/// Bytes of a seal: a checksum and the string "/".
+/// Size in bytes of a snapshot's seal, which is a checksum followed by the string "/".
 const SEAL_BYTES: usize = 13;
 
 /// One transaction of every type.
@@ -17,7 +17,7 @@ pub(super) fn transactions() -> Vec<Vec<u8>> {
     logged().iter().map(Logged::encode).collect()
 }
 
-/// A snapshot with a node, up to its checksum.
+/// Builds a snapshot that contains a znode, without the trailing seal.
 pub(super) fn snapshot_without_seal() -> Vec<u8> {
     let mut database = Database::new();
     for logged in &logged()[..3] {
@@ -28,7 +28,7 @@ pub(super) fn snapshot_without_seal() -> Vec<u8> {
     bytes
 }
 
-/// The first snapshot and the log of all transactions.
+/// Builds a directory with the initial snapshot and a log of all transactions.
 pub(super) fn directory() -> Vec<u8> {
     let mut log = txnlog::header();
     for logged in logged() {

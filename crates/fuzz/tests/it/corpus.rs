@@ -1,4 +1,4 @@
-//! What is kept of fuzzing, and what can be tried whole, on every run of the tests.
+//! Runs the fuzz targets on saved regression inputs, on the seeds, and on truncations and bit flips of the seeds.
 
 use std::path::Path;
 

@@ -1,14 +1,13 @@
-//! Damage tried whole: ten valid files and more, cut at every byte, and three of them with every bit
-//! turned over. What is read then is an error, or what was written: never something else where a
-//! checksum covers it.
+//! Tests file damage exhaustively. At least ten valid files are truncated at every byte, and three of them have each
+//! bit flipped in turn. Wherever a checksum covers the data, reading must return either an error or the original data.
 //!
-//! | file | covered | what may be read of a damaged one |
+//! | File | Covered by a checksum | Acceptable result for a damaged file |
 //! |---|---|---|
-//! | segment | the data of each record, and their order | the records up to the damage |
-//! | `.snap` | all of it but the frame | the same snapshot |
-//! | snapshot of the database | all of it, by its digest | nothing |
-//! | database | its meta pages | the state of a transaction; of a page anything that is in order |
-//! | archive | gzip and zip all of it, tar its headers | the files up to the damage |
+//! | WAL segment | Each record's data, and the record order | The records before the damage |
+//! | `.snap` | Everything except the framing | The same snapshot |
+//! | Database snapshot | Everything, by its digest | None |
+//! | Database | The meta pages | A transaction's state; a damaged page may yield any sorted keys |
+//! | Archive | Everything in gzip and zip; the headers in tar | The files before the damage |
 
 use std::ops::Range;
 
@@ -20,7 +19,7 @@ use etcd::wal::{Decoder, RecordKind, Segment, SegmentName};
 use quorarium_fuzz::run;
 use quorarium_fuzz::seeds::{ValidFile, files};
 
-/// Files that are cut and turned over are at most so long.
+/// Maximum size of a file that the tests truncate and corrupt.
 const FILE_BYTES_MAX: usize = 32 << 10;
 /// Deepest nesting of buckets that is walked here.
 const DEPTH_MAX: usize = 6;

@@ -1,4 +1,4 @@
-//! What every run of the tests reads of the fuzzed inputs.
+//! Deterministic tests that run the fuzz targets as part of the normal test suite.
 
 mod corpus;
 mod damage;

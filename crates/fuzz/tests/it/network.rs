@@ -1,4 +1,4 @@
-//! Seeded runs of the targets that face the network: random edits of their seeds, the same in every run.
+//! Runs the network fuzz targets on reproducible random mutations of their seeds.
 
 use quorarium_fuzz::{run, seeds};
 use rand_chacha::ChaCha8Rng;

@@ -1,4 +1,4 @@
-//! Asynchronous storage writes: what waits for the append thread, and what does not.
+//! Tests which messages wait for the append thread when storage writes are asynchronous.
 
 use crate::group::{Counting, Node, message, node, step, to};
 use raft::{

@@ -1,4 +1,4 @@
-//! A storage that does not give what it was asked for: an error that says so, never a panic.
+//! Tests that storage that returns wrong data causes a descriptive error and never a panic.
 #![allow(clippy::wildcard_enum_match_arm, reason = "a lie is about one answer")]
 
 use crate::group::{Counting, entry, message};

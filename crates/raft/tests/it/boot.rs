@@ -1,4 +1,4 @@
-//! Boots after a compaction, with and without entries behind it; starting a new group.
+//! Tests restarting from a compacted log, with and without later entries, and bootstrapping a new group.
 
 use crate::group::{self, Counting, Group, node};
 use raft::{

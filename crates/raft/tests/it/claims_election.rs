@@ -1,4 +1,4 @@
-//! Claims of upstream's tests about elections: votes, pre-votes, terms, check quorum.
+//! Tests the election behavior that upstream's unit tests specify: votes, pre-vote, terms and the quorum check.
 
 use crate::group::{self, Group, ack, lead, leader, message, node, node_with_log, pump, step, to};
 use raft::{

@@ -1,4 +1,4 @@
-//! Claims of upstream's tests about members: learners, changes of the configuration, snapshots.
+//! Tests the membership behavior that upstream's unit tests specify: learners, configuration changes and snapshots.
 
 use crate::group::{self, Group, ack, lead, leader, message, node, pump, step, to};
 use raft::{

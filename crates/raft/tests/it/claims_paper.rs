@@ -1,4 +1,4 @@
-//! Claims of upstream's tests that follow the sections of the Raft paper.
+//! Tests the rules of the Raft paper section by section, as upstream's unit tests specify them.
 
 use std::collections::BTreeSet;
 
@@ -164,7 +164,7 @@ fn candidate_fallback() {
     }
 }
 
-/// Ticks until the node campaigns anew, over many seeds.
+/// Returns the distinct election timeouts, in ticks, observed over many seeds.
 fn timeouts(prepare: impl Fn(&mut Node)) -> BTreeSet<u32> {
     let ticks = |seed| {
         let mut one = seeded(seed);

@@ -1,4 +1,4 @@
-//! Claims of upstream's tests about what a leader sends to whom, and when it holds back.
+//! Tests the progress tracking and flow control that upstream's unit tests specify.
 
 use crate::group::{self, Group, ack, leader, message, node, pump, refuse, step, to};
 use raft::{
@@ -22,7 +22,7 @@ fn leader_behind_snapshot() -> group::Node {
     node
 }
 
-/// As above, with node 2 so far behind that the snapshot is on its way to it.
+/// Like `leader_behind_snapshot`, with a snapshot in flight to node 2.
 fn leader_sending_snapshot() -> group::Node {
     let mut node = leader_behind_snapshot();
     node.step(message(MessageType::HeartbeatResp, 2, 1, 12)).unwrap();

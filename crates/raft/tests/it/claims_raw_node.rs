@@ -1,5 +1,5 @@
-//! Claims of upstream's tests about the interface of a node. Those that are about channels and
-//! goroutines do not apply, see docs/internals/raft-claims.md.
+//! Tests the node API behavior that upstream's unit tests specify. Upstream's tests of channels and goroutines do not
+//! apply; see docs/internals/raft-claims.md.
 
 use crate::group::{self, Node, ack, leader, message, node, pump, step, to};
 use raft::{

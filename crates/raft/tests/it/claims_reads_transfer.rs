@@ -1,4 +1,4 @@
-//! Claims of upstream's tests about linearizable reads and the transfer of leadership.
+//! Tests linearizable reads and leadership transfer as upstream's unit tests specify them.
 
 use crate::group::{self, Group, ack, leader, message, node, pump, step, to};
 use raft::{

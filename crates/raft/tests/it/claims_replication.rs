@@ -1,4 +1,4 @@
-//! Claims of upstream's tests about the log: appending, committing, proposals, old messages.
+//! Tests the replication behavior that upstream's unit tests specify: appends, commits, proposals and stale messages.
 
 use crate::group::{
     self, Group, ack, entry, lead, leader, message, node, node_with_log, pump, step, to,

@@ -1,4 +1,4 @@
-//! Claims of upstream's tests about the log in memory.
+//! Tests the `MemoryStorage` behavior that upstream's unit tests specify.
 
 use crate::group::entry;
 use raft::{ConfState, Entry, MemoryStorage, Snapshot, SnapshotMetadata, Storage, StorageError};

@@ -1,4 +1,4 @@
-//! Raft 5.2, 5.4.1 and thesis 9.6: who becomes leader, and who must not disturb.
+//! Tests leader election and the protection against disruptive candidates (Raft 5.2, 5.4.1; thesis 9.6).
 
 use crate::group::Group;
 use raft::{Message, MessageType, Role};

@@ -1,34 +1,34 @@
-//! Random schedules of everything that may happen to a group, with the promises checked after each
-//! event. The short portion runs with the tests; the long one is
+//! Runs a Raft group through random schedules of events and checks its invariants after each event. The normal test run
+//! covers a few seeds. For a longer search, run:
 //!
 //! ```text
 //! EXPLORE=0..100000 cargo test --release -p quorarium-raft --test it no_schedule -- --nocapture
 //! ```
 //!
-//! A seed that fails is run alone by `EXPLORE=17..18`.
+//! To rerun one failing seed, such as 17, set `EXPLORE=17..18`.
 //!
-//! Each promise is a check that some bug trips when it is switched on; the tests below insist on
-//! it. Numbers in brackets are those of the project's list of bugs.
+//! The tests also require each invariant check to detect at least one injected bug. Numbers in parentheses refer to the
+//! project's list of bugs.
 //!
-//! | promise | tripped by |
+//! | Invariant | Violated by |
 //! |---|---|
-//! | R1 one leader a term | vote not persisted (2) |
-//! | R2 a leader only appends | the disk loses its tail under a leader |
-//! | R3 same index and term, same prefix | the last entry on disk rots |
-//! | R4 leaders have what was committed | no up-to-date check (3) |
-//! | R5 one committed sequence | commit by counting (1), heartbeat tells the leader's commit |
-//! | R6 every quorum knows what is committed | acknowledge before sync (4) |
-//! | R7 committed and acknowledged is durable | acknowledge before sync (4) |
-//! | R8 durable before told, one vote a term | vote not persisted (2) |
-//! | R9 nothing goes back | acknowledge before sync (4) |
-//! | R10 commit by an entry of the term | commit by counting (1) |
-//! | R11 the leader's log is as new as its voters' | no up-to-date check (3) |
-//! | C1 quorums of consecutive configurations intersect | change before commit (5), joint skipped |
-//! | C2 changes wait for what was inherited | change before commit (5) |
-//! | C3 no campaign with an unapplied change | told that it is applied too early |
-//! | C4 learners never count | learners vote |
-//! | C5 a snapshot has its index's configuration | snapshot without its configuration (16) |
-//! | C6 removed servers depose nobody | removed server campaigns, quorum not checked (7) |
+//! | R1 At most one leader per term | Vote not persisted (2) |
+//! | R2 A leader only appends | The leader's disk loses the end of the log |
+//! | R3 Same index and term imply the same prefix | Bit rot in the last entry on disk |
+//! | R4 A leader has all committed entries | No up-to-date check (3) |
+//! | R5 All nodes commit the same sequence | Commit by counting (1); heartbeat sends the leader's commit index |
+//! | R6 Every quorum has the committed entries | Acknowledge before sync (4) |
+//! | R7 Committed and acknowledged entries are durable | Acknowledge before sync (4) |
+//! | R8 Term and vote are durable before sending; one vote per term | Vote not persisted (2) |
+//! | R9 Term and commit index never decrease | Acknowledge before sync (4) |
+//! | R10 Only an entry from the current term advances the commit index | Commit by counting (1) |
+//! | R11 A leader's log is as up to date as its voters' logs | No up-to-date check (3) |
+//! | C1 Quorums of consecutive configurations intersect | Change before commit (5); joint configuration skipped |
+//! | C2 A change waits until inherited entries are applied | Change before commit (5) |
+//! | C3 No campaign with an unapplied change | Entries reported as applied too early |
+//! | C4 Learners never count toward a quorum | Learners vote |
+//! | C5 A snapshot has the configuration at its index | Snapshot without its configuration (16) |
+//! | C6 A removed server cannot depose the leader | A removed server campaigns without the quorum check (7) |
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -68,7 +68,7 @@ fn no_schedule_breaks_a_promise() {
     assert!(led * 10 >= count * 9, "healed groups have leaders: {led} of {count}");
 }
 
-/// Promises that schedules with the bug see broken, until all that it must trip are among them.
+/// Runs schedules with `bug` until all the expected invariants have been violated, and returns the violated invariants.
 fn broken_by(bug: Bug) -> BTreeSet<Promise> {
     let mut broken = BTreeSet::new();
     for seed in 0..1000 {

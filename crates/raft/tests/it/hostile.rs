@@ -1,10 +1,10 @@
-//! Whatever another machine sends, to a node in whatever state: an error or nothing, never a panic.
+//! Tests that no incoming message can make a node panic, regardless of the node's state.
 //!
-//! Messages of every type are drawn with fields from the edges: nothing, one off what the node has,
-//! the largest numbers. What is refused must have changed nothing; [`Error::Fatal`] ends a node, as
-//! it would a real server. The tests run with overflow checks.
+//! The tests generate messages of every type with boundary values: zero, off by one from the node's state, and the
+//! largest numbers. A rejected message must leave the node unchanged. [`Error::Fatal`] stops the node, as it would stop
+//! real etcd. Overflow checks are enabled.
 //!
-//! `HOSTILE=0..100000` asks for other seeds than the short portion.
+//! Set `HOSTILE=0..100000` to run a different range of seeds.
 
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};

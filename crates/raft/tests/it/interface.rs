@@ -1,4 +1,4 @@
-//! What our interface promises where upstream's has nothing of the kind.
+//! Tests the parts of the API that have no upstream equivalent.
 
 use raft::{Config, Entry, Message, MessageType, Ready, SoftState};
 

@@ -1,4 +1,4 @@
-//! All integration tests of the core in one program: it links once, however often it is built.
+//! The Raft crate's integration tests, combined into one binary to save link time.
 #![allow(clippy::unwrap_used, reason = "a failure here is a failed test")]
 
 mod async_storage;

@@ -1,4 +1,4 @@
-//! Raft 6: changes of the configuration.
+//! Tests configuration changes (Raft 6).
 
 use crate::group::{Group, ack, entry, leader, message, node, pump, to};
 use raft::{

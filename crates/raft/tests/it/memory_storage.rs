@@ -1,4 +1,4 @@
-//! `MemoryStorage`: the sentinel, overlap, truncation, compaction, and the exact errors.
+//! Tests `MemoryStorage`: the sentinel, overlapping appends, truncation, compaction and exact errors.
 
 use raft::{ConfState, Entry, EntryId, MemoryStorage, NO_LIMIT, Snapshot, Storage, StorageError};
 

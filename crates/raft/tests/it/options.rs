@@ -1,4 +1,4 @@
-//! Options and numbers at the edge of what is taken: the last that is, the first that is not.
+//! Tests options and message fields at the boundary between accepted and rejected values.
 
 use crate::group::{Counting, message, node};
 use raft::{

@@ -1,4 +1,4 @@
-//! Thesis 6.4 and 3.10: linearizable reads, and handing leadership over.
+//! Tests linearizable reads and leadership transfer (thesis 6.4, 3.10).
 
 use crate::group::Group;
 use raft::{ConfChange, ConfChangeType, Config, Error, HardState, ReadOnlyOption, ReadState, Role};

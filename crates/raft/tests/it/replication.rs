@@ -1,4 +1,4 @@
-//! Raft 5.3, 5.4.2 and 7: entries reach everyone, and commit only when they are safe.
+//! Tests that entries reach every member and are committed only when it is safe (Raft 5.3, 5.4.2, 7).
 
 use crate::group::{self, Group, ack, leader, pump, store, to};
 use raft::{Config, Error, HardState, MemoryStorage, Message, MessageType, Snapshot, Storage};

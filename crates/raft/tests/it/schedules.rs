@@ -1,4 +1,4 @@
-//! Random schedules of loss, duplication, reordering and restarts keep the promises R1, R3 and R5.
+//! Tests that invariants R1, R3 and R5 hold under random message loss, duplication, reordering and restarts.
 
 use std::collections::BTreeMap;
 

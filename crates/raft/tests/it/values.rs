@@ -1,4 +1,4 @@
-//! What the plain values of the interface say of themselves.
+//! Tests the methods of the API's plain data types.
 
 use crate::group::{ack, entry, leader, pump, to};
 use bytes::Bytes;

@@ -1,7 +1,7 @@
-//! The tests that run as WebAssembly in a dedicated worker: `cargo xtask test wasm`.
+//! Tests that run as WebAssembly in a dedicated worker. Run them with `cargo xtask test wasm`.
 //!
-//! They have a package of their own so that Cargo reuses the libraries of the web app's build, and does not link the
-//! app's programs again.
+//! They are in a separate package so that Cargo reuses the libraries from the web app's build without relinking the
+//! app's binaries.
 #![cfg(target_arch = "wasm32")]
 
 #[path = "../../../sim/tests/determinism.rs"]

@@ -1,4 +1,4 @@
-//! The redo log on a real IndexedDB, in a dedicated worker.
+//! Tests the redo log against a real IndexedDB in a dedicated worker.
 #![allow(clippy::missing_assert_message, reason = "a test's name is its claim")]
 
 use std::cell::Cell;

@@ -1,12 +1,12 @@
-//! Bugs that real systems had, and small damages, each re-enacted around the core: what the
-//! promises are there to catch.
+//! Bugs and faults that the test harness injects around the node to prove that the invariant checks work. Several are
+//! modeled on bugs in real systems.
 #![allow(clippy::wildcard_enum_match_arm, reason = "a bug changes one thing and nothing else")]
 
 use raft::{ConfChangeSingle, ConfChangeType, Config};
 
 use super::promises::Promise;
 
-/// What is wrong in a schedule. Numbers are those of the project's list of bugs.
+/// A bug to inject into a schedule. Numbers refer to the project's list of bugs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bug {
     /// 1: followers are told that a majority's entry is committed, whatever its term.
@@ -23,8 +23,8 @@ pub(crate) enum Bug {
     RemovedCampaigns,
     /// 16: a snapshot carries the configuration of the beginning.
     SnapshotWithoutConfiguration,
-    /// A heartbeat tells the leader's commit index, whether or not the follower's log matches it.
-    /// (Where that log does not reach, the follower dies: no promise is broken.)
+    /// Heartbeats carry the leader's commit index even if the follower's log does not match. If the follower's log is
+    /// too short, the follower crashes instead, which violates no invariant.
     HeartbeatCommit,
     /// The log on disk loses its last entry under a running node.
     TailLost,
@@ -34,7 +34,7 @@ pub(crate) enum Bug {
     AppliedTooEarly,
     /// Several changes are made at once, without the joint configuration between.
     JointSkipped,
-    /// Whoever is added as a learner votes.
+    /// Nodes that are added as learners become voters.
     LearnersVote,
 }
 
@@ -55,7 +55,7 @@ impl Bug {
         Self::LearnersVote,
     ];
 
-    /// The promises that some schedule must see broken.
+    /// Returns the invariants that this bug must violate in at least one schedule.
     pub(crate) fn trips(self) -> &'static [Promise] {
         use Promise::{C1, C2, C3, C4, C5, C6, R1, R2, R3, R4, R5, R6, R7, R8, R9, R10, R11};
         match self {

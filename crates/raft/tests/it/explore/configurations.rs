@@ -1,4 +1,4 @@
-//! The configurations of a group, worked out apart from its nodes: what is true at each index.
+//! Computes the group's expected configuration at each log index, independently of the nodes.
 
 use std::collections::BTreeMap;
 
@@ -47,7 +47,7 @@ impl Configurations {
         Some((before, config))
     }
 
-    /// The configuration of whoever applied everything up to `index`.
+    /// Returns the configuration after applying all entries up to `index`.
     pub(crate) fn at(&self, index: u64) -> &GroupConfig {
         let (_, tracker) = self.by_index.range(..=index).next_back().unwrap();
         &tracker.config

@@ -1,8 +1,8 @@
-//! A small world for random schedules: servers with disks that lose what was not synced, a network
-//! that loses, repeats and reorders, members that come and go, snapshots that replace the log.
+//! A small simulator for random schedules. Disks lose unsynced data, the network drops, duplicates and reorders
+//! messages, members join and leave, and snapshots replace the log.
 //!
-//! Every event is drawn from the seed, so that a schedule can be run again. After each event the
-//! promises are checked; a [`Bug`] switches on what the promises are there to catch.
+//! The seed determines every event, so each schedule is reproducible. Invariants are checked after each event. A
+//! [`Bug`] injects a defect that those checks must detect.
 
 mod bug;
 mod configurations;
@@ -43,7 +43,7 @@ impl Randomness for Dice {
 
 type Node = RawNode<MemoryStorage, Dice>;
 
-/// A schedule on its way.
+/// The state of a running schedule.
 #[derive(Debug)]
 pub(crate) struct World {
     servers: BTreeMap<NodeId, Server>,
@@ -109,7 +109,7 @@ impl World {
         u64::from(self.dice.below(u32::try_from(self.servers.len()).unwrap())) + 1
     }
 
-    /// One event, after which every promise must hold.
+    /// Runs one random event and checks all invariants.
     pub(crate) fn act(&mut self) {
         let id = self.some_id();
         let has = |property: fn(Bug) -> bool| self.bug.is_some_and(property);
@@ -166,7 +166,7 @@ impl World {
         }
     }
 
-    /// Promises that were broken so far.
+    /// Returns the invariants that have been violated so far.
     pub(crate) fn broken(&self) -> impl Iterator<Item = Promise> {
         self.promises.alarms().keys().copied()
     }

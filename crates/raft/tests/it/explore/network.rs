@@ -1,4 +1,4 @@
-//! Messages on their way: some arrive late, twice, or never.
+//! A simulated network that delays, duplicates and drops messages.
 
 use raft::{Message, MessageType, NodeId, Randomness as _};
 

@@ -1,4 +1,4 @@
-//! A node with its disk and its storage threads, and how the world carries out what it wants.
+//! A simulated server: a node with its disk, storage threads and Ready loop.
 
 use std::collections::VecDeque;
 

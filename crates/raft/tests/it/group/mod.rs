@@ -1,4 +1,4 @@
-//! A group of nodes on a network of queues, for tests that speak of a whole group.
+//! A test helper that connects a group of nodes with in-memory message queues.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -20,7 +20,7 @@ impl Randomness for Counting {
 
 pub(crate) type Node = RawNode<MemoryStorage, Counting>;
 
-/// Nodes, what is on its way between them, and what each applied.
+/// The nodes, their in-flight messages and the entries that each node has applied.
 #[derive(Clone, Debug)]
 pub(crate) struct Group {
     pub(crate) nodes: BTreeMap<NodeId, Node>,
@@ -275,7 +275,7 @@ pub(crate) fn refuse(leader: &mut Node, from: NodeId, index: u64, hint: u64) -> 
     step(leader, Message { index, reject: true, reject_hint: hint, ..response })
 }
 
-/// Those of the messages that go to `to` and are of the type.
+/// Returns the messages with the given recipient and type.
 pub(crate) fn to(messages: &[Message], to: NodeId, msg_type: MessageType) -> Vec<Message> {
     let meant = messages.iter().filter(|one| one.to == to && one.msg_type == msg_type);
     meant.cloned().collect()

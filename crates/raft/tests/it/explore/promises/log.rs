@@ -1,4 +1,4 @@
-//! Promises about logs and what of them is committed: R2, R3, R5, R6, R7, R9, R10.
+//! Checks the log and commit invariants: R2, R3, R5, R6, R7, R9 and R10.
 
 use std::collections::BTreeMap;
 
@@ -67,7 +67,7 @@ impl Promises {
         self.commit(id, entry, term);
     }
 
-    /// Those that lack what is committed must not be a quorum by themselves.
+    /// Checks that the servers that lack the last committed entry cannot form a quorum.
     pub(super) fn check_held(&mut self, servers: &BTreeMap<NodeId, Server>) {
         let Some((index, committed)) = self.committed.last_key_value() else { return };
         let newest = EntryId { index: *index, term: committed.term };

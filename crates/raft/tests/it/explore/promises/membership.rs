@@ -1,4 +1,4 @@
-//! Promises about changes of the configuration: C1, C2, C3, C5, C6.
+//! Checks the configuration change invariants: C1, C2, C3, C5 and C6.
 
 use raft::{
     ConfChangeV2, ConfState, Entry, EntryType, Message, MessageType, NO_LIMIT, NodeId, Role,

@@ -1,4 +1,4 @@
-//! What must hold after every event, by the names of the promises.
+//! Defines the invariants that must hold after every event, and records violations.
 
 mod log;
 mod membership;
@@ -11,7 +11,7 @@ use raft::{ConfState, EntryId, JointConfig, MemoryStorage, NodeId, Role, Storage
 use super::Server;
 use super::configurations::Configurations;
 
-/// The promises of raft (R) and of its changes of membership (C).
+/// The invariants of core Raft (R) and of configuration changes (C).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Promise {
     /// At most one leader ever in a term.
@@ -41,7 +41,7 @@ pub(crate) enum Promise {
     C1,
     /// A change is proposed when all that the leader inherited is applied, and every other change.
     C2,
-    /// Nobody campaigns who knows a committed change that it has not applied.
+    /// A node does not campaign while it has a committed but unapplied configuration change.
     C3,
     /// Learners count neither in elections nor for commits.
     C4,
@@ -103,7 +103,7 @@ impl Seen {
 struct Committed {
     term: u64,
     data: Vec<u8>,
-    /// The term in which it was committed: of whoever knew first.
+    /// The term of the first node that saw the entry as committed.
     by_term: u64,
 }
 
@@ -118,7 +118,7 @@ struct Grant {
 /// What was once seen and must never be otherwise.
 #[derive(Debug)]
 pub(crate) struct Promises {
-    /// Promises that were broken, with what was first seen of it.
+    /// The violated invariants, each with a description of its first violation.
     alarms: BTreeMap<Promise, String>,
     seen: BTreeMap<NodeId, Seen>,
     leaders: BTreeMap<u64, NodeId>,
@@ -129,7 +129,7 @@ pub(crate) struct Promises {
     /// The highest term that others heard from a node.
     told: BTreeMap<NodeId, u64>,
     committed: BTreeMap<u64, Committed>,
-    /// Of each entry ever seen, by term and index: the term of the one before, and its data.
+    /// Maps the term and index of every observed entry to the previous entry's term and the entry's data.
     entries: BTreeMap<(u64, u64), (u64, Vec<u8>)>,
     pub(crate) configurations: Configurations,
     /// Term and configuration of the newest leader.

@@ -1,4 +1,4 @@
-//! Promises about terms, votes and who wins: R1, R4, R8, R11, and C4 for elections.
+//! Checks the term and election invariants: R1, R4, R8, R11, and C4 for elections.
 #![allow(clippy::wildcard_enum_match_arm, reason = "few types of messages are promises")]
 
 use raft::{EntryId, Message, MessageType, NodeId};
@@ -13,8 +13,8 @@ impl Promises {
         let Message { term, msg_type, .. } = *message;
         // Not the message's: what is forwarded keeps the name of who asked first.
         let from = server.node.basic_status().id;
-        // Pre-votes are of a term that is not there yet. With asynchronous writes a follower answers
-        // heartbeats and passes wishes on before its term is durable: neither promises anything.
+        // Pre-votes carry a future term. With asynchronous writes, a follower also responds to heartbeats and forwards
+        // requests before its term is durable. None of these messages implies durable state.
         let vouches = match msg_type {
             PreVote | PreVoteResp => false,
             HeartbeatResp | TransferLeader => !is_async,
@@ -84,7 +84,7 @@ impl Promises {
     }
 }
 
-/// The last entry of a new leader's log when it was elected: before those of its term.
+/// Returns the last entry that a new leader had when it was elected, before any entries from its own term.
 pub(super) fn last_before(server: &Server, now: Seen) -> EntryId {
     let log = server.node.log();
     let first = log.first_index().unwrap();
