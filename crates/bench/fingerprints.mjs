@@ -1,5 +1,7 @@
-// Prints the fingerprints of the hunting ground's runs in wasm under Node: node fingerprints.mjs FOLDER
-// FROM TO, where FOLDER holds what `wasm-bindgen --target experimental-nodejs-module` made of this crate.
+// Prints the fingerprints of the stress scenario's runs, using the WebAssembly build in Node.js.
+//
+// Usage: node fingerprints.mjs FOLDER FROM TO
+// FOLDER holds the output of `wasm-bindgen --target experimental-nodejs-module` for this crate.
 import path from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";

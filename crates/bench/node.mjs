@@ -1,10 +1,10 @@
-// Runs the cases in wasm under Node: node --no-liftoff node.mjs FOLDER AREA --filter WORD
-// --budget-ms N, where FOLDER holds what `wasm-bindgen --target experimental-nodejs-module` made of
-// this crate.
+// Runs the benchmark cases as WebAssembly in Node.js.
 //
-// Without that option the engine compiles a function quickly when it is first called, and well only
-// after it ran for a while, beside the program: what comes first is measured twice as slow, by
-// chance. Each case runs once before it is measured anyway.
+// Usage: node --no-liftoff node.mjs FOLDER AREA --filter WORD --budget-ms N
+// FOLDER holds the output of `wasm-bindgen --target experimental-nodejs-module` for this crate.
+//
+// Without `--no-liftoff`, V8 starts with baseline code and optimizes hot functions in the background, so early
+// measurements can be twice as slow. Each case also runs once before it is measured.
 import path from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";

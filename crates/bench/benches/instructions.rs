@@ -11,7 +11,7 @@ use gungraun::{
     Callgrind, EntryPoint, LibraryBenchmarkConfig, library_benchmark, library_benchmark_group, main,
 };
 
-/// Enough blocks for an even count.
+/// Enough blocks for a stable instruction count.
 const BLOCKS: usize = 16;
 
 fn measured_blocks() -> LibraryBenchmarkConfig {

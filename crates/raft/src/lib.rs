@@ -35,9 +35,9 @@
 //! 5. Call [`RawNode::advance`] before the next call to `ready`. The node then counts its own write toward the quorum
 //!    and prepares the next `Ready`.
 //!
-//! This order ensures that a crash cannot lose anything that the node has acknowledged. A crash can lose only the
-//! commit index, in which case committed entries are delivered again. The application either persists its applied index
-//! or restarts from its snapshot, and passes that index in [`Config::applied`].
+//! This order ensures that a crash cannot lose anything that the node has acknowledged. The commit index need not be
+//! durable, and committed entries can be delivered again after a restart. The application either persists its applied
+//! index or restarts from its snapshot, and passes that index in [`Config::applied`].
 //!
 //! # Asynchronous storage writes
 //!

@@ -9,7 +9,7 @@ use super::promises::Promise;
 /// A bug to inject into a schedule. Numbers refer to the project's list of bugs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bug {
-    /// 1: followers are told that a majority's entry is committed, whatever its term.
+    /// 1: the leader reports an entry as committed once a majority has it, regardless of its term.
     CommitByCounting,
     /// 2: the vote is not written.
     VoteNotPersisted,
@@ -19,9 +19,9 @@ pub(crate) enum Bug {
     AcknowledgeBeforeSync,
     /// 5: a change is proposed whatever is pending, and in force once written (raft-dev 2015).
     ChangeBeforeCommit,
-    /// 7: no member protects its leader against one that was removed and campaigns.
+    /// 7: members do not protect their leader from a removed member that campaigns.
     RemovedCampaigns,
-    /// 16: a snapshot carries the configuration of the beginning.
+    /// 16: snapshots carry the initial configuration instead of the current configuration.
     SnapshotWithoutConfiguration,
     /// Heartbeats carry the leader's commit index even if the follower's log does not match. If the follower's log is
     /// too short, the follower crashes instead, which violates no invariant.
@@ -30,7 +30,7 @@ pub(crate) enum Bug {
     TailLost,
     /// The last entry on disk changes its payload under a running node.
     TailRots,
-    /// The node is told that entries are applied which still wait for it.
+    /// Entries are reported as applied while they are still queued.
     AppliedTooEarly,
     /// Several changes are made at once, without the joint configuration between.
     JointSkipped,
@@ -75,17 +75,17 @@ impl Bug {
         }
     }
 
-    /// What only a crash brings to light must not take as many schedules.
+    /// Whether the bug shows only after crashes, so that its schedules should crash nodes more often.
     pub(crate) fn needs_crashes(self) -> bool {
         matches!(self, Self::VoteNotPersisted | Self::AcknowledgeBeforeSync)
     }
 
-    /// The same for what only many leaders in a row bring to light.
+    /// Whether the bug shows only after several leader changes.
     pub(crate) fn needs_elections(self) -> bool {
         matches!(self, Self::CommitByCounting | Self::VoteNotPersisted | Self::HeartbeatCommit)
     }
 
-    /// The same for what only changes of the members bring to light.
+    /// Whether the bug shows only after configuration changes.
     pub(crate) fn needs_changes(self) -> bool {
         matches!(
             self,
@@ -97,11 +97,11 @@ impl Bug {
         )
     }
 
-    /// What the bug makes of a node's options.
+    /// Adjusts a node's options for this bug.
     pub(crate) fn configure(self, config: &mut Config) {
         config.async_storage_writes = false;
         match self {
-            // Figure 8 needs entries that arrive one by one, and nothing that keeps a leader.
+            // Figure 8 requires one entry per message, and no options that stabilize the leader.
             Self::CommitByCounting => {
                 (config.max_size_per_msg, config.check_quorum, config.pre_vote) = (0, false, false);
             }
@@ -111,7 +111,7 @@ impl Bug {
         }
     }
 
-    /// What the bug makes of one change that a node is told to make.
+    /// Applies this bug to a configuration change before the node sees it.
     pub(crate) fn distort(self, change: ConfChangeSingle) -> ConfChangeSingle {
         if self == Self::LearnersVote && change.change_type == ConfChangeType::AddLearnerNode {
             ConfChangeSingle { change_type: ConfChangeType::AddNode, ..change }

@@ -20,26 +20,26 @@ pub(crate) enum Promise {
     R2,
     /// Same index and term, same prefix.
     R3,
-    /// What was committed in a term is in the log of every leader of a later one.
+    /// An entry committed in one term is in the log of every leader of a later term.
     R4,
     /// Committed prefixes are prefixes of each other.
     R5,
-    /// Every quorum of the newest configuration has a member that holds what is committed.
+    /// Every quorum of the latest configuration includes a member that has all committed entries.
     R6,
-    /// What a leader commits is durable on a quorum; what a follower acknowledges, on it.
+    /// Committed entries are durable on a quorum, and acknowledged entries are durable on the follower.
     R7,
-    /// Term and vote are durable before a message that vouches for them leaves; one vote a term.
+    /// The term and vote are durable before a message that depends on them is sent. A node votes once per term.
     R8,
-    /// Term and commit index never go back, a crash excepted that takes back what nobody heard of;
-    /// snapshot <= applied <= commit <= last.
+    /// The term and commit index never decrease, except that a crash may lose state that was never sent. Also,
+    /// `snapshot <= applied <= commit <= last`.
     R9,
-    /// A leader moves its commit index only by an entry of its term, and tells no other.
+    /// A leader advances its commit index only to an entry from its own term, and sends no other commit index.
     R10,
     /// A leader's log is at least as new as that of each of its voters.
     R11,
     /// Quorums of configurations that follow one another intersect.
     C1,
-    /// A change is proposed when all that the leader inherited is applied, and every other change.
+    /// A change is proposed only after all inherited entries and all earlier changes have been applied.
     C2,
     /// A node does not campaign while it has a committed but unapplied configuration change.
     C3,
@@ -115,16 +115,16 @@ struct Grant {
     last: EntryId,
 }
 
-/// What was once seen and must never be otherwise.
+/// The observed history that later events must not contradict.
 #[derive(Debug)]
 pub(crate) struct Promises {
     /// The violated invariants, each with a description of its first violation.
     alarms: BTreeMap<Promise, String>,
     seen: BTreeMap<NodeId, Seen>,
     leaders: BTreeMap<u64, NodeId>,
-    /// Votes that left, by term and voter.
+    /// Votes that were sent, by term and voter.
     votes: BTreeMap<(u64, NodeId), NodeId>,
-    /// Votes that were given, whether or not they leave.
+    /// Votes that were granted, whether or not they were sent.
     grants: BTreeMap<(u64, NodeId), Grant>,
     /// The highest term that others heard from a node.
     told: BTreeMap<NodeId, u64>,
@@ -166,7 +166,7 @@ impl Promises {
         }
     }
 
-    /// The node's process ended: it may have forgotten what nobody heard of.
+    /// Records a crash, in which the node may lose state that it never sent.
     pub(crate) fn crashed(&mut self, id: NodeId) {
         self.seen.remove(&id);
     }
@@ -194,7 +194,7 @@ impl Promises {
     }
 }
 
-/// Whether the members for which `has` says so are a quorum.
+/// Whether the members for which `has` returns true form a quorum.
 fn is_quorum(voters: &JointConfig, has: impl Fn(NodeId) -> bool) -> bool {
     voters.vote_result(|id| Some(has(id))) == VoteResult::Won
 }
