@@ -1,5 +1,5 @@
-//! Puts the page into the command: `QUORARIUM_SITE` names the archive of the built site, which
-//! `cargo xtask dist` and `cargo xtask install` make. Without it the command is the same but for `quorarium lab`.
+//! Embeds the web app in the CLI. `QUORARIUM_SITE` is the path of the site archive that `cargo xtask dist` and
+//! `cargo xtask install` build. Without it, `quorarium lab` needs `--site`, and the other commands are unaffected.
 
 use std::path::PathBuf;
 use std::{env, fs};

@@ -1,4 +1,4 @@
-//! `quorarium bugs`: the known bugs that can be switched on.
+//! `quorarium bugs`: lists the bugs that can be injected.
 
 use std::process::ExitCode;
 
@@ -8,10 +8,9 @@ use sim::bugs::{Toggle, toggles};
 use crate::failure::Failure;
 use crate::output::Output;
 
-/// Arguments of `bugs`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Prints one JSON document
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
@@ -43,12 +42,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The toggles that `--bug` names.
+/// Looks up the bugs given with `--bug`.
 pub(crate) fn parse(ids: &[String]) -> Result<Vec<Toggle>, Failure> {
     let find = |id: &String| {
         let usage = || {
             let known: Vec<&str> = toggles().map(|info| info.id).collect();
-            Failure::Usage(format!("--bug {id}: there is {}", known.join(", ")))
+            Failure::Usage(format!("--bug {id}: unknown bug; expected one of {}", known.join(", ")))
         };
         Toggle::find(id).ok_or_else(usage)
     };

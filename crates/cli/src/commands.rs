@@ -1,4 +1,7 @@
-//! What can be asked for.
+//! Defines the commands and their help text.
+//!
+//! The doc comments here and on each command's `Arguments` are the source of `--help`, the manual page and
+//! `docs/reference/cli.md`. The module `reference_page` explains how to regenerate that page.
 
 use clap::{Parser, Subcommand};
 
@@ -7,60 +10,109 @@ use crate::{
     repair, run, serve, shrink, tree, verify,
 };
 
-/// For the help and the manual page.
-pub(crate) const EXIT_CODES: &str = "0 for success; 1 if an expectation or a check failed, or damage or a difference \
-    was found; 2 for bad usage, unreadable input or a write error.";
+/// The exit codes, as shown in the help and the manual page.
+pub(crate) const EXIT_CODES: &str = "0 on success; 1 if the command found a problem, such as a violated invariant, \
+    an unmet expectation, damage or a difference; 2 for invalid usage, unreadable input or a write error.";
 
-/// A deterministic laboratory for etcd and ZooKeeper.
+/// Simulate etcd and ZooKeeper clusters, and inspect and repair real data directories.
 #[derive(Debug, Parser)]
-#[command(name = "quorarium", version, about, max_term_width = 100)]
-#[command(after_help = format!("Exit code: {EXIT_CODES}"))]
+#[command(name = "quorarium", version, max_term_width = 100)]
+#[command(after_help = format!(
+    "Run `quorarium help COMMAND` for options and an example.\n\nExit code: {EXIT_CODES}"
+))]
 pub(crate) struct Options {
     #[command(subcommand)]
     pub(crate) command: Command,
 }
 
-/// One of the commands.
+/// Formats the end of a command's long help.
+fn example(line: &str) -> String {
+    format!("Example:\n  {line}")
+}
+
+/// The commands, in the order that the help lists them.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Serve the laboratory's page on this machine, for the browser.
+    /// Serve the web app on this machine.
+    #[command(after_long_help = example("quorarium lab --open"))]
     Lab(lab::Arguments),
-    /// Run a simulated cluster whose servers listen on this machine, for any client.
+    /// Run a simulated cluster that real clients can connect to.
+    ///
+    /// Prints each server's address, then `ready`. Inject faults by typing scenario commands, such as `crash leader`,
+    /// or with `quorarium do`. Ctrl+C stops the cluster and prints a link that replays the run.
+    #[command(after_long_help = example("quorarium serve --record run.scn"))]
     Serve(serve::Arguments),
-    /// Give a line of the scenario language to the cluster that `serve` runs.
+    /// Send a scenario command to a running `quorarium serve`.
+    ///
+    /// Waits for the command to finish and prints its result.
+    #[command(after_long_help = example("quorarium do crash leader"))]
     Do(hand::Arguments),
-    /// Run a scenario and judge what it expects.
+    /// Run a scenario and check its expectations and invariants.
+    #[command(after_long_help = example("quorarium run www/scenarios/chaos.scn --seed 17"))]
     Run(run::Arguments),
-    /// Run a scenario with many seeds, in search of a broken promise.
+    /// Run a scenario with many seeds to find invariant violations.
+    ///
+    /// Prints each failing seed, then a summary. Reproduce a failing seed with `quorarium run --seed`.
+    #[command(after_long_help = example("quorarium hunt www/scenarios/chaos.scn --seeds 1..101"))]
     Hunt(hunt::Arguments),
-    /// Make a scenario that breaks a promise smaller, as long as it breaks it.
+    /// Reduce a failing scenario to a smaller one that violates the same invariant.
+    ///
+    /// Prints the smaller scenario, with its link in a final comment.
+    #[command(after_long_help = example("quorarium shrink failing.scn --seed 17 --out small.scn"))]
     Shrink(shrink::Arguments),
-    /// List the known bugs that can be switched on.
+    /// List the bugs that --bug can inject.
+    ///
+    /// Prints each bug's number, its ID, the invariant that it violates, and a description.
+    #[command(after_long_help = example("quorarium bugs"))]
     Bugs(bugs::Arguments),
-    /// Print the link that opens a scenario in the page.
+    /// Print a link that opens a scenario in the web app.
+    ///
+    /// The link is a URL fragment. Append it to the web app's address.
+    #[command(after_long_help = example("quorarium link small.scn"))]
     Link(link::Arguments),
-    /// Print the scenario that a link carries.
+    /// Print the scenario that a link contains.
+    #[command(after_long_help = example("quorarium open \"$LINK\" > shared.scn"))]
     Open(open::Arguments),
-    /// Say what a data directory, an archive of one, or a snapshot file is and holds.
+    /// Summarize the contents of a data directory or snapshot file.
+    #[command(after_long_help = example("quorarium inspect /var/lib/etcd"))]
     Inspect(inspect::Arguments),
-    /// List the keys that a data directory holds, at any revision that is left; of ZooKeeper print one node.
+    /// Print etcd keys or a ZooKeeper node from a data directory.
+    ///
+    /// For etcd, the options and output match `etcdctl get`.
+    #[command(after_long_help = example("quorarium get backup.db /registry/ --prefix --keys-only"))]
     Get(get::Arguments),
-    /// Hash the history of the keys, as `etcdctl endpoint hashkv` does.
+    /// Hash an etcd member's key history, like `etcdctl endpoint hashkv`.
+    #[command(after_long_help = example("quorarium hashkv /var/lib/etcd --rev 107"))]
     Hashkv(hashkv::Arguments),
-    /// Show the nodes of a ZooKeeper data directory, at any transaction that is left.
+    /// List the nodes in a ZooKeeper data directory.
+    #[command(after_long_help = example("quorarium tree /var/lib/zookeeper /brokers --depth 2"))]
     Tree(tree::Arguments),
-    /// Compare the trees of two ZooKeeper data directories, or of one at two transactions.
+    /// Compare two ZooKeeper data directories, or one directory at two transactions.
+    ///
+    /// Marks each node with `-` (only in PATH), `+` (only in OTHER) or `~` (changed). Ignores data that each server
+    /// writes independently: the nodes under /zookeeper/quota and the mtime of /zookeeper/config.
+    #[command(after_long_help = example("quorarium diff n1.tar.gz n2.tar.gz"))]
     Diff(diff::Arguments),
-    /// List the records of a log.
+    /// List the records in an etcd write-ahead log or ZooKeeper transaction log.
+    #[command(after_long_help = example("quorarium log /var/lib/etcd --from 90 --to 99"))]
     Log(log::Arguments),
-    /// Write the state anew, as a directory or a snapshot file that a real server accepts.
+    /// Write the stored state to a new data directory or snapshot file.
+    #[command(after_long_help = example("quorarium export n1.tar.gz --as etcd-snapshot --out n1.db"))]
     Export(export::Arguments),
-    /// Write a directory that a real server accepts, with all that can still be read.
+    /// Write a repaired copy of a damaged data directory.
+    ///
+    /// Keeps the data that is still readable, and reports what was discarded. The input is not modified.
+    #[command(after_long_help = example("quorarium repair /var/lib/etcd --out repaired"))]
     Repair(repair::Arguments),
-    /// Say what a real server makes of a directory, what is damaged, and what would be lost.
+    /// Check whether a real server would start from a data directory.
+    ///
+    /// Also reports any damage, the data that would be lost, and what to do next.
+    #[command(after_long_help = example("quorarium verify /var/lib/etcd --as 3.4.23"))]
     Verify(verify::Arguments),
-    /// Print a completion script for a shell.
+    /// Print a shell completion script.
+    #[command(after_long_help = example("source <(quorarium completions bash)"))]
     Completions(completions::Arguments),
-    /// Print the manual page, in roff format.
+    /// Print the manual page in roff format.
+    #[command(after_long_help = example("quorarium man > quorarium.1"))]
     Man,
 }

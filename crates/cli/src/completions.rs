@@ -1,4 +1,4 @@
-//! `quorarium completions SHELL`: a completion script, generated from the commands' definitions.
+//! `quorarium completions SHELL`: generates a completion script from the command definitions.
 
 use std::process::ExitCode;
 
@@ -9,16 +9,14 @@ use crate::commands::Options;
 use crate::failure::Failure;
 use crate::output::print_raw;
 
-/// Arguments of `completions`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "Example, for ~/.bashrc: source <(quorarium completions bash)")]
 pub(crate) struct Arguments {
-    /// The shell that will load the script
+    /// The shell to generate the script for.
     shell: Shell,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    // The generator panics at a write error, so it writes to memory.
+    // The generator panics on a write error, so let it write to memory.
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut Options::command(), "quorarium", &mut script);
     print_raw(&script)?;

@@ -1,4 +1,5 @@
-//! `quorarium diff PATH [OTHER]`: the nodes that differ between two ZooKeeper directories, or two transactions of one.
+//! `quorarium diff PATH [OTHER]`: lists the nodes that differ between two ZooKeeper directories, or between two
+//! transactions of one directory.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -12,24 +13,23 @@ use crate::failure::Failure;
 use crate::output::Output;
 use crate::{number, source};
 
-/// What compares etcd's directories.
-const INSTEAD: &str = "`hashkv` compares the histories of etcd";
+/// The hint for an etcd directory.
+const INSTEAD: &str = "use `hashkv` to compare etcd members";
 
-/// Arguments of `diff`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// A data directory of ZooKeeper, or an archive of one.
+    /// ZooKeeper data directory or archive.
     path: PathBuf,
-    /// The one that it is compared with; without it PATH itself, at another transaction.
+    /// Directory or archive to compare with [default: PATH].
     #[arg(required_unless_present_any = ["at", "other_at"])]
     other: Option<PathBuf>,
-    /// Take the tree of PATH after this transaction instead of the last one.
+    /// Read PATH as of this transaction [default: the last].
     #[arg(long, value_name = "ZXID", value_parser = number::zxid)]
     at: Option<Zxid>,
-    /// The same for OTHER.
+    /// Read OTHER as of this transaction [default: the last].
     #[arg(long, value_name = "ZXID", value_parser = number::zxid)]
     other_at: Option<Zxid>,
-    /// Print one JSON line a node.
+    /// Print one JSON line per differing node.
     #[arg(long)]
     json: bool,
 }
@@ -55,13 +55,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     }
     if is_equal && !arguments.json {
         let (first, second) = (first.last(), second.last());
-        output.line(&format!("the trees are equal: transactions {first} and {second}"))?;
+        output.line(&format!("the trees are equal at transactions {first} and {second}"))?;
     }
     output.finish()?;
     Ok(if is_equal { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
-/// One of the two that are compared.
+/// One side of the comparison.
 struct Side<'a> {
     path: &'a Path,
     directory: DataDir,
@@ -85,20 +85,20 @@ impl<'a> Side<'a> {
     }
 }
 
-/// Up to which transaction each side goes, and whether they differ before one of them ends.
+/// Describes each side's last transaction, and whether the trees already differ at the earlier of the two.
 fn progress(first: &Side<'_>, second: &Side<'_>) -> [String; 2] {
     let (ahead, behind) =
         if first.last() > second.last() { (first, second) } else { (second, first) };
     let (end, path) = (behind.last(), ahead.path.display());
     let before = match ahead.directory.state_at(end) {
         Ok(older) => match diff(&older.database.tree, behind.tree()).count() {
-            0 => format!("up to {end} nothing differs; what follows is only in {path}"),
-            nodes => format!("after {end} already, {nodes} nodes differ"),
+            0 => format!("the trees are equal at {end}; only {path} has later transactions"),
+            nodes => format!("the trees already differ at {end} (differing nodes: {nodes})"),
         },
-        Err(error) => format!("the tree of {path} after {end} cannot be compared: {error}"),
+        Err(error) => format!("cannot read the tree of {path} at {end}: {error}"),
     };
     let ends = format!(
-        "{} goes up to transaction {}, {} up to transaction {}",
+        "{} ends at transaction {}, {} ends at transaction {}",
         first.path.display(),
         first.last(),
         second.path.display(),
@@ -107,7 +107,7 @@ fn progress(first: &Side<'_>, second: &Side<'_>) -> [String; 2] {
     [ends, before]
 }
 
-/// As `diff` marks lines.
+/// Formats a difference: `-` for only in PATH, `+` for only in OTHER, `~` for changed.
 fn describe(Difference { path, what }: &Difference) -> String {
     let path = path.escape_debug();
     match what {

@@ -1,4 +1,4 @@
-//! `quorarium export PATH`: a directory or a snapshot file that a real server accepts.
+//! `quorarium export PATH`: writes the state to a new data directory or snapshot file for a real server.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -17,40 +17,38 @@ use crate::output::Output;
 use crate::source::{self, LogIn, Source};
 use crate::write_out::{self, FileWritten, Scratch};
 
-/// Arguments of `export`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// A data directory, an archive of one (.tar.gz, .tar, .zip), a snapshot file, or - for an
-    /// archive on standard input.
+    /// Data directory, archive or snapshot file (- for standard input).
     path: PathBuf,
-    /// Where to write: a folder that is not there or empty; for a snapshot the new file.
+    /// New or empty directory to write to, or the new snapshot file.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// What to write of an etcd directory: a member's directory (the default), or what `etcdctl snapshot save` writes.
+    /// Output format (etcd) [default: etcd].
     #[arg(long = "as", value_name = "FORM")]
     form: Option<Form>,
-    /// Leave out what came after this revision of etcd.
+    /// Export the state at this revision; 0 means the latest (etcd).
     #[arg(long, value_name = "N", default_value_t = 0)]
     rev: i64,
-    /// Leave out what came after this transaction of ZooKeeper: 0x1f, or 31.
+    /// Export the state as of this transaction (ZooKeeper).
     #[arg(long, value_name = "ZXID", value_parser = number::zxid, conflicts_with_all = ["rev", "form"])]
     at: Option<Zxid>,
     #[command(flatten)]
     bump: Bump,
-    /// Leave out users, roles and passwords: authentication is off in the new files.
+    /// Omit users, roles and passwords, and disable authentication (etcd).
     #[arg(long)]
     without_auth: bool,
-    /// Print one JSON document.
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
 
-/// What is written.
+/// The output format for etcd.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 enum Form {
-    /// A data directory.
+    /// A data directory for a single-member cluster.
     Etcd,
-    /// A snapshot file.
+    /// A snapshot file, as written by `etcdctl snapshot save`.
     EtcdSnapshot,
 }
 
@@ -80,7 +78,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
 
 fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Exported, Failure> {
     if arguments.at.is_some() {
-        return Err(Failure::Usage("--at is for ZooKeeper; --rev names a revision of etcd".into()));
+        return Err(Failure::Usage(
+            "--at applies only to ZooKeeper; use --rev to select an etcd revision".into(),
+        ));
     }
     let form = match arguments.form {
         None | Some(Form::Etcd) => ExportAs::Directory,
@@ -94,17 +94,21 @@ fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Exported, Failu
     exported.map_err(|error| failure(arguments.path.display().to_string(), &error))
 }
 
-/// One snapshot, from which a server starts as it is.
+/// Exports the tree as one snapshot that a server can start from.
 fn of_zookeeper(
     directory: &zookeeper::datadir::DataDir,
     arguments: &Arguments,
 ) -> Result<zookeeper::datadir::Exported, Failure> {
     if arguments.form.is_some() || arguments.rev != 0 {
-        return Err(Failure::Usage("--as and --rev are for etcd; --at names a transaction".into()));
+        return Err(Failure::Usage(
+            "--as and --rev apply only to etcd; use --at to select a ZooKeeper transaction".into(),
+        ));
     }
     arguments.bump.only_for_etcd()?;
     if arguments.without_auth {
-        return Err(Failure::Usage("--without-auth is for etcd: ZooKeeper has no users".into()));
+        return Err(Failure::Usage(
+            "--without-auth applies only to etcd: ZooKeeper has no users".into(),
+        ));
     }
     let exported = directory.export(arguments.at);
     exported.map_err(|error| Failure::state(arguments.path.display().to_string(), &error))
@@ -118,7 +122,7 @@ fn failure(source_name: String, error: &ExportError) -> Failure {
     }
 }
 
-/// Says what was written and what was not.
+/// Prints what was written and what was discarded.
 fn report(exported: &NewFiles, is_json: bool) -> Result<(), Failure> {
     let NewFiles { files, served, given_up, warnings, .. } = exported;
     let mut output = Output::new();

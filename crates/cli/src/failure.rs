@@ -1,70 +1,54 @@
-//! Why a command could not run: one line that names the place.
+//! The errors that stop a command. Each prints as one line that names the file or option at fault.
 
 use std::path::PathBuf;
 
 use etcd::datadir::{DataDirError, StateError};
 
-/// Bad usage or unreadable input; the exit code is 2.
+/// Invalid usage, unreadable input or a write error. The exit code is 2.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Failure {
-    /// A file or folder cannot be read.
+    /// A file or directory cannot be read.
     #[error("{}: {error}", path.display())]
-    Read {
-        /// Which.
-        path: PathBuf,
-        /// Why.
-        error: std::io::Error,
-    },
-    /// An archive is damaged, hostile or too large.
+    Read { path: PathBuf, error: std::io::Error },
+    /// An archive is damaged, unsafe or too large.
     #[error(transparent)]
     Archive(#[from] files::archive::ArchiveError),
-    /// The files are no data directory.
+    /// The input is not a data directory.
     #[error("{source_name}: {error}")]
     NoDataDir {
-        /// Where they are from.
+        /// The input's path or description.
         source_name: String,
-        /// Why.
         error: DataDirError,
     },
-    /// The keys of a directory, or those that were requested, are unknown.
+    /// The directory's state, or the requested part of it, cannot be read.
     #[error("{source_name}: {detail}")]
     State {
-        /// Where it is.
+        /// The input's path or description.
         source_name: String,
-        /// Why, with the file and its offset.
+        /// The reason, with the file and offset if known.
         detail: String,
     },
-    /// The command does not do this for such a directory.
+    /// The command does not support this kind of input.
     #[error("{source_name}: {detail}")]
     Unsupported {
-        /// Where it is.
+        /// The input's path or description.
         source_name: String,
-        /// What, and what is there instead.
+        /// The problem, and the command to use instead.
         detail: String,
     },
-    /// A scenario is not right.
+    /// A scenario cannot be parsed.
     #[error("{}: {error}", path.display())]
-    Scenario {
-        /// The file.
-        path: PathBuf,
-        /// What, and where.
-        error: sim::scenario::ParseError,
-    },
-    /// A link does not open, or cannot be made.
+    Scenario { path: PathBuf, error: sim::scenario::ParseError },
+    /// A link cannot be decoded or encoded.
     #[error("{0}")]
     Link(#[from] sim::link::LinkError),
-    /// An argument is not right.
+    /// An argument is invalid.
     #[error("{0}")]
     Usage(String),
     /// A file cannot be written.
     #[error("{}: {error}", path.display())]
-    Write {
-        /// Which.
-        path: PathBuf,
-        /// Why.
-        error: std::io::Error,
-    },
-    /// Standard output cannot be written. A closed pipe is no such failure.
+    Write { path: PathBuf, error: std::io::Error },
+    /// Standard output cannot be written. A closed pipe does not count as an error.
     #[error("standard output: {0}")]
     Output(#[from] std::io::Error),
 }
@@ -74,11 +58,10 @@ impl Failure {
         Failure::State { source_name, detail: error.to_string() }
     }
 
-    /// The same of keys; where files are damaged there is a way on.
+    /// Wraps an error from reading keys. Suggests `repair` if the cause is damage.
     pub(crate) fn keys(source_name: String, error: &StateError) -> Failure {
         let is_asked = matches!(error, StateError::Request(_));
-        let hint =
-            if is_asked { "" } else { " (`repair` writes what can still be read to new files)" };
+        let hint = if is_asked { "" } else { " (use `repair` to recover the readable data)" };
         Failure::State { source_name, detail: format!("{error}{hint}") }
     }
 }

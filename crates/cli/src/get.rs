@@ -1,5 +1,5 @@
-//! `quorarium get PATH`: the keys that a directory holds, at any revision that is left, with the options and in the forms
-//! of `etcdctl get`; of ZooKeeper one node, as zkCli prints it.
+//! `quorarium get PATH`: prints etcd keys at any retained revision, with the options and output formats of
+//! `etcdctl get`. For ZooKeeper, it prints one node as zkCli does.
 
 mod answer;
 
@@ -23,66 +23,64 @@ use crate::number;
 use crate::output::{Output, warn};
 use crate::source::{self, Source};
 
-/// Arguments of `get`.
 #[derive(Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of the command line")]
 pub(crate) struct Arguments {
-    /// A data directory, an archive of one (.tar.gz, .tar, .zip), a snapshot file, or - for an
-    /// archive on standard input.
+    /// Data directory, archive or snapshot file (- for standard input).
     path: PathBuf,
-    /// The key, of any bytes; without it all keys. Of ZooKeeper the path of a node.
+    /// etcd key or ZooKeeper node path [default: all etcd keys].
     key: Option<OsString>,
-    /// With it, the keys from KEY up to but without this one.
+    /// Get the keys from KEY up to, but not including, this key.
     #[arg(conflicts_with_all = ["prefix", "from_key"])]
     range_end: Option<OsString>,
-    /// All keys that begin with KEY.
+    /// Get the keys that start with KEY.
     #[arg(long, conflicts_with = "from_key")]
     prefix: bool,
-    /// All keys from KEY on.
+    /// Get the keys that are greater than or equal to KEY.
     #[arg(long)]
     from_key: bool,
-    /// Read at this revision instead of the last one.
+    /// Read at this revision; 0 means the latest.
     #[arg(long, value_name = "N", default_value_t = 0, allow_negative_numbers = true)]
     rev: i64,
-    /// Print at most N keys; 0 for all.
+    /// Print at most N keys; 0 means no limit.
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(i64).range(0..))]
     limit: i64,
-    /// Sort by this instead of the key. The keys must fit memory.
+    /// Sort by this field. The result must fit in memory.
     #[arg(long, value_name = "TARGET", ignore_case = true)]
     sort_by: Option<SortBy>,
-    /// Sort in this order.
+    /// Sort order.
     #[arg(long, value_name = "ORDER", ignore_case = true)]
     order: Option<Order>,
-    /// Leave the values out; as with etcdctl an empty line takes the place of each.
+    /// Print an empty line in place of each value, as etcdctl does.
     #[arg(long, conflicts_with = "count_only")]
     keys_only: bool,
-    /// Print only how many keys there are.
+    /// Print only the number of keys.
     #[arg(long)]
     count_only: bool,
     /// Print only the values.
     #[arg(long, conflicts_with_all = ["json", "count_only"])]
     print_value_only: bool,
-    /// Print each byte as \x00.
+    /// Print bytes as hexadecimal escapes.
     #[arg(long, conflicts_with = "json")]
     hex: bool,
-    /// The form of etcdctl's answer.
+    /// etcdctl output format.
     #[arg(short, long, value_name = "FORM", default_value = "simple", conflicts_with = "json")]
     write_out: WriteOut,
-    /// ZooKeeper: the node after this transaction instead of the last one: 0x1f, or 31.
+    /// Read the node as of this transaction (ZooKeeper).
     #[arg(long, value_name = "ZXID", value_parser = number::zxid, conflicts_with = "rev")]
     at: Option<Zxid>,
-    /// ZooKeeper: print the node's stat too.
+    /// Also print the node's stat (ZooKeeper).
     #[arg(short, long)]
     stat: bool,
-    /// ZooKeeper: write nothing but the node's data, without the end of a line.
+    /// Print only the node's data, with no trailing newline (ZooKeeper).
     #[arg(long, conflicts_with_all = ["json", "stat"])]
     raw: bool,
-    /// Print one JSON document.
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
 
-/// A form of etcdctl.
+/// The values of etcdctl's `--write-out`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum WriteOut {
     Simple,
@@ -90,7 +88,7 @@ enum WriteOut {
     Json,
 }
 
-/// What etcdctl sorts by.
+/// The values of etcdctl's `--sort-by`.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 #[value(rename_all = "UPPER")]
 enum SortBy {
@@ -115,7 +113,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         Source::Zookeeper(directory) => return node(&directory, arguments),
     };
     if arguments.at.is_some() || arguments.stat || arguments.raw {
-        return Err(Failure::Usage("--at, --stat and --raw are for ZooKeeper".to_owned()));
+        return Err(Failure::Usage("--at, --stat and --raw apply only to ZooKeeper".to_owned()));
     }
     source::warn_of_log(&directory);
     keys(&directory, arguments, form)?;
@@ -132,13 +130,13 @@ fn form(arguments: &Arguments) -> Result<Form, Failure> {
             let words = "--print-value-only is only for `--write-out=simple`";
             Err(Failure::Usage(words.to_owned()))
         }
-        // etcdctl, too, ignores `--hex` here.
+        // etcdctl also ignores `--hex` with these formats.
         WriteOut::Fields => Ok(Form::Fields),
         WriteOut::Json => Ok(Form::EtcdctlJson),
     }
 }
 
-/// Prints keys page by page; those in another order than by key at once.
+/// Prints the keys page by page. A sorted result is read in one piece.
 fn keys(directory: &DataDir, arguments: &Arguments, form: Form) -> Result<(), Failure> {
     let fails = |error| Failure::keys(arguments.path.display().to_string(), &error);
     let range = range(arguments);
@@ -174,7 +172,7 @@ fn keys(directory: &DataDir, arguments: &Arguments, form: Form) -> Result<(), Fa
     answer.end(Foot { more: !is_count_only && printed < count, count, is_count_only })
 }
 
-/// Explains an empty answer where API 2 has what was asked for, as a key or as a directory.
+/// Explains an empty result if the requested key exists in the v2 store, as a key or a directory.
 fn warn_of_v2_keys(directory: &DataDir, range: &Range) {
     let asked = KeyRange::new(&range.key, &range.range_end);
     let is_asked = |path: &[u8]| {
@@ -183,14 +181,14 @@ fn warn_of_v2_keys(directory: &DataDir, range: &Range) {
     };
     if let Some(path) = directory.v2_keys().iter().find(|path| is_asked(path.as_bytes())) {
         warn(format_args!(
-            "{} is a key of API 2, and `get` reads those of API 3. `inspect` lists such keys; etcd up to 3.5 \
-             serves them with --enable-v2",
+            "{} is a v2 key, and `get` reads only v3 keys. `inspect` lists the v2 keys; etcd 3.5 and earlier \
+             serve them with --enable-v2",
             excerpt(path.as_bytes())
         ));
     }
 }
 
-/// One node of ZooKeeper.
+/// Prints one ZooKeeper node.
 fn node(
     directory: &zookeeper::datadir::DataDir,
     arguments: &Arguments,
@@ -208,10 +206,13 @@ fn node(
         || arguments.hex
         || arguments.write_out != WriteOut::Simple;
     if is_for_etcd {
-        return Err(fails(&"a ZooKeeper data directory: `get PATH NODE [--at ZXID]`"));
+        return Err(fails(
+            &"etcd options do not apply to ZooKeeper; use `get PATH NODE [--at ZXID]`",
+        ));
     }
     let path = arguments.key.as_deref().and_then(OsStr::to_str);
-    let path = path.ok_or_else(|| fails(&"name a node, such as /app; `tree` shows all"))?;
+    let path = path
+        .ok_or_else(|| fails(&"missing node path, such as /app; use `tree` to list the nodes"))?;
     let restored = directory.state_after(arguments.at).map_err(|error| fails(&error))?;
     let tree = &restored.database.tree;
     let node = tree.node(path).ok_or_else(|| fails(&format!("Node does not exist: {path}")))?;
@@ -230,7 +231,7 @@ fn node(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Keys in memory at a time.
+/// Number of keys held in memory at a time.
 const PAGE_KEYS: i64 = 256;
 
 fn range(arguments: &Arguments) -> Range {

@@ -1,4 +1,4 @@
-//! `quorarium do LINE…`: gives a line of the scenario language to a cluster that `quorarium serve` runs.
+//! `quorarium do LINE…`: sends a scenario command to the control port of a running `quorarium serve`.
 
 use std::io::{self, ErrorKind};
 use std::process::ExitCode;
@@ -8,20 +8,19 @@ use ::serve::{Done, ETCD_PORT, ZOOKEEPER_PORT};
 use crate::failure::Failure;
 use crate::output::{log, print_raw, warn};
 
-/// Arguments of `do`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// One argument is a line, such as 'crash leader'. Several arguments are its words, and each is passed unchanged
+    /// The command, as one quoted argument or as separate words that are passed unchanged.
     #[arg(value_name = "LINE", required = true, trailing_var_arg = true)]
     line: Vec<String>,
-    /// The port of the cluster's first server [default: 2379, or else 2181]
+    /// Port of the cluster's first server [default: 2379, then 2181].
     #[arg(long, value_name = "P")]
     port: Option<u16>,
 }
 
 impl Arguments {
-    /// The line may have options of its own, such as `get a --prefix`. A port at its end is the command's, unless one was
-    /// given before the line.
+    /// Separates the scenario command from a trailing `--port`. The scenario command may have its own options, as in
+    /// `get a --prefix`. A trailing `--port` belongs to `do`, unless `--port` also precedes the command.
     fn split(&self) -> Result<(&[String], Option<u16>), Failure> {
         let (line, port) = match self.line.as_slice() {
             line if self.port.is_some() => return Ok((line, self.port)),
@@ -33,8 +32,9 @@ impl Arguments {
             }
             line => return Ok((line, None)),
         };
-        let port =
-            port.parse().map_err(|_| Failure::Usage(format!("--port {port}: not a port")))?;
+        let port = port
+            .parse()
+            .map_err(|_| Failure::Usage(format!("--port {port}: expected a port number")))?;
         Ok((line, Some(port)))
     }
 }
@@ -53,12 +53,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Prints the answer to a line as etcdctl or zkCli would.
+/// Prints a command's result as etcdctl or zkCli would.
 pub(crate) fn print_answer(text: &str) -> Result<(), Failure> {
     print_raw(format!("{text}\n").as_bytes())
 }
 
-/// Prints why a line was not done. Further lines are indented, since they may quote data.
+/// Prints a command's error. Continuation lines are indented, because they may quote untrusted data.
 pub(crate) fn warn_of_refusal(text: &str) {
     let mut lines = text.lines();
     warn(lines.next().unwrap_or_default());

@@ -1,4 +1,4 @@
-//! `quorarium hashkv PATH`: the hash by which members compare their histories.
+//! `quorarium hashkv PATH`: computes the hash that etcd members use to compare their key histories.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -7,24 +7,22 @@ use crate::failure::Failure;
 use crate::output::Output;
 use crate::source;
 
-/// What ZooKeeper has in its place.
-const INSTEAD: &str = "`inspect` prints the digest of its tree";
+/// The hint for a ZooKeeper directory.
+const INSTEAD: &str = "use `inspect` to print the tree digest";
 
-/// Arguments of `hashkv`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// A data directory, an archive of one (.tar.gz, .tar, .zip), a snapshot file, or - for an
-    /// archive on standard input.
+    /// etcd data directory, archive or snapshot file (- for standard input).
     path: PathBuf,
-    /// Hash the history up to this revision.
+    /// Hash the history up to this revision; 0 means the latest.
     #[arg(long, value_name = "N", default_value_t = 0, allow_negative_numbers = true)]
     rev: i64,
-    /// Print one JSON document.
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
 
-/// Up to where history is gone; -1 if it never was compacted.
+/// Describes the compact revision, which is -1 if the store was never compacted.
 pub(crate) fn compacted(revision: i64) -> String {
     if revision < 0 { "never compacted".into() } else { format!("compacted at {revision}") }
 }
@@ -51,7 +49,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         let (backend, applied) = (state.backend_index(), state.applied_index());
         if applied > backend {
             output.line(&format!(
-                "the database ends at index {backend}; the entries of the log up to {applied} are included, \
+                "the database ends at index {backend}; the hash includes the log entries up to {applied}, \
                  as in a running server"
             ))?;
         }

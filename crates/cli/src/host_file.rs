@@ -1,4 +1,4 @@
-//! A file of the host, read where it lies: databases need not fit memory.
+//! Reads host files in place, so a database does not have to fit in memory.
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
@@ -10,7 +10,7 @@ use phrase::Phrase;
 
 use crate::failure::Failure;
 
-/// Opens a file to be read piece by piece.
+/// Opens a file for random access.
 pub(crate) fn open(path: &Path) -> Result<Paged, Failure> {
     let read = |error| Failure::Read { path: path.into(), error };
     let file = File::open(path).map_err(read)?;
@@ -18,8 +18,8 @@ pub(crate) fn open(path: &Path) -> Result<Paged, Failure> {
     Ok(Paged::new(HostFile { file, len }))
 }
 
-/// A file that is opened when it is first read: most files in a folder with a database never are. A look at its first
-/// bytes does not keep it open, since a process may only have so many files open.
+/// Returns a file that is opened on first read, because most files next to a database are never read. Reading only the
+/// first bytes does not keep the file open, which avoids the open file limit.
 pub(crate) fn unopened(path: PathBuf, len: u64) -> Paged {
     Paged::new(Unopened { path, len, file: None })
 }
@@ -52,15 +52,15 @@ fn read_at(file: &mut File, offset: u64, into: &mut [u8]) -> Result<(), String> 
     read.map_err(|error| error.to_string())
 }
 
-/// A file by positions.
+/// A file that is read and written by offset.
 pub(crate) struct HostFile {
     file: File,
-    /// When it was opened, and what was written since.
+    /// The length at open, extended by later writes.
     len: u64,
 }
 
 impl HostFile {
-    /// A file that has no bytes yet.
+    /// Wraps a newly created file.
     pub(crate) fn empty(file: File) -> HostFile {
         HostFile { file, len: 0 }
     }

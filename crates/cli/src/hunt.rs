@@ -1,14 +1,11 @@
-//! `quorarium hunt FILE.scn --seeds A..B`: one run a seed, on all cores, in search of a broken
-//! promise or an expectation of the scenario that is not met.
+//! `quorarium hunt FILE.scn --seeds A..B`: runs a scenario once per seed, on all cores, to find invariant violations
+//! and unmet expectations.
 //!
-//! Standard output has a JSON line for each seed that failed (with `--every-seed` for each), by
-//! seed, and a summary at the end; the outputs of shards can be put together. Progress goes to
-//! standard error when that is a terminal.
+//! The output lists the failing seeds in order (every seed with `--every-seed`), then a summary. `--merge` combines the
+//! JSON output of several shards. Progress goes to standard error if that is a terminal.
 //!
-//! A run that panics is a failure of its own, with the words of the panic; the hunt goes on. Runs
-//! share nothing that a panic could leave half done.
-//!
-//! `--merge FILES` adds such outputs up.
+//! A panic is reported for its seed, with the panic message, and the search continues. Runs share no state that a panic
+//! could corrupt.
 
 mod line;
 mod merge;
@@ -35,54 +32,54 @@ use sim::scenario::Scenario;
 use self::line::Line;
 use self::seeds::Seeds;
 use self::summary::Summary;
-use crate::bugs;
 use crate::failure::Failure;
 use crate::output::{self, Output};
 use crate::scenario_file::read_scenario;
+use crate::{bugs, violation};
 
-/// Arguments of `hunt`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// The scenario
+    /// Scenario file.
     #[arg(value_name = "FILE.scn", required_unless_present = "merge")]
     file: Option<PathBuf>,
-    /// Seeds from A up to but not including B
+    /// Run the seeds from A up to, but not including, B.
     #[arg(long, value_name = "A..B", required_unless_present = "merge")]
     seeds: Option<Seeds>,
-    /// Adds up what hunts of other seeds printed with --json, and runs nothing
+    /// Combine the --json output of several searches instead of running seeds.
     #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["file", "seeds", "from", "jobs", "bug", "check", "stop_at_first", "ranges", "every_seed"])]
     merge: Vec<PathBuf>,
-    /// Plays the scenario with its own chance up to this event, and from there on with that of each seed
+    /// Use the scenario's own seed up to this event number, and each searched seed after it.
     #[arg(long, value_name = "EVENT")]
     from: Option<u64>,
-    /// Runs at a time; as many as there are cores unless said
+    /// Number of parallel runs [default: one per core].
     #[arg(long, value_name = "N")]
     jobs: Option<NonZeroUsize>,
-    /// Switches a known bug on; see `quorarium bugs`
+    /// Inject a bug listed by `quorarium bugs` (repeatable).
     #[arg(long, value_name = "ID")]
     bug: Vec<String>,
-    /// Counts only seeds that break this promise; runs end there. Panics are reported all the same
-    #[arg(long, value_name = "CHECK")]
+    /// Count only violations of this invariant, and end each run at the violation (repeatable). Panics are still
+    /// reported.
+    #[arg(long, value_name = "INVARIANT")]
     check: Vec<String>,
-    /// Stops when a seed has failed: no later seed is begun
+    /// Stop at the first failing seed.
     #[arg(long)]
     stop_at_first: bool,
-    /// Splits the seeds into N ranges, stops in each at the first that fails, and tells how many
-    /// seeds that took: the median and the 95th percentile
+    /// Split the seeds into N ranges, and report how many seeds it takes to find a failure (median and 95th
+    /// percentile).
     #[arg(long, value_name = "N")]
     ranges: Option<NonZeroU32>,
-    /// Also tells of seeds that did not fail: two runs of the same seeds must say the same
+    /// Also print passing seeds, for example to compare fingerprints between searches.
     #[arg(long)]
     every_seed: bool,
-    /// JSON lines, also of the summary
+    /// Print JSON lines.
     #[arg(long)]
     json: bool,
 }
 
-/// How one seed is run.
+/// The function that runs one seed.
 type Runner = fn(&Scenario, u64, &[Promise]) -> Run;
 
-/// Where the runs of all seeds part, if that is not the beginning.
+/// Returns the point at which the runs diverge, if `--from` is given.
 fn fork(
     arguments: &Arguments,
     scenario: &Scenario,
@@ -90,21 +87,21 @@ fn fork(
 ) -> Result<Option<Fork>, Failure> {
     let Some(event) = arguments.from else { return Ok(None) };
     if seeds.start == 0 || seeds.end > 1 << 32 {
-        let usage = "--seeds: with --from there are the seeds 1..4294967296";
+        let usage = "--seeds: with --from, the range must be within 1..4294967296";
         return Err(Failure::Usage(usage.to_owned()));
     }
-    let ends = || Failure::Usage(format!("--from {event}: the run ends before"));
+    let ends = || Failure::Usage(format!("--from {event}: the run ends before this event"));
     Fork::new(scenario, event).map(Some).ok_or_else(ends)
 }
 
-/// What came of one seed.
+/// The result of one seed.
 struct Outcome {
     seed: u64,
-    /// The run, or the words of the panic that ended it.
+    /// The run, or the panic message.
     run: Result<Run, String>,
 }
 
-/// What all threads need.
+/// State shared by the worker threads.
 struct Shared {
     runner: Runner,
     scenario: Scenario,
@@ -112,7 +109,7 @@ struct Shared {
     checks: Vec<Promise>,
     seeds: Range<u64>,
     next: AtomicU64,
-    /// Seeds from here on need not be run.
+    /// The first seed that no longer needs to run.
     end: AtomicU64,
     stop_at_first: bool,
     every_seed: bool,
@@ -130,7 +127,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         None => hunt_in(arguments, &scenario, seeds)?.is_clean(),
         Some(ranges) => {
             let ranges = ranges::split(&seeds, ranges).ok_or_else(|| {
-                Failure::Usage(format!("--ranges {ranges}: there are fewer seeds than that"))
+                Failure::Usage(format!(
+                    "--ranges {ranges}: --seeds must have at least one seed per range"
+                ))
             })?;
             let hunts = ranges.into_iter().map(|seeds| hunt_in(arguments, &scenario, seeds));
             let hunts: Vec<Summary> = hunts.collect::<Result<_, _>>()?;
@@ -145,7 +144,7 @@ fn exit_code(is_clean: bool) -> ExitCode {
     if is_clean { ExitCode::SUCCESS } else { ExitCode::from(1) }
 }
 
-/// Runs these seeds on as many threads as are wanted, and tells of them.
+/// Runs the seeds on the requested number of threads and prints the results.
 fn hunt_in(
     arguments: &Arguments,
     scenario: &Scenario,
@@ -180,7 +179,7 @@ fn hunt_in(
 }
 
 impl Shared {
-    /// Whether a seed counts: in search of certain promises nothing else does, nor a panic.
+    /// Whether a seed counts as failing. With `--check`, only violations of the selected invariants count.
     fn fails(&self, outcome: &Outcome) -> bool {
         match &outcome.run {
             Ok(run) => {
@@ -195,7 +194,7 @@ impl Shared {
         }
     }
 
-    /// What is reported of a seed, if anything is.
+    /// Returns the output line for a seed, if it has one.
     fn line(&self, outcome: &Outcome, fails: bool) -> Option<Line> {
         match &outcome.run {
             Ok(run) => {
@@ -205,7 +204,7 @@ impl Shared {
         }
     }
 
-    /// The run of a seed as a scenario.
+    /// Returns the scenario that reproduces a seed's run.
     fn scenario_of(&self, seed: u64) -> Scenario {
         if let Some(fork) = &self.fork {
             fork.scenario(of_fork(seed))
@@ -224,7 +223,7 @@ impl Shared {
         let run = catch_unwind(AssertUnwindSafe(run)).map_err(|payload| {
             let words = payload.downcast_ref::<String>().map(String::as_str);
             let words = words.or_else(|| payload.downcast_ref::<&str>().copied());
-            words.unwrap_or("a panic without words").to_owned()
+            words.unwrap_or("panic without a message").to_owned()
         });
         Outcome { seed, run }
     }
@@ -234,7 +233,7 @@ fn of_fork(seed: u64) -> u32 {
     u32::try_from(seed).expect("it was checked before the hunt")
 }
 
-/// Takes seeds until there are none.
+/// Runs seeds until none are left.
 fn work(shared: &Shared, sender: &Sender<Outcome>) {
     loop {
         let end = shared.end.load(Ordering::Relaxed);
@@ -248,7 +247,7 @@ fn work(shared: &Shared, sender: &Sender<Outcome>) {
         let nanos = u64::try_from(started.elapsed().as_nanos()).unwrap_or(u64::MAX);
         shared.busy_nanos.fetch_add(nanos, Ordering::Relaxed);
         if shared.stop_at_first && shared.fails(&outcome) {
-            // Earlier seeds that others have begun are finished, so that the first is the first.
+            // Lower seeds that are already running still finish, so the lowest failing seed is reported.
             shared.end.fetch_min(seed + 1, Ordering::Relaxed);
         }
         if sender.send(outcome).is_err() {
@@ -257,7 +256,7 @@ fn work(shared: &Shared, sender: &Sender<Outcome>) {
     }
 }
 
-/// Writes what fails, seed by seed in their order, and the summary.
+/// Prints the failing seeds in order, then the summary.
 fn report(
     shared: &Shared,
     receiver: &Receiver<Outcome>,
@@ -297,14 +296,10 @@ fn report(
 }
 
 fn parse_checks(words: &[String]) -> Result<Vec<Promise>, Failure> {
-    let find = |word: &String| {
-        let usage = || Failure::Usage(format!("--check {word}: there is no such check"));
-        Promise::find(word).ok_or_else(usage)
-    };
-    words.iter().map(find).collect()
+    words.iter().map(|word| violation::parse_invariant("--check", word)).collect()
 }
 
-/// A line that is written over, when somebody sees it.
+/// The progress line, shown only if standard error is a terminal.
 struct Progress {
     total: u64,
     shown: Option<Instant>,

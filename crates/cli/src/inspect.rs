@@ -1,4 +1,4 @@
-//! `quorarium inspect PATH`: what it is, what it contains, and what takes the space.
+//! `quorarium inspect PATH`: summarizes a data directory's contents and space usage.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -14,25 +14,22 @@ use crate::number;
 use crate::output::Output;
 use crate::source::{self, Source};
 
-/// Arguments of `inspect`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// A data directory, an archive of one (.tar.gz, .tar, .zip), a snapshot file, or - for an
-    /// archive on standard input.
+    /// Data directory, archive or snapshot file (- for standard input).
     path: PathBuf,
-    /// Show the byte range of every field of a file instead: of all its pieces, or of the one that
-    /// holds a byte.
+    /// Show the byte range of every field in FILE, or only in the record or page at OFFSET (etcd).
     #[arg(long, value_name = "FILE[:OFFSET]")]
     fields: Option<String>,
-    /// Show only what takes the space: all keys that begin with PREFIX, \"\" for all, the largest first.
+    /// Show only the space used by keys that start with PREFIX, largest first; "" selects all keys (etcd).
     #[arg(long, value_name = "PREFIX", conflicts_with = "fields")]
     space: Option<OsString>,
-    /// Print one JSON document; with --fields one JSON line a piece.
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
 
-/// Facts of a topic that are printed.
+/// Maximum number of rows printed per section.
 const FACTS_MAX: usize = 50;
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
@@ -43,10 +40,10 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     match source::open(&arguments.path)? {
         Source::Etcd(directory) => of_etcd(arguments, &directory),
         Source::Zookeeper(_) if arguments.space.is_some() => {
-            Err(unsupported("a ZooKeeper data directory: `tree --size` shows what takes the space"))
+            Err(unsupported("--space applies only to etcd; use `tree --size` for ZooKeeper"))
         }
         Source::Zookeeper(_) if arguments.fields.is_some() => {
-            Err(unsupported("--fields reads files of etcd; `log` lists the records of ZooKeeper"))
+            Err(unsupported("--fields applies only to etcd; use `log` to list ZooKeeper's records"))
         }
         Source::Zookeeper(directory) => {
             let inspection = directory.inspect();
@@ -70,7 +67,7 @@ fn of_etcd(arguments: &Arguments, directory: &DataDir) -> Result<ExitCode, Failu
     print(&inspection, || inspection.overview(), arguments.json)
 }
 
-/// Prints a summary: all of it in JSON, or a part of it in words.
+/// Prints a summary: complete as JSON, or shortened as text.
 fn print(
     summary: &impl Serialize,
     overview: impl FnOnce() -> Overview,
@@ -86,13 +83,11 @@ fn print(
     Ok(ExitCode::SUCCESS)
 }
 
-/// The pieces of a file, or the one at an offset.
+/// Prints a file's records or pages, or only the one at an offset.
 fn fields(arguments: &Arguments, directory: &DataDir, wanted: &str) -> Result<ExitCode, Failure> {
     let (file, offset) = match wanted.rsplit_once(':') {
         Some((file, offset)) => {
-            let usage = |_| {
-                Failure::Usage(format!("{offset:?} is no offset; see quorarium inspect --help"))
-            };
+            let usage = |why| Failure::Usage(format!("--fields: invalid offset {offset:?}: {why}"));
             (file, Some(number::parse(offset).map_err(usage)?))
         }
         None => (wanted, None),
@@ -116,14 +111,14 @@ fn fields(arguments: &Arguments, directory: &DataDir, wanted: &str) -> Result<Ex
     source::check_log(&arguments.path, directory)?;
     match offset {
         Some(offset) if shown == 0 => {
-            let detail = format!("{file}: nothing was written at offset {offset}");
+            let detail = format!("{file}: no record or page at offset {offset}");
             Err(Failure::State { source_name: source_name(), detail })
         }
         _ => Ok(ExitCode::SUCCESS),
     }
 }
 
-/// A piece in JSON, without what is unknown.
+/// A record or page in JSON. Unknown values are omitted.
 #[derive(Debug, Serialize)]
 struct PieceJson<'a> {
     file: &'a str,

@@ -1,4 +1,4 @@
-//! `quorarium link FILE.scn`: a scenario becomes a link.
+//! `quorarium link FILE.scn`: encodes a scenario as a link.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -9,10 +9,9 @@ use crate::failure::Failure;
 use crate::output::Output;
 use crate::scenario_file::read_scenario;
 
-/// Arguments of `link`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// The scenario.
+    /// Scenario file.
     #[arg(value_name = "FILE.scn")]
     file: PathBuf,
 }
@@ -27,13 +26,15 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Explains why no link was made. The error's own text is about a link that is being opened.
+/// Explains why a link cannot be created. The error's own message is worded for opening a link.
 pub(crate) fn why_none(error: &LinkError) -> String {
     if let LinkError::TooLong { bytes } = error {
-        format!("no link: it would have {bytes} characters, and the limit is {ENCODED_BYTES_MAX}")
+        format!(
+            "cannot create a link: it needs {bytes} characters, and the limit is {ENCODED_BYTES_MAX}"
+        )
     } else if *error == LinkError::TooLarge {
-        format!("no link: a link holds a scenario of at most {INFLATED_BYTES_MAX} bytes")
+        format!("cannot create a link: the scenario exceeds {INFLATED_BYTES_MAX} bytes")
     } else {
-        format!("no link: {error}")
+        format!("cannot create a link: {error}")
     }
 }

@@ -1,4 +1,4 @@
-//! `quorarium log PATH`: every record of a log.
+//! `quorarium log PATH`: lists the records in etcd's write-ahead log or ZooKeeper's transaction log.
 
 mod zookeeper;
 
@@ -13,19 +13,17 @@ use crate::number;
 use crate::output::Output;
 use crate::source::{self, Source};
 
-/// Arguments of `log`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// A data directory, an archive of one (.tar.gz, .tar, .zip), or - for an archive on standard
-    /// input.
+    /// Data directory or archive (- for standard input).
     path: PathBuf,
-    /// Leave out entries and snapshots before this index, or ZooKeeper's transactions before this one (0x1f, or 31).
+    /// Start at this log index or zxid.
     #[arg(long, value_name = "I", value_parser = number::parse)]
     from: Option<u64>,
-    /// Leave out what comes after this one.
+    /// Stop after this log index or zxid.
     #[arg(long, value_name = "J", value_parser = number::parse)]
     to: Option<u64>,
-    /// Print one JSON line a record.
+    /// Print one JSON line per record.
     #[arg(long)]
     json: bool,
 }
@@ -38,7 +36,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     if directory.kind() != Kind::Etcd {
         return Err(Failure::Unsupported {
             source_name: arguments.path.display().to_string(),
-            detail: format!("log reads etcd data directories so far, no {}", directory.kind()),
+            detail: format!("this {} has no log; `log` needs a data directory", directory.kind()),
         });
     }
     let mut output = Output::new();
@@ -67,7 +65,7 @@ fn of_zookeeper(directory: &DataDir, arguments: &Arguments) -> Result<ExitCode, 
     Ok(ExitCode::SUCCESS)
 }
 
-/// With a range given, only records that have an index.
+/// Whether to print a record. With `--from` or `--to`, records without an index are skipped.
 fn is_wanted(record: &LogRecord, arguments: &Arguments) -> bool {
     let (from, to) = (arguments.from, arguments.to);
     match record.index {

@@ -1,7 +1,7 @@
-//! The `quorarium` command: one file per command, no logic that the page would need too.
+//! The `quorarium` CLI. Each command has its own module. Logic that the web app also needs belongs in the other crates.
 //!
-//! Exit codes: 0, all well; 1, it ran and an expectation or a check failed; 2, bad usage or
-//! unreadable input, with one line on standard error that names the place.
+//! The exit code is 0 on success, and 1 if the command ran and found a problem. Invalid usage, unreadable input and
+//! write errors exit with 2 and one line on standard error.
 
 // These macros panic when their stream is closed, and do not escape data. Use `output`.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
@@ -27,6 +27,8 @@ mod node_disk;
 mod number;
 mod open;
 mod output;
+#[cfg(test)]
+mod reference_page;
 mod repair;
 mod report;
 mod run;
@@ -49,7 +51,7 @@ use clap::Parser;
 use crate::commands::{Command, Options};
 use crate::failure::Failure;
 
-/// A hunt is a million small pieces of memory a second.
+/// A seed search makes about a million small allocations per second.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

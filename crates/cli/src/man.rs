@@ -1,4 +1,4 @@
-//! `quorarium man`: one manual page for all commands, generated from their definitions.
+//! `quorarium man`: generates one manual page for all commands from their definitions.
 
 use std::io::{self, Write as _};
 use std::process::ExitCode;
@@ -30,7 +30,7 @@ fn page() -> io::Result<Vec<u8>> {
         man.render_description_section(&mut sections)?;
         man.render_synopsis_section(&mut sections)?;
         man.render_options_section(&mut sections)?;
-        // Here a command's sections are paragraphs under its name.
+        // Demote the command's sections to paragraphs under its name.
         for line in String::from_utf8_lossy(&sections).lines() {
             writeln!(page, "{}", if line.starts_with(".SH ") { ".PP" } else { line })?;
         }

@@ -1,7 +1,7 @@
-//! `quorarium run … --export-node n1 --out DIR`: a simulated server's files, for a real one.
+//! `quorarium run … --export-node n1 --out DIR`: writes a simulated server's files for use with a real server.
 //!
-//! The files are those that a process on the machine would read at the end of the run, synced or
-//! not.
+//! The files have the contents that a process on the simulated machine would read at the end of the run, including
+//! unsynced writes.
 
 use std::path::PathBuf;
 
@@ -14,63 +14,61 @@ use sim::scenario::{Node, Scenario};
 use crate::failure::Failure;
 use crate::write_out;
 
-/// Which server's disk is written out, and how.
+/// The options of `run` that export a server's disk.
 #[derive(Debug, clap::Args)]
 pub(crate) struct NodeDisk {
-    /// Writes the data directory of this server at the end of the run, or with `all` a folder for each; needs --out
+    /// Write this server's data directory at the end of the run; `all` writes one subdirectory per server.
     #[arg(long, value_name = "NODE", requires = "out")]
     export_node: Option<String>,
-    /// What of it: its files as they are, or its state in new files (see `quorarium export`)
+    /// Export format. The etcd formats work as in `quorarium export`.
     #[arg(long, value_name = "FORM", default_value = "raw", requires = "export_node")]
     export_as: Form,
-    /// Where to: a folder that is not there or empty; for a snapshot the new file
+    /// New or empty directory to export to, or the new snapshot file.
     #[arg(long, value_name = "DIR", requires = "export_node")]
     out: Option<PathBuf>,
 }
 
-/// What is written.
+/// The export format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 enum Form {
-    /// The files, byte by byte.
+    /// The files, byte for byte.
     Raw,
-    /// A data directory, as a cluster of one.
+    /// A data directory for a single-member cluster.
     Etcd,
-    /// A snapshot file.
+    /// An etcd snapshot file.
     EtcdSnapshot,
 }
 
-/// Whose files are written.
+/// The servers to export.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Exported {
     One(Node),
-    /// Of every server that has ever started, each in a folder with its name.
+    /// Every server that has started at least once, each in a subdirectory with its name.
     All,
 }
 
 impl NodeDisk {
-    /// The servers that are asked for, if they are the scenario's.
+    /// Validates the options against the scenario, and returns the servers to export.
     pub(crate) fn exported(&self, scenario: &Scenario) -> Result<Option<Exported>, Failure> {
         let Some(name) = &self.export_node else { return Ok(None) };
         let is_zookeeper = matches!(scenario.cluster.engine, Settings::Zookeeper(_));
         let usage = |detail: &str| Err(Failure::Usage(detail.to_owned()));
         if self.export_as != Form::Raw && is_zookeeper {
-            return usage("a ZooKeeper server's files are written as they are: --export-as raw");
+            return usage("ZooKeeper servers can be exported only with --export-as raw");
         }
         let nodes = scenario.cluster.nodes;
         let number = name.strip_prefix('n').and_then(|number| number.parse().ok());
         match number.filter(|number| (1..=nodes).contains(number)) {
             Some(number) => Ok(Some(Exported::One(Node(number)))),
             None if name == "all" && self.export_as == Form::Raw => Ok(Some(Exported::All)),
-            None if name == "all" => {
-                usage("--export-node all writes files as they are: --export-as raw")
-            }
-            None => {
-                usage(&format!("--export-node {name}: no such server; there are n1 to n{nodes}"))
-            }
+            None if name == "all" => usage("--export-node all works only with --export-as raw"),
+            None => usage(&format!(
+                "--export-node {name}: unknown server; expected n1 to n{nodes}, or all"
+            )),
         }
     }
 
-    /// Writes their files.
+    /// Writes the selected servers' files to `--out`.
     pub(crate) fn write(&self, world: &World, exported: Exported) -> Result<(), Failure> {
         let Some(out) = &self.out else { return Ok(()) };
         let form = match self.export_as {

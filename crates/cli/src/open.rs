@@ -1,4 +1,4 @@
-//! `quorarium open LINK`: a link becomes canonical scenario text.
+//! `quorarium open LINK`: decodes a link and prints its scenario in canonical form.
 
 use std::process::ExitCode;
 
@@ -7,10 +7,9 @@ use sim::link::Link;
 use crate::failure::Failure;
 use crate::output::print_raw;
 
-/// Arguments of `open`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// The link, with or without the address before its `#`.
+    /// The link: a full URL, or only the part from `#` on.
     #[arg(value_name = "LINK")]
     link: String,
 }

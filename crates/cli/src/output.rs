@@ -1,8 +1,8 @@
-//! Standard output: JSON documents, and lines for people. Every command prints through [`Output`].
+//! Writes text and JSON to standard output. Every command prints through [`Output`].
 //!
-//! - Text is escaped ([`serve::terminal`]), so data cannot control a terminal or forge a line. Only [`Output::bytes`] and
-//!   [`Output::raw`] write data unchanged, and only if standard output is not a terminal.
-//! - A closed pipe is not an error. The rest of the output is dropped, and the command still reaches its exit code. Any
+//! - Text is escaped ([`serve::terminal`]), so data cannot control a terminal or forge a line. Only [`Output::bytes`]
+//!   and [`Output::raw`] write data unchanged, and only if standard output is not a terminal.
+//! - A closed pipe is not an error. The rest of the output is dropped, and the command still returns its exit code. Any
 //!   other write error, such as a full disk, is a [`Failure`].
 
 mod json;
@@ -25,14 +25,14 @@ pub(crate) struct Output {
 }
 
 impl Output {
-    /// Takes standard output.
+    /// Locks standard output.
     pub(crate) fn new() -> Output {
         let stdout = io::stdout().lock();
         let is_terminal = stdout.is_terminal();
         Output { writer: BufWriter::new(Pipe { stdout, is_closed: false }), is_terminal }
     }
 
-    /// Whether the reader has left. A command may stop early then, if its exit code is already known.
+    /// Whether the reader has closed the pipe. A command may then stop early if its exit code is already known.
     pub(crate) fn is_closed(&self) -> bool {
         self.writer.get_ref().is_closed
     }
@@ -88,7 +88,7 @@ impl Output {
         write_json(&mut self.writer, value).map_err(Failure::Output)
     }
 
-    /// Writes all that is left.
+    /// Flushes the buffer.
     pub(crate) fn finish(mut self) -> Result<(), Failure> {
         self.writer.flush().map_err(Failure::Output)
     }
@@ -107,7 +107,7 @@ pub(crate) fn print_raw(bytes: &[u8]) -> Result<(), Failure> {
 
 /// Replaces the progress line on standard error, which must be a terminal. An empty text removes the line.
 pub(crate) fn progress(text: &str) {
-    // The result does not depend on it.
+    // A failure to show progress does not affect the result.
     let _ = write!(io::stderr(), "\r{text}\x1b[K");
 }
 
@@ -123,7 +123,7 @@ fn printable(bytes: &[u8]) -> String {
     text
 }
 
-/// Standard output that drops all bytes once its reader has left.
+/// Standard output that discards all writes after the pipe is closed.
 struct Pipe {
     stdout: StdoutLock<'static>,
     is_closed: bool,

@@ -1,4 +1,4 @@
-//! `quorarium repair PATH`: a directory that a real server accepts, made of a damaged one.
+//! `quorarium repair PATH`: writes a repaired copy of a damaged data directory.
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -16,21 +16,19 @@ use crate::source::{self, LogIn, Source};
 use crate::verify;
 use crate::write_out::{self, FileWritten, Scratch};
 
-/// Arguments of `repair`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// A data directory, an archive of one (.tar.gz, .tar, .zip), a snapshot file, or - for an
-    /// archive on standard input. It is only read.
+    /// Data directory, archive or snapshot file (- for standard input).
     path: PathBuf,
-    /// Where to write: a folder that is not there or empty; for a snapshot the new file.
+    /// New or empty directory to write to, or the new snapshot file.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// The release whose server shall accept it; by default the one that wrote the files.
+    /// Server release that must accept the result [default: detected from the files].
     #[arg(long = "as", value_name = "VERSION")]
     release: Option<String>,
     #[command(flatten)]
     bump: Bump,
-    /// Print one JSON document.
+    /// Print JSON.
     #[arg(long = "json")]
     is_json: bool,
 }

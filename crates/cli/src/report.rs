@@ -1,5 +1,5 @@
-//! What came of a run, as the JSON document of `quorarium run --json`. Field names are part of the command line's
-//! promise.
+//! The JSON output of `quorarium run --json`. The field names are a stable interface, documented in `reference/run.md`
+//! in this crate.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use sim::{World, console};
 
 use crate::{violation, watches};
 
-/// See the module's head.
+/// The result of a run.
 #[derive(Debug, Serialize)]
 pub(crate) struct Report {
     fingerprint: String,
@@ -33,22 +33,22 @@ pub(crate) struct Report {
     unannounced: bool,
     ops: Ops,
     unknown_checks: Vec<String>,
-    /// Why each of those is unknown.
+    /// For each inconclusive invariant, the reason.
     unknown_reasons: BTreeMap<&'static str, String>,
     lost_writes: Vec<violation::LossRow>,
     faults: Faults,
 }
 
-/// What the servers answered to a client command of the scenario.
+/// The response to a client command in the scenario.
 #[derive(Debug, Serialize)]
 struct Answer {
     at_ns: u64,
-    /// The number of the program that asked, in a recorded run.
+    /// The external client's number, in a recorded run.
     #[serde(skip_serializing_if = "Option::is_none")]
     client: Option<u32>,
     command: String,
     ok: bool,
-    /// As etcdctl prints it, an error too.
+    /// The result or error, as etcdctl prints it.
     output: String,
 }
 
@@ -60,7 +60,7 @@ struct Exit {
     reason: String,
 }
 
-/// Warnings of one kind in the log of one server: the first one, and how many there were.
+/// The first warning of one kind in a server's log, and the number of occurrences.
 #[derive(Debug, Serialize)]
 struct Warned {
     at_ns: u64,
@@ -74,10 +74,10 @@ struct Warned {
 struct Said {
     at_ns: u64,
     text: String,
-    /// Of a question.
+    /// A question's possible answers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     answers: Vec<String>,
-    /// The right one.
+    /// The correct answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     answer: Option<String>,
 }
@@ -97,7 +97,7 @@ struct Ops {
     unknown: u64,
 }
 
-/// Which faults were in play, and which of them did something.
+/// The faults that were scheduled (`drawn`), and those that had an effect (`fired`).
 #[derive(Debug, Serialize)]
 struct Faults {
     drawn: Vec<&'static str>,
@@ -151,7 +151,7 @@ impl Report {
         &self.violations
     }
 
-    /// Whether all expectations were met, and no promise was broken that the scenario does not announce.
+    /// Whether all expectations were met and there was no unexpected violation.
     pub(crate) fn is_well(&self) -> bool {
         !self.unannounced && self.expects.iter().all(|expect| expect.ok)
     }

@@ -1,4 +1,4 @@
-//! `quorarium run FILE.scn`: one scenario to its end, judged.
+//! `quorarium run FILE.scn`: runs one scenario and checks its expectations and invariants.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -15,30 +15,29 @@ use crate::scenario_file::{check_not_input, read_scenario};
 use crate::trace::{Form, TraceFile};
 use crate::{bugs, node_disk, violation};
 
-/// Arguments of `run`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// The scenario
+    /// Scenario file.
     #[arg(value_name = "FILE.scn")]
     file: PathBuf,
-    /// Another seed than the scenario's own
+    /// Override the scenario's seed.
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// Switches a known bug on; see `quorarium bugs`
+    /// Inject a bug listed by `quorarium bugs` (repeatable).
     #[arg(long, value_name = "ID")]
     bug: Vec<String>,
-    /// Ends the run at this virtual time, such as 10s
+    /// Stop at this virtual time, such as 10s.
     #[arg(long, value_name = "T")]
     until: Option<String>,
-    /// Writes every event to a file
+    /// Write every event to this file.
     #[arg(long, value_name = "OUT")]
     trace: Option<PathBuf>,
-    /// In which form
-    #[arg(long, value_enum, default_value_t, requires = "trace")]
+    /// Trace file format.
+    #[arg(long, value_name = "FORM", value_enum, default_value_t, requires = "trace")]
     trace_form: Form,
     #[command(flatten)]
     node: node_disk::NodeDisk,
-    /// Prints one JSON document
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
@@ -81,12 +80,12 @@ impl Arguments {
     fn until_ns(&self, scenario: &Scenario) -> Result<u64, Failure> {
         let Some(text) = &self.until else { return Ok(scenario.ends_ns()) };
         let usage =
-            || Failure::Usage(format!("--until {text}: not a time such as 10s, up to 720h"));
+            || Failure::Usage(format!("--until {text}: expected a time such as 10s, at most 720h"));
         parse_time(text).ok_or_else(usage)
     }
 }
 
-/// Runs a scenario; `look` sees every record.
+/// Runs a scenario and passes every trace record to `look`.
 fn run_watched(
     scenario: &Scenario,
     until_ns: u64,

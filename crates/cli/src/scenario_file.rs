@@ -1,4 +1,4 @@
-//! Reads scenario files, and keeps commands from writing over them.
+//! Reads scenario files, and prevents commands from overwriting them.
 
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -9,15 +9,17 @@ use sim::scenario::{LINES_MAX, Scenario, TEXT_BYTES_MAX, decode_text};
 use crate::failure::Failure;
 use crate::output::warn;
 
-/// Reads a scenario file, and no more of it than a scenario may have.
+/// Reads and parses a scenario file. Stops reading at the scenario size limit.
 pub(crate) fn read_scenario(path: &Path) -> Result<Scenario, Failure> {
-    // UTF-16 takes two bytes for a letter, and two for its mark.
+    // UTF-16 needs two bytes per ASCII character, plus two for the byte order mark.
     let limit = 2 * TEXT_BYTES_MAX + 2;
     let read = || {
         let mut bytes = Vec::new();
         File::open(path)?.take(limit as u64 + 1).read_to_end(&mut bytes)?;
         if bytes.len() > limit {
-            return Err(io::Error::other(format!("a scenario has at most {TEXT_BYTES_MAX} bytes")));
+            return Err(io::Error::other(format!(
+                "a scenario is limited to {TEXT_BYTES_MAX} bytes"
+            )));
         }
         decode_text(&bytes).map_err(|why| io::Error::other(why.into_english()))
     };
@@ -27,7 +29,7 @@ pub(crate) fn read_scenario(path: &Path) -> Result<Scenario, Failure> {
     let scenario = scenario.map_err(|error| Failure::Scenario { path: path.to_owned(), error })?;
     if shortened.is_some() {
         warn(format_args!(
-            "{}: the last action before `end` is left out, since a scenario has at most {LINES_MAX} lines and \
+            "{}: skipped the last action before `end`, because a scenario is limited to {LINES_MAX} lines and \
              {TEXT_BYTES_MAX} bytes",
             path.display()
         ));
@@ -35,7 +37,8 @@ pub(crate) fn read_scenario(path: &Path) -> Result<Scenario, Failure> {
     Ok(scenario)
 }
 
-/// Release 0.4.0 also recorded the action that crossed a limit, followed by `end`. Returns such a text without that action.
+/// Release 0.4.0 also recorded the action that exceeded a limit, followed by `end`. Returns such a recording without
+/// that action.
 fn without_excess_action(text: &str) -> Option<String> {
     let fits = |text: &str| text.len() <= TEXT_BYTES_MAX && text.lines().count() <= LINES_MAX;
     if fits(text) {
@@ -44,7 +47,7 @@ fn without_excess_action(text: &str) -> Option<String> {
     let (actions, end) = text.strip_suffix('\n')?.rsplit_once('\n')?;
     let (kept, excess) = actions.rsplit_once('\n')?;
     let is_verb = |line: &str, verb| line.split_whitespace().take(2).any(|word| word == verb);
-    // Without an expectation, a run that should fail might pass.
+    // Never drop an expectation, or a run that should fail might pass.
     let is_recording = is_verb(end, "end") && !is_verb(excess, "expect");
     is_recording.then(|| format!("{kept}\n{end}\n")).filter(|text| fits(text))
 }
@@ -53,7 +56,7 @@ fn without_excess_action(text: &str) -> Option<String> {
 pub(crate) fn check_not_input(out: Option<&Path>, input: &Path) -> Result<(), Failure> {
     let is_input = |out: &&Path| identity(out).is_some_and(|out| Some(out) == identity(input));
     out.filter(is_input).map_or(Ok(()), |out| {
-        let error = io::Error::other("it is the scenario that is read; write to another file");
+        let error = io::Error::other("cannot overwrite the input scenario; choose another file");
         Err(Failure::Write { path: out.to_owned(), error })
     })
 }

@@ -1,7 +1,7 @@
-//! `quorarium serve`: a simulated cluster on ports of this machine, for any client.
+//! `quorarium serve`: runs a simulated cluster on local ports for external clients.
 //!
-//! Lines on standard input are given to the cluster, as `quorarium do` does from elsewhere. The run ends with Ctrl+C,
-//! the signals TERM and HUP, or the line `end`, but not with the end of standard input.
+//! Each line on standard input is a scenario command, as with `quorarium do`. Ctrl+C, TERM, HUP or the command `end`
+//! stops the run. Closing standard input does not.
 
 mod input;
 
@@ -22,40 +22,41 @@ use crate::output::{Output, log, warn};
 use crate::scenario_file::read_scenario;
 use crate::{hand, link};
 
-/// Arguments of `serve`.
+/// Run a simulated cluster that real clients can connect to.
 #[derive(Debug, clap::Parser)]
 pub(crate) struct Arguments {
-    /// The cluster, and what happens to it; without a file, three etcd servers
+    /// Scenario with the cluster and scheduled faults [default: three etcd servers].
     #[arg(value_name = "FILE.scn")]
     file: Option<PathBuf>,
-    /// Runs one ZooKeeper server in place of three of etcd; with --nodes an ensemble
+    /// Run ZooKeeper instead of etcd.
     #[arg(long)]
     zookeeper: bool,
-    /// Allows ZooKeeper's TTL nodes, as `zookeeper.extendedTypesEnabled` does
+    /// Allow TTL nodes, like ZooKeeper's `zookeeper.extendedTypesEnabled`.
     #[arg(long)]
     extended_types: bool,
-    /// The number of servers [default: 3; ZooKeeper: 1]
+    /// Number of servers [default: 3 for etcd, 1 for ZooKeeper].
     #[arg(long, value_name = "N", conflicts_with = "file")]
     nodes: Option<u32>,
-    /// Plays a classic failure against the program that connects, and reports what that did
+    /// Run a scene: a failure script that waits for your client, injects a fault and reports how the client reacted.
     #[arg(long, value_name = "NAME", conflicts_with = "file", value_parser = scene())]
     scene: Option<&'static Scene>,
-    /// Opens further ports for one program, so that `isolate client NAME` cuts off that one; may be repeated
+    /// Open separate ports for one client, so that `isolate client NAME` affects only that client (repeatable).
     #[arg(long = "client", value_name = "NAME")]
     clients: Vec<String>,
-    /// The port of the first server, the others have the next ones; 0 takes free ones [default: 2379, 22379, 32379 …; ZooKeeper: 2181]
+    /// Port of the first server. The other servers use the following ports; 0 picks free ports [default: 2379, 22379,
+    /// 32379 … for etcd, 2181 for ZooKeeper].
     #[arg(long, value_name = "P")]
     port: Option<u16>,
-    /// Listens on this address; whoever reaches it can use and break the cluster
+    /// Address to listen on. Anyone who can reach it can read, write and disrupt the cluster.
     #[arg(long, value_name = "IP", default_value_t = IpAddr::V4(Ipv4Addr::LOCALHOST))]
     address: IpAddr,
-    /// Accepts HTTP requests for this host name too, as clients in containers send them; `*` accepts all; may be repeated
+    /// Also accept HTTP requests for this host name, for example from containers; `*` accepts any name (repeatable).
     #[arg(long = "allow-host", value_name = "NAME")]
     allowed_hosts: Vec<String>,
-    /// Lets virtual time run so many times faster than the clock
+    /// Run virtual time X times as fast as real time, from 0.01 to 100.
     #[arg(long, value_name = "X", default_value_t = 1.0, value_parser = speed)]
     speed: f64,
-    /// Writes the run to a scenario, the requests of all programs included; the file must be new or empty
+    /// Record the run, including all client requests, to a new or empty scenario file.
     #[arg(long, value_name = "OUT.scn")]
     record: Option<PathBuf>,
 }
@@ -67,14 +68,14 @@ fn scene() -> impl TypedValueParser<Value = &'static Scene> {
 
 fn speed(text: &str) -> Result<f64, String> {
     let speed = text.parse().ok().filter(|speed| (0.01..=100.0).contains(speed));
-    speed.ok_or_else(|| "a number from 0.01 to 100".to_owned())
+    speed.ok_or_else(|| "expected a number from 0.01 to 100".to_owned())
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     run_with(arguments, |_| Ok(()))
 }
 
-/// Runs the cluster; `started` gets the way to it once its ports are open.
+/// Runs the cluster. `started` receives a handle to the cluster once its ports are open.
 pub(crate) fn run_with(
     arguments: &Arguments,
     started: impl FnOnce(Line) -> Result<(), Failure>,
@@ -84,12 +85,14 @@ pub(crate) fn run_with(
         None => usual_cluster(arguments)?,
     };
     if arguments.zookeeper && !matches!(scenario.cluster.engine, Settings::Zookeeper(_)) {
-        return Err(Failure::Usage("--zookeeper: this file or scene is for etcd".to_owned()));
+        return Err(Failure::Usage(
+            "--zookeeper conflicts with the scenario or scene, which runs etcd".to_owned(),
+        ));
     }
     if arguments.extended_types {
         let Settings::Zookeeper(settings) = &mut scenario.cluster.engine else {
             return Err(Failure::Usage(
-                "--extended-types: this cluster runs etcd; add --zookeeper".to_owned(),
+                "--extended-types applies only to ZooKeeper; add --zookeeper".to_owned(),
             ));
         };
         settings.extended_types = Some(true);
@@ -110,7 +113,7 @@ pub(crate) fn run_with(
     output.line("ready")?;
     output.finish()?;
     if let Some(scene) = scene {
-        log(format_args!("scene: waits until a program {}", scene.cue));
+        log(format_args!("scene: waiting until a client {}", scene.cue));
     }
     let line = cluster.line();
     thread::spawn(move || take_lines(&line));
@@ -119,7 +122,7 @@ pub(crate) fn run_with(
     end.map_or(Ok(ExitCode::FAILURE), finish)
 }
 
-/// Servers on one machine: their messages take less time than those of a cluster in several places.
+/// Builds the default scenario. Its low latency models servers that share one machine.
 fn usual_cluster(arguments: &Arguments) -> Result<Scenario, Failure> {
     let engine = if arguments.zookeeper { "zookeeper" } else { "etcd" };
     let nodes = arguments.nodes.map_or_else(String::new, |nodes| format!(" nodes={nodes}"));
@@ -137,10 +140,10 @@ fn take_lines(cluster: &Line) {
         let line = match line {
             Ok(line) => line,
             Err(error) if error.kind() == ErrorKind::InvalidData => {
-                warn("standard input: a line is not UTF-8");
+                warn("standard input: skipped a line that is not UTF-8");
                 continue;
             }
-            // Such as the unreadable input of `nohup`, or a terminal that was closed.
+            // For example, standard input is unreadable under `nohup` or after the terminal has closed.
             Err(_) => return,
         };
         let Some(answer) = cluster.enter(&line) else { return };
@@ -151,7 +154,7 @@ fn take_lines(cluster: &Line) {
     }
 }
 
-/// Prints the way back into the run.
+/// Prints the scene's report, the fingerprint and the link that replays the run.
 fn finish(end: End) -> Result<ExitCode, Failure> {
     let End { scenario, recording, event, fingerprint, report } = end;
     let mut output = Output::new();
@@ -167,13 +170,17 @@ fn finish(end: End) -> Result<ExitCode, Failure> {
     match (link, recording) {
         (Some(Ok(_)), _) => {}
         (Some(Err(error)), Some(path)) => {
-            warn(format_args!("{}; the run is in {}", link::why_none(&error), path.display()));
+            warn(format_args!(
+                "{}; the run is recorded in {}",
+                link::why_none(&error),
+                path.display()
+            ));
         }
         (Some(Err(error)), None) => warn(format_args!(
             "{}; there is no complete recording either (see --record)",
             link::why_none(&error)
         )),
-        (None, _) => warn("no link: the run does not fit into a scenario"),
+        (None, _) => warn("cannot create a link: the run exceeds the scenario limits"),
     }
     Ok(ExitCode::SUCCESS)
 }

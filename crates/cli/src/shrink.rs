@@ -1,7 +1,7 @@
-//! `quorarium shrink FILE.scn --seed N`: a smaller scenario that breaks the same promise.
+//! `quorarium shrink FILE.scn --seed N`: finds a smaller scenario that violates the same invariant.
 //!
-//! The scenario goes to standard output, with its link as a comment at the end, so that the output is a
-//! scenario too; with `--out` it goes to a file, and the link alone is printed.
+//! The scenario goes to standard output with its link in a final comment, so the output is a valid scenario. With
+//! `--out`, the scenario goes to a file and only the link is printed.
 
 use std::fs;
 use std::io::IsTerminal as _;
@@ -20,30 +20,29 @@ use sim::shrink::Shrink;
 use crate::failure::Failure;
 use crate::output::{Output, progress, warn};
 use crate::scenario_file::{check_not_input, read_scenario};
-use crate::{bugs, link};
+use crate::{bugs, link, violation};
 
-/// Arguments of `shrink`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// The scenario
+    /// Scenario file.
     #[arg(value_name = "FILE.scn")]
     file: PathBuf,
-    /// Another seed than the scenario's own
+    /// Override the scenario's seed.
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// Switches a known bug on; see `quorarium bugs`
+    /// Inject a bug listed by `quorarium bugs` (repeatable).
     #[arg(long, value_name = "ID")]
     bug: Vec<String>,
-    /// The promise to break; without it the first one that the run breaks
-    #[arg(long, value_name = "CHECK")]
-    promise: Option<String>,
-    /// Stops after this many runs
+    /// Invariant that must stay violated, by ID or name [default: the first one violated].
+    #[arg(long, value_name = "INVARIANT", alias = "promise")]
+    invariant: Option<String>,
+    /// Stop after this many runs.
     #[arg(long, value_name = "N", default_value_t = 2_000)]
     runs: u32,
-    /// Writes the scenario to a file
+    /// Write the scenario to this file, and print only its link.
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Prints one JSON document
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
@@ -56,12 +55,12 @@ struct Report {
     #[serde(skip_serializing_if = "Option::is_none")]
     link: Option<String>,
     promise: &'static str,
-    /// Of the scenario's text, all of them.
+    /// Total number of lines in the scenario text.
     lines: usize,
     servers: u32,
     seed: u64,
     runs: u32,
-    /// Whether there was more to try.
+    /// Whether `--runs` ended the search.
     stopped_early: bool,
 }
 
@@ -72,11 +71,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         scenario.cluster.seed = seed;
     }
     let scenario = hunt::with_bugs(&scenario, &bugs::parse(&arguments.bug)?);
-    let promise = arguments.promise.as_deref().map(parse_promise).transpose()?;
+    let parse = |word| violation::parse_invariant("--invariant", word);
+    let promise = arguments.invariant.as_deref().map(parse).transpose()?;
     let mut shrink = Shrink::new(&scenario, promise).ok_or_else(|| {
-        let what = promise.map_or("any promise", Promise::id);
+        let what = promise.map_or("any invariant", Promise::id);
         let (file, seed) = (arguments.file.display(), scenario.cluster.seed);
-        Failure::Usage(format!("{file}: the run with seed {seed} does not break {what}"))
+        let problem = format!("the run with seed {seed} does not violate {what}");
+        Failure::Usage(format!("{file}: {problem}; find a failing seed with `hunt`"))
     })?;
     let stopped_early = search(&mut shrink, arguments.runs);
     let report = Report::of(&shrink, stopped_early);
@@ -88,17 +89,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn parse_promise(word: &str) -> Result<Promise, Failure> {
-    let usage = || Failure::Usage(format!("--promise {word}: there is no such promise"));
-    Promise::find(word).ok_or_else(usage)
-}
-
-/// Makes the scenario smaller until it cannot, or for so many runs; whether there was more to try.
+/// Shrinks until no step is left or the run limit is reached. Returns whether the limit ended the search.
 fn search(shrink: &mut Shrink, runs: u32) -> bool {
     let mut shown = std::io::stderr().is_terminal().then(Instant::now);
     let mut goes_on = true;
     while goes_on && shrink.runs() < runs {
-        // A scenario whose run panics is passed over: the next step goes on after it.
+        // Skip a candidate that panics. The next step continues after it.
         goes_on = catch_unwind(AssertUnwindSafe(|| shrink.step())).unwrap_or(true);
         if let Some(shown) =
             shown.as_mut().filter(|shown| shown.elapsed() > Duration::from_millis(200))
@@ -143,7 +139,10 @@ impl Report {
         }
         output.finish()?;
         if self.stopped_early && !arguments.json {
-            warn(format_args!("stopped after {} runs; more may make it smaller", self.runs));
+            warn(format_args!(
+                "stopped after {} runs; a higher --runs may shrink it further",
+                self.runs
+            ));
         }
         Ok(())
     }

@@ -1,13 +1,15 @@
-//! The data directory at a PATH, of etcd or ZooKeeper. PATH is a folder, an archive of one at any depth, a single file,
-//! or an archive on standard input. Archives are read with the limits of `files::archive`. Other files are read where
-//! they lie, databases page by page, and what no server needs not at all. Nothing is written.
+//! Opens the etcd or ZooKeeper data directory at PATH, without writing to it.
 //!
-//! In a folder of backups the only one is opened, packed or not; several are listed, for the user to choose. A path may
-//! lead on into an archive, `backup.tar.gz/n1`, where that has several members.
+//! PATH is a directory, an archive that contains a data directory at any depth, a single file, or `-` for an archive on
+//! standard input. Archives are read with the limits of `files::archive`. Other files are read in place, databases page
+//! by page. Files that no server needs are not read.
 //!
-//! Links in a folder are followed, unlike those in an archive: a log on a disk of its own is often
-//! linked to `member/wal`. What cannot be read and is not needed is skipped, as a server does, and
-//! named on standard error: `lost+found`, a link to nowhere.
+//! If a directory contains exactly one backup, compressed or not, that backup is opened. If it contains several, the
+//! error lists them. A path can select one member inside an archive: `backup.tar.gz/n1`.
+//!
+//! Symbolic links are followed in a directory, because `member/wal` often links to a separate disk. They are not
+//! followed in an archive. An unreadable entry that the server does not need, such as `lost+found` or a dangling link,
+//! is skipped with a warning.
 
 use std::fs::{self, File};
 use std::io::{self, BufReader};
@@ -22,19 +24,19 @@ use crate::failure::Failure;
 use crate::host_file;
 use crate::write_out::Place;
 
-/// How deep folders may nest.
+/// Maximum depth of nested directories.
 const DEPTH_MAX: usize = 64;
 
-/// A data directory.
+/// An opened input.
 pub(crate) enum Source {
-    /// A directory of etcd, or a file of one.
+    /// An etcd data directory, snapshot file or database file.
     Etcd(etcd::datadir::DataDir),
-    /// A directory of ZooKeeper.
+    /// A ZooKeeper data directory.
     Zookeeper(zookeeper::datadir::DataDir),
 }
 
-/// Opens the data directory at `path`; `-` is an archive on standard input. What is not in an archive is read piece by
-/// piece, so the command ends with [`check_log`].
+/// Opens the data directory at `path`, where `-` means an archive on standard input. Files outside an archive are read
+/// lazily, so the caller must finish with [`check_log`].
 pub(crate) fn open(path: &Path) -> Result<Source, Failure> {
     let source = read(path, None, LogIn::Pieces)?;
     if let Source::Etcd(directory) = &source {
@@ -43,29 +45,29 @@ pub(crate) fn open(path: &Path) -> Result<Source, Failure> {
     Ok(source)
 }
 
-/// Refuses answers from a log that could not be read to its end.
+/// Fails if a read error prevented reading the whole log.
 pub(crate) fn check_log(path: &Path, directory: &etcd::datadir::DataDir) -> Result<(), Failure> {
     let problem = directory.problem();
     problem.map_or(Ok(()), |problem| Err(Failure::state(path.display().to_string(), &problem)))
 }
 
-/// The same before something is written, which must not be to a folder that is read.
+/// Opens the input of a command that writes to `out`. Fails if `out` is inside the input.
 pub(crate) fn open_beside(path: &Path, out: &Path, log: LogIn) -> Result<Source, Failure> {
     read(path, Some(Place::of(out)?), log)
 }
 
-/// Opens one of etcd, for a command that only etcd has; `instead` names the one for ZooKeeper.
+/// Opens the input of an etcd-only command. `instead` is the hint for a ZooKeeper directory.
 pub(crate) fn open_etcd(path: &Path, instead: &str) -> Result<etcd::datadir::DataDir, Failure> {
     match open(path)? {
         Source::Etcd(directory) => Ok(directory),
         Source::Zookeeper(_) => Err(Failure::Unsupported {
             source_name: path.display().to_string(),
-            detail: format!("a ZooKeeper data directory: {instead}"),
+            detail: format!("this is a ZooKeeper data directory; {instead}"),
         }),
     }
 }
 
-/// Opens one of ZooKeeper, for a command that only ZooKeeper has; `instead` names the one for etcd.
+/// Opens the input of a ZooKeeper-only command. `instead` is the hint for an etcd directory.
 pub(crate) fn open_zookeeper(
     path: &Path,
     instead: &str,
@@ -74,13 +76,13 @@ pub(crate) fn open_zookeeper(
         Source::Zookeeper(directory) => Ok(directory),
         Source::Etcd(_) => Err(Failure::Unsupported {
             source_name: path.display().to_string(),
-            detail: format!("no ZooKeeper data directory: {instead}"),
+            detail: format!("not a ZooKeeper data directory; {instead}"),
         }),
     }
 }
 
 impl Source {
-    /// The directory among files, or in the only archive among them.
+    /// Finds the data directory in `files`, or in the only archive among them.
     fn of(files: &[DataFile], source_name: String) -> Result<Source, Failure> {
         let found = Source::among(files.to_vec(), source_name.clone());
         let Err(Failure::NoDataDir {
@@ -112,7 +114,7 @@ impl Source {
         }
     }
 
-    /// Notes files next to a directory of etcd that are not read.
+    /// Records the unread files next to an etcd directory.
     fn beside(self, paths: Vec<String>) -> Source {
         match self {
             Source::Etcd(directory) => Source::Etcd(directory.beside(paths)),
@@ -120,13 +122,13 @@ impl Source {
         }
     }
 
-    /// The directory among files. One with files of etcd's is etcd's.
+    /// Finds the data directory in `files`. etcd takes precedence over ZooKeeper.
     fn among(mut files: Vec<DataFile>, source_name: String) -> Result<Source, Failure> {
         let error = match etcd::datadir::DataDir::from_files(files.clone()) {
             Ok(directory) => return Ok(Source::Etcd(directory)),
             Err(error) => error,
         };
-        // `snapshot.db` is a usual name for one of etcd, and for ZooKeeper the snapshot of transaction 0xdb.
+        // `snapshot.db` is a common name for an etcd backup, but ZooKeeper would read it as the snapshot at zxid 0xdb.
         files.retain(|file| !etcd::datadir::is_backup(file));
         match zookeeper::datadir::DataDir::from_files(files) {
             Ok(directory) => Ok(Source::Zookeeper(directory)),
@@ -136,7 +138,8 @@ impl Source {
     }
 }
 
-/// Where segments of etcd's log are while a command runs. `repair` changes them, and needs them in memory.
+/// Whether etcd's log segments are loaded into memory or read on demand. `repair` modifies them, so it needs them in
+/// memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LogIn {
     Memory,
@@ -177,7 +180,7 @@ fn read(path: &Path, out: Option<Place>, log: LogIn) -> Result<Source, Failure> 
     Ok(Source::of(&files, source_name)?.beside(deltas))
 }
 
-/// The names of Gardener's deltas among the `neighbours` of a file, if that is one of its full snapshots.
+/// Returns the names of the Gardener delta snapshots next to `file`, if `file` is a Gardener full snapshot.
 fn deltas_beside(file: &Path, neighbours: impl FnOnce() -> Vec<PathBuf>) -> Vec<String> {
     let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     if !name(file).starts_with("Full-") {
@@ -186,7 +189,7 @@ fn deltas_beside(file: &Path, neighbours: impl FnOnce() -> Vec<PathBuf>) -> Vec<
     neighbours().iter().map(|path| name(path)).filter(|name| name.starts_with("Incr-")).collect()
 }
 
-/// The archive that a path leads into, and the folder in it; of any other path the path itself.
+/// Splits a path into an archive and the directory inside it. Any other path is returned with an empty second part.
 fn within_archive(path: &Path) -> (&Path, &Path) {
     let around = path.ancestors().skip(1).find(|around| around.is_file());
     let within = around.and_then(|around| Some((around, path.strip_prefix(around).ok()?)));
@@ -195,20 +198,20 @@ fn within_archive(path: &Path) -> (&Path, &Path) {
 
 struct Sources {
     collector: Collector,
-    /// Files that are read where they lie.
+    /// Files that are read in place.
     databases: Vec<DataFile>,
-    /// Where something will be written.
+    /// The output location, if the command writes files.
     out: Option<Place>,
     log: LogIn,
 }
 
 impl Sources {
-    /// An archive, or the one file that it is.
+    /// Adds an archive's contents, or a single file.
     fn file(&mut self, path: &Path) -> Result<(), Failure> {
         let read = |error| Failure::Read { path: path.into(), error };
         let mut file = File::open(path).map_err(read)?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        // A snapshot of ZooKeeper may be compressed.
+        // A compressed ZooKeeper snapshot must not be mistaken for an archive.
         let is_snapshot = FileKind::Snapshot.zxid(&name).is_some();
         let is_archive = !is_snapshot && files::archive::is_archive(&mut file).map_err(read)?;
         if is_archive || !etcd::datadir::may_be_database(&name) {
@@ -219,7 +222,7 @@ impl Sources {
         Ok(())
     }
 
-    /// All files below a folder, which lies in those of `around`.
+    /// Adds all files under a directory. `around` has its ancestors, to detect link cycles.
     fn folder(
         &mut self,
         folder: &Path,
@@ -227,13 +230,13 @@ impl Sources {
         around: &mut Vec<PathBuf>,
     ) -> Result<(), Failure> {
         if around.len() > DEPTH_MAX {
-            let limit = format!("{DEPTH_MAX} folders inside each other");
+            let limit = format!("{DEPTH_MAX} nested directories");
             return Err(self.collector.too_large(&limit).into());
         }
         let read = |error| Failure::Read { path: folder.into(), error };
         let place = folder.canonicalize().map_err(read)?;
         if around.contains(&place) {
-            return Err(read(io::Error::other("a link to a folder that contains it")));
+            return Err(read(io::Error::other("symbolic link to one of its parent directories")));
         }
         self.out.as_ref().map_or(Ok(()), |out| out.check_outside(&place))?;
         around.push(place);
@@ -259,7 +262,7 @@ impl Sources {
         files::archive::is_read_whole(name) && !is_in_pieces
     }
 
-    /// What lies in a folder under a name.
+    /// Adds one directory entry.
     fn entry(&mut self, path: &Path, name: &str, around: &mut Vec<PathBuf>) -> Result<(), Failure> {
         let read = |error| Failure::Read { path: path.into(), error };
         let found = fs::metadata(path).map_err(read)?;
@@ -277,7 +280,7 @@ impl Sources {
     }
 }
 
-/// Whether a server would read a file, or a folder, of this name.
+/// Whether a server would read a file or directory with this name.
 fn is_needed(name: &str) -> bool {
     let last = name.rsplit('/').next().unwrap_or(name);
     let is_folder = matches!(last, "member" | "wal" | "snap" | "version-2");
@@ -289,7 +292,7 @@ fn is_needed(name: &str) -> bool {
         || files::archive::is_read_whole(name)
 }
 
-/// Says what a member cannot know to be committed, and so is left out.
+/// Warns about log entries that are ignored because the member cannot tell whether they are committed.
 pub(crate) fn warn_of_uncommitted(entries: Option<Uncommitted>) {
     if let Some(entries) = entries {
         crate::output::warn(entries);
@@ -303,15 +306,15 @@ pub(crate) fn warn(warning: Option<impl std::fmt::Display>) {
     }
 }
 
-/// Warns where the keys are not the right ones because the log is missing or of another history, or deltas are left out.
+/// Warns if the keys may be wrong because the log is missing, the log belongs to another history, or delta snapshots
+/// are ignored.
 pub(crate) fn warn_of_log(directory: &etcd::datadir::DataDir) {
     for warning in directory.history_warning().into_iter().chain(directory.deltas_warning()) {
         crate::output::warn(warning);
     }
     if directory.kind() == Kind::Etcd && directory.segments().is_empty() {
         crate::output::warn(
-            "there is no log (member/wal): what was written after the database's last commit is \
-             missing",
+            "the log (member/wal) is missing, so writes after the database's last commit are not included",
         );
     }
 }

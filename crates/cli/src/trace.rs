@@ -1,8 +1,8 @@
-//! The trace of a run as a file: each record as a JSON line, or spans that Perfetto draws.
+//! Writes a run's trace to a file, as JSON lines or in Chrome's trace event format.
 //!
-//! Perfetto (ui.perfetto.dev) and Chrome's own viewer read the second form, Chrome's trace events. Each server is a
-//! process there: when it runs, its fsyncs and the messages that it sends are spans, and what it says is a point in
-//! time. The clients are a process as well, with their requests.
+//! Perfetto (ui.perfetto.dev) and Chrome's trace viewer read the second format. Each server appears as a process. Its
+//! uptime, fsyncs and sent messages are spans, and its log lines are instant events. One more process has all client
+//! requests.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -15,17 +15,17 @@ use sim::view::{message_words, said_of};
 
 use crate::output::write_json;
 
-/// Which form.
+/// The format of a trace file.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Form {
-    /// A JSON line for each record
+    /// One JSON line per trace record.
     #[default]
     Lines,
-    /// One JSON document that Perfetto opens
+    /// One JSON document for the Perfetto trace viewer.
     Perfetto,
 }
 
-/// See the module's head.
+/// A trace file that is being written.
 pub(crate) struct TraceFile {
     out: BufWriter<File>,
     form: Form,
@@ -48,7 +48,7 @@ impl TraceFile {
         Ok(TraceFile { out, form, written: Ok(()) })
     }
 
-    /// Writes a record. The first failure is reported at the end.
+    /// Writes a record. `finish` reports the first write error.
     pub(crate) fn write(&mut self, record: &Record) {
         if self.written.is_ok() {
             self.written = match self.form {
@@ -75,14 +75,14 @@ fn line(out: &mut impl Write, record: &Record) -> io::Result<()> {
     out.write_all(b"\n")
 }
 
-/// The process of all clients; those of the servers have their numbers.
+/// The process ID for all clients. Servers use their own numbers.
 const CLIENTS: u32 = 0;
 
 fn named(process: u32, name: &str) -> Value {
     json!({"ph": "M", "pid": process, "name": "process_name", "args": {"name": name}})
 }
 
-/// What Perfetto draws of a record.
+/// Converts a record to trace events.
 #[expect(clippy::wildcard_enum_match_arm, reason = "most of what happens is a part of a span")]
 fn events(record: &Record) -> Vec<Value> {
     let at = |ns: u64| Value::from(serde_json::Number::from_f64(microseconds(ns)));

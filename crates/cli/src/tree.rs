@@ -1,4 +1,4 @@
-//! `quorarium tree PATH`: the nodes of a ZooKeeper data directory, at any transaction that is left.
+//! `quorarium tree PATH`: lists the nodes in a ZooKeeper data directory, as of any retained transaction.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -11,29 +11,28 @@ use crate::failure::Failure;
 use crate::output::Output;
 use crate::{number, source};
 
-/// What shows the keys of etcd.
-const INSTEAD: &str = "`get` lists the keys of etcd";
+/// The hint for an etcd directory.
+const INSTEAD: &str = "use `get` to list etcd keys";
 /// Levels that `--size` shows below NODE.
 const SIZE_DEPTH: usize = 2;
 
-/// Arguments of `tree`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// A data directory of ZooKeeper, an archive of one (.tar.gz, .tar, .zip), a snapshot or a log.
+    /// ZooKeeper data directory, archive, snapshot or log file.
     path: PathBuf,
-    /// The node to begin with; without it the root.
+    /// Root of the subtree to list.
     #[arg(default_value = "/")]
     node: String,
-    /// Show the tree after this transaction instead of the last one: 0x1f, or 31.
+    /// Show the tree as of this transaction [default: the last].
     #[arg(long, value_name = "ZXID", value_parser = number::zxid)]
     at: Option<Zxid>,
-    /// Show at most so many levels below NODE.
+    /// Show at most N levels below NODE [default: all, or 2 with --size].
     #[arg(long, value_name = "N")]
     depth: Option<usize>,
-    /// Show what takes the space instead: nodes and bytes of each subtree, the largest first.
+    /// Show the node count and size of each subtree, largest first.
     #[arg(long)]
     size: bool,
-    /// Print one JSON line a node, or a subtree.
+    /// Print one JSON line per node or subtree.
     #[arg(long)]
     json: bool,
 }
@@ -45,7 +44,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let restored = directory.state_after(arguments.at).map_err(|error| fails(&error))?;
     let tree = &restored.database.tree;
     let top = arguments.node.as_str();
-    let node = tree.node(top).ok_or_else(|| fails(&format!("there is no node {top:?}")))?;
+    let node = tree.node(top).ok_or_else(|| fails(&format!("node {top:?} does not exist")))?;
     let mut output = Output::new();
     if arguments.size {
         sizes(tree, arguments, &mut output)?;
@@ -78,7 +77,7 @@ fn nodes(
     Ok(())
 }
 
-/// The path as zkCli's `ls -R` prints it, then the data and what is special.
+/// Formats a node: its path as in zkCli's `ls -R`, its data and version, and any owner or non-default ACL.
 fn describe(tree: &Tree, path: &str, node: &Node) -> String {
     let path = if path.is_empty() { "/" } else { path };
     let owner = match node.stat.owner() {
@@ -88,7 +87,7 @@ fn describe(tree: &Tree, path: &str, node: &Node) -> String {
         Owner::Ttl(ms) => format!("  ttl {ms} ms"),
     };
     let acl = match tree.acl(node) {
-        None => "  its access list is missing".into(),
+        None => "  ACL missing".into(),
         Some(acl) if *acl == [Acl::world(Acl::ALL)] => String::new(),
         Some(acl) => format!("  {}", Acls(Some(acl))),
     };

@@ -1,4 +1,4 @@
-//! Prints what clap has to say when it returns no arguments: help, the version, or a usage mistake.
+//! Prints clap's output when parsing does not produce a command: help, the version or a usage error.
 
 use std::process::ExitCode;
 
@@ -9,8 +9,8 @@ use crate::commands::Options;
 use crate::failure::Failure;
 use crate::output::{log, print_raw};
 
-/// Prints help and the version to standard output. A mistake becomes a failure of one line, which names the nearest
-/// known word and the help of `command`.
+/// Prints help or the version to standard output. A usage error becomes a one-line failure that suggests the closest
+/// match and points to the help of `command`.
 pub(crate) fn report(error: &clap::Error, command: Option<&str>) -> Result<ExitCode, Failure> {
     let message = error.to_string();
     if !error.use_stderr() {

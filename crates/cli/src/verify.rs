@@ -1,4 +1,4 @@
-//! `quorarium verify PATH`: what a real server makes of a directory, and what is wrong with it.
+//! `quorarium verify PATH`: reports whether a real server would start from a directory, and what is damaged or lost.
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -12,17 +12,14 @@ use crate::failure::Failure;
 use crate::output::Output;
 use crate::source::{self, Source};
 
-/// Arguments of `verify`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// A data directory, an archive of one (.tar.gz, .tar, .zip), a snapshot file, or - for an
-    /// archive on standard input.
+    /// Data directory, archive or snapshot file (- for standard input).
     path: PathBuf,
-    /// The release whose server is asked; by default the one that wrote the files, as far as they
-    /// tell.
+    /// Server release to check against [default: detected from the files].
     #[arg(long = "as", value_name = "VERSION")]
     release: Option<String>,
-    /// Print one JSON document.
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
@@ -45,7 +42,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     Ok(if found.is_clean() { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
-/// A release as `--as` names it.
+/// Parses the value of `--as`.
 pub(crate) fn release<R: FromStr<Err: Display>>(named: Option<&str>) -> Result<Option<R>, Failure> {
     let parsed = named.map(str::parse).transpose();
     parsed.map_err(|error: R::Err| Failure::Usage(error.to_string()))
@@ -54,12 +51,12 @@ pub(crate) fn release<R: FromStr<Err: Display>>(named: Option<&str>) -> Result<O
 fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Verification, Failure> {
     let mut found = directory.verify(release(arguments.release.as_deref())?);
     source::check_log(&arguments.path, directory)?;
-    // A directory in an archive has no such path.
+    // The warning does not apply to a directory inside an archive.
     let is_deeper =
         !directory.folder().is_empty() && arguments.path.join(directory.folder()).is_dir();
     if directory.kind() == Kind::Etcd && is_deeper {
         let warning = format!(
-            "the data directory is {}: a server that is started with {} begins without data",
+            "the data directory is {}; with --data-dir {}, etcd would start with no data",
             arguments.path.join(directory.folder()).display(),
             arguments.path.display()
         );

@@ -1,9 +1,20 @@
-//! Violations and lost writes as the CLI reports them.
+//! Formats invariant violations and lost writes, and parses invariant names in options.
 
 use serde::{Deserialize, Serialize};
-use sim::check::{Loss, RecordPlace, Violation};
+use sim::check::{Loss, PROMISES, Promise, RecordPlace, Violation};
 use sim::link::Link;
 use sim::scenario::{Scenario, print_time};
+
+use crate::failure::Failure;
+
+/// Looks up the invariant that `option` selects by ID or name.
+pub(crate) fn parse_invariant(option: &str, word: &str) -> Result<Promise, Failure> {
+    Promise::find(word).ok_or_else(|| {
+        let known: Vec<&str> = PROMISES.iter().map(|promise| promise.id()).collect();
+        let known = known.join(", ");
+        Failure::Usage(format!("{option} {word}: unknown invariant; expected one of {known}"))
+    })
+}
 
 /// A row of `violations`.
 #[derive(Debug, Serialize, Deserialize)]
@@ -22,10 +33,10 @@ pub(crate) struct Row {
     revision: Option<i64>,
     records: Vec<Record>,
     detail: String,
-    /// Opens the page just before it; missing when the scenario is too long for a link.
+    /// Opens the web app just before the violation. Missing if the scenario is too long for a link.
     #[serde(skip_serializing_if = "Option::is_none")]
     link: Option<String>,
-    /// Why there is none.
+    /// The reason why `link` is missing.
     #[serde(skip)]
     without_link: Option<String>,
 }
@@ -78,7 +89,7 @@ impl Record {
 }
 
 impl Row {
-    /// Of a violation in the run of a scenario, whose seed is that of the run.
+    /// Builds the row for a violation. `scenario` must have the seed of the run.
     pub(crate) fn of(violation: &Violation, scenario: &Scenario) -> Row {
         let moment = violation.event.saturating_sub(1);
         let link = Link::new(scenario.clone(), moment, None, String::new()).encode();
@@ -100,7 +111,8 @@ impl Row {
         }
     }
 
-    /// For people: what was found, what it is about, where that was written, and how to see it.
+    /// Formats the violation as text: the finding, the entries and requests involved, their location on disk, and a
+    /// link.
     pub(crate) fn lines(&self) -> Vec<String> {
         let Row { check, name, event, virtual_ns, detail, .. } = self;
         let time = print_time(*virtual_ns);
@@ -111,13 +123,14 @@ impl Row {
         let requests = self.requests.iter().map(|request| format!("request {request}"));
         let about: Vec<_> = index.into_iter().chain(revision).chain(requests).collect();
         if !about.is_empty() {
-            lines.push(format!("    about {}", about.join(", ")));
+            lines.push(format!("    involves {}", about.join(", ")));
         }
         lines.extend(self.records.iter().map(|Record { node, file, offset, length }| {
             format!("    written by {node} in {file}, {length} bytes at offset {offset}")
         }));
-        lines.extend(self.link.iter().map(|link| format!("    just before it: {link}")));
-        lines.extend(self.without_link.iter().map(|why| format!("    no link to it: {why}")));
+        lines.extend(self.link.iter().map(|link| format!("    replay in the web app: {link}")));
+        lines
+            .extend(self.without_link.iter().map(|why| format!("    cannot create a link: {why}")));
         lines
     }
 }

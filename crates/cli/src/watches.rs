@@ -1,4 +1,4 @@
-//! What the watches of a scenario received.
+//! Watch responses in the JSON output of `run`.
 
 use etcd::request::EventKind;
 use serde::Serialize;
@@ -11,12 +11,12 @@ use crate::get::Kv;
 pub(crate) struct Row {
     at_ns: u64,
     command: String,
-    /// Whether the watch goes on.
+    /// False if the watch has ended.
     ok: bool,
-    /// As etcdctl prints it, the reason for its end too.
+    /// The events, or the reason why the watch ended, as etcdctl prints them.
     output: String,
     events: Vec<Change>,
-    /// Of a watch that ended since this is compacted: the first revision that can be watched.
+    /// If compaction ended the watch, the first revision that can still be watched.
     #[serde(skip_serializing_if = "Option::is_none")]
     compact_revision: Option<i64>,
 }
@@ -25,7 +25,7 @@ pub(crate) struct Row {
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
 enum Change {
-    /// Of a key of etcd's.
+    /// A change to an etcd key.
     Key {
         #[serde(rename = "type")]
         kind: &'static str,
@@ -33,7 +33,7 @@ enum Change {
         #[serde(skip_serializing_if = "Option::is_none")]
         prev_kv: Option<Kv>,
     },
-    /// Of a node of ZooKeeper's.
+    /// A change to a ZooKeeper node.
     Node {
         #[serde(rename = "type")]
         kind: &'static str,

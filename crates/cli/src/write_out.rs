@@ -1,8 +1,8 @@
-//! New files on the host's disk: only where nothing is yet.
+//! Writes output files to the host's disk, without overwriting anything.
 //!
-//! A database is written to a [`Scratch`] file next to its final place, and copied there when it is complete and
-//! verified. Files are written under a temporary name and read back, and only then get their own names: after an
-//! error or a signal nothing is left that looks finished.
+//! A database is built in a [`Scratch`] file next to its destination, and copied there once it is complete and
+//! verified. Every file is written under a temporary name, read back, and only then renamed. An error or a signal
+//! therefore leaves nothing that looks finished.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{Read as _, Write as _};
@@ -16,34 +16,38 @@ use serde::Serialize;
 use crate::failure::Failure;
 use crate::host_file::HostFile;
 
-/// The name of a folder, and the ending of a file, until it is complete.
+/// The temporary directory name, and file extension, for unfinished output.
 const UNFINISHED: &str = "quorarium-unfinished";
 
-/// Where something will be written, as far as folders are there.
+/// An output path, resolved as far as it exists.
 pub(crate) struct Place {
     out: PathBuf,
-    /// The folder that will hold it, or one around that.
+    /// The nearest existing ancestor of `out`, or `out` itself, in canonical form.
     folder: PathBuf,
 }
 
 impl Place {
-    /// Looks `out` up.
+    /// Resolves `out`.
     pub(crate) fn of(out: &Path) -> Result<Place, Failure> {
         let fails = |error| Failure::Write { path: out.to_path_buf(), error };
         let there = out.ancestors().find(|folder| folder.exists()).unwrap_or(Path::new(""));
         let new = out.strip_prefix(there).unwrap_or(out);
         if new.components().any(|part| part == Component::ParentDir) {
-            // Once the folder is made it leads out of it, and perhaps into the source.
-            return Err(fails(std::io::Error::other("`..` after a folder that does not exist")));
+            // Once that directory exists, `..` leads out of it, possibly into the input.
+            return Err(fails(std::io::Error::other(
+                "`..` follows a directory that does not exist",
+            )));
         }
         let there = if there.as_os_str().is_empty() { Path::new(".") } else { there };
         Ok(Place { out: out.into(), folder: there.canonicalize().map_err(fails)? })
     }
 
-    /// Refuses a place inside a folder that is read: nothing is ever written to a source.
+    /// Rejects an output path inside `source`, because inputs are never modified.
     pub(crate) fn check_outside(&self, source: &Path) -> Result<(), Failure> {
         if self.folder.starts_with(source) {
-            let error = std::io::Error::other("it is inside of what is read");
+            let error = std::io::Error::other(
+                "cannot write inside the input directory; choose another --out",
+            );
             return Err(Failure::Write { path: self.out.clone(), error });
         }
         Ok(())
@@ -57,7 +61,7 @@ pub(crate) struct FileWritten<'a> {
     size: u64,
 }
 
-/// Lists files.
+/// Converts files to their JSON form.
 pub(crate) fn listed(files: &[DataFile]) -> Vec<FileWritten<'_>> {
     files.iter().map(|file| FileWritten { path: &file.path, size: file.len() }).collect()
 }
@@ -70,7 +74,7 @@ pub(crate) fn new_files(out: &Path, new: &NewFiles) -> Result<(), Failure> {
     }
 }
 
-/// Writes files below a new or empty folder, whose modes are those that etcd gives.
+/// Writes files into a new or empty directory, with the permissions that etcd uses.
 pub(crate) fn directory(out: &Path, files: &[DataFile]) -> Result<(), Failure> {
     let fails = |path: &Path| {
         let path = path.to_path_buf();
@@ -79,7 +83,7 @@ pub(crate) fn directory(out: &Path, files: &[DataFile]) -> Result<(), Failure> {
     if out.exists() {
         let mut entries = fs::read_dir(out).map_err(fails(out))?;
         if entries.next().is_some() {
-            let message = "it exists and is not empty";
+            let message = "the directory is not empty; choose a new or empty directory";
             return Err(fails(out)(std::io::Error::other(message)));
         }
     }
@@ -107,7 +111,7 @@ fn stage(staged: &Path, files: &[DataFile]) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Moves the content of a folder into the folder around it.
+/// Moves the staged files into `out`.
 fn publish(staged: &Path, out: &Path) -> std::io::Result<()> {
     for entry in fs::read_dir(staged)?.collect::<Result<Vec<_>, _>>()? {
         fs::rename(entry.path(), out.join(entry.file_name()))?;
@@ -115,22 +119,22 @@ fn publish(staged: &Path, out: &Path) -> std::io::Result<()> {
     fs::remove_dir(staged)
 }
 
-/// Writes one file: at a path where there is none, or below a folder by its own name.
+/// Writes one file to the new path `out`. If `out` is a directory, the file is created there under its own name.
 pub(crate) fn file(out: &Path, file: &DataFile) -> Result<PathBuf, Failure> {
     let path = if out.is_dir() { out.join(&file.path) } else { out.to_path_buf() };
     one(&path, file).map_err(|error| Failure::Write { path: path.clone(), error })?;
     Ok(path)
 }
 
-/// A file without a name for long: gone with the process, however that ends.
+/// A temporary file. On Unix it is unlinked immediately, so it disappears however the process ends.
 pub(crate) struct Scratch {
     file: HostFile,
-    /// Where files that are open cannot do without one.
+    /// The path to delete on drop, on systems that cannot unlink an open file.
     path: Option<PathBuf>,
 }
 
 impl Scratch {
-    /// Makes one on the disk that `out` will be on.
+    /// Creates a scratch file next to `out`.
     pub(crate) fn beside(out: &Path) -> Result<Scratch, Failure> {
         let is_folder = |path: &&Path| path.is_dir();
         let folder = out.ancestors().skip(1).find(is_folder).unwrap_or(Path::new("."));
@@ -148,7 +152,7 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // If it stays, there is no one left to report it to.
+        // An error cannot be reported from `drop`.
         self.path.take().map(fs::remove_file);
     }
 }
@@ -171,7 +175,10 @@ impl PageStore for Scratch {
 
 fn one(path: &Path, file: &DataFile) -> std::io::Result<()> {
     if path.symlink_metadata().is_ok() {
-        return Err(std::io::Error::new(std::io::ErrorKind::AlreadyExists, "File exists"));
+        return Err(std::io::Error::new(
+            std::io::ErrorKind::AlreadyExists,
+            "the file already exists; choose another --out",
+        ));
     }
     let staged = path.with_added_extension(format!("{}.{UNFINISHED}", std::process::id()));
     let written = fill(create(&staged)?, &staged, file).and_then(|()| fs::rename(&staged, path));
@@ -188,7 +195,7 @@ fn fill(mut target: File, path: &Path, file: &DataFile) -> std::io::Result<()> {
         Some(bytes) => target.write_all(bytes)?,
         None => copy(file, &mut target)?,
     }
-    // What follows the bytes is a hole.
+    // The rest of the file is a sparse hole.
     target.set_len(file.len())?;
     target.sync_all()?;
     compare(path, file)
@@ -204,7 +211,7 @@ fn compare(path: &Path, file: &DataFile) -> std::io::Result<()> {
             file.range(at, PIECE_BYTES.min(file.len() - at)).map_err(std::io::Error::other)?;
         if piece != expected {
             return Err(std::io::Error::other(format!(
-                "it was read back, and differs after offset {at}"
+                "verification failed: the written file differs after offset {at}"
             )));
         }
         if piece.is_empty() {
@@ -253,12 +260,12 @@ mod tests {
 
     use super::*;
 
-    /// Has other bytes each time that it is read.
+    /// A source that returns different bytes on every read.
     struct Unsteady(u8);
 
     impl PageSource for Unsteady {
         fn len(&self) -> u64 {
-            // More than is cached.
+            // Larger than the page cache.
             12 << 20
         }
 
@@ -277,7 +284,7 @@ mod tests {
             DataFile::paged("member/snap/db", Paged::new(Unsteady(0))),
         ];
         let error = directory(&out, &files).unwrap_err().to_string();
-        assert!(error.contains("member/snap/db: it was read back, and differs"), "{error}");
+        assert!(error.contains("member/snap/db: verification failed"), "{error}");
         assert!(!out.exists(), "not even the first file is left");
         directory(&out, &files[..1]).unwrap();
         assert!(file(&out.join("one.db"), &files[1]).is_err(), "a single file is read back too");

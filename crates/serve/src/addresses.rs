@@ -1,4 +1,5 @@
-//! Which ports a cluster takes: one for the hand, one for each server, and as many again for each named client.
+//! Assigns and reserves a cluster's ports: the control port, one port per server, and another port per server for each
+//! named client.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -9,28 +10,28 @@ use tokio::net::{TcpListener, TcpSocket};
 
 use crate::{Error, Options, hand};
 
-/// The first port of an etcd cluster, unless another one is given.
+/// The default port of the first etcd server.
 pub const ETCD_PORT: u16 = 2379;
-/// The same of ZooKeeper.
+/// The default port of the first ZooKeeper server.
 pub const ZOOKEEPER_PORT: u16 = 2181;
-/// From the first port to those of etcd's own `Procfile`, as far as there are such.
+/// Offsets from the first port that give the ports in etcd's `Procfile`: 2379, 22379, 32379 and so on.
 const SPREAD: [usize; 6] = [0, 20_000, 30_000, 40_000, 50_000, 60_000];
-/// Ports that the system chooses are tried so often: the one before the first and those after it must be free.
+/// Attempts to find a free port range for `--port 0`. The ports before and after the chosen port must be free too.
 const TRIES: u32 = 50;
 
-/// Where a server is reached.
+/// The address of one server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Endpoint {
-    /// The name of the client that this port is for; `None` for the server's usual port.
+    /// The named client that uses this port, or `None` for the server's default port.
     pub client: Option<String>,
-    /// The server.
+    /// The server that listens on this port.
     pub node: Node,
-    /// Where it listens.
+    /// The listening address.
     pub address: SocketAddr,
 }
 
 impl Endpoint {
-    /// As clients on this machine reach it, also if it listens on all addresses.
+    /// Returns the endpoint for local clients, with a wildcard address replaced by loopback.
     pub(crate) fn reached(&self) -> Endpoint {
         let mut reached = self.clone();
         if self.address.ip().is_unspecified() {
@@ -40,13 +41,13 @@ impl Endpoint {
     }
 }
 
-/// The ports that are held.
+/// The sockets of a cluster. `hand` is the control port.
 pub(crate) struct Reserved {
     pub(crate) hand: TcpListener,
     pub(crate) servers: Vec<(Endpoint, TcpSocket)>,
 }
 
-/// A socket that holds a port and refuses connections, until it listens.
+/// Binds a port without listening, so connections are refused until the server is up.
 pub(crate) fn reserve(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     // On Windows this would share the port with another program.
@@ -57,8 +58,8 @@ pub(crate) fn reserve(address: SocketAddr) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
-/// The same for a port that nobody chose. Sockets that reuse addresses share a port until one of them listens, so two
-/// clusters could get the same one; this fails instead.
+/// Like `reserve`, but fails if another socket is bound to the port. With `SO_REUSEADDR`, sockets share a port until
+/// one of them listens, so two clusters could pick the same free port.
 fn reserve_alone(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     socket.bind(address)?;
@@ -66,7 +67,7 @@ fn reserve_alone(address: SocketAddr) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
-/// Holds all ports of a cluster.
+/// Reserves all ports of a cluster.
 pub(crate) fn reserve_all(options: &Options) -> Result<Reserved, Error> {
     if options.port != Some(0) {
         return reserve_from(options, options.port, reserve);
@@ -103,7 +104,7 @@ fn reserve_from(
     })
 }
 
-/// The usual ports first; `None` if one would be above 65535.
+/// Lists the endpoints, default ports first. Returns `None` if a port would exceed 65535.
 fn endpoints(options: &Options, port: Option<u16>) -> Option<Vec<Endpoint>> {
     let servers = options.scenario.cluster.nodes as usize;
     let (first, is_spread) = match (port, &options.scenario.cluster.engine) {
@@ -113,7 +114,7 @@ fn endpoints(options: &Options, port: Option<u16>) -> Option<Vec<Endpoint>> {
     };
     let endpoint = |place: usize| {
         let (set, server) = (place / servers, place % servers);
-        // Not the next port: that is the one for peers.
+        // Step by 10, because etcd uses the next port for peer traffic.
         let step = if is_spread { SPREAD[server] + 10 * set } else { place };
         let port = first.checked_add(step.try_into().ok()?)?;
         let client = set.checked_sub(1).map(|named| options.clients[named].clone());

@@ -1,18 +1,18 @@
-//! Lets clients in that name the server by a URL.
+//! Rewrites the `:authority` header of clients that send a URL in it.
 //!
-//! Clients of Go send `:authority http://127.0.0.1:2379` where they were given such an endpoint, as with `etcdctl
-//! --cluster`. Real servers do not look at it; the library that speaks HTTP/2 here refuses it. So the frames with headers
-//! are read on their way in, and written again with an authority that the library takes:
+//! Go clients send `:authority http://127.0.0.1:2379` when their endpoint has a scheme, as with `etcdctl --cluster`.
+//! Real etcd ignores the header, but our HTTP/2 library rejects it. This filter decodes incoming header frames and
+//! encodes them again with a valid authority:
 //!
 //! ```text
 //! preface, 24 bytes
 //! frame    length u24 · type u8 · flags u8 · stream u32 · payload
-//! HEADERS  (type 1)  [padding u8] [priority, 5 bytes] fields [padding]     what does not fit follows in
+//! HEADERS  (type 1)  [padding u8] [priority, 5 bytes] fields [padding]     remaining fields follow in
 //! CONTINUATION (9)   fields                                                until the flag END_HEADERS
 //! ```
 //!
-//! Everything else passes as it is, and so does whatever is no HTTP/2. Fields are written without the table that
-//! HPACK keeps on both sides, so this side has the only copy of it.
+//! Other frames, and connections that are not HTTP/2, pass through unchanged. The rewritten fields do not use HPACK's
+//! dynamic table, so only this filter has to track the client's table.
 
 use std::io;
 use std::pin::Pin;
@@ -27,10 +27,10 @@ use crate::hpack::{put_text, without_huffman};
 
 pub(crate) const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 pub(crate) const FRAME_HEAD_BYTES: usize = 9;
-/// What the server allows, as by default.
+/// HTTP/2's default limits for the frame size and the HPACK table.
 const FRAME_BYTES_MAX: usize = 16_384;
 const TABLE_BYTES_MAX: usize = 4096;
-/// Fields of one request, as they arrive and as they are written again.
+/// Size limit for a request's header fields, before and after rewriting.
 pub(crate) const FIELDS_BYTES_MAX: usize = 64 * 1024;
 const READ_BYTES: usize = 16 * 1024;
 
@@ -41,7 +41,7 @@ const END_HEADERS: u8 = 0x4;
 const PADDED: u8 = 0x8;
 const PRIORITY: u8 = 0x20;
 
-/// A connection with such a filter on what comes in.
+/// A connection whose incoming bytes pass through the filter.
 pub(crate) struct Lenient<S> {
     stream: S,
     filter: Filter,
@@ -64,7 +64,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Lenient<S> {
             let mut read = ReadBuf::new(&mut read);
             ready!(Pin::new(&mut self.stream).poll_read(context, &mut read))?;
             if read.filled().is_empty() {
-                // What is left of a frame tells the library that the connection broke.
+                // Pass on the partial frame, so the library detects the broken connection.
                 let rest = self.filter.waiting.split();
                 self.filter.passed = rest;
                 break;
@@ -95,14 +95,14 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Lenient<S> {
     }
 }
 
-/// Where in the connection the filter is.
+/// The filter's parsing state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     Preface,
     Frames,
-    /// So many bytes of a frame without headers are still to come.
+    /// Number of bytes left in a frame that has no header fields.
     Payload(usize),
-    /// No HTTP/2, or none that the library would go on with.
+    /// The connection does not start with the HTTP/2 preface.
     Other,
 }
 
@@ -111,7 +111,7 @@ pub(crate) struct Filter {
     waiting: BytesMut,
     pub(crate) passed: BytesMut,
     decoder: Decoder<'static>,
-    /// Of a frame HEADERS whose fields are not complete: its flags and the fields so far.
+    /// The flags and fields of a HEADERS frame that still needs CONTINUATION frames.
     begun: Option<(u8, BytesMut)>,
 }
 
@@ -131,7 +131,7 @@ impl Filter {
         Ok(())
     }
 
-    /// Passes on what can be; false if more must come first.
+    /// Processes buffered bytes. Returns false if more input is needed.
     fn step(&mut self) -> io::Result<bool> {
         match self.stage {
             Stage::Preface => {
@@ -199,7 +199,7 @@ impl Filter {
         Ok(true)
     }
 
-    /// The same fields, but for the authority.
+    /// Encodes the header fields again, replacing an invalid authority.
     fn rewritten(&mut self, fields: &[u8]) -> io::Result<Bytes> {
         let mut written = BytesMut::new();
         let fields =
@@ -221,7 +221,7 @@ impl Filter {
         Ok(written.freeze())
     }
 
-    /// Writes fields as one frame, and as many more as they need.
+    /// Writes the fields as a HEADERS frame plus any CONTINUATION frames.
     fn write(&mut self, stream: &[u8], flags: u8, mut fields: Bytes) {
         let mut kind = HEADERS;
         loop {
@@ -241,7 +241,7 @@ impl Filter {
 }
 
 fn without_padding(flags: u8, mut payload: Bytes) -> io::Result<Bytes> {
-    let short = || io::Error::other("a frame is too short for what it should have");
+    let short = || io::Error::other("HEADERS frame is too short for its padding and priority");
     let padding =
         if flags & PADDED == 0 { 0 } else { payload.try_get_u8().map_err(|_| short())? };
     let before = if flags & PRIORITY == 0 { 0 } else { 5 };
@@ -249,7 +249,7 @@ fn without_padding(flags: u8, mut payload: Bytes) -> io::Result<Bytes> {
     Ok(payload.slice(before..end.ok_or_else(short)?))
 }
 
-/// The authority itself, or one that leads here as well.
+/// Returns the authority if it is valid, otherwise `localhost`.
 fn authority(value: &[u8]) -> &[u8] {
     if Authority::try_from(value).is_ok() { value } else { b"localhost" }
 }
@@ -263,7 +263,7 @@ mod tests {
         [&[0, 0, length, kind, flags, 0, 0, 0, 1][..], payload].concat()
     }
 
-    /// Everything that passes, given in pieces of so many bytes.
+    /// Returns the filter's output for input that arrives in chunks of `piece` bytes.
     fn passed(connection: &[u8], piece: usize) -> Vec<u8> {
         let mut filter = Filter::default();
         connection.chunks(piece).for_each(|piece| filter.take(piece).expect("sound frames"));
@@ -291,7 +291,7 @@ mod tests {
     fn only_an_authority_that_is_none_is_replaced_wherever_it_is_cut() {
         let data = frame(0, 0, &[1, 2, 3]);
         let of = |authority: &str| frame(HEADERS, END_HEADERS, &fields(authority));
-        // The second request has it by its place in the table.
+        // The second request refers to the authority by its table index.
         let again = frame(HEADERS, END_HEADERS | END_STREAM, &[0x83, 0xbe]);
         for (sent, wanted) in [("http://a:1", &b"localhost"[..]), ("a:1", b"a:1")] {
             let connection = [PREFACE, &of(sent), &data, &again].concat();
@@ -327,7 +327,7 @@ mod tests {
         let mut filter = Filter::default();
         let value = [b'a'; 100];
         let mut fields = [&[0x40, 1, b'a', 100][..], &value].concat();
-        // The same field a thousand times, by its place in the table.
+        // Repeat the field 1,000 times by its table index.
         fields.extend([0xbe; 1000]);
         let head = [0, 4, 80, HEADERS, END_HEADERS, 0, 0, 0, 1];
         assert_eq!(fields.len(), 4 * 256 + 80);

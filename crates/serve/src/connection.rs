@@ -1,7 +1,7 @@
-//! One connection, from its first byte to its end or that of its server's process.
+//! Runs one client connection until it closes or its server process exits.
 //!
-//! While the server is silent or the client is cut off, nobody polls the connection: not even a ping is answered, and
-//! what either side has sent arrives afterwards, as TCP would deliver it.
+//! While the server is unresponsive or the client is isolated, the connection is not polled, so even pings get no
+//! response. Data sent in the meantime arrives afterwards, as it would over TCP.
 
 use std::io;
 use std::net::SocketAddr;
@@ -24,10 +24,10 @@ use crate::peers::Peer;
 use crate::ports::{Common, Protocol};
 use crate::presence::{Door, Presence};
 
-/// How often a connection that waits with unread bytes is looked at.
+/// Interval for checking whether the client has closed a waiting connection that has unread bytes.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// The program at the other end of a connection.
+/// The external client on a connection.
 #[derive(Clone)]
 pub(crate) struct Client {
     pub(crate) number: u32,
@@ -35,7 +35,7 @@ pub(crate) struct Client {
     pub(crate) common: Common,
     pub(crate) server: watch::Receiver<Presence>,
     pub(crate) address: SocketAddr,
-    /// etcd's token for the call that is being served; empty without one.
+    /// The etcd auth token of the current call. Empty if the call has none.
     pub(crate) token: String,
     _open: Arc<Open>,
 }
@@ -57,7 +57,7 @@ impl Client {
         Client { token, ..self.clone() }
     }
 
-    /// Whether the first bytes of the connection begin a TLS handshake, which is reported.
+    /// Returns whether the first bytes start a TLS handshake, and prints a warning if they do.
     pub(crate) fn attempts_tls(&self, first: &[u8]) -> bool {
         let is_tls = first.starts_with(&[0x16, 0x03]);
         if is_tls {
@@ -71,7 +71,7 @@ impl Client {
     }
 }
 
-/// Tells the world that a client is gone, when its connection and all its calls have ended.
+/// Closes the client in the simulation once its connection and all its calls have ended.
 struct Open(Host, u32);
 
 impl Drop for Open {
@@ -82,14 +82,14 @@ impl Drop for Open {
     }
 }
 
-/// The way from a client to its server.
+/// Tracks whether a client can reach its server.
 struct Route {
     client: Arc<Client>,
     server: watch::Receiver<Presence>,
     cuts: watch::Receiver<ClientCuts>,
 }
 
-/// A connection that is reset instead of closed if the flag is set by then.
+/// A socket that sends a TCP reset on drop if `resets` is set.
 struct Socket {
     stream: TcpStream,
     resets: Arc<AtomicBool>,
@@ -140,7 +140,7 @@ pub(crate) async fn run(client: Client, stream: TcpStream) -> io::Result<()> {
 }
 
 impl Route {
-    /// The server, unless the client is cut off from it.
+    /// Returns the server's state, or `None` if the client is isolated from the server.
     fn now(&mut self) -> Option<Presence> {
         let Client { number, node, common, .. } = &*self.client;
         let server = *self.server.borrow_and_update();
@@ -149,7 +149,7 @@ impl Route {
         (!is_cut).then_some(server)
     }
 
-    /// `None` when the run is over.
+    /// Waits for the server's state or the client's isolation to change. Returns `None` when the run has ended.
     async fn changed(&mut self) -> Option<()> {
         tokio::select! {
             changed = self.server.changed() => changed.ok(),
@@ -157,7 +157,7 @@ impl Route {
         }
     }
 
-    /// Waits until a process takes the connection, and gives which start of the server that is.
+    /// Waits until a server process accepts the connection, and returns the server's boot count.
     async fn opens(&mut self, stream: &TcpStream) -> Option<u32> {
         loop {
             match self.now() {
@@ -169,14 +169,14 @@ impl Route {
         }
     }
 
-    /// Lets the two talk whenever they can.
+    /// Polls `talk` whenever the server is reachable and responsive.
     async fn carry(&mut self, boot: u32, resets: &AtomicBool, talk: impl Future<Output = ()>) {
         let mut talk = std::pin::pin!(talk);
         let mut was_reachable = true;
         loop {
             let now = self.now();
             if now.is_some_and(|now| now.door == Door::Closed || now.boot != boot) {
-                // A machine that was away knows nothing of this connection, and resets it.
+                // A machine that was off or unreachable has no record of this connection, and resets it.
                 return resets.store(!was_reachable, Ordering::Relaxed);
             }
             was_reachable = now.is_some_and(|now| now.has_power);
@@ -189,8 +189,9 @@ impl Route {
     }
 }
 
-/// Waits for something on behalf of a connection that cannot reach its server yet; `None` if the client gives up first.
-/// On a real network that connection was never made, so the server must not get its bytes later.
+/// Awaits `wanted` for a connection that cannot reach its server yet. Returns `None` if the client closes the
+/// connection first. On a real network that connection would never have been established, so the server must not
+/// receive its bytes later.
 pub(crate) async fn unless_abandoned<T>(
     stream: &TcpStream,
     wanted: impl Future<Output = T>,
@@ -204,7 +205,7 @@ pub(crate) async fn unless_abandoned<T>(
         () = abandoned() => return None,
         found = wanted => found,
     };
-    // It may have given up since the last look.
+    // The client may have closed the connection since the last check.
     tokio::select! {
         biased;
         () = abandoned() => None,

@@ -5,7 +5,7 @@ use sim::machine::{Blame, Machine, Power};
 
 use crate::terminal::warn;
 
-/// For each machine, the last start whose exit was reported.
+/// For each machine, the boot count at its last reported exit.
 pub(crate) struct Exits(Vec<u32>);
 
 impl Exits {
@@ -26,7 +26,7 @@ impl Exits {
     }
 }
 
-/// `n2 exited: REASON`, unless the server runs, has no power, or was killed or stopped.
+/// Returns `n2 exited: REASON`, unless the server is running, has no power, or was killed or stopped.
 pub(crate) fn message(machine: &Machine) -> Option<String> {
     let Power::Failed(fatal) = machine.power() else { return None };
     (fatal.blames != Blame::Signal).then(|| format!("{} exited: {}", machine.node(), fatal.reason))

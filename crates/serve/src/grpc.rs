@@ -1,12 +1,12 @@
-//! What gRPC adds to HTTP/2: messages with their length in front, and a status after them.
+//! Implements gRPC framing on HTTP/2: length-prefixed messages followed by a status.
 //!
 //! ```text
-//! message   compressed? u8 = 0 · length u32 big-endian · protobuf
-//! answer    HEADERS (:status 200) · messages · HEADERS (grpc-status, grpc-message)
-//! refusal   HEADERS with all of these, and nothing after it
+//! message    compressed? u8 = 0 · length u32 big-endian · protobuf
+//! response   HEADERS (:status 200) · messages · HEADERS (grpc-status, grpc-message)
+//! rejection  one HEADERS frame with all three fields
 //! ```
 //!
-//! Servers of 3.4 read no compressed messages.
+//! Like etcd 3.4, the servers reject compressed messages.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -22,13 +22,13 @@ use tokio::sync::mpsc;
 
 use crate::room::{self, Room};
 
-/// The largest message that a server reads: 1.5 MiB for the request and 512 KiB around it.
+/// The largest message that a server accepts: 1.5 MiB for the request plus 512 KiB of overhead.
 const MESSAGE_BYTES_MAX: usize = 2 << 20;
 const PREFIX_BYTES: usize = 5;
-/// Frames of one answer that wait for a client to read them.
+/// Number of frames buffered per response while the client is not reading.
 const FRAMES_MAX: usize = 16;
 
-/// Codes of gRPC, as far as servers give them.
+/// The gRPC status codes that the servers return.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Code {
     Ok = 0,
@@ -71,7 +71,7 @@ impl Status {
     }
 }
 
-/// Everything but printable ASCII, and the percent sign, becomes `%XX`.
+/// Encodes the percent sign, and every byte that is not printable ASCII, as `%XX`.
 fn percent_encoded(text: &str) -> String {
     let encoded = |byte: u8| match byte {
         b' '..=b'~' if byte != b'%' => char::from(byte).to_string(),
@@ -82,10 +82,10 @@ fn percent_encoded(text: &str) -> String {
 
 /// The messages of a call, as they arrive.
 pub(crate) struct Messages {
-    /// `None` if all messages are there.
+    /// `None` if all messages are already in `read`.
     body: Option<Incoming>,
     read: BytesMut,
-    /// Taken for the last message, until the next one is asked for.
+    /// Memory reserved for the current message, released when the next message is requested.
     room: Option<Room>,
 }
 
@@ -94,14 +94,14 @@ impl Messages {
         Messages { body: Some(body), read: BytesMut::new(), room: None }
     }
 
-    /// Of a call that came another way.
+    /// Wraps messages that are already complete, such as those from the JSON gateway.
     pub(crate) fn of(messages: &[Bytes]) -> Messages {
         let mut read = BytesMut::new();
         read.extend(messages.iter().map(framed));
         Messages { body: None, read, room: None }
     }
 
-    /// The next message; `None` when the client has said all.
+    /// Returns the next message, or `None` when the client has finished sending.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, Status> {
         self.room = None;
         loop {
@@ -118,7 +118,7 @@ impl Messages {
         }
     }
 
-    /// The request of a call that takes one.
+    /// Returns the only request of a unary or server-streaming call.
     pub(crate) async fn first(&mut self) -> Result<Bytes, Status> {
         self.next().await?.ok_or_else(|| Status::new(Code::Unknown, "EOF"))
     }
@@ -140,19 +140,19 @@ impl Messages {
     }
 }
 
-/// Memory for a message, or the refusal.
+/// Reserves memory for a message, or returns `RESOURCE_EXHAUSTED`.
 pub(crate) fn room_for(bytes: usize) -> Result<Room, Status> {
-    let full = || Status::new(Code::ResourceExhausted, "too many long messages at a time");
+    let full = || Status::new(Code::ResourceExhausted, "too many large messages in flight");
     room::take(bytes).ok_or_else(full)
 }
 
-/// The format of the first message, which is 1 if it is compressed, and its length.
+/// Reads the first message's prefix: its format (1 if compressed) and its length.
 fn announced(read: &[u8]) -> Option<(u8, usize)> {
     let (&[format, a, b, c, d], _) = read.split_first_chunk::<PREFIX_BYTES>()?;
     Some((format, u32::from_be_bytes([a, b, c, d]) as usize))
 }
 
-/// Takes the first message, if all of it is there.
+/// Removes the first message from the buffer if it is complete.
 pub(crate) fn take_message(read: &mut BytesMut) -> Result<Option<Bytes>, Status> {
     let Some((format, bytes)) = announced(read) else { return Ok(None) };
     if format != 0 {
@@ -174,26 +174,26 @@ pub(crate) fn take_message(read: &mut BytesMut) -> Result<Option<Bytes>, Status>
     Ok(Some(read.split_to(bytes).freeze()))
 }
 
-/// A message of an answer, or the status that ends it.
+/// A response message, or the status that ends the response.
 pub(crate) type Part = Result<Bytes, Status>;
 
-/// The answer to a call, before it is written as gRPC or as JSON.
+/// A call's response, before it is encoded as gRPC or JSON.
 pub(crate) enum Answer {
-    /// One message, or the refusal.
+    /// One message or an error.
     One(Part),
     Many(mpsc::Receiver<Part>),
 }
 
 type WritePart = Box<dyn Fn(Part) -> Frame<Bytes> + Send + Sync>;
 
-/// The body of an answer: frames that are known, then those that come.
+/// A response body: the buffered frames, followed by any streamed frames.
 pub(crate) struct Frames {
     known: VecDeque<Frame<Bytes>>,
     coming: Option<(mpsc::Receiver<Part>, WritePart)>,
 }
 
 impl Frames {
-    /// A body with a frame for each part of an answer.
+    /// Builds a streaming body with one frame per response part.
     pub(crate) fn coming(
         first: Option<Part>,
         parts: mpsc::Receiver<Part>,
@@ -205,7 +205,7 @@ impl Frames {
         }
     }
 
-    /// A body that is complete; an empty one ends with its headers.
+    /// Builds a complete body. With an empty body, the response ends at its headers.
     pub(crate) fn of(bytes: Bytes) -> Frames {
         let known = (!bytes.is_empty()).then(|| Frame::data(bytes));
         Frames { known: known.into_iter().collect(), coming: None }
@@ -231,7 +231,7 @@ impl Body for Frames {
         self.known.is_empty() && self.coming.is_none()
     }
 
-    /// Known of texts, which have no trailers.
+    /// The size is exact only for a complete body without trailers.
     fn size_hint(&self) -> SizeHint {
         let bytes = self.known.iter().map(|frame| frame.data_ref().map(|data| data.len() as u64));
         match bytes.sum::<Option<u64>>() {
@@ -241,24 +241,24 @@ impl Body for Frames {
     }
 }
 
-/// The end of an answer at which messages are put in.
+/// The sending side of a streaming response.
 #[derive(Clone)]
 pub(crate) struct Sender(mpsc::Sender<Part>);
 
 impl Sender {
-    /// Sends a message, as soon as the client has read enough of what was sent before.
+    /// Sends a message. Waits while the buffer is full.
     pub(crate) async fn send(&self, message: &Bytes) -> Result<(), Status> {
         let sent = self.0.send(Ok(message.clone())).await;
         sent.map_err(|_| Status::new(Code::Cancelled, "context canceled"))
     }
 
-    /// Ends the answer.
+    /// Ends the response with a status.
     pub(crate) async fn end(self, status: &Status) {
         // A client that is gone needs no status.
         let _ = self.0.send(Err(status.clone())).await;
     }
 
-    /// Waits until the client no longer listens.
+    /// Waits until the client has closed the stream.
     pub(crate) async fn closed(&self) {
         self.0.closed().await;
     }
@@ -285,7 +285,7 @@ fn response(body: Frames) -> Response<Frames> {
     response
 }
 
-/// The answer to a call, as gRPC carries it.
+/// Encodes a response as gRPC.
 pub(crate) fn respond(answer: Answer) -> Response<Frames> {
     let frame =
         |part: Part| part.map_or_else(|end| trailers(&end), |one| Frame::data(framed(&one)));
@@ -303,13 +303,13 @@ pub(crate) fn respond(answer: Answer) -> Response<Frames> {
     }
 }
 
-/// An answer of many messages.
+/// Creates a streaming response.
 pub(crate) fn stream() -> (Sender, Answer) {
     let (sender, parts) = mpsc::channel(FRAMES_MAX);
     (Sender(sender), Answer::Many(parts))
 }
 
-/// How long a client waits: `grpc-timeout`, at most eight digits and a unit.
+/// Parses `grpc-timeout`, which is a number followed by a unit.
 pub(crate) fn timeout_ns(headers: &HeaderMap) -> Option<u64> {
     let text = headers.get("grpc-timeout")?.to_str().ok()?;
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;

@@ -1,8 +1,9 @@
-//! Keeps web pages away from the ports: a browser would carry their requests to this machine.
+//! Rejects HTTP requests that come from web pages.
 //!
-//! A page elsewhere can make a browser send requests here, and with a name of its own that leads to 127.0.0.1 even read
-//! the answers. So a request is refused that a browser sends for a page (`Origin`, `Sec-Fetch-Site`), or that names another
-//! host than this machine and those of `--allow-host`. gRPC needs no guard: no browser opens HTTP/2 without TLS.
+//! Any web page can make a browser send requests to a local port. With DNS rebinding, the page can also read the
+//! responses. The guard therefore rejects a request that has a page's `Origin` or `Sec-Fetch-Site` header. It also
+//! rejects a `Host` other than `localhost`, an IP address or a name from `--allow-host`. gRPC needs no guard, because
+//! browsers do not use HTTP/2 without TLS.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use crate::grpc::Frames;
 use crate::notice::{self, Kind};
 use crate::{Options, http};
 
-/// The host names that are allowed besides this machine's.
+/// The host names allowed by `--allow-host`.
 #[derive(Clone)]
 pub(crate) struct Guard(Arc<[String]>);
 
@@ -23,13 +24,10 @@ impl Guard {
         Guard(options.allowed_hosts.iter().map(|host| name_of(host).to_owned()).collect())
     }
 
-    /// Gives the refusal, if there is a reason.
+    /// Returns a 403 response if the request must be rejected.
     pub(crate) fn check<B>(&self, request: &Request<B>) -> Result<(), Response<Frames>> {
         if is_from_page(request.headers()) {
-            return Err(refuse(
-                Kind::WebPage,
-                "refused a request that a browser sent for a web page",
-            ));
+            return Err(refuse(Kind::WebPage, "rejected a request from a web page"));
         }
         let Some(host) = request.headers().get(HOST) else { return Ok(()) };
         let host = String::from_utf8_lossy(host.as_bytes());
@@ -39,7 +37,7 @@ impl Guard {
             return Ok(());
         }
         let why =
-            format!("refused a request for the host {name:.253}; `--allow-host NAME` allows it");
+            format!("rejected a request for host {name:.253}; allow it with `--allow-host NAME`");
         Err(refuse(Kind::Host, &why))
     }
 }
@@ -49,19 +47,19 @@ fn refuse(kind: Kind, why: &str) -> Response<Frames> {
     http::text(StatusCode::FORBIDDEN, format!("quorarium: {why}\n"))
 }
 
-/// A browser says so of what a page fetches, and `none` of an address that somebody typed.
+/// Browsers set `Sec-Fetch-Site` on a page's requests. Its value is `none` when the user typed the address.
 fn is_from_page(headers: &HeaderMap) -> bool {
     let site = headers.get("sec-fetch-site");
     headers.contains_key(ORIGIN) || site.is_some_and(|site| site != "none")
 }
 
-/// A host without its port.
+/// Strips the port from a host.
 fn name_of(host: &str) -> &str {
     let is_port = |port: &str| port.bytes().all(|one| one.is_ascii_digit());
     host.rsplit_once(':').filter(|(_, port)| is_port(port)).map_or(host, |(name, _)| name)
 }
 
-/// An address cannot be made to lead elsewhere, and `localhost` leads nowhere else.
+/// IP addresses and `localhost` are safe from DNS rebinding.
 fn is_own(name: &str) -> bool {
     let address = name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).unwrap_or(name);
     name.eq_ignore_ascii_case("localhost") || address.parse::<IpAddr>().is_ok()

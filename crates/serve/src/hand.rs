@@ -1,8 +1,8 @@
-//! The hand on a running cluster: one line of the scenario language at a time, over HTTP.
+//! The control port, which runs scenario commands on a live cluster over HTTP.
 //!
-//! `POST /do` with the line as its body; the answer comes when it is done. 200: it was; 409: it was not, with the reason.
-//! The port is the one before that of the first server, on loopback alone, and takes nothing that a browser sends for a
-//! web page: see [`Guard`].
+//! `POST /do` takes one command as its body and responds when the command has finished. The status is 200 on success,
+//! or 409 with the reason on failure. The control port is the first server's port minus one. It listens only on
+//! loopback and rejects requests from web pages: see [`Guard`].
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
@@ -26,27 +26,27 @@ use crate::ports::Doors;
 use crate::presence::is_serving;
 use crate::{exits, http};
 
-/// Servers that were started have so much virtual time until they serve; some need a majority that is not there.
+/// Virtual time to wait for restarted servers to serve. The limit is needed because they may never reach a majority.
 const START_NS: u64 = 10 * SECOND_NS;
-/// And so many ticks: ZooKeeper's followers wait `syncLimit` of them for a leader that has crashed.
+/// Extra ticks to wait, because ZooKeeper followers wait `syncLimit` ticks for a crashed leader.
 const START_TICKS: u64 = 20;
 
-/// The answer to a line, as soon as there is one.
+/// A command whose result may not be available yet.
 pub(crate) enum Pending {
     Done(Answer),
     /// A client command waits for its server.
     Asked(Performed),
-    /// Servers start.
+    /// The command waits for servers to start.
     Starts {
         said: Answer,
         until_ns: u64,
-        /// How often each machine had started before the line.
+        /// Each machine's boot count before the command.
         boots: Vec<u32>,
     },
 }
 
 impl Pending {
-    /// Runs the action of a line at once.
+    /// Parses a command and runs it immediately.
     pub(crate) fn enter(line: &str, world: &mut World) -> Pending {
         let boots = world.machines().iter().map(Machine::boots).collect();
         let entered = match console::enter(world, line) {
@@ -73,7 +73,7 @@ impl Pending {
             Pending::Asked(performed) => console::answer(world, *performed),
             Pending::Starts { said, until_ns, boots } => {
                 let is_over = world.now_ns() >= *until_ns;
-                // A start is an event of its own, right after the line.
+                // Startup is a separate event, right after the command.
                 let has_begun =
                     world.next_event_ns().is_some_and(|next_ns| next_ns > world.now_ns() + 1);
                 (is_over || has_begun && (all_serve(world) || lacks_majority(world)))
@@ -83,14 +83,15 @@ impl Pending {
     }
 }
 
-/// The refusal of a line whose servers have all exited again. `restart all` succeeds although a removed member exits.
+/// Returns an error if every server that the command started has exited again. `restart all` therefore succeeds even if
+/// a removed member exits.
 fn failed_start(world: &World, boots: &[u32]) -> Option<Answer> {
     let started = world.machines().iter().zip(boots).filter(|(one, boots)| one.boots() > **boots);
     let exits: Vec<String> = started.map(|(one, _)| exits::message(one)).collect::<Option<_>>()?;
     (!exits.is_empty()).then(|| refused(&exits.join("\n")))
 }
 
-/// Whether the last action makes servers serve that did not.
+/// Whether the last action starts or resumes servers.
 fn starts_servers(world: &World) -> bool {
     let last = world.recorded_lines().last().map(|line| &line.statement);
     let Some(Statement::At(_, Action::Fault(fault))) = last else { return false };
@@ -117,7 +118,7 @@ fn runs(world: &World, node: Node) -> bool {
     machine.is_up() && !machine.is_paused()
 }
 
-/// Whether something holds for most of the voters that a server knows, or it knows none yet.
+/// Whether `holds` is true for a majority of the server's voters. True if the server has no member list yet.
 fn holds_for_majority(server: &Server, holds: impl Fn(Node) -> bool) -> bool {
     let members = server.members();
     let voters = members.iter().filter(|(_, has_vote)| *has_vote);
@@ -131,13 +132,13 @@ fn reaches_majority(world: &World, node: Node, server: &Server) -> bool {
     holds_for_majority(server, |other| other == node || runs(world, other) && hears(other))
 }
 
-/// Whether too few members run for anybody to serve, as one of them knows.
+/// Whether some server's member list has fewer than a majority of voters running.
 fn lacks_majority(world: &World) -> bool {
     let mut servers = world.machines().iter().filter_map(|machine| machine.server());
     servers.any(|server| !holds_for_majority(server, |node| runs(world, node)))
 }
 
-/// Why a line that cuts a client off would do nothing: a test with a mistyped name must not pass.
+/// Returns an error if `isolate client` names an unknown client, so that a test with a mistyped name fails.
 pub(crate) fn unknown_client(
     line: &str,
     world: &World,
@@ -150,26 +151,26 @@ pub(crate) fn unknown_client(
         |name: &str| world.clients().watchers().any(|one| one.watch.client_name() == Some(name));
     match cut.who {
         Who::Number(number) if !cut.heals && !peers.lock().contains_key(&number) => {
-            Some(format!("no connection has the number {number}; `clients` lists them"))
+            Some(format!("unknown connection {number}; list the connections with `clients`"))
         }
         Who::Name(name) if !names.contains(&name) && !is_simulated(&name) => {
-            Some(format!("no client is named {name}; `serve --client {name}` opens ports for it"))
+            Some(format!("unknown client {name}; start `serve` with `--client {name}`"))
         }
         Who::All | Who::Number(_) | Who::Name(_) => None,
     }
 }
 
-/// The answer to a line that is done.
+/// Builds the result of a successful command.
 pub(crate) fn done(output: String) -> Answer {
     Answer { ok: true, output: output.into(), ..Answer::default() }
 }
 
-/// The answer to a line that cannot be read.
+/// Builds the result of a failed command.
 pub(crate) fn refused(error: &str) -> Answer {
     Answer { error: Some(error.into()), ..Answer::default() }
 }
 
-/// Answers a request to the hand.
+/// Handles a request on the control port.
 pub(crate) async fn serve(
     host: &Host,
     doors: &Doors,
@@ -180,36 +181,39 @@ pub(crate) async fn serve(
         return refusal;
     }
     if request.uri().path() != "/do" {
-        return http::text(StatusCode::NOT_FOUND, "there is only /do\n");
+        return http::text(StatusCode::NOT_FOUND, "unknown path; use POST /do\n");
     }
     if request.method() != Method::POST {
         return http::text(
             StatusCode::METHOD_NOT_ALLOWED,
-            "POST a line of the scenario language\n",
+            "use POST, with a scenario command as the body\n",
         );
     }
     let body = Limited::new(request.into_body(), TEXT_BYTES_MAX).collect().await;
     let line = body.ok().and_then(|body| String::from_utf8(body.to_bytes().to_vec()).ok());
     let Some(line) = line else {
-        return http::text(StatusCode::BAD_REQUEST, "the body is one line of UTF-8\n");
+        return http::text(
+            StatusCode::BAD_REQUEST,
+            "invalid body: expected one command in UTF-8\n",
+        );
     };
     let Ok(answer) = doors.enter(host, line).await else {
-        return http::text(StatusCode::SERVICE_UNAVAILABLE, "the run is over\n");
+        return http::text(StatusCode::SERVICE_UNAVAILABLE, "the run has ended\n");
     };
     let text = answer.error.unwrap_or(answer.output);
     http::text(if answer.ok { StatusCode::OK } else { StatusCode::CONFLICT }, format!("{text}\n"))
 }
 
-/// What came of a line that was given to a running cluster.
+/// The result of a command sent to the control port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Done {
-    /// Whether it was done.
+    /// Whether the command succeeded.
     pub ok: bool,
-    /// The answer, or why not.
+    /// The command's output, or the error message.
     pub text: String,
 }
 
-/// Gives a line to the cluster whose first server has this port, and waits until it is done.
+/// Sends a command to the cluster whose first server listens on `port`, and waits for the result.
 pub fn tell(port: u16, line: &str) -> io::Result<Done> {
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port_before(port)?))?;
     let length = line.len();
@@ -219,15 +223,15 @@ pub fn tell(port: u16, line: &str) -> io::Result<Done> {
     )?;
     let mut answer = Vec::new();
     stream.read_to_end(&mut answer)?;
-    read(&answer).ok_or_else(|| io::Error::other("the answer is none of `quorarium serve`"))
+    read(&answer).ok_or_else(|| io::Error::other("the response is not from `quorarium serve`"))
 }
 
-/// The port of the hand.
+/// Returns the control port for a cluster whose first server listens on `port`.
 pub(crate) fn port_before(port: u16) -> io::Result<u16> {
     port.checked_sub(1).filter(|port| *port > 0).ok_or_else(|| {
         io::Error::new(
             io::ErrorKind::InvalidInput,
-            format!("port {port}: the one before it is needed too"),
+            format!("port {port} is too low: the control port is one below it"),
         )
     })
 }

@@ -1,6 +1,7 @@
-//! What the network side asks of the thread that runs the cluster ([`stage`](crate::stage)).
+//! The interface from the network tasks to the simulation thread ([`stage`](crate::stage)).
 //!
-//! Orders go through a channel; what reaches programs comes back through the channel that went with the order.
+//! Each request (`Order`) goes through one shared channel. A request that needs a response carries its own response
+//! channel.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
@@ -19,25 +20,25 @@ use crate::hand;
 use crate::peers::Peers;
 
 pub(crate) enum Order {
-    /// A program sends a request.
+    /// A client sends a request.
     Ask { program: Program, ticket: u64, answer: oneshot::Sender<Arc<Ended>> },
-    /// It no longer waits for the answer.
+    /// The client cancels a request.
     Cancel { ticket: u64 },
-    /// It opens a watch stream.
+    /// The client opens a stream.
     Listen { client: u32, heard: mpsc::Sender<Heard> },
-    /// It says something there.
+    /// The client sends a message on its stream.
     Say(Program),
-    /// Its connection, or this stream, is closed.
+    /// The client's connection or stream has closed.
     Close { client: u32 },
-    /// Somebody enters a line of the language.
+    /// The user runs a scenario command.
     Enter { line: String, answer: oneshot::Sender<Answer> },
-    /// Somebody looks at the world, and changes nothing.
+    /// Runs a read-only function on the world.
     Look(Box<dyn FnOnce(&World) + Send>),
-    /// The run is over.
+    /// Ends the run.
     End(oneshot::Sender<End>),
 }
 
-/// What comes on a watch stream.
+/// A message that the server sends on a stream.
 #[derive(Debug)]
 pub(crate) enum Heard {
     Answer(Arc<WatchAnswer>),
@@ -45,37 +46,37 @@ pub(crate) enum Heard {
     End(Option<String>),
 }
 
-/// What is left of a run.
+/// The result of a finished run.
 #[derive(Clone, Debug)]
 pub struct End {
     /// The run as a scenario, unless it is too long for one.
     pub scenario: Option<Scenario>,
     /// The file of `--record`, unless the recording ended early.
     pub recording: Option<PathBuf>,
-    /// Its last event.
+    /// The number of the last event.
     pub event: u64,
     /// The fingerprint of the whole run.
     pub fingerprint: u64,
-    /// What the program did in the scene, if there was one.
+    /// The scene's report, if a scene was selected.
     pub report: Option<String>,
 }
 
-/// The way to the thread.
+/// A handle to the simulation thread.
 #[derive(Clone)]
 pub(crate) struct Host {
     orders: orders::Sender<Order>,
     clients: Arc<AtomicU32>,
     tickets: Arc<AtomicU64>,
-    /// Somebody has entered the line `end`.
+    /// Notified when the user enters `end` or the simulation thread exits.
     pub(crate) over: Arc<Notify>,
     speed: f64,
     pub(crate) cuts: watch::Receiver<ClientCuts>,
     pub(crate) peers: Peers,
 }
 
-/// The thread has ended.
+/// The simulation thread has exited.
 #[derive(Debug, thiserror::Error)]
-#[error("the run is over")]
+#[error("the run has ended")]
 pub(crate) struct Over;
 
 impl Host {
@@ -96,17 +97,17 @@ impl Host {
         }
     }
 
-    /// A number for a connection or a watch stream.
+    /// Allocates a client number for a connection or watch stream.
     pub(crate) fn new_client(&self) -> u32 {
         self.clients.fetch_add(1, Ordering::Relaxed) % PROGRAMS_MAX
     }
 
-    /// How long a span of virtual time takes.
+    /// Converts virtual time to real time.
     pub(crate) fn real_time(&self, virtual_ns: u64) -> Duration {
         Duration::from_nanos(virtual_ns).div_f64(self.speed)
     }
 
-    /// Sends a request to a server and waits for its end. Dropping the future cancels the request.
+    /// Sends a request to a server and waits for the result. Dropping the future cancels the request.
     pub(crate) async fn ask(
         &self,
         client: u32,
@@ -115,7 +116,7 @@ impl Host {
         command: Command,
     ) -> Result<Arc<Ended>, Over> {
         let ticket = self.tickets.fetch_add(1, Ordering::Relaxed);
-        // Programs wait by the host's clock.
+        // Client timeouts are in real time.
         let timeout_ns = timeout_ns.map(|ns| virtual_ns(ns, self.speed));
         let program = Program { client, does: Does::Ask { on, timeout_ns, command } };
         let (answer, ended) = oneshot::channel();
@@ -126,25 +127,25 @@ impl Host {
         ended
     }
 
-    /// Opens a watch stream for a client of its own, which loses it if it leaves more messages unread than this.
+    /// Opens a stream for `client`. The stream is closed if more than `unread_max` messages are unread.
     pub(crate) fn listen(&self, client: u32, unread_max: usize) -> mpsc::Receiver<Heard> {
         let (heard, receiver) = mpsc::channel(unread_max);
         self.order(Order::Listen { client, heard });
         receiver
     }
 
-    /// Says something on it.
+    /// Sends a message on the client's stream.
     pub(crate) fn say(&self, client: u32, on: Node, command: Command) {
         let does = Does::Ask { on, timeout_ns: None, command };
         self.order(Order::Say(Program { client, does }));
     }
 
-    /// A client is gone.
+    /// Closes a client's connection or stream.
     pub(crate) fn close(&self, client: u32) {
         self.order(Order::Close { client });
     }
 
-    /// Enters a line of the language; the answer comes when it is done.
+    /// Runs a scenario command and waits for its result.
     pub(crate) async fn enter(&self, line: String) -> Result<Answer, Over> {
         if line.trim() == "end" {
             self.over.notify_one();
@@ -155,7 +156,7 @@ impl Host {
         answered.await.map_err(|_| Over)
     }
 
-    /// Looks at the world as it is now.
+    /// Runs a read-only function on the current world.
     pub(crate) async fn look<T: Send + 'static>(
         &self,
         look: impl FnOnce(&World) -> T + Send + 'static,
@@ -165,7 +166,7 @@ impl Host {
         seen.await.map_err(|_| Over)
     }
 
-    /// Waits until somebody wants the run to end.
+    /// Waits until the user enters `end` or the simulation thread exits.
     pub(crate) async fn over(&self) {
         self.over.notified().await;
     }
@@ -177,13 +178,13 @@ impl Host {
         ended.await.map_err(|_| Over)
     }
 
-    /// After the end of the run nobody takes orders, and none is needed.
+    /// Sends a request. A send error only means that the run has ended, so it is ignored.
     fn order(&self, order: Order) {
         let _ = self.orders.send(order);
     }
 }
 
-/// A request whose answer is awaited.
+/// Cancels a pending request on drop.
 struct Asking<'a> {
     ticket: u64,
     orders: Option<&'a orders::Sender<Order>>,

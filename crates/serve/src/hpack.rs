@@ -1,7 +1,7 @@
-//! Strings in HPACK's header blocks (RFC 7541, sections 5 and 6).
+//! Decodes Huffman-coded strings in HPACK header blocks (RFC 7541, sections 5 and 6).
 //!
-//! The library's decoder builds its Huffman table again for each string, which takes longer than serving a put, and
-//! most calls have a new one in `grpc-timeout`. So strings are expanded before it sees them, with one table.
+//! The HPACK library rebuilds its Huffman table for every string, which takes longer than serving a put. Most calls
+//! have a new string in `grpc-timeout`. This module decodes the strings first, with one shared table.
 
 use std::cell::RefCell;
 
@@ -14,7 +14,7 @@ thread_local! {
     static HUFFMAN: RefCell<HuffmanDecoder> = RefCell::new(HuffmanDecoder::new());
 }
 
-/// The same block with all strings as they are; `None` if it is malformed.
+/// Returns the block with all Huffman-coded strings decoded, or `None` if it is malformed.
 pub(crate) fn without_huffman(mut block: &[u8]) -> Option<BytesMut> {
     let mut plain = BytesMut::with_capacity(2 * block.len());
     while let field @ [first, ..] = block {
@@ -45,14 +45,14 @@ fn expand(block: &mut &[u8], plain: &mut BytesMut) -> Option<()> {
     Some(())
 }
 
-/// The low bits of a byte; if all are set, a varint is added.
+/// Reads an HPACK integer: the masked bits of one byte, plus a varint if all of those bits are set.
 fn integer(block: &mut &[u8], mask: u8) -> Option<usize> {
     let low = block.try_get_u8().ok()? & mask;
     let more = if low == mask { decode_varint(block).ok()? } else { 0 };
     usize::try_from(more).ok()?.checked_add(low.into())
 }
 
-/// A length, then the text as it is.
+/// Writes a string literal without Huffman coding.
 pub(crate) fn put_text(block: &mut BytesMut, text: &[u8]) {
     block.put_slice(&encode_integer(text.len(), 7));
     block.put_slice(text);

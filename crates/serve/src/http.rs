@@ -1,4 +1,4 @@
-//! HTTP on the port of etcd's clients: gRPC, the JSON gateway, health checks, `/version` and `/metrics`.
+//! Routes HTTP requests on an etcd client port: gRPC, the JSON gateway, health checks, `/version` and `/metrics`.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -21,9 +21,9 @@ use crate::grpc::{self, Frames};
 use crate::notice::{self, Kind};
 use crate::pings::Enforced;
 
-/// Calls at a time on one connection. Real servers have no limit.
+/// Maximum concurrent calls per connection. Real etcd has no limit.
 const CALLS_MAX: u32 = 10_000;
-/// How long a client of HTTP/1 may take for its headers.
+/// Timeout for reading HTTP/1 request headers.
 const HEADERS: Duration = Duration::from_secs(30);
 
 /// Serves a connection until either side closes it.
@@ -46,26 +46,26 @@ pub(crate) async fn serve(
         let client = signed(client, &request);
         async move { Ok::<_, Infallible>(answer(&client, request).await) }
     });
-    // Whatever broke, the client knows as much.
+    // The client sees any connection error itself.
     let _ = builder.serve_connection(TokioIo::new(Lenient::new(stream)), service).await;
 }
 
-/// The client with the token of one request.
+/// Returns the client with the request's auth token attached.
 fn signed(client: &Arc<Client>, request: &Request<Incoming>) -> Arc<Client> {
     let names = ["token", "authorization", "grpc-metadata-token"];
     match names.into_iter().find_map(|name| request.headers().get(name)) {
-        // No token that a server issues needs escaping, and any other must fit into a line.
+        // Valid tokens need no escaping. An invalid token must still fit on one line of the recording.
         Some(token) => Arc::new(client.signed(token.as_bytes().escape_ascii().to_string())),
         None => Arc::clone(client),
     }
 }
 
-/// A plain answer.
+/// Builds a plain-text response.
 pub(crate) fn text(status: StatusCode, text: impl Into<Bytes>) -> Response<Frames> {
     typed(status, "text/plain; charset=utf-8", text)
 }
 
-/// An answer of this content type.
+/// Builds a response with the given content type.
 pub(crate) fn typed(
     status: StatusCode,
     kind: &'static str,
@@ -80,7 +80,7 @@ pub(crate) fn typed(
 async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Frames> {
     let kind = request.headers().get(CONTENT_TYPE);
     let is_grpc = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"));
-    // A page can send that type too, but only over HTTP/1.
+    // A web page can send this content type too, but only over HTTP/1.
     if is_grpc && request.version() == Version::HTTP_2 {
         return grpc::respond(crate::etcd::call(client, request).await);
     }

@@ -1,17 +1,17 @@
-//! Simulated servers on ports of this machine, for any client of theirs.
+//! Serves a simulated cluster on local TCP ports, for unmodified etcd and ZooKeeper clients.
 //!
 //! ```text
-//! program ─ TCP ─→  ports   one for each server, which behaves as its machine does
+//! client ─ TCP ─→   ports   one per server; follows the state of the simulated machine
 //!                    ↓  ↑
-//!         etcd, zookeeper   messages become requests, replies become messages
+//!         etcd, zookeeper   convert wire messages to requests, and replies to wire messages
 //!                    ↓  ↑
-//!                   stage   the thread that owns the world; its clock runs with the real one
+//!                   stage   the simulation thread; virtual time follows real time
 //!                    ↓
-//!                  record   every action with its time: the run as a scenario
+//!                  record   writes each action with its time to a scenario file
 //! ```
 //!
-//! The simulator stays as it is: no engine knows of sockets, threads or clocks. Whatever a program sends is an action of
-//! the scenario language, so the recording is the run, and replays event for event.
+//! The simulator itself has no sockets, threads or clocks. Every client request becomes an action in the scenario
+//! language, so a recording replays the run event for event.
 
 // Messages go through `terminal::log`, which escapes them and does not panic.
 #![warn(clippy::print_stderr, clippy::print_stdout)]
@@ -77,64 +77,63 @@ use ports::{Common, Doors, Port, Protocol, Shown};
 use presence::{Door, Presence};
 use record::Recorder;
 
-/// Servers have so much virtual time until they serve their first client.
+/// Maximum virtual time to wait for the servers' first startup.
 const START_NS: u64 = 60 * SECOND_NS;
 
-/// What is served, and where.
+/// The configuration of a served cluster.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The cluster, and what happens to it.
+    /// The cluster and its scheduled actions.
     pub scenario: Scenario,
-    /// Where the servers listen.
+    /// The address that the servers listen on.
     pub address: IpAddr,
-    /// The port of the first server; the others have the next ones. 0 lets the system choose. `None` are the ports of
-    /// etcd's own examples: 2379, 22379, 32379 …, or ZooKeeper's 2181.
+    /// The first server's port. The other servers use the following ports, and 0 picks free ports. `None` selects the
+    /// defaults: 2379, 22379, 32379 and so on for etcd, or 2181 and up for ZooKeeper.
     pub port: Option<u16>,
     /// Host names that HTTP requests may use besides `localhost` and IP addresses; `*` allows all.
     pub allowed_hosts: Vec<String>,
-    /// Names of clients that get ports of their own, so that lines can name them.
+    /// Clients that get their own ports, so that commands can refer to them by name.
     pub clients: Vec<String>,
-    /// What is played against the programs. The scenario must have the cluster that the scene names.
+    /// The scene (failure script) to run against the clients. The scenario must have the cluster that the scene
+    /// requires.
     pub scene: Option<&'static Scene>,
-    /// How fast virtual time runs.
+    /// The ratio of virtual time to real time.
     pub speed: f64,
-    /// Where the run is recorded.
+    /// The file to record the run in.
     pub record: Option<PathBuf>,
 }
 
-/// Why nothing is served.
+/// An error that prevents the cluster from starting.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// Lines could not name this client.
-    #[error(
-        "--client {0}: expected a word that begins with a letter, is not `all` and is given once"
-    )]
+    /// A client name is invalid or repeated.
+    #[error("--client {0}: expected a unique word that starts with a letter and is not `all`")]
     Name(String),
     /// The first port is too high.
-    #[error("the cluster needs ports above 65535 (--port N takes others)")]
+    #[error("the cluster needs ports above 65535; choose a lower --port")]
     TooFewPorts,
-    /// A port cannot be had.
-    #[error("{address}: {error} (--port N takes others)")]
+    /// A port cannot be bound.
+    #[error("cannot listen on {address}: {error}; choose other ports with --port")]
     Port {
-        /// Which.
+        /// The address that was requested.
         address: SocketAddr,
-        /// Why.
+        /// The error from the operating system.
         error: io::Error,
     },
     /// The recording cannot be written.
     #[error("{}: {error}", path.display())]
     Record {
-        /// The file.
+        /// The path given to `--record`.
         path: PathBuf,
-        /// Why.
+        /// The error from the operating system.
         error: io::Error,
     },
-    /// The system refuses what every program has.
+    /// The async runtime, a socket or a signal handler cannot be set up.
     #[error("{0}")]
     System(#[from] io::Error),
 }
 
-/// A cluster whose servers listen.
+/// A running cluster with open ports.
 pub struct Cluster {
     runtime: tokio::runtime::Runtime,
     host: Host,
@@ -142,7 +141,7 @@ pub struct Cluster {
     endpoints: Vec<Endpoint>,
 }
 
-/// The way to a running cluster from another thread.
+/// A handle for controlling a running cluster from another thread.
 #[derive(Clone)]
 pub struct Line {
     host: Host,
@@ -151,14 +150,14 @@ pub struct Line {
 }
 
 impl Line {
-    /// Enters a line of the scenario language, and waits until it is done; `None` when the run is over.
+    /// Runs a scenario command and waits for its result. Returns `None` if the run has ended.
     pub fn enter(&self, line: &str) -> Option<Answer> {
         self.runtime.block_on(self.doors.enter(&self.host, line.to_owned())).ok()
     }
 }
 
 impl Cluster {
-    /// Lets the servers start, in no real time, and opens their ports.
+    /// Starts the servers without waiting in real time, then opens their ports.
     pub fn start(options: &Options) -> Result<Cluster, Error> {
         check_names(&options.clients)?;
         let options = &mut as_real(options.clone());
@@ -177,12 +176,12 @@ impl Cluster {
         Ok(Cluster { runtime, host, doors, endpoints })
     }
 
-    /// Where the servers listen: their usual ports, then those of each named client.
+    /// Returns the endpoints: the default ports, then the ports of each named client.
     pub fn endpoints(&self) -> &[Endpoint] {
         &self.endpoints
     }
 
-    /// For lines from elsewhere.
+    /// Returns a handle for running commands from another thread.
     pub fn line(&self) -> Line {
         let runtime = self.runtime.handle().clone();
         Line { host: self.host.clone(), doors: self.doors.clone(), runtime }
@@ -194,8 +193,8 @@ impl Cluster {
         Ok(signals::catch()?)
     }
 
-    /// Runs until this future is done, or somebody enters the line `end`; then ends the run. `None` means that the
-    /// simulation panicked, which was reported on standard error.
+    /// Runs until `over` completes or the user enters `end`, then ends the run. Returns `None` if the simulation
+    /// panicked. The panic has already been reported on standard error.
     pub fn run_until(self, over: impl Future) -> Option<End> {
         self.runtime.block_on(async {
             tokio::select! {
@@ -212,7 +211,7 @@ fn recorder(options: &Options) -> Result<Recorder, Error> {
         .map_err(|error| Error::Record { path: options.record.clone().unwrap_or_default(), error })
 }
 
-/// Sets what a scenario leaves out by default and a real etcd has. The recording names these settings.
+/// Enables real etcd behavior that scenarios disable by default. The recording includes these settings.
 fn as_real(mut options: Options) -> Options {
     if let Settings::Etcd(settings) = &mut options.scenario.cluster.engine {
         settings.has_auth = true;
@@ -234,7 +233,7 @@ fn check_names(names: &[String]) -> Result<(), Error> {
     Ok(())
 }
 
-/// Lets each port follow its server.
+/// Spawns a task for each port that follows the state of its server.
 fn open(
     sockets: Vec<(Endpoint, TcpSocket)>,
     endpoints: &[Endpoint],
@@ -268,7 +267,7 @@ fn open(
     Doors(sockets.into_iter().map(open).collect())
 }
 
-/// The world, come so far that its servers serve.
+/// Runs a new world until its servers are ready for clients.
 fn begun(scenario: &Scenario) -> World {
     let mut world = World::of_scenario(scenario);
     let is_open = |world: &World| {
@@ -281,16 +280,16 @@ fn begun(scenario: &Scenario) -> World {
         world.now_ns() > 0 && founders.all(is_ready)
     };
     world.run_while(START_NS, |world| !is_open(world));
-    // The first leader also looks for leases and versions before anybody asks.
+    // Give the first leader time for its lease and version checks before the first request.
     world.run_until(world.now_ns() + 100 * MILLISECOND_NS);
     world
 }
 
-/// Serves the hand, a connection after the other in tasks of their own.
+/// Accepts connections on the control port and serves each in its own task.
 async fn take_lines(listener: TcpListener, host: Host, doors: Doors, guard: Guard) {
     loop {
         let Ok((stream, _)) = listener.accept().await else {
-            // Clients may have taken all file descriptors for a while.
+            // Client connections may have used up all file descriptors for now.
             tokio::time::sleep(ports::RETRY).await;
             continue;
         };
@@ -301,7 +300,7 @@ async fn take_lines(listener: TcpListener, host: Host, doors: Doors, guard: Guar
         });
         let connection = hyper::server::conn::http1::Builder::new()
             .serve_connection(TokioIo::new(stream), service);
-        // One that breaks concerns its client alone.
+        // A connection error affects only that client.
         tokio::spawn(async move { drop(connection.await) });
     }
 }

@@ -1,15 +1,15 @@
-//! How many connections a cluster accepts. Each takes one file descriptor.
+//! Limits the number of client connections. Each connection takes one file descriptor.
 
 use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Connections of all servers together, where the system allows that many files.
+/// Maximum connections across all servers, if the open file limit allows it.
 pub(crate) const CONNECTIONS_MAX: usize = 20_000;
 /// Descriptors besides connections and ports: the standard streams, the recording, clients of the control port.
 const OTHER_FILES: usize = 32;
 
-/// Shared by all ports.
+/// The connection limit, shared by all ports.
 #[derive(Clone)]
 pub(crate) struct Limit {
     free: Arc<Semaphore>,
@@ -27,7 +27,7 @@ impl Limit {
         Limit { free: Arc::new(Semaphore::new(connections)), connections }
     }
 
-    /// Admits a connection until the permit is dropped, or says why not.
+    /// Reserves a connection slot until the permit is dropped, or returns an error message.
     pub(crate) fn admit(&self) -> Result<OwnedSemaphorePermit, String> {
         Arc::clone(&self.free).try_acquire_owned().map_err(|_| match self.connections {
             CONNECTIONS_MAX => format!("{CONNECTIONS_MAX} connections are open, which is the limit"),

@@ -1,27 +1,28 @@
-//! The run so far, piece by piece, for a page that plays it along. A world is a function of its actions, so these and a
-//! time are all that has to travel.
+//! Sends the run to the web app in batches, for `lab --clients`. The simulation is deterministic, so the web app needs
+//! only the actions and the current time.
 
 use sim::World;
 use sim::scenario::{Scenario, Statement, TIME_MAX_NS};
 
 use crate::Line;
 
-/// Actions in one piece.
+/// Target number of actions per batch.
 const ACTIONS_MAX: usize = 2_000;
 
 impl Line {
-    /// Returns the actions after the first `known` as a scenario. Its `end` is the time up to which there are no others.
+    /// Returns the actions after the first `known` as a scenario. The batch is complete up to the time of its `end`
+    /// line.
     pub fn since(&self, known: usize) -> Result<String, &'static str> {
         let piece = self.runtime.block_on(self.host.look(move |world| piece(world, known)));
-        Ok(piece.map_err(|_| "the run is over")??.to_string())
+        Ok(piece.map_err(|_| "the run has ended")??.to_string())
     }
 }
 
 fn piece(world: &World, known: usize) -> Result<Scenario, &'static str> {
     if !world.remembers_all() || world.now_ns() > TIME_MAX_NS {
-        return Err("the run no longer fits into a scenario");
+        return Err("the run exceeds the scenario limits");
     }
-    let new = world.recorded_lines().get(known..).ok_or("this is another run")?;
+    let new = world.recorded_lines().get(known..).ok_or("a different run has started")?;
     let time = |line: &sim::scenario::Line| {
         if let Statement::At(at_ns, _) = line.statement { Some(at_ns) } else { None }
     };

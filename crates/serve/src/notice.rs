@@ -10,7 +10,7 @@ use crate::terminal::warn;
 /// A kind of warning is repeated at most this often.
 const REPEAT: Duration = Duration::from_secs(10);
 
-/// What a client can cause again and again.
+/// The kinds of warning, each with its own rate limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
     TooManyConnections,
@@ -21,7 +21,7 @@ pub(crate) enum Kind {
     Pings,
 }
 
-/// Prints one line, unless one of its kind was printed a moment ago.
+/// Prints a warning, unless a warning of this kind was printed within `REPEAT`.
 pub(crate) fn print_limited(kind: Kind, text: &str) {
     static LAST: Mutex<BTreeMap<Kind, Instant>> = Mutex::new(BTreeMap::new());
     let mut last = LAST.lock().unwrap_or_else(PoisonError::into_inner);

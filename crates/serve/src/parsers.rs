@@ -1,4 +1,4 @@
-//! The parsers that face the network, as functions of bytes. Only the fuzz targets in `crates/fuzz` call these.
+//! Exposes the network parsers as functions on bytes. Only the fuzz targets in `crates/fuzz` call them.
 
 use std::time::Instant;
 
@@ -11,7 +11,8 @@ use crate::authority::Filter;
 use crate::pings::Policy;
 use crate::{gateway, grpc};
 
-/// What reaches the HTTP/2 library of a connection that arrives in pieces of this size; `None` if it is closed.
+/// Feeds a connection to the HTTP/2 filters in chunks of `piece_bytes`. Returns the bytes that reach the HTTP/2
+/// library, or `None` if the filters close the connection.
 pub fn http2(connection: &[u8], piece_bytes: usize) -> Option<Vec<u8>> {
     let (mut policy, mut filter) = (Policy::new(), Filter::default());
     for piece in connection.chunks(piece_bytes) {
@@ -21,7 +22,7 @@ pub fn http2(connection: &[u8], piece_bytes: usize) -> Option<Vec<u8>> {
     Some(filter.passed.to_vec())
 }
 
-/// The messages in the body of a gRPC call that arrives in pieces of this size, up to the first malformed one.
+/// Feeds a gRPC body to the parser in chunks of `piece_bytes`. Returns the messages before the first malformed message.
 pub fn grpc(body: &[u8], piece_bytes: usize) -> Vec<Bytes> {
     let (mut read, mut messages) = (BytesMut::new(), Vec::new());
     for piece in body.chunks(piece_bytes) {
@@ -33,13 +34,13 @@ pub fn grpc(body: &[u8], piece_bytes: usize) -> Vec<Bytes> {
     messages
 }
 
-/// The method and the messages that the gateway makes of a body posted to `/v3/PATH`; `None` if it refuses.
+/// Returns the method and messages for a body posted to `/v3/PATH`, or `None` if the gateway rejects the request.
 pub fn gateway(path: &str, body: &[u8]) -> Option<(&'static str, Vec<Bytes>)> {
     let route = gateway::Route::find(path)?;
     Some((route.method, gateway::from_json(body, &route).ok()?))
 }
 
-/// The command that stands for a call in a recording.
+/// Returns the command that a recording stores for a call.
 pub fn recorded(call: Call, context: Context) -> Command {
     crate::etcd::readable::command(call, context)
 }

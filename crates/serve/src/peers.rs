@@ -1,4 +1,4 @@
-//! The open connections, for those who ask: the line `clients`, and ZooKeeper's four-letter words.
+//! Tracks open client connections for the `clients` command and ZooKeeper's four-letter words.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sim::scenario::Node;
 
-/// The other end of a connection.
+/// A client connection.
 #[derive(Clone, Debug)]
 pub(crate) struct Peer {
     pub(crate) name: Option<String>,
@@ -14,7 +14,7 @@ pub(crate) struct Peer {
     pub(crate) address: SocketAddr,
 }
 
-/// A value that tasks share, and hold for a few statements.
+/// A value shared between tasks. Hold the lock only briefly.
 #[derive(Debug, Default)]
 pub(crate) struct Shared<T>(Arc<Mutex<T>>);
 
@@ -30,11 +30,11 @@ impl<T> Shared<T> {
     }
 }
 
-/// By their numbers.
+/// The open connections, by client number.
 pub(crate) type Peers = Shared<BTreeMap<u32, Peer>>;
 
 impl Peers {
-    /// A line for each: number, server, address and name.
+    /// Returns one line per connection: number, server, address and client name.
     pub(crate) fn list(&self) -> String {
         let line = |(number, Peer { name, node, address }): (&u32, &Peer)| {
             let name = name.as_ref().map_or_else(String::new, |name| format!(" {name}"));

@@ -80,7 +80,7 @@ impl Policy {
         Policy { preface: Some(0), ..Policy::default() }
     }
 
-    /// Follows what the client sent.
+    /// Processes bytes from the client.
     pub(crate) fn received(&mut self, bytes: &[u8], now: Instant) {
         let Some(seen) = self.preface else { return };
         let (preface, mut bytes) = bytes.split_at(bytes.len().min(PREFACE.len() - seen));
@@ -100,7 +100,7 @@ impl Policy {
         }
     }
 
-    /// Follows what the server sent.
+    /// Processes bytes from the server.
     fn sent(&mut self, mut bytes: &[u8]) {
         while self.preface.is_some()
             && let Some(Head { kind, flags, stream }) = self.outgoing.next(&mut bytes)
@@ -127,7 +127,7 @@ impl Policy {
         self.strikes > STRIKES_MAX
     }
 
-    /// The last frame for the client; `None` in the middle of another frame.
+    /// Returns the GOAWAY frame, or `None` if another frame is partly written.
     fn goaway(&self) -> Option<Vec<u8>> {
         let head = [0, 0, 22, GOAWAY, 0, 0, 0, 0, 0];
         let (stream, code) = (self.last_stream.to_be_bytes(), ENHANCE_YOUR_CALM.to_be_bytes());
@@ -202,7 +202,8 @@ mod tests {
     const MESSAGE: &[u8] = &[0, 0, 1, DATA, 0, 0, 0, 0, 1, 7];
     const TRAILERS: &[u8] = &[0, 0, 1, HEADERS, 5, 0, 0, 0, 1, 0x88];
 
-    /// The number of the ping that ends the connection, of ten at an interval. The server sends `answer` before each.
+    /// Sends ten pings, `seconds` apart, and returns the number of the ping that closes the connection. The server
+    /// sends `answer` before each ping.
     fn fatal_ping(begin: &[&[u8]], seconds: u64, answer: &[u8]) -> Option<u64> {
         let (mut policy, start) = (Policy::new(), Instant::now());
         begin.concat().chunks(5).for_each(|piece| policy.received(piece, start));

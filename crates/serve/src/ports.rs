@@ -1,14 +1,15 @@
-//! The ports of the servers: each behaves as that of a real machine in the same state.
+//! Makes each server's port behave like the port of a real machine in the same state.
 //!
-//! | server | port |
+//! | server state | port behavior |
 //! |---|---|
-//! | serves | answers |
-//! | starts, waits for a majority, is paused | takes connections and answers nothing until that is over |
-//! | of ZooKeeper, has no leader | closes connections, and each new one after its first frame |
-//! | has no power | the same; when the machine is back, connections of before are reset |
-//! | was killed or has stopped | closes connections and refuses new ones |
+//! | serving | responds |
+//! | starting, waiting for a majority, or paused | accepts connections and responds only once it is serving |
+//! | ZooKeeper without a leader | closes open connections, and closes new ones after their first frame |
+//! | powered off | does not respond; resets the old connections when power returns |
+//! | killed or stopped | closes open connections and refuses new ones |
 //!
-//! Another program may take the port of a server that is down. That is reported, and the port is tried until it is free.
+//! Another program may take the port while the server is down. The port then prints a warning and retries until it can
+//! listen again.
 
 use std::io;
 use std::net::SocketAddr;
@@ -33,58 +34,58 @@ use crate::terminal::warn;
 use crate::zookeeper::Traffic;
 
 const BACKLOG: u32 = 4096;
-/// Linux refuses connections to a port that is bound and does not listen, so the port of a server that is down can stay
-/// reserved. macOS would leave them unanswered.
+/// Linux refuses connections to a port that is bound but not listening, so a stopped server can keep its port reserved.
+/// On macOS those connections would hang.
 const KEEPS_PORTS: bool = cfg!(target_os = "linux");
-/// A port that another program took while its server was down is tried again after so long.
+/// Delay before retrying a failed listen or accept.
 pub(crate) const RETRY: Duration = Duration::from_millis(200);
 
-/// What is spoken on the ports.
+/// The wire protocol of the ports.
 #[derive(Clone)]
 pub(crate) enum Protocol {
     Etcd,
     Zookeeper(Shared<Traffic>),
 }
 
-/// What the connections of a port have in common.
+/// State shared by all connections on a port.
 #[derive(Clone)]
 pub(crate) struct Common {
     pub(crate) host: Host,
     pub(crate) protocol: Protocol,
     pub(crate) limit: Limit,
     pub(crate) guard: Guard,
-    /// The client that the port is for, if it has a name.
+    /// The named client that uses this port, if any.
     pub(crate) name: Option<String>,
-    /// Where that client reaches each server.
+    /// Each server's address for that client.
     pub(crate) addresses: Arc<[(Node, SocketAddr)]>,
-    /// The cluster, as its lines are read.
+    /// The context for parsing scenario commands.
     pub(crate) context: Context,
     pub(crate) cluster: Arc<ClusterSpec>,
 }
 
-/// The state of a server that its port has last followed.
+/// The server state that a port has last applied.
 pub(crate) struct Shown {
     pub(crate) presence: Presence,
     /// Why the port is closed although its server runs.
     pub(crate) failure: Option<String>,
 }
 
-/// How far each port has followed its server.
+/// For each port, its server's current state and the state that the port has applied.
 #[derive(Clone)]
 pub(crate) struct Doors(pub(crate) Vec<(watch::Receiver<Presence>, watch::Receiver<Shown>)>);
 
 impl Doors {
-    /// Waits until every port is as its server is now.
+    /// Waits until every port has applied its server's current state.
     pub(crate) async fn settle(&self) {
         for (server, port) in &self.0 {
             let wanted = *server.borrow();
             let is_settled = |shown: &Shown| [wanted, *server.borrow()].contains(&shown.presence);
-            // A port that is gone follows nobody.
+            // An error means that the port's task has ended, so there is nothing to wait for.
             let _ = port.clone().wait_for(is_settled).await;
         }
     }
 
-    /// Enters a line and waits for the ports. A line that starts a server whose port is taken is not done.
+    /// Runs a command and waits for the ports to update. The command fails if it starts a server whose port is taken.
     pub(crate) async fn enter(&self, host: &Host, line: String) -> Result<Answer, Over> {
         let before = self.failures();
         let answer = host.enter(line).await?;
@@ -108,7 +109,7 @@ pub(crate) struct Port {
 }
 
 impl Port {
-    /// Follows the server until the run is over.
+    /// Opens and closes the port as the server's state changes, until the run ends.
     pub(crate) async fn run(mut self, reserved: TcpSocket) -> Result<(), watch::error::RecvError> {
         let mut reserved = Some(reserved);
         loop {
@@ -131,7 +132,7 @@ impl Port {
     async fn wait_for_port(&self, presence: Presence, error: &io::Error) {
         let Port { node, address, .. } = self;
         let failure = format!(
-            "{node} runs but cannot listen on {address}: {error}; it will when the port is free"
+            "{node} is running but cannot listen on {address}: {error}; retrying until the port is free"
         );
         if self.shown.borrow().failure.is_none() {
             warn(&failure);
@@ -140,10 +141,10 @@ impl Port {
         tokio::time::sleep(RETRY).await;
     }
 
-    /// Takes connections for as long as the port is open.
+    /// Accepts connections until the server stops.
     async fn listen(&mut self, listener: &TcpListener) -> Result<(), watch::error::RecvError> {
         if self.shown.borrow().failure.is_some() {
-            warn(format_args!("{} listens on {} again", self.node, self.address));
+            warn(format_args!("{} is listening on {} again", self.node, self.address));
         }
         loop {
             let presence = *self.server.borrow_and_update();
@@ -175,7 +176,7 @@ impl Port {
         };
         let client = Client::new(self.common.clone(), self.node, self.server.clone(), from);
         tokio::spawn(async move {
-            // A connection that breaks concerns its client alone.
+            // A connection error affects only that client.
             let _ = connection::run(client, stream).await;
             drop(permit);
         });

@@ -1,25 +1,25 @@
-//! What a client can find out about a server without an answer from it.
+//! The server state that determines how its port behaves.
 
 use sim::engine::Server;
 use sim::machine::{Machine, Power};
 use zookeeper::server::Phase;
 
-/// How a server meets its clients.
+/// The state of a server's listener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Door {
-    /// It answers; a ZooKeeper server without a leader does so by closing the connection.
+    /// The server responds. A ZooKeeper server without a leader responds by closing the connection.
     Open,
-    /// Its port is open and nothing is answered: it starts, stands still, or has no power.
+    /// The port is open but does not respond, because the server is starting, paused or powered off.
     Silent,
-    /// Its machine runs, and no process listens.
+    /// No process listens on the port.
     Closed,
 }
 
-/// A server's door, and which of its processes stands behind it.
+/// A server's listener state and current process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Presence {
     pub(crate) door: Door,
-    /// Counts the starts of the server: a connection ends with the process that took it.
+    /// The server's boot count. A connection ends with the process that accepted it.
     pub(crate) boot: u32,
     pub(crate) has_power: bool,
     /// Whether an etcd server knows a leader.
@@ -27,7 +27,7 @@ pub(crate) struct Presence {
 }
 
 impl Presence {
-    /// Of a server that nobody has looked at.
+    /// An initial value that differs from every real state.
     pub(crate) const UNSEEN: Presence =
         Presence { door: Door::Closed, boot: u32::MAX, has_power: false, has_leader: false };
 
@@ -47,7 +47,7 @@ impl Presence {
     }
 }
 
-/// Whether a server takes requests of clients.
+/// Whether a server accepts client requests.
 pub(crate) fn is_serving(server: &Server) -> bool {
     match server {
         Server::Etcd(own) => own.server().view().phase() == etcd::server::Phase::Serving,

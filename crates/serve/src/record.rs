@@ -1,14 +1,15 @@
-//! The recording: a scenario that grows while the cluster runs.
+//! Records the run to a scenario file while the cluster runs.
 //!
-//! However the run ends, the file replays:
+//! The file can be replayed no matter how the run ends:
 //!
-//! - An action is written before any answer to it is sent, and [`file`] makes each line atomic.
-//! - A line is written only if the scenario parser accepts it and there is still room for the last lines. Otherwise the
-//!   recording ends just before that action, and the cluster continues. The same happens after a write error.
-//! - A scenario without an `end` line stops [`AFTERMATH_NS`] after its last action. When the run passes that time, the file
-//!   gets a provisional `end` line, so the replay of a killed run still reaches every late answer.
+//! - An action is written before its response is sent, and [`file`] makes each line atomic.
+//! - A line is written only if the scenario parser accepts it and the final lines still fit within the limits.
+//!   Otherwise the recording ends just before that action, and the cluster continues. A write error has the same
+//!   effect.
+//! - A scenario without an `end` line stops [`AFTERMATH_NS`] after its last action. When the run passes that time, the
+//!   file gets a provisional `end` line, so the replay of a killed run still includes every late response.
 //!
-//! At a normal end the file gets the `end` line and the final expectations of the scenario that the run began with.
+//! When the run ends normally, the file gets an `end` line and the final expectations of the original scenario.
 
 mod file;
 #[cfg(test)]
@@ -26,34 +27,35 @@ use sim::scenario::{
 use crate::terminal::warn;
 use file::RecordFile;
 
-/// Room for the `end` line.
+/// Bytes reserved for the `end` line.
 const END_BYTES: usize = 64;
 
 /// Why a scenario cannot hold more of the run.
 #[derive(Debug, thiserror::Error)]
 enum Limit {
-    #[error("a scenario has at most {LINES_MAX} lines")]
+    #[error("a scenario is limited to {LINES_MAX} lines")]
     Lines,
-    #[error("a scenario has at most {TEXT_BYTES_MAX} bytes")]
+    #[error("a scenario is limited to {TEXT_BYTES_MAX} bytes")]
     Bytes,
-    #[error("a line of a scenario has at most {LINE_BYTES_MAX} bytes")]
+    #[error("a scenario line is limited to {LINE_BYTES_MAX} bytes")]
     LineBytes,
-    #[error("a scenario lasts at most 720h")]
+    #[error("a scenario is limited to 720h")]
     Time,
     #[error("the scenario language cannot express an action: {0}")]
     Syntax(String),
 }
 
-/// Writes the recording. Without a file it only counts whether the run fits into a scenario, for the link and the page.
+/// Writes the recording. Without a file, it only tracks whether the run fits the scenario limits, which the link and
+/// the web app need.
 pub(crate) struct Recorder {
     /// `None` also after the recording has ended early.
     file: Option<RecordFile>,
-    /// Actions of the world that were taken.
+    /// Number of actions recorded so far.
     taken: usize,
     /// Size of the scenario so far, including the lines that its end needs.
     lines: usize,
     bytes: usize,
-    /// Time of the last action that was taken.
+    /// Time of the last recorded action.
     last_ns: u64,
     /// Time at which a replay of the file would stop.
     stops_ns: u64,
@@ -88,7 +90,7 @@ impl Recorder {
         self.file.as_ref().map(|file| file.path.clone())
     }
 
-    /// Takes the actions that have run since the last call.
+    /// Records the actions that have run since the last call.
     pub(crate) fn write(&mut self, world: &mut World) {
         if self.fits
             && let Err((at_ns, limit)) = self.take_all(world)
@@ -106,7 +108,7 @@ impl Recorder {
         }
     }
 
-    /// An error has the time from which the run does not fit.
+    /// Records all new actions. An error includes the time at which the run exceeded a limit.
     fn take_all(&mut self, world: &World) -> Result<(), (u64, Limit)> {
         for line in &world.recorded_lines()[self.taken..] {
             self.take(line, world.spec().context())?;
@@ -215,7 +217,7 @@ impl Recorder {
     }
 }
 
-/// Whether a line is an expectation that is judged at the end of the run.
+/// Whether a line is an expectation that is checked at the end of the run.
 fn is_final(line: &Line) -> bool {
     matches!(line.statement, Statement::AtEnd(_))
 }

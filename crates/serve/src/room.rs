@@ -1,21 +1,21 @@
-//! Memory for long messages that are under way, shared by all clients.
+//! Limits the memory that large in-flight messages use, across all clients.
 
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// In KiB.
+/// The memory budget, in KiB.
 static ROOM: Semaphore = Semaphore::const_new(256 * 1024);
-/// Shorter messages need none.
+/// Smaller messages do not count against the budget.
 const SHORT_BYTES: usize = 16 * 1024;
 
-/// Room for one message, until this is dropped.
+/// Memory reserved for one message, released on drop.
 pub(crate) type Room = SemaphorePermit<'static>;
 
-/// `None` if there is not enough now.
+/// Reserves memory, or returns `None` if the budget is used up.
 pub(crate) fn take(bytes: usize) -> Option<Room> {
     ROOM.try_acquire_many(kib(bytes)).ok()
 }
 
-/// Waits until there is enough.
+/// Waits until the memory can be reserved.
 pub(crate) async fn wait_for(bytes: usize) -> Room {
     ROOM.acquire_many(kib(bytes)).await.expect("nobody closes it")
 }

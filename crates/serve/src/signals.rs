@@ -1,4 +1,4 @@
-//! The signals that end a run in good order: Ctrl+C, TERM, and HUP when the terminal closes.
+//! Catches the signals that end a run cleanly: Ctrl+C, TERM, and HUP when the terminal closes.
 
 use std::future::Future;
 use std::io;
@@ -39,8 +39,8 @@ pub(crate) fn catch() -> io::Result<impl Future<Output = ()> + use<>> {
 
 /// Whether the process was started with HUP ignored, as by `nohup`. A handler would undo that.
 ///
-/// Only Linux tells this without unsafe code. Elsewhere HUP is left as it is unless standard output is a terminal, which
-/// it never is under `nohup`.
+/// Only Linux exposes this without unsafe code. Other systems get a HUP handler only if standard output is a terminal,
+/// which it never is under `nohup`.
 #[cfg(unix)]
 fn ignores_hangup() -> bool {
     use std::io::IsTerminal as _;

@@ -1,7 +1,7 @@
-//! The thread that runs the cluster.
+//! The simulation thread, which runs the cluster.
 //!
-//! The world has one owner and no locks. Orders become actions at the time that the clock shows when they are taken.
-//! Between two orders the thread lets happen what is due, and sleeps.
+//! This thread is the only owner of the world, so no locks are needed. Each request (`Order`) becomes an action at the
+//! virtual time when the thread receives it. Between requests, the thread runs the events that are due and then sleeps.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -25,18 +25,18 @@ use crate::presence::Presence;
 use crate::record::Recorder;
 use crate::scene::{Deed, Play};
 
-/// Orders are looked at again after so long, however much there is to do.
+/// Maximum real time spent on events before checking for new requests.
 const TURN: Duration = Duration::from_millis(20);
-/// Without an order, a look at the clock at least so often.
+/// Maximum time to sleep when there are no requests.
 const NAP: Duration = Duration::from_secs(1);
 
-/// Somebody who waits for the answer to an action.
+/// A client request that is waiting for its response.
 struct Waiting {
     ticket: u64,
     answer: oneshot::Sender<Arc<Ended>>,
 }
 
-/// What the thread owns.
+/// The state of the simulation thread.
 struct Stage {
     world: World,
     clock: Clock,
@@ -44,22 +44,22 @@ struct Stage {
     doors: Vec<watch::Sender<Presence>>,
     exits: Exits,
     cuts: watch::Sender<ClientCuts>,
-    /// Of the clients that have ports of their own.
+    /// The names of the clients that have their own ports.
     names: Vec<String>,
     peers: Peers,
-    /// By action.
+    /// Pending requests, by action number.
     waiting: BTreeMap<u64, Waiting>,
     streams: BTreeMap<u32, mpsc::Sender<Heard>>,
-    /// Those that have said something, and are not gone.
+    /// The clients that have sent a request and are still connected.
     clients: BTreeSet<u32>,
     entered: Vec<(Pending, oneshot::Sender<Answer>)>,
     recorder: Recorder,
     play: Option<Play>,
-    /// Those who wait for its report.
+    /// Callers waiting for the scene's report.
     reports: Vec<oneshot::Sender<Answer>>,
 }
 
-/// Starts the thread with a cluster whose servers are up; gives the way to it, and how each server meets its clients.
+/// Starts the thread for a world whose servers are up. Returns a handle to the thread and each server's state.
 pub(crate) fn start(
     mut world: World,
     options: &Options,
@@ -97,7 +97,7 @@ pub(crate) fn start(
     (host, seen)
 }
 
-/// Ends the run with its thread, should that panic.
+/// Signals the end of the run when the thread exits, even after a panic.
 struct Last(Arc<Notify>);
 
 impl Drop for Last {
@@ -115,13 +115,13 @@ impl Stage {
         }
     }
 
-    /// A panic ends the recording, and gives `None`.
+    /// Runs `work`. If it panics, ends the recording and returns `None`.
     fn catching<T>(&mut self, work: fn(&mut Stage) -> T) -> Option<T> {
         let result = catch_unwind(AssertUnwindSafe(|| work(self)));
         result.inspect_err(|_| self.recorder.end_at_panic(&mut self.world)).ok()
     }
 
-    /// Takes orders until one asks for the end of the run.
+    /// Handles requests until one of them ends the run.
     fn run(&mut self) -> Option<oneshot::Sender<End>> {
         loop {
             self.advance();
@@ -140,7 +140,7 @@ impl Stage {
         }
     }
 
-    /// Lets happen what is due.
+    /// Runs the events that are due.
     fn advance(&mut self) {
         let (now_ns, begun) = (self.clock.now_ns(), Instant::now());
         while self.world.next_event_ns().is_some_and(|next_ns| next_ns <= now_ns) {
@@ -154,13 +154,13 @@ impl Stage {
         self.publish();
     }
 
-    /// Whatever has changed goes to those who wait for it.
+    /// Sends state changes and responses to the network tasks.
     fn publish(&mut self) {
         let mut deliveries = self.world.take_deliveries();
         self.play_scene(&mut deliveries);
-        // A request is in the recording before its answer leaves.
+        // Record each request before its response is sent.
         self.recorder.write(&mut self.world);
-        // Connections must be silent before they hear that their requests have failed.
+        // Update the ports first, so a client of an unreachable server gets silence instead of an error.
         for (door, machine) in self.doors.iter().zip(self.world.machines()) {
             let now = Presence::of(machine);
             door.send_if_modified(|seen| std::mem::replace(seen, now) != now);
@@ -181,11 +181,11 @@ impl Stage {
         }
     }
 
-    /// Shows the scene what reaches the program, and takes out what it wants lost.
+    /// Passes the deliveries to the scene, and removes those that the scene drops.
     fn play_scene(&mut self, deliveries: &mut Vec<Delivery>) {
         let Some(play) = &mut self.play else { return };
         let is_lost = |one| Deed::delivered(one).is_some_and(|deed| play.see(deed, &self.world));
-        // What follows a lost answer is lost with it, or a connection would have a gap.
+        // Drop the client's later responses too, or its connection would have a gap.
         let kept = deliveries.iter().position(is_lost).unwrap_or(deliveries.len());
         if let Some(client) = deliveries.get(kept).map(client_of) {
             deliveries.extract_if(kept.., |one| client_of(one) == client).for_each(drop);
@@ -222,7 +222,7 @@ impl Stage {
         }
     }
 
-    /// An action runs at once.
+    /// Runs a client action immediately.
     fn perform(&mut self, program: Program) -> Performed {
         if program.does != Does::Close {
             self.clients.insert(program.client);
@@ -292,7 +292,7 @@ impl Stage {
         }
     }
 
-    /// The run ends as `quorarium run` ends it, so that the recording has the same fingerprint.
+    /// Ends the run the way `quorarium run` does, so that the replay has the same fingerprint.
     fn end(&mut self) -> End {
         self.advance();
         self.world.settle();

@@ -1,7 +1,7 @@
-//! Text that is safe to show in a terminal.
+//! Escapes text for display in a terminal.
 //!
-//! Keys, values, names and paths come from other people. A terminal would execute their control characters, a line
-//! break would start a forged line, and a bidirectional control would reorder the text around it.
+//! Keys, values, names and paths are untrusted. A terminal would execute their control characters, a line break could
+//! forge a line of output, and a bidirectional control would reorder the surrounding text.
 
 use std::borrow::Cow;
 use std::fmt::Display;

@@ -1,7 +1,7 @@
-//! How `get` writes keys: in the forms of `etcdctl get`, and in the one of `--json`.
+//! Formats the output of `get`: the formats of `etcdctl get`, and `--json`.
 //!
-//! Source: `etcdctl/ctlv3/command/printer*.go`. Keys are written as they are read, so that memory does not grow with
-//! them.
+//! Keys are written as they are read, so memory use does not grow with their number. Source:
+//! `etcdctl/ctlv3/command/printer*.go`.
 
 use std::fmt::Write as _;
 
@@ -13,36 +13,36 @@ use serde::Serialize;
 use crate::failure::Failure;
 use crate::output::Output;
 
-/// A form of the answer.
+/// An output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Form {
-    /// Keys and values, a line each.
+    /// One line per key and one line per value.
     Simple {
-        /// Leave the keys out.
+        /// Omit the keys.
         values_only: bool,
         /// Write each byte as `\x00`.
         is_hex: bool,
     },
     /// `-w fields`: a line for each field.
     Fields,
-    /// `-w json`: as etcdctl has it, without fields that are empty.
+    /// `-w json`: etcdctl's JSON, which omits empty fields.
     EtcdctlJson,
-    /// `--json`: always with keys, values and count; the header has the revision alone.
+    /// `--json`: includes keys, values and count even if they are empty. The header has only the revision.
     Json,
 }
 
-/// What comes after the keys.
+/// The fields that follow the keys.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Foot {
-    /// Whether the limit left some out.
+    /// Whether `--limit` omitted some keys.
     pub(super) more: bool,
-    /// All keys in the range.
+    /// The number of keys in the range.
     pub(super) count: i64,
-    /// Whether it is all that was asked for.
+    /// Whether `--count-only` was given.
     pub(super) is_count_only: bool,
 }
 
-/// A key-value pair in the shape of etcdctl.
+/// A key-value pair with etcdctl's JSON field names.
 #[derive(Debug, Serialize)]
 pub(crate) struct Kv {
     key: String,
@@ -64,7 +64,7 @@ impl Kv {
     }
 }
 
-/// Writes one answer.
+/// Writes the result incrementally.
 pub(super) struct Answer {
     form: Form,
     output: Output,
@@ -126,7 +126,7 @@ impl Answer {
     pub(super) fn end(mut self, foot: Foot) -> Result<(), Failure> {
         let Foot { more, count, is_count_only } = foot;
         match self.form {
-            // etcdctl has no form of it but `fields`.
+            // etcdctl supports `--count-only` only with `-w fields`.
             Form::Simple { .. } if is_count_only => self.output.line(&count.to_string())?,
             Form::Simple { .. } => {}
             Form::Fields => {
@@ -170,7 +170,7 @@ fn fields(kv: &KeyValue) -> String {
     )
 }
 
-/// Bytes in quotes, as Go prints them with `%q`.
+/// Quotes bytes as Go's `%q` does.
 fn quoted(bytes: &[u8]) -> String {
     let mut text = String::from("\"");
     for chunk in bytes.utf8_chunks() {
@@ -194,7 +194,7 @@ fn quote(letter: char, text: &mut String) {
         ('\u{b}', 'v'),
     ];
     let number = u32::from(letter);
-    // A mark that belongs to the letter before it is printed, which `escape_debug` of a character does not see.
+    // Go prints combining marks. `escape_debug` keeps them only after a base character, so prepend one.
     let is_printed =
         letter == '\'' || ['x', letter].iter().collect::<String>().escape_debug().count() == 2;
     let written = if let Some((_, name)) = NAMED.iter().find(|(named, _)| *named == letter) {

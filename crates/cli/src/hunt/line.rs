@@ -1,5 +1,4 @@
-//! The lines that a hunt prints: one of each seed that it reports, and the summary. Those of
-//! `--json` are read again by `--merge`.
+//! The output lines of a seed search: one per reported seed, and the summary. `--merge` parses the JSON form.
 
 use std::collections::BTreeMap;
 
@@ -12,19 +11,19 @@ use crate::failure::Failure;
 use crate::output::Output;
 use crate::violation;
 
-/// See the module's head.
+/// One line of `hunt --json`.
 #[derive(Serialize, Deserialize)]
 #[serde(untagged)]
 pub(super) enum Line {
-    /// All seeds together.
+    /// The totals for all seeds.
     Summary { summary: Summary },
     /// A seed whose run panicked.
     Panicked { seed: u64, panic: String },
-    /// A seed whose run came to its end.
+    /// A seed whose run finished.
     Ended(Ended),
 }
 
-/// What came of one seed.
+/// The result of a finished run.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Ended {
     seed: u64,
@@ -41,7 +40,7 @@ pub(super) struct Ended {
 }
 
 impl Line {
-    /// Of a run, which is that of the scenario.
+    /// Builds the line for a run. `scenario` must reproduce that run.
     pub(super) fn of(run: &Run, scenario: &Scenario) -> Line {
         let rows = run.violations.iter().map(|one| violation::Row::of(one, scenario));
         let unmet = run.unmet.iter().map(|one| format!("{}: {}", one.expectation, one.detail));
@@ -62,7 +61,7 @@ impl Line {
         })
     }
 
-    /// The seed that it is about.
+    /// Returns the seed, or `None` for the summary.
     pub(super) fn seed(&self) -> Option<u64> {
         match self {
             Line::Summary { .. } => None,
@@ -89,7 +88,9 @@ impl Line {
                 output.line(&format!("seed {seed} fingerprint {fingerprint}"))?;
                 unmet.iter().try_for_each(|unmet| output.line(unmet))?;
                 let losses = lost_writes.iter().map(violation::LossRow::line);
-                let reasons = undecided_reasons.iter().map(|(id, why)| format!("  ? {id}: {why}"));
+                let reasons = undecided_reasons
+                    .iter()
+                    .map(|(id, why)| format!("  ? {id} inconclusive: {why}"));
                 let lines = violations.iter().flat_map(violation::Row::lines);
                 lines.chain(losses).chain(reasons).try_for_each(|line| output.line(&line))
             }

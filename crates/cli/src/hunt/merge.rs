@@ -1,7 +1,7 @@
-//! `quorarium hunt --merge FILES`: the outputs of shards as that of one hunt.
+//! `quorarium hunt --merge FILES`: combines the output of several shards into one result.
 //!
-//! A file is what `hunt --json` printed, or several such outputs one after the other. One that ends
-//! without a summary is of a shard that was lost, and is refused: its counts are missing.
+//! Each file has the output of one or more `hunt --json` runs. A file that does not end with a summary is rejected,
+//! because its shard did not finish and its counts are missing.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use super::summary::Summary;
 use crate::failure::Failure;
 use crate::output::Output;
 
-/// Prints the seeds of all files by their number, and the summary; gives whether nothing failed.
+/// Prints the seeds from all files in order, then the summary. Returns whether all seeds passed.
 pub(super) fn run(files: &[PathBuf], is_json: bool) -> Result<bool, Failure> {
     let (mut seeds, mut summaries) = (Vec::new(), Vec::new());
     for path in files {
@@ -38,12 +38,14 @@ fn parse(path: &Path, text: &str) -> Result<Vec<Line>, Failure> {
     for (place, line) in text.lines().enumerate() {
         let line = serde_json::from_str(line).map_err(|_| {
             let number = place + 1;
-            Failure::Usage(format!("{name}, line {number}: not a line of `hunt --json`"))
+            Failure::Usage(format!("{name}, line {number}: expected the output of `hunt --json`"))
         })?;
         lines.push(line);
     }
     if matches!(lines.last(), Some(Line::Summary { .. })) {
         return Ok(lines);
     }
-    Err(Failure::Usage(format!("{name}: there is no summary at its end: run this shard again")))
+    Err(Failure::Usage(format!(
+        "{name}: the summary line is missing, so the shard did not finish; run it again"
+    )))
 }

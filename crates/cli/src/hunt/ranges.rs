@@ -1,7 +1,7 @@
-//! How many seeds it takes to find something: the same hunt in several disjoint ranges of seeds.
+//! `hunt --ranges`: measures how many seeds it takes to find a failure, by searching several disjoint seed ranges.
 //!
-//! A range in which nothing was found took more seeds than it has. A percentile that falls on such a
-//! range is not known, and said to be so.
+//! A range without a failure would need more seeds than it has. A percentile that falls on such a range is reported as
+//! unknown.
 
 use std::num::NonZeroU32;
 use std::ops::Range;
@@ -17,23 +17,22 @@ struct Reported {
     ranges: Finds,
 }
 
-/// What all ranges together say.
+/// The statistics over all ranges.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 struct Finds {
     ranges: usize,
-    /// Those in which a seed failed.
+    /// Number of ranges with a failing seed.
     found: usize,
-    /// Seeds up to and with the one that failed, in the middle one of all ranges; of two middle ones
-    /// the larger.
+    /// Median number of seeds run, including the failing seed. With an even number of ranges, the larger middle value.
     median: Option<u64>,
-    /// The same for the range that 95 of 100 do not exceed.
+    /// The 95th percentile of the same number.
     percentile_95: Option<u64>,
-    /// Seeds run in all.
+    /// Total number of seeds run.
     seeds: u64,
 }
 
-/// Ranges of equal length, one behind the other; what is left over at the end is in none. `None` when
-/// there is not a seed for each.
+/// Splits the seeds into consecutive ranges of equal length and drops the remainder. Returns `None` if there are fewer
+/// seeds than ranges.
 pub(super) fn split(seeds: &Range<u64>, ranges: NonZeroU32) -> Option<Vec<Range<u64>>> {
     let ranges = u64::from(ranges.get());
     let length = (seeds.end - seeds.start) / ranges;
@@ -41,7 +40,7 @@ pub(super) fn split(seeds: &Range<u64>, ranges: NonZeroU32) -> Option<Vec<Range<
     (length > 0).then(|| (0..ranges).map(|place| from(place)..from(place + 1)).collect())
 }
 
-/// Tells what hunts of one range each found.
+/// Prints the statistics, given one summary per range.
 pub(super) fn report(hunts: &[Summary], is_json: bool) -> Result<(), Failure> {
     let ranges = Finds::of(hunts);
     let mut output = Output::new();
@@ -55,7 +54,7 @@ pub(super) fn report(hunts: &[Summary], is_json: bool) -> Result<(), Failure> {
 
 impl Finds {
     fn of(hunts: &[Summary]) -> Finds {
-        // A hunt that stops at the first find has run the seeds up to it.
+        // Each search stopped at its first failing seed, so its seed count is the number of seeds needed.
         let taken = hunts.iter().map(|hunt| hunt.first.map(|_| hunt.seeds));
         let mut found: Vec<u64> = taken.flatten().collect();
         found.sort_unstable();
@@ -72,11 +71,11 @@ impl Finds {
     fn line(&self) -> String {
         let Finds { ranges, found, median, percentile_95, seeds } = self;
         let known = |seeds: &Option<u64>| {
-            seeds.map_or_else(|| "more than a range has".to_owned(), |seeds| seeds.to_string())
+            seeds.map_or_else(|| "more than the range size".to_owned(), |seeds| seeds.to_string())
         };
         format!(
-            "found in {found} of {ranges} ranges; seeds it took: median {}, 95th percentile {}; {seeds} \
-             seeds run",
+            "failures in {found} of {ranges} ranges; seeds to the first failure: median {}, 95th percentile {}; \
+             {seeds} seeds run",
             known(median),
             known(percentile_95)
         )

@@ -1,4 +1,4 @@
-//! A range of seeds, as `--seeds` takes it: from A up to but not including B.
+//! Parses and joins the seed ranges of `--seeds A..B`.
 
 use std::fmt;
 use std::ops::Range;
@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// See the module's head; it is never empty.
+/// The seeds from A up to, but not including, B. Never empty.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub(super) struct Seeds(pub(super) Range<u64>);
@@ -19,7 +19,7 @@ impl FromStr for Seeds {
             let (from, to): (u64, u64) = (from.parse().ok()?, to.parse().ok()?);
             (from < to).then_some(from..to)
         });
-        bounds.map(Seeds).ok_or_else(|| "not a range such as 1..1001".to_owned())
+        bounds.map(Seeds).ok_or_else(|| "expected a non-empty range, such as 1..1001".to_owned())
     }
 }
 
@@ -43,7 +43,7 @@ impl fmt::Display for Seeds {
     }
 }
 
-/// Ranges in their order, neighbours as one; or two of them that have a seed in common.
+/// Sorts the ranges and joins adjacent ranges. The error has two ranges that overlap.
 pub(super) fn join(mut all: Vec<Seeds>) -> Result<Vec<Seeds>, (Seeds, Seeds)> {
     all.sort_unstable_by_key(|seeds| seeds.0.start);
     let mut joined: Vec<Seeds> = Vec::new();

@@ -1,4 +1,4 @@
-//! What a hunt found in all: counts that add up over shards.
+//! The summary of a seed search. Its counts can be added up across shards.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,32 +11,32 @@ use super::seeds::{self, Seeds};
 use crate::failure::Failure;
 use crate::output::Output;
 
-/// The last line of a hunt.
+/// The last line that a search prints.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Summary {
     pub(super) seeds: u64,
     pub(super) failing: u64,
-    /// Of all seeds, those whose runs panicked.
+    /// Runs that panicked.
     pub(super) panicked: u64,
-    /// Runs in which a check could not decide.
+    /// Runs with an inconclusive check.
     pub(super) undecided: u64,
     /// Runs in which a fault destroyed acknowledged writes.
     #[serde(default)]
     pub(super) lost_writes: u64,
-    /// Runs in which a fault that was drawn did nothing.
+    /// Runs in which a scheduled fault had no effect.
     pub(super) unfired: u64,
     pub(super) acknowledged: u64,
     pub(super) failed: u64,
     pub(super) unknown: u64,
     pub(super) events: u64,
-    /// By promise: runs that had something to look at for it.
+    /// For each invariant, the runs that exercised it.
     pub(super) looked: BTreeMap<String, u64>,
-    /// By promise: runs that broke it.
+    /// For each invariant, the runs that violated it.
     #[serde(default)]
     pub(super) broken: BTreeMap<String, u64>,
-    /// By fault: runs in which it was in play, and in which it did something.
+    /// For each fault, the runs in which it was scheduled and in which it had an effect.
     pub(super) faults: BTreeMap<String, Met>,
-    /// The first seed that failed, of those run.
+    /// The lowest failing seed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) first: Option<u64>,
     /// Which seeds were run.
@@ -56,7 +56,7 @@ impl Summary {
         self.failing == 0 && self.panicked == 0
     }
 
-    /// Takes in one seed; there is no run if it panicked.
+    /// Adds one seed's result. `run` is `None` if the run panicked.
     pub(super) fn take(&mut self, seed: u64, fails: bool, run: Option<&Run>) {
         self.seeds += 1;
         if fails {
@@ -88,7 +88,7 @@ impl Summary {
         }
     }
 
-    /// How long the cores were busy with it.
+    /// Sets the search rate from the total time that the worker threads were busy.
     pub(super) fn set_busy_hours(&mut self, hours: f64) {
         self.seeds_per_core_hour = rate(self.seeds, hours);
     }
@@ -100,7 +100,7 @@ impl Summary {
         ratio(self.seeds, self.seeds_per_core_hour)
     }
 
-    /// Several hunts as one; times are added as well. Fails if a seed was run in two of them.
+    /// Adds up several summaries, including their times. Fails if two summaries cover the same seed.
     pub(super) fn merge(all: Vec<Summary>) -> Result<Summary, Failure> {
         let mut sum = Summary::default();
         let mut hours = 0.0;
@@ -133,15 +133,15 @@ impl Summary {
         }
         sum.ran = seeds::join(sum.ran).map_err(|(one, other)| {
             Failure::Usage(format!(
-                "--merge: the seeds {one} and {other} overlap: a shard is there twice"
+                "--merge: the seed ranges {one} and {other} overlap; pass each shard only once"
             ))
         })?;
         sum.set_busy_hours(hours);
         Ok(sum)
     }
 
-    /// Promises that no run had something to look at for, of the first kind of cluster that makes all those which
-    /// some run had.
+    /// Returns the invariants that no run exercised. A summary does not record the kind of cluster, so this uses the
+    /// first kind that has all the exercised invariants.
     fn never_looked_at(&self) -> Vec<&'static str> {
         let ids = |promises: Vec<Promise>| -> Vec<&'static str> {
             promises.into_iter().map(Promise::id).collect()
@@ -161,12 +161,13 @@ impl Summary {
         let Summary { seeds, failing, undecided, seconds, seeds_per_core_hour, .. } = self;
         let Summary { acknowledged, failed, unknown, panicked, unfired, .. } = self;
         output.line(&format!(
-            "{seeds} seeds, {failing} failing, {panicked} panicked, {undecided} with a check undecided, \
-             {unfired} with a fault that did nothing; {acknowledged} operations acknowledged, {failed} failed, {unknown} unknown; {seconds:.1} s, \
+            "{seeds} seeds, {failing} failing, {panicked} panicked, {undecided} with an inconclusive check, \
+             {unfired} with a fault that had no effect; \
+             {acknowledged} operations acknowledged, {failed} failed, {unknown} unknown; {seconds:.1} s, \
              {seeds_per_core_hour} seeds per core-hour"
         ))?;
         for (promise, runs) in &self.broken {
-            output.line(&format!("{promise} broken in {runs} of {seeds} runs"))?;
+            output.line(&format!("{promise} violated in {runs} of {seeds} runs"))?;
         }
         if self.lost_writes > 0 {
             output.line(&format!(
@@ -179,7 +180,7 @@ impl Summary {
                 |(name, Met { drawn, fired }): (&String, &Met)| format!("{name} {fired}/{drawn}");
             let faults: Vec<String> = self.faults.iter().map(met).collect();
             output.line(&format!(
-                "faults, runs where they did something/were drawn: {}",
+                "faults (runs with an effect/runs scheduled): {}",
                 faults.join(", ")
             ))?;
         }
@@ -187,7 +188,7 @@ impl Summary {
         if never.is_empty() {
             return Ok(());
         }
-        output.line(&format!("never looked at: {}", never.join(" ")))
+        output.line(&format!("invariants not exercised: {}", never.join(" ")))
     }
 }
 

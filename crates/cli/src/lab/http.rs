@@ -1,4 +1,4 @@
-//! The web server of `lab`: the files of the site, and with `--clients` the requests of [`live`].
+//! The HTTP server of `lab`. It serves the web app's files and, with `--clients`, the requests in [`live`].
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -19,20 +19,20 @@ use super::live;
 use super::site::Site;
 use crate::failure::Failure;
 
-/// Pause after a connection could not be accepted, as when no file descriptor is left.
+/// Delay after a failed accept, for example when file descriptors have run out.
 const RETRY: Duration = Duration::from_millis(100);
 
 type Answer = hyper::http::Result<Response<Full<Bytes>>>;
 
-/// A port on loopback.
+/// A listener on loopback.
 pub(super) struct Server {
-    /// The address of the page, with its last slash.
+    /// The web app's URL, with a trailing slash.
     pub(super) address: String,
     listener: TcpListener,
     runtime: Runtime,
 }
 
-/// What is served.
+/// State shared by all connections.
 struct Lab {
     address: String,
     site: Site,
@@ -46,9 +46,10 @@ impl Server {
             let listener = runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, port)))?;
             Ok(Server { address: format!("http://{}/", listener.local_addr()?), listener, runtime })
         };
-        let hint = "another `quorarium lab` may run there already; --port N takes another";
-        listen()
-            .map_err(|error| Failure::Usage(format!("port {port} of 127.0.0.1: {error} ({hint})")))
+        let hint = "another `quorarium lab` may be running; choose another port with --port";
+        listen().map_err(|error| {
+            Failure::Usage(format!("cannot listen on 127.0.0.1:{port}: {error} ({hint})"))
+        })
     }
 
     /// Serves until the process ends.
@@ -105,14 +106,14 @@ impl Lab {
             response = response.header(header::CONTENT_SECURITY_POLICY, policy);
         }
         if self.cluster.is_some() {
-            // In a frame, another page could lead its visitor to click on the cluster.
+            // Prevent clickjacking: a page that framed the web app could trick the user into controlling the cluster.
             response = response.header(header::X_FRAME_OPTIONS, "DENY");
         }
         response.body(file.bytes.to_vec().into())
     }
 }
 
-/// Whether a browser was sent to `localhost`, where it would keep another session.
+/// Whether the request is for `localhost`. The browser would keep separate saved clusters for that origin.
 fn is_for_localhost(request: &Request<Incoming>) -> bool {
     let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
     host.is_some_and(|host| host.split(':').next() == Some("localhost"))

@@ -1,7 +1,7 @@
-//! `quorarium lab`: serves the page that is built into the command, on loopback only.
+//! `quorarium lab`: serves the embedded web app, on loopback only.
 //!
-//! A browser keeps a session under the address of the page. So the port is the same at each start
-//! unless another is asked for, and `localhost` is sent on to the one address.
+//! Browsers store saved clusters per origin. The default port is therefore fixed, and `localhost` redirects to
+//! 127.0.0.1.
 
 mod http;
 mod live;
@@ -20,22 +20,21 @@ use site::Site;
 
 const PORT: u16 = 8379;
 
-/// Arguments of `lab`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Listens on this port; a browser keeps the sessions of each port apart
+    /// Port to listen on. The browser stores saved clusters separately for each port.
     #[arg(long, value_name = "N", default_value_t = PORT)]
     port: u16,
-    /// Opens the page in the browser
+    /// Open the web app in the default browser.
     #[arg(long)]
     open: bool,
-    /// Serves this archive of the site instead of the page that is built in
+    /// Serve the web app from this site archive instead of the embedded copy.
     #[arg(long, value_name = "ARCHIVE")]
     site: Option<PathBuf>,
-    /// Also runs a cluster for your own programs, as `serve` does, and shows it in the page
+    /// Also run a cluster for external clients, as `serve` does, and show it in the web app.
     #[arg(long)]
     clients: bool,
-    /// Arguments of `serve` for that cluster
+    /// Arguments to pass to `serve` (requires --clients).
     #[arg(last = true, requires = "clients", value_name = "SERVE")]
     serve: Vec<String>,
 }
@@ -64,13 +63,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
 
 fn announce(arguments: &Arguments, address: &str) -> Result<(), Failure> {
     let mut output = Output::new();
-    output.line(&format!("Quorarium {} is on {address}", env!("CARGO_PKG_VERSION")))?;
-    output.line("Ctrl+C ends it; the browser keeps your session.")?;
+    output.line(&format!("Quorarium {} is running at {address}", env!("CARGO_PKG_VERSION")))?;
+    output.line("Press Ctrl+C to stop. Saved clusters stay in your browser.")?;
     output.finish()?;
     if arguments.open
         && let Err(error) = open::that_detached(address)
     {
-        warn(format_args!("no browser could be started ({error}): open {address} yourself"));
+        warn(format_args!("cannot start a browser ({error}); open {address} manually"));
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! The built site: the files of the archive that `cargo xtask dist` writes, in memory.
+//! Holds the web app's files in memory. They come from the site archive that `cargo xtask dist` builds.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -6,19 +6,19 @@ use std::path::Path;
 
 use crate::failure::Failure;
 
-/// The archive of the site, or nothing where the command was built without one.
+/// The embedded site archive. Empty if the CLI was built without the web app.
 const BUILT_IN: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/site.tar.gz"));
 const INDEX: &str = "index.html";
 
-/// Files by their path below the folder that holds `index.html`.
+/// The site's files, by path relative to `index.html`.
 #[derive(Debug)]
 pub(super) struct Site {
     files: BTreeMap<String, Vec<u8>>,
-    /// The page's own security policy.
+    /// The content security policy from `index.html`.
     policy: Option<String>,
 }
 
-/// A file as a browser is to take it.
+/// A file's content and response headers.
 #[derive(Debug, PartialEq)]
 pub(super) struct Served<'a> {
     pub(super) bytes: &'a [u8],
@@ -27,20 +27,19 @@ pub(super) struct Served<'a> {
 }
 
 impl Site {
-    /// The page that this command was built with.
+    /// Loads the embedded web app.
     pub(super) fn built_in() -> Result<Site, Failure> {
         if BUILT_IN.is_empty() {
             return Err(Failure::Usage(
-                "this command was built without the page. Take a ready-made one from the project's \
-                 releases, install one with `cargo xtask install` in a checkout, or serve the site's \
-                 archive of either with --site ARCHIVE"
+                "this binary was built without the web app. Use a release binary, run \
+                 `cargo xtask install` in a checkout, or pass a site archive with --site ARCHIVE"
                     .to_owned(),
             ));
         }
-        Site::unpack("the page that is built in", BUILT_IN)
+        Site::unpack("the embedded web app", BUILT_IN)
     }
 
-    /// A site that lies in an archive.
+    /// Loads the web app from an archive file.
     pub(super) fn read(path: &Path) -> Result<Site, Failure> {
         let bytes = fs::read(path).map_err(|error| Failure::Read { path: path.into(), error })?;
         Site::unpack(&path.display().to_string(), &bytes)
@@ -51,25 +50,25 @@ impl Site {
         let paths = files.iter().map(|file| file.path.as_str());
         let folders = paths.filter_map(|path| path.strip_suffix(INDEX));
         let Some(folder) = folders.min_by_key(|folder| folder.len()).map(str::to_owned) else {
-            return Err(Failure::Usage(format!("{name}: there is no {INDEX} in it")));
+            return Err(Failure::Usage(format!("{name}: not a site archive: {INDEX} is missing")));
         };
         let mut site = Site { files: BTreeMap::new(), policy: None };
         for file in files {
             let Some(path) = file.path.strip_prefix(&folder) else { continue };
-            let bytes = file.range(0, file.len()).map_err(|error| {
-                Failure::Usage(format!("{name}: {path} cannot be read: {error}"))
-            })?;
+            let bytes = file
+                .range(0, file.len())
+                .map_err(|error| Failure::Usage(format!("{name}: cannot read {path}: {error}")))?;
             site.files.insert(path.to_owned(), bytes.to_vec());
         }
         site.policy = policy_of(&String::from_utf8_lossy(&site.files[INDEX]));
         Ok(site)
     }
 
-    /// The file at a path; the page itself at the empty one.
+    /// Returns the file at `path`. The empty path means `index.html`.
     pub(super) fn file(&self, path: &str) -> Option<Served<'_>> {
         let path = if path.is_empty() { INDEX } else { path };
         let bytes = self.files.get(path)?;
-        // All names but those of documents carry a hash of what is in the file.
+        // Every file except the HTML pages has a content hash in its name, so it can be cached forever.
         let content_type = content_type(path);
         let is_document = content_type.starts_with("text/html");
         let caching = if is_document { "no-cache" } else { "max-age=31536000, immutable" };
@@ -81,12 +80,12 @@ impl Site {
     }
 }
 
-/// What the page asks of the browser in its `<meta http-equiv="Content-Security-Policy">`.
+/// Extracts the policy from `<meta http-equiv="Content-Security-Policy">`.
 fn policy_of(page: &str) -> Option<String> {
     let (_, rest) = page.split_once("http-equiv=\"Content-Security-Policy\"")?;
     let (_, rest) = rest.split_once("content=\"")?;
     let (policy, _) = rest.split_once('"')?;
-    // What a header can carry; a site of somebody else's may have anything there.
+    // An archive from `--site` may contain characters that are not valid in a header.
     policy.bytes().all(|byte| matches!(byte, b' '..=b'~')).then(|| policy.to_owned())
 }
 
@@ -135,6 +134,6 @@ mod tests {
     fn an_archive_without_a_page_is_refused_by_its_name() {
         let failure = Site::unpack("backup.tar", &archive(&[("member/wal/0.wal", "")]));
         let said = failure.unwrap_err().to_string();
-        assert!(said.starts_with("backup.tar: there is no index.html"), "{said}");
+        assert!(said.starts_with("backup.tar: not a site archive: index.html"), "{said}");
     }
 }

@@ -1,4 +1,4 @@
-//! The records of a transaction log, a line each.
+//! Prints ZooKeeper's transaction log, one line per record.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -9,7 +9,7 @@ use zookeeper::datadir::{DataDir, LogRecord};
 use crate::failure::Failure;
 use crate::output::Output;
 
-/// Prints the transactions of a range; without one also what is no transaction.
+/// Prints the transactions in `range`. Without a range, damaged records are printed too.
 pub(super) fn print(
     directory: &DataDir,
     range: Option<&RangeInclusive<u64>>,
@@ -50,7 +50,7 @@ impl fmt::Display for Time {
 fn describe(record: &LogRecord) -> String {
     let LogRecord { file, offset, length, time, text, is_reached, .. } = record;
     let place = format!("{file}  {offset:>10}  {length:>7}");
-    let unread = if *is_reached { "" } else { "  (a server does not read so far)" };
+    let unread = if *is_reached { "" } else { "  (the server stops reading before this record)" };
     match (record.zxid, &record.session) {
         (Some(zxid), Some(session)) => {
             let time = time.map(|time| format!("  {}", Time(time))).unwrap_or_default();

@@ -1,4 +1,5 @@
-//! JSON that is safe to show in a terminal. `serde_json` escapes only the C0 controls; here all others are escaped too.
+//! Writes JSON that is safe to show in a terminal. `serde_json` escapes only C0 control characters, so this module
+//! escapes the rest.
 
 use std::io::{self, Write};
 

@@ -1,5 +1,5 @@
-//! Prints reports on data directories. A report has many lines, and quotes names of files, members and users. Each of its
-//! texts is escaped before the layout is made, so that a line break in a name does not start a line.
+//! Prints data directory reports. A report quotes untrusted names of files, members and users. Each string is escaped
+//! before layout, so a line break in a name cannot start a new line.
 
 use ::serve::terminal::escape;
 use files::report::{Advice, Finding, Findings, Overview};

@@ -1,7 +1,7 @@
-//! Standard input of `serve`, which may be a background job.
+//! Reads standard input for `serve`, which may be running as a background job.
 //!
-//! The system stops a background job that reads its terminal (SIGTTIN). So the terminal is read only while the job is
-//! in the foreground and a line is waiting. A read never blocks, so Ctrl+Z followed by `bg` is safe too.
+//! The system stops a background job that reads its terminal (SIGTTIN). This module therefore reads only while the job
+//! is in the foreground and input is available. A read never blocks, so Ctrl+Z followed by `bg` is safe too.
 
 use std::io::{self, BufRead};
 
@@ -42,7 +42,7 @@ mod unix {
             loop {
                 poll(&mut [PollFd::new(&self.0, PollFlags::IN)], None)?;
                 if !self.is_in_background() {
-                    // Not through `Stdin`, whose buffer would hide lines from `poll`.
+                    // Bypass `Stdin`, whose buffer would hide lines from `poll`.
                     return Ok(rustix::io::read(&self.0, buffer)?);
                 }
                 std::thread::sleep(CHECK_INTERVAL);

@@ -1,5 +1,5 @@
-//! The real etcd 3.4 of Debian as the judge: it boots what `export` writes and answers the same,
-//! and what it then writes is read back.
+//! Acceptance tests against Debian's etcd 3.4. Real etcd must start from the output of `export` and return the same
+//! data, and the CLI must read what real etcd then writes.
 
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -40,15 +40,15 @@ const DAMAGED: [&str; 12] = [
     "E29_wal_midfile_zero_hole",
     "E32_db_key_order",
 ];
-/// Cases tested at a time.
+/// Number of cases that run in parallel.
 const WORKERS: usize = 4;
 
-/// The folder of real directories if it is there, and the programs.
+/// Returns the directory of reference data, if the data and the etcd binaries are available.
 fn corpus() -> Option<PathBuf> {
     real::has_programs().then(|| reference::data("corpus/etcd"))?
 }
 
-/// A directory that we wrote: booted, compared, written to by the real server, read back.
+/// Starts real etcd on an exported directory, compares its data, writes to it, and reads the result back.
 fn directory_case(corpus: &Path, case: &str) {
     let source = corpus.join(format!("{case}.tar.gz"));
     let source = source.to_str().unwrap();
@@ -60,15 +60,14 @@ fn directory_case(corpus: &Path, case: &str) {
     compare(case, &server, source);
     let status = server.ctl(&["endpoint", "status"])[0]["Status"].clone();
     let summary = ours(&["inspect", source, "--json"]);
-    // Who was removed from its cluster begins a new one.
+    // A member that was removed from its cluster starts a new cluster.
     for name in ["cluster_id", "member_id"].into_iter().filter(|_| case != "C_delta") {
         assert_eq!(status["header"][name], summary[name], "{case}: {name}");
     }
     goes_on(case, server, &out);
 }
 
-/// A snapshot file that we wrote, restored by `etcdctl`; the server writes to it, and that is read
-/// back.
+/// Restores an exported snapshot file with `etcdctl`, writes to it through real etcd, and reads the result back.
 fn snapshot_case(corpus: &Path, case: &str) {
     let source = corpus.join(format!("{case}.tar.gz"));
     let source = source.to_str().unwrap();
@@ -83,15 +82,15 @@ fn snapshot_case(corpus: &Path, case: &str) {
     restore(path, &data);
     let server = Server::start(&data);
     compare(case, &server, source);
-    // The store that etcdctl restored is older than its log: nothing is damaged or lost by that.
+    // The restored store is older than its log, which is neither damage nor data loss.
     goes_on(case, server, &data);
 }
 
-/// A damaged directory that we mended.
+/// Checks a repaired directory against real etcd.
 fn repair_case(corpus: &Path, case: &str) {
     let source = corpus.join(format!("{case}.tar.gz"));
     let folder = scratch(&format!("{case}-repaired"));
-    // One for the server, which writes to it at once, and one to look at meanwhile.
+    // The server modifies its copy immediately, so keep a second copy to inspect.
     let (booted, kept) = (folder.join("data"), folder.join("kept"));
     let repair = |out: &Path| {
         let (source, out) = (source.to_str().unwrap(), out.to_str().unwrap());
@@ -140,7 +139,7 @@ fn repaired_directories_are_booted() {
     each(&DAMAGED, repair_case);
 }
 
-/// 130 is in the backend; 50 was compacted, and is made again by the log.
+/// Revision 130 is in the backend. Revision 50 was compacted, and is rebuilt from the log.
 #[test]
 #[ignore = "long tier: needs a real etcd"]
 fn a_revision_of_the_past_is_restored() {
@@ -164,8 +163,8 @@ fn a_revision_of_the_past_is_restored() {
     }
 }
 
-/// A client that watched the old cluster is told that its revision is gone, instead of waiting for one that will mean
-/// something else.
+/// A client that watched the old cluster gets a compaction error, instead of waiting for a revision that will refer to
+/// different data.
 #[test]
 #[ignore = "long tier: needs a real etcd"]
 fn a_bumped_revision_ends_the_watches_of_the_old_cluster() {

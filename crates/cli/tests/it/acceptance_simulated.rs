@@ -1,6 +1,5 @@
-//! The real etcd 3.4 of Debian as the judge of simulated servers: it boots the files that they
-//! wrote, as they are and written anew, restores their snapshots, answers the same, and what it
-//! then writes is read back.
+//! Checks simulated servers against Debian's etcd 3.4. Real etcd must start from their raw and exported files, restore
+//! their snapshots and return the same data. The CLI must read what real etcd then writes.
 
 use std::path::{Path, PathBuf};
 
@@ -28,7 +27,7 @@ fn run(name: &str, node: &str, form: &str, out: &Path) {
     assert_eq!(report["violations"], Value::Array(Vec::new()), "the run itself is sound");
 }
 
-/// Who the server is, where it stands and what it holds is what we read from `path`.
+/// Checks that the server's identity, position and data match what the CLI reads from `path`.
 fn is_the_same(server: &Server, path: &str) {
     compare(path, server, path);
     let status = server.ctl(&["endpoint", "status"])[0]["Status"].clone();
@@ -41,7 +40,7 @@ fn is_the_same(server: &Server, path: &str) {
     assert_eq!(leases["leases"][0]["id"], summary["leases"][0]["id"], "the lease is there");
 }
 
-/// A copy of files below another folder, as they were before a server wrote to them.
+/// Copies files to another directory before a server modifies them.
 fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
@@ -55,7 +54,7 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Boots the files of a simulated server in the real one.
+/// Starts real etcd on a simulated server's files.
 fn boots(name: &str, node: &str, form: &str, flags: &[&str]) {
     if !real::has_programs() {
         return;
@@ -87,7 +86,7 @@ fn files_of_a_member_that_joined_by_snapshot_boot_as_they_are_in_a_cluster_of_on
     boots("cluster.scn", "n4", "raw", &["--force-new-cluster"]);
 }
 
-/// A directory as it is before the first boot. Alone the server commits all that it was given.
+/// Prepares a directory for its first start. As the only member, the server commits all of its entries.
 #[test]
 #[ignore = "long tier: needs a real etcd"]
 fn a_directory_with_a_given_log_boots_and_has_its_entries() {
@@ -123,7 +122,7 @@ fn a_directory_written_anew_boots() {
     boots("cluster.scn", "n2", "etcd", &[]);
 }
 
-/// A snapshot file is what `etcdctl` says we say it is, and can be restored and served.
+/// Checks that `etcdctl` and the CLI agree about a snapshot file, and that it can be restored and served.
 fn is_restored(file: &Path) {
     let path = file.to_str().unwrap();
     let (status, summary) = (snapshot_status(path), ours(&["inspect", path, "--json"]));
@@ -151,7 +150,7 @@ fn snapshots_written_anew_are_restored() {
     }
 }
 
-/// Types a line and waits for the answer, in words and as the server gave it.
+/// Runs a command and returns its result, as text and as the server's reply.
 fn ask(world: &mut World, line: &str) -> (Answer, Reply) {
     let Ok(Entered::Asked(performed)) = enter(world, line) else { panic!("{line}: no request") };
     loop {
@@ -186,14 +185,14 @@ fn what_snapshot_save_reads_off_a_running_server_is_restored() {
     is_restored(&file);
 }
 
-/// What `etcdctl` is told to do as a user.
+/// Runs `etcdctl` as an authenticated user.
 fn as_user<'a>(server: &Server, user: &'a str, line: &'a str) -> bool {
     let login = ["--user", user];
     let user = if user.is_empty() { &login[..0] } else { &login[..] };
     server.try_ctl(&[user, &line.split(' ').collect::<Vec<_>>()].concat()).status.success()
 }
 
-/// A server is killed whose backend has nothing of all this: the log alone tells who might do what.
+/// Kill the server before its backend has any auth data, so only the log has the permissions.
 #[test]
 #[ignore = "long tier: needs a real etcd"]
 fn users_and_roles_decide_what_a_log_does_as_in_the_server_that_wrote_it() {
@@ -253,7 +252,7 @@ fn users_and_roles_decide_what_a_log_does_as_in_the_server_that_wrote_it() {
     let theirs = server.ctl(&["--user", "root:r", "endpoint", "hashkv"])[0]["HashKV"].clone();
     assert_eq!(hash["hash"], theirs["hash"]);
     drop(server);
-    // What is written anew knows the users and their passwords, and goes by their roles.
+    // The exported files keep the users, passwords and roles.
     let out = folder.join("exported");
     ours(&["export", path, "--out", out.to_str().unwrap(), "--json"]);
     let server = Server::start(&out);

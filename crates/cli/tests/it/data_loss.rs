@@ -1,4 +1,4 @@
-//! Reported inputs of which a command lost keys, mixed two stores, or left something unsaid.
+//! Regression tests for inputs on which a command lost keys, mixed two stores, or omitted a warning.
 
 use std::fs;
 use std::io::Write as _;
@@ -16,7 +16,7 @@ fn stdout(arguments: &[&str]) -> String {
     String::from_utf8(quorarium(arguments).stdout).unwrap()
 }
 
-/// The findings, which must have this exit code.
+/// Returns the findings, and checks the exit code.
 fn verify(file: &str, code: i32) -> String {
     let output = quorarium(&["verify", file]);
     let found = String::from_utf8(output.stdout).unwrap();

@@ -1,4 +1,4 @@
-//! `inspect` and `log` as scripts call them: exit codes, one line of error, JSON.
+//! Tests the data directory commands through the CLI: exit codes, one-line errors and JSON.
 
 use std::fs;
 use std::io::Write;
@@ -7,7 +7,7 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 
-/// The folder of real directories, or `None` after saying that the test is skipped.
+/// Returns the directory of reference data, or reports that the test is skipped and returns `None`.
 pub(crate) fn corpus() -> Option<PathBuf> {
     reference::data("corpus")
 }
@@ -24,7 +24,7 @@ fn with_input(arguments: &[&str], input: &[u8]) -> Output {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    // A child that has seen enough closes its end.
+    // The child may close its input early.
     let _ = child.stdin.take().unwrap().write_all(input);
     child.wait_with_output().unwrap()
 }
@@ -35,7 +35,7 @@ pub(crate) fn json(output: &Output) -> Value {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
-/// Exit code 2 and one line, which names the place.
+/// Asserts exit code 2 with one line on standard error, and returns that line.
 pub(crate) fn refusal(output: &Output) -> String {
     let error = String::from_utf8(output.stderr.clone()).unwrap();
     assert_eq!(output.status.code(), Some(2), "{error}");
@@ -111,7 +111,7 @@ fn snapshots_among_other_files_are_named_and_open_one_by_one() {
     let snapshot = fs::read(corpus.join("etcd/D_A1_snapshot.db")).unwrap();
     fs::create_dir(folder.join("daily")).unwrap();
     fs::write(folder.join("daily/monday.db"), &snapshot).unwrap();
-    // What macOS and people leave beside a file.
+    // Stray files that macOS and users leave behind.
     fs::write(folder.join("daily/._monday.db"), "\0\u{5}\u{16}\u{7}").unwrap();
     fs::write(folder.join("daily/notes.txt"), "x").unwrap();
     let hash = |path: &Path| json(&quorarium(&["hashkv", path.to_str().unwrap(), "--json"]));
@@ -219,7 +219,7 @@ fn other_kinds_are_recognised_and_what_is_not_read_is_said() {
         let is_said = reason.is_none_or(|reason| missing.is_some_and(|it| it.ends_with(reason)));
         assert!(is_said && missing.is_some() == reason.is_some(), "{missing:?}");
         let error = refusal(&quorarium(&["log", path.to_str().unwrap()]));
-        assert!(error.contains("etcd data directories so far"), "{error}");
+        assert!(error.contains("has no log; `log` needs a data directory"), "{error}");
     }
 }
 
@@ -335,7 +335,7 @@ fn what_get_cannot_read_is_one_line_with_the_place() {
         ("etcd/E01_wal_bitflip_mid.tar.gz", "0000000000000000-0000000000000000.wal: offset "),
         (
             "zookeeper/d01-basic-3.8/data.tar.gz",
-            "a ZooKeeper data directory: `get PATH NODE [--at ZXID]`",
+            "do not apply to ZooKeeper; use `get PATH NODE [--at ZXID]`",
         ),
     ] {
         let path = corpus.join(case);
@@ -407,15 +407,15 @@ fn inspect_shows_the_fields_of_the_piece_that_holds_a_byte() {
     assert!(text.contains("checksum = 13153402184293306086  ok"), "{text}");
     for (place, words) in [
         ("member/snap/none", "not there"),
-        ("member/snap/db:99999999", "nothing was written"),
-        ("member/snap/db:x", "no offset"),
+        ("member/snap/db:99999999", "no record or page at offset"),
+        ("member/snap/db:x", "invalid offset"),
     ] {
         let error = refusal(&call(place, &[]));
         assert!(error.contains(words), "{error}");
     }
 }
 
-/// A folder is read where it lies, an archive of it in memory: both say the same.
+/// A directory is read in place and an archive in memory. Both must give the same result.
 #[test]
 fn a_folder_and_its_archive_say_the_same() {
     let Some(corpus) = corpus() else { return };
@@ -426,7 +426,7 @@ fn a_folder_and_its_archive_say_the_same() {
     let call =
         |command: &str, path: &Path| quorarium(&[command, path.to_str().unwrap(), "--json"]).stdout;
     let above = String::from_utf8(call("verify", &folder)).unwrap();
-    assert!(above.contains("begins without data"), "it is not the directory itself: {above}");
+    assert!(above.contains("would start with no data"), "it is not the directory itself: {above}");
     let folder = fs::read_dir(&folder).unwrap().next().unwrap().unwrap().path();
     for command in ["inspect", "get", "hashkv", "verify"] {
         let (ours, theirs) = (call(command, &folder), call(command, &archive));
@@ -434,7 +434,7 @@ fn a_folder_and_its_archive_say_the_same() {
     }
 }
 
-/// With `--wal-dir`, or to have it on a disk of its own, an operator links the log.
+/// Operators link the log directory to use `--wal-dir` or a separate disk.
 #[cfg(unix)]
 #[test]
 fn a_linked_log_is_read_and_never_written_to() {
@@ -452,11 +452,14 @@ fn a_linked_log_is_read_and_never_written_to() {
     let out = fast.join("new");
     let export = ["export", source.to_str().unwrap(), "--out", out.to_str().unwrap()];
     let error = refusal(&quorarium(&export));
-    assert!(error.contains("it is inside of what is read"), "{error}");
+    assert!(error.contains("cannot write inside the input directory"), "{error}");
     fs::remove_file(source.join("member/wal")).unwrap();
     symlink(&source, source.join("member/wal")).unwrap();
     let error = refusal(&verify());
-    assert!(error.contains("member/wal: a link to a folder that contains it"), "{error}");
+    assert!(
+        error.contains("member/wal: symbolic link to one of its parent directories"),
+        "{error}"
+    );
 }
 
 #[cfg(unix)]
@@ -470,7 +473,7 @@ fn what_no_server_reads_stops_no_command() {
     let source = folder.join("A3_smallseg");
     let hash = || quorarium(&["hashkv", source.to_str().unwrap(), "--json"]);
     let before = json(&hash());
-    // A log of the server's, larger than all that is ever read, a link to nowhere and one around.
+    // Add a server log that exceeds the read limit, a dangling link and a link cycle.
     let log = fs::File::create(source.join("etcd.log")).unwrap();
     log.set_len(files::archive::TOTAL_BYTES_MAX + 1).unwrap();
     symlink("/nowhere", source.join("old")).unwrap();
@@ -514,11 +517,11 @@ fn repair_and_export_write_to_a_new_place_and_never_to_the_source() {
     for command in ["repair", "export"] {
         for inside in [source.join("new"), source.join("member/new"), source.clone()] {
             let error = refusal(&call(command, &inside));
-            assert!(error.contains("it is inside of what is read"), "{error}");
+            assert!(error.contains("cannot write inside the input directory"), "{error}");
         }
         let around = folder.join("none/..").join(source.file_name().unwrap()).join("new");
         let error = refusal(&call(command, &around));
-        assert!(error.contains("after a folder that does not exist"), "{error}");
+        assert!(error.contains("follows a directory that does not exist"), "{error}");
         let out = folder.join(command);
         let output = call(command, &out);
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

@@ -1,11 +1,11 @@
-//! `hunt` as scripts call it.
+//! Tests `hunt` and `shrink` through the CLI.
 
 use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
 
-/// Two virtual seconds of a cluster that writes and loses power, or with a bug that this shows.
+/// Runs `hunt --json` on a short scenario with writes and random faults.
 fn hunt(name: &str, more: &[&str]) -> (i32, Vec<Value>) {
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     let lines = "cluster etcd nodes=3 seed=1\n0s load put key=k/{0..9} value=16B rate=100/s\n\
@@ -67,7 +67,7 @@ fn merged_shards_say_what_one_hunt_of_all_their_seeds_says() {
         let mut lines: Vec<Value> = lines.collect();
         let summary = lines.last_mut().and_then(|last| last["summary"].as_object_mut());
         let summary = summary.expect("a summary at the end");
-        // What depends on the clock.
+        // These fields depend on wall-clock time.
         summary.retain(|name, _| !name.starts_with("seconds") && !name.starts_with("seeds_per"));
         lines
     };
@@ -76,7 +76,7 @@ fn merged_shards_say_what_one_hunt_of_all_their_seeds_says() {
     assert!(code == 2 && why.contains("5..7 and 5..7 overlap"), "{why}");
     let lost = one.lines().next().expect("a first line").to_owned();
     let (code, _, why) = merge("lost", &[other, lost]);
-    assert!(code == 2 && why.contains("lost-1.json: there is no summary"), "{why}");
+    assert!(code == 2 && why.contains("lost-1.json: the summary line is missing"), "{why}");
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn ranges_tell_how_many_seeds_a_bug_takes_to_be_found() {
     assert!(ranges["median"].as_u64() <= ranges["percentile_95"].as_u64(), "{ranges}");
 }
 
-/// Runs `shrink` on a scenario that does more than it needs to.
+/// Runs `shrink` on a scenario that has unnecessary lines.
 fn shrink(name: &str, more: &[&str]) -> (i32, String, String) {
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     let lines = "cluster etcd nodes=3 seed=1\n0s load put key=k/{0..9} value=16B rate=100/s\n\
@@ -132,7 +132,21 @@ fn a_find_is_made_smaller_and_printed_with_its_link() {
 #[test]
 fn a_run_that_breaks_nothing_cannot_be_made_smaller() {
     let (code, _, error) = shrink("shrink-nothing.scn", &["--seed", "7"]);
-    assert!(code == 2 && error.contains("with seed 7 does not break any promise"), "{error}");
-    let (code, _, error) = shrink("shrink-promise.scn", &["--promise", "R77"]);
-    assert!(code == 2 && error.contains("--promise R77: there is no such promise"), "{error}");
+    assert!(code == 2 && error.contains("with seed 7 does not violate any invariant"), "{error}");
+}
+
+#[test]
+fn the_invariant_option_also_accepts_its_released_spelling() {
+    let bug = ["--seed", "7", "--bug", "acknowledge-before-fsync", "--runs", "2", "--json"];
+    for option in ["--invariant", "--promise"] {
+        let select = |id| shrink("shrink-invariant.scn", &[&bug[..], &[option, id]].concat());
+        let (code, text, _) = select("R8");
+        assert!(code == 0 && text.contains(r#""promise":"R8""#), "{option}: {text}");
+        let (code, _, error) = select("L1");
+        assert!(code == 2 && error.contains("does not violate L1"), "{option}: {error}");
+        let (code, _, error) = select("R77");
+        assert!(code == 2 && error.contains("R77: unknown invariant; expected"), "{error}");
+    }
+    let (_, help, _) = shrink("shrink-invariant.scn", &["--help"]);
+    assert!(help.contains("--invariant") && !help.contains("--promise"), "{help}");
 }

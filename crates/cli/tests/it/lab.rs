@@ -1,4 +1,4 @@
-//! `quorarium lab` as a browser meets it.
+//! Tests the HTTP responses of `quorarium lab`.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -8,7 +8,7 @@ use crate::real::{quorarium, scratch};
 
 const PAGE: &str = "<meta http-equiv=\"Content-Security-Policy\" content=\"script-src 'self'\">";
 
-/// A lab that serves a small site; it ends with the test.
+/// A `lab` process that serves a small site and is killed on drop.
 struct Lab {
     process: Child,
     address: String,
@@ -81,7 +81,7 @@ fn a_port_that_is_taken_is_named() {
     let refused = quorarium(&["lab", "--port", port, "--site", site.to_str().unwrap()]);
     let said = String::from_utf8(refused.stderr).unwrap();
     assert_eq!(refused.status.code(), Some(2), "{said}");
-    assert!(said.contains(&format!("port {port} of 127.0.0.1")), "{said}");
+    assert!(said.contains(&format!("cannot listen on 127.0.0.1:{port}")), "{said}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! All tests that run the command, in one program.
+//! The CLI's integration tests, built as one binary.
 #![allow(
     clippy::missing_assert_message,
     clippy::unwrap_used,
@@ -10,6 +10,7 @@ mod acceptance_simulated;
 mod data_loss;
 mod directories;
 mod hunts;
+mod json_fields;
 mod lab;
 mod memory;
 mod real;

@@ -1,4 +1,4 @@
-//! The command's resident memory, as Linux reports it.
+//! Tests the CLI's resident memory, as reported by Linux.
 #![cfg(target_os = "linux")]
 
 use std::process::{Command, Stdio};
@@ -14,7 +14,7 @@ const SCENARIO: &str = "cluster etcd nodes=1 seed=1
 ";
 const BOUND_KIB: u64 = 100 << 10;
 
-/// What a command prints, and its highest resident memory shortly before it ends.
+/// Returns a command's output and its peak resident memory shortly before it exits.
 fn measured(arguments: &[&str]) -> (String, u64) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_quorarium"));
     let mut child = command.args(arguments).stdout(Stdio::piped()).spawn().unwrap();

@@ -1,4 +1,5 @@
-//! Three servers of Debian's ZooKeeper 3.8.0 take over from three simulated ones, on loopback addresses of their own.
+//! Starts three of Debian's ZooKeeper 3.8.0 servers on the files of three simulated servers, each on its own loopback
+//! address.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,7 +18,7 @@ const PROGRAM: &str = "/usr/share/java/zookeeper-3.8.0.jar";
 const LOGGER: &str = "/usr/share/java/slf4j-simple.jar";
 const PATIENCE: Duration = Duration::from_mins(2);
 
-/// n3 ends in the first epoch with a write that nobody else has. n1 ends behind n2, in the second one.
+/// n3 stops in the first epoch with a write that no other server has. n1 stops in the second epoch, behind n2.
 const SCENARIO: &str = "cluster zookeeper nodes=3 seed=1 snapCount=4
 2s expect leader n3
 2s create /a 1
@@ -37,7 +38,7 @@ const SCENARIO: &str = "cluster zookeeper nodes=3 seed=1 snapCount=4
 23s kill all
 ";
 
-/// A running server; it ends with this value.
+/// A running server, killed on drop.
 struct Member {
     child: Child,
     address: Ipv4Addr,
@@ -80,7 +81,7 @@ impl Member {
         answer.lines().find_map(|line| line.strip_prefix("Mode: ")).map(str::to_owned)
     }
 
-    /// Its mode, once it serves.
+    /// Returns the server's mode once it is serving.
     fn serves(&mut self) -> String {
         let begun = Instant::now();
         loop {
@@ -112,7 +113,7 @@ impl Drop for Member {
 /// The stat of each node.
 type Tree = BTreeMap<String, Vec<i64>>;
 
-/// From lines of JSON, in which a zxid may be hexadecimal.
+/// Parses JSON lines, in which a zxid may be hexadecimal.
 fn tree(lines: &[u8]) -> Tree {
     let node = |line: &str| {
         let node: Value = serde_json::from_str(line).unwrap();
@@ -176,8 +177,8 @@ fn real_servers_boot_from_simulated_ones_elect_and_have_an_equal_tree() {
 
     let addresses = [(); 3].map(|()| reference::own_address());
     let start = |at: usize| Member::start(&directories[at], addresses[at], &addresses);
-    // n1 comes last. It could win before n2 is up; and a 3.8.0 whose first follower acknowledges a transaction of a
-    // DIFF before NEWLEADER waits for `initLimit`.
+    // Start n1 last, or it could win the election before n2 is up. Also, a 3.8.0 leader stalls for `initLimit` if its
+    // first follower acknowledges a DIFF transaction before NEWLEADER.
     let (mut second, mut third) = (start(1), start(2));
     assert_eq!([second.serves(), third.serves()], ["leader", "follower"]);
     let mut first = start(0);

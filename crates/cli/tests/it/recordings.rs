@@ -1,4 +1,4 @@
-//! A recording replays however `serve` ends, and `--record` destroys nothing.
+//! Tests that a recording replays no matter how `serve` ends, and that `--record` never overwrites data.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -95,7 +95,10 @@ fn a_recording_that_reaches_the_size_limit_replays() {
             running.enter(&format!("{put}{number} {value}"));
         }
         let error = running.end(Signal::TERM).error;
-        assert!(error.contains("at most 16777216 bytes") && error.contains("no link"), "{error}");
+        assert!(
+            error.contains("limited to 16777216 bytes") && error.contains("cannot create a link"),
+            "{error}"
+        );
         assert_eq!(acknowledged(&folder), 2, "{cluster}");
     }
 }
@@ -106,7 +109,7 @@ fn a_recording_that_an_earlier_release_left_over_the_limit_replays_with_a_note()
     let output = quorarium(&["run", &write(&scratch("record-released"), "run.scn", &lines)]);
     let (text, note) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success() && note.contains("is left out"), "{note}");
+    assert!(output.status.success() && note.contains("skipped the last action"), "{note}");
     assert!(text.contains("put a 1") && !text.contains("put b 2"), "{text}");
 }
 
@@ -158,12 +161,13 @@ fn a_recording_may_go_to_a_pipe() {
 #[test]
 fn a_run_that_is_too_long_for_a_link_says_whether_it_was_recorded() {
     let value = "v".repeat(sim::link::INFLATED_BYTES_MAX);
-    for (option, expected) in [("--record run.scn", "is in run.scn"), ("", "no complete recording")]
+    for (option, expected) in
+        [("--record run.scn", "is recorded in run.scn"), ("", "no complete recording")]
     {
         let folder = scratch("record-link");
         write(&folder, "long.scn", &format!("# {value}\ncluster etcd nodes=1"));
         let error = Running::serve(&folder, &format!("long.scn {option}")).end(Signal::TERM).error;
-        assert!(error.contains("at most 1048576 bytes") && error.contains(expected), "{error}");
+        assert!(error.contains("exceeds 1048576 bytes") && error.contains(expected), "{error}");
     }
 }
 
@@ -174,7 +178,7 @@ fn serve_takes_lines_and_records_after_its_output_is_closed() {
     running.output = None;
     running.process.stdin.take().unwrap().write_all(b"put a 1\n\xff\nput b 2\nend\n").unwrap();
     let ended = running.wait();
-    assert_eq!(ended.error, "quorarium: standard input: a line is not UTF-8\n");
+    assert_eq!(ended.error, "quorarium: standard input: skipped a line that is not UTF-8\n");
     assert_eq!((ended.code, acknowledged(&folder)), (Some(0), 2));
 }
 

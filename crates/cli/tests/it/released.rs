@@ -1,4 +1,4 @@
-//! What an earlier release printed and recorded is still reproduced. The samples are reference data.
+//! Tests that the CLI still reproduces the output and recordings of an earlier release. The samples are reference data.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,4 @@
-//! What people reported that they could not open, find out or get back: inputs made after their reports.
+//! Tests on etcd inputs modeled on public reports of data that users could not open, diagnose or recover.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -99,7 +99,7 @@ fn keys_are_listed_and_counted_without_their_values() {
     assert!(error.contains("'--keys-only'"), "the nearest option is named: {error}");
 }
 
-/// Read from the directory that the server has left, so that its term is the same too.
+/// Read the directory after the server has stopped, so the term matches too.
 #[test]
 #[ignore = "long tier: needs a real etcd"]
 fn get_prints_exactly_what_etcdctl_prints() {
@@ -246,10 +246,10 @@ fn keys_of_api_2_are_named() {
     assert!(text(&["inspect", &file]).contains("Keys of API 2\n  /app/color"));
     for key in ["/app/color", "/app"] {
         assert_eq!(text(&["get", &file, key]), "", "as etcdctl");
-        assert!(errors(&["get", &file, key]).contains("/app/color is a key of API 2"));
+        assert!(errors(&["get", &file, key]).contains("/app/color is a v2 key"));
     }
     assert_eq!(errors(&["get", &file, "/ap"]), "");
     let file = report("etcd2-directory-called-damaged.tar.gz").unwrap();
     assert!(text(&["inspect", &file]).contains("Keys of API 2\n"));
-    assert!(errors(&["get", &file]).contains("is a key of API 2"));
+    assert!(errors(&["get", &file]).contains("is a v2 key"));
 }

@@ -1,4 +1,4 @@
-//! A `quorarium serve` that a test starts, signals and ends. It needs no client program.
+//! A test helper that starts, signals and stops `quorarium serve`. It needs no external client.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -47,7 +47,7 @@ impl Running {
         running
     }
 
-    /// Enters a line through the control port, and returns its answer.
+    /// Sends a command to the control port and returns the result.
     pub(crate) fn enter(&self, line: &str) -> String {
         let done = ::serve::tell(self.port, line).unwrap();
         assert!(done.ok, "{}", done.text);
@@ -80,7 +80,7 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // It has ended already, unless the test failed.
+        // The process has already exited, unless the test failed.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }

@@ -1,4 +1,4 @@
-//! `run`, `link` and `open` as scripts call them.
+//! Tests `run`, `link` and `open` through the CLI.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -23,7 +23,7 @@ fn code(output: &Output) -> i32 {
     output.status.code().expect("it ended by itself")
 }
 
-/// A file of this test's own.
+/// Writes a temporary file for one test.
 fn file(name: &str, text: &str) -> PathBuf {
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     std::fs::write(&path, text).expect("the file can be written");
@@ -75,9 +75,11 @@ fn a_run_and_a_hunt_report_a_lost_write_and_why_invariants_are_unknown() {
         assert!(report["unknown_reasons"][id.as_str().expect("an id")].is_string(), "{id}");
     }
     let hunt = out(&quorarium(&["hunt", &path, "--seeds", "1..3", "--every-seed"]));
-    for part in
-        ["! data loss: the disk of n1 was wiped", "? W1: the disk", "writes lost in 2 of 2 runs"]
-    {
+    for part in [
+        "! data loss: the disk of n1 was wiped",
+        "? W1 inconclusive: the disk",
+        "writes lost in 2 of 2 runs",
+    ] {
         assert!(hunt.contains(part), "{hunt}");
     }
 }
@@ -113,7 +115,7 @@ fn a_violation_says_which_entry_and_where_its_server_wrote_it() {
     let file = record["file"].as_str().expect("a path");
     assert!(file.contains("/member/wal/") && record["length"].as_u64() > Some(0), "{broken}");
     let text = out(&quorarium(&["run", &path]));
-    let about = format!("about entry {}", broken["index"]);
+    let about = format!("involves entry {}", broken["index"]);
     for part in [&about, file, broken["link"].as_str().expect("a text")] {
         assert!(text.contains(part), "no {part} in {text}");
     }
@@ -264,7 +266,7 @@ fn a_run_reports_what_watches_received_as_etcdctl_prints_it() {
     }
 }
 
-/// A disk that lies until the power goes: the leader counts on entries that are lost.
+/// The disk ignores fsync until the power cut, so the leader relies on entries that are then lost.
 #[test]
 fn a_run_reports_the_last_words_of_a_server_that_exited() {
     let lines = "1s load put key=k rate=50/s for=3s\n2s disk lie n3 100000\n3s crash n3\n\

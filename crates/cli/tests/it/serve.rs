@@ -1,4 +1,4 @@
-//! `quorarium serve` as etcdctl and kazoo meet it, and its recording.
+//! Tests `quorarium serve` with etcdctl and kazoo, and replays the recordings.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::path::Path;
@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::real::{ours, quorarium, scratch};
 
-/// Debian's own, which finds Debian's kazoo.
+/// Debian's Python, which can import Debian's kazoo.
 pub(crate) fn python() -> Command {
     Command::new("/usr/bin/python3")
 }
@@ -57,7 +57,7 @@ impl Serving {
         self.endpoints[0].rsplit_once(':').unwrap().1
     }
 
-    /// Gives it a line from elsewhere.
+    /// Sends a command with `quorarium do`.
     fn tell(&self, line: &str) -> String {
         let done = quorarium(&["do", line, "--port", self.port()]);
         assert!(done.status.success(), "{line}: {}", String::from_utf8_lossy(&done.stderr));
@@ -81,7 +81,7 @@ impl Serving {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     }
 
-    /// Ends it, and gives the report of its recording, which is the same run as its link.
+    /// Stops the cluster, checks that its recording and link are the same run, and returns the recording's report.
     fn end_and_replay(&mut self, recording: &Path) -> Value {
         let end = self.end();
         let fingerprint = end.split_once("fingerprint ").unwrap().1.lines().next().unwrap();
@@ -97,7 +97,7 @@ impl Serving {
         again
     }
 
-    /// Ends it by a line on its standard input; gives what it prints then.
+    /// Stops the cluster through standard input, and returns its final output.
     fn end(&mut self) -> String {
         self.input.write_all(b"end\n").unwrap();
         let mut rest = String::new();
@@ -109,7 +109,7 @@ impl Serving {
 
 impl Drop for Serving {
     fn drop(&mut self) {
-        // It has ended already, unless the test failed.
+        // The process has already exited, unless the test failed.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
@@ -138,7 +138,7 @@ fn a_program_s_run_with_a_crash_in_the_middle_replays_event_for_event() {
     assert!(kept.contains("attached keys([held])"), "{kept}");
     let again = serving.end_and_replay(&recording);
     let answers = again["answers"].as_array().unwrap();
-    // etcdctl asks again if the leader changed meanwhile.
+    // etcdctl retries if the leader has changed.
     let read = answers.iter().rfind(|answer| answer["command"] == "get greeting").unwrap();
     assert_eq!(read["output"], "greeting\nhello");
 }

@@ -1,4 +1,4 @@
-//! What goes wrong behind the ports of `serve` is reported on standard error.
+//! Tests that `serve` reports server and connection failures on standard error.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
@@ -15,7 +15,7 @@ fn connect(port: u16) -> TcpStream {
     stream
 }
 
-/// Sends bytes, and returns the start of the answer; nothing if the connection is closed.
+/// Sends bytes and returns the start of the response, which is empty if the connection is closed.
 fn ask(stream: &mut TcpStream, request: &[u8]) -> String {
     let mut answer = [0; 12];
     let answered = stream.write_all(request).and_then(|()| stream.read_exact(&mut answer));
@@ -69,8 +69,11 @@ fn a_port_that_was_taken_is_reported_and_opened_when_it_is_free() {
     assert_eq!(get(&mut connect(port), "localhost"), "HTTP/1.1 200");
     let errors = errors(running);
     let [taken, free] = &errors[..] else { panic!("{errors:?}") };
-    assert!(taken.contains(&format!("n3 runs but cannot listen on 127.0.0.1:{port}")), "{taken}");
-    assert_eq!(*free, format!("quorarium: n3 listens on 127.0.0.1:{port} again"));
+    assert!(
+        taken.contains(&format!("n3 is running but cannot listen on 127.0.0.1:{port}")),
+        "{taken}"
+    );
+    assert_eq!(*free, format!("quorarium: n3 is listening on 127.0.0.1:{port} again"));
 }
 
 #[test]
@@ -93,7 +96,7 @@ fn another_host_name_needs_allow_host() {
     let running = Running::serve(&scratch("serve-host"), "--allow-host etcd");
     assert_eq!(get(&mut connect(running.port), "etcd:2379"), "HTTP/1.1 200");
     assert_eq!(get(&mut connect(running.port), "db:2379"), "HTTP/1.1 403");
-    let refusal = "quorarium: refused a request for the host db; `--allow-host NAME` allows it";
+    let refusal = "quorarium: rejected a request for host db; allow it with `--allow-host NAME`";
     assert_eq!(errors(running), [refusal]);
 }
 

@@ -1,4 +1,4 @@
-//! What shells and scripts expect of a command: intact arguments, exit codes, harmless output, help.
+//! Tests Unix conventions: unchanged arguments, exit codes, terminal-safe output and help.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! The commands on data directories of real ZooKeeper servers.
+//! Tests the commands on data directories from real ZooKeeper servers.
 
 use std::path::PathBuf;
 
@@ -66,7 +66,7 @@ fn the_tree_is_that_of_the_server_now_and_at_an_older_transaction() {
             assert_eq!(ours[field], theirs[field], "{ours}");
         }
     }
-    // The log says: 0x2 creates /app without data, 0x3 sets them, 0x5 creates a child.
+    // In the log, 0x2 creates /app without data, 0x3 sets its data, and 0x5 creates a child.
     assert_eq!(lines(&["tree", &path, "/app", "--at", "0x2"]), ["/app  \"\"  version 0"]);
     let older = lines(&["tree", &path, "/app", "--at", "0x5"]);
     assert!(older[0].ends_with(" 138 bytes  version 1"), "{older:?}");
@@ -123,7 +123,7 @@ fn what_repair_and_export_write_has_the_same_tree() {
         let output = quorarium(&["diff", out, &whole]);
         assert_eq!(
             String::from_utf8_lossy(&output.stdout),
-            "the trees are equal: transactions 0x117 and 0x117\n"
+            "the trees are equal at transactions 0x117 and 0x117\n"
         );
     }
 }
@@ -134,13 +134,13 @@ fn a_command_of_the_other_server_says_which_one_there_is() {
     let etcd = corpus().unwrap().join("etcd/A1_single.tar.gz");
     let etcd = etcd.to_str().unwrap();
     for (arguments, words) in [
-        (["hashkv", &path], "`inspect` prints the digest"),
-        (["tree", etcd], "`get` lists the keys"),
-        (["get", &path], "`tree` shows all"),
+        (["hashkv", &path], "use `inspect` to print the tree digest"),
+        (["tree", etcd], "use `get` to list etcd keys"),
+        (["get", &path], "use `tree` to list the nodes"),
     ] {
         let error = refusal(&quorarium(&arguments));
         assert!(error.contains(words), "{error}");
     }
     let error = refusal(&quorarium(&["export", etcd, "--at", "0x1", "--out", "nowhere"]));
-    assert!(error.contains("--at is for ZooKeeper"), "{error}");
+    assert!(error.contains("--at applies only to ZooKeeper"), "{error}");
 }

@@ -1,4 +1,4 @@
-//! What the commands print of ZooKeeper directories that users have reported.
+//! Tests the commands' output on ZooKeeper directories from user reports.
 
 use crate::directories::{json, quorarium, refusal, scratch};
 
@@ -18,16 +18,16 @@ fn text(arguments: &[&str], code: i32) -> String {
 fn members_in_step_are_equal_and_one_that_lags_says_so_first() {
     let Some(first) = report("members-equal-n1") else { return };
     let second = report("members-equal-n2").unwrap();
-    let equal = "the trees are equal: transactions 0x200000043 and 0x200000043\n";
+    let equal = "the trees are equal at transactions 0x200000043 and 0x200000043\n";
     assert_eq!(text(&["diff", &first, &second], 0), equal);
     let behind = report("member-is-behind").unwrap();
     let differences = text(&["diff", &first, &behind], 1);
     let mut lines = differences.lines();
     let sides = format!(
-        "{first} goes up to transaction 0x200000043, {behind} up to transaction 0x20000003c"
+        "{first} ends at transaction 0x200000043, {behind} ends at transaction 0x20000003c"
     );
     assert_eq!(lines.next(), Some(&*sides));
-    let rest = format!("up to 0x20000003c nothing differs; what follows is only in {first}");
+    let rest = format!("the trees are equal at 0x20000003c; only {first} has later transactions");
     assert_eq!(lines.next(), Some(&*rest));
     assert_eq!(lines.next(), Some("~ /  pzxid, cversion"));
     let lines = text(&["diff", &first, &behind, "--json"], 1);

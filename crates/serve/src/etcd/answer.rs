@@ -1,4 +1,4 @@
-//! Replies of the servers as the messages of gRPC.
+//! Encodes the simulated servers' replies as gRPC response messages.
 
 use std::net::SocketAddr;
 
@@ -25,7 +25,7 @@ const SNAPSHOT_PIECE_BYTES: usize = 32 * 1024;
 /// Bytes of the digest that ends a snapshot.
 const DIGEST_BYTES: usize = 32;
 
-/// Where clients reach the servers: members say so.
+/// The client addresses to report in member lists.
 pub(crate) type Addresses = [(Node, SocketAddr)];
 
 impl From<request::ResponseHeader> for ResponseHeader {
@@ -35,7 +35,7 @@ impl From<request::ResponseHeader> for ResponseHeader {
     }
 }
 
-/// The message that answers a request.
+/// Encodes the response to a unary request.
 pub(crate) fn message(reply: Reply, addresses: &Addresses) -> Bytes {
     match reply {
         Reply::Put(reply) => put(reply).encode_to_vec(),
@@ -90,7 +90,7 @@ pub(crate) fn message(reply: Reply, addresses: &Addresses) -> Bytes {
         Reply::Auth { header, items } => {
             AuthResponse { header: Some(header.into()), items }.encode_to_vec()
         }
-        // These have no header before 3.5.
+        // These responses have no header before etcd 3.5.
         Reply::Defragment | Reply::MoveLeader | Reply::Log { .. } => Vec::new(),
         Reply::Snapshot(reply) => reply.blob.to_vec(),
     }
@@ -169,7 +169,7 @@ fn status(reply: StatusReply) -> StatusResponse {
     }
 }
 
-/// The messages that carry a snapshot: the file in pieces, then its digest.
+/// Splits a snapshot into messages: the file in chunks, then its digest.
 pub(crate) fn snapshot(blob: &Bytes) -> impl Iterator<Item = Bytes> + use<'_> {
     let file_bytes = blob.len().saturating_sub(DIGEST_BYTES);
     let starts = (0..file_bytes).step_by(SNAPSHOT_PIECE_BYTES);
@@ -180,7 +180,7 @@ pub(crate) fn snapshot(blob: &Bytes) -> impl Iterator<Item = Bytes> + use<'_> {
     })
 }
 
-/// What a server says on a watch stream.
+/// Encodes a watch response.
 pub(crate) fn watch(response: &request::WatchResponse) -> Bytes {
     let event = |event: &request::Event| Event {
         kind: i32::from(event.kind == EventKind::Delete),

@@ -1,4 +1,4 @@
-//! The service `v3electionpb.Election`.
+//! Implements the gRPC service `v3electionpb.Election`.
 
 use std::sync::Arc;
 
@@ -52,7 +52,7 @@ struct CampaignResponse {
     leader: Option<LeaderKey>,
 }
 
-/// Of `Proclaim`, and without a value of `Resign`.
+/// The request of `Proclaim`, and of `Resign`, which has no value.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct LeaderRequest {
     #[prost(message, optional, tag = "1")]
@@ -69,7 +69,7 @@ struct LeaderResponse {
     kv: Option<mvccpb::KeyValue>,
 }
 
-/// The methods of the service that have one answer.
+/// The service's unary methods.
 #[derive(Clone, Copy)]
 pub(super) enum Method {
     Campaign,
@@ -155,7 +155,7 @@ async fn leader(client: &Client, message: Bytes) -> Result<Bytes, Status> {
     Ok(encoded(&LeaderResponse { header: Some(header.into()), kv: Some(found.into()) }))
 }
 
-/// Streams the leader of an election, whenever there is another one or another value.
+/// Streams the election's leader each time the leader or its value changes.
 pub(super) async fn observe(
     client: &Client,
     message: Bytes,
@@ -167,7 +167,7 @@ pub(super) async fn observe(
     }
 }
 
-/// Sends a leader, and what it proclaims until its key is gone.
+/// Sends the current leader, then each value that it proclaims, until its key is deleted.
 async fn follow(client: &Client, name: &Bytes, sender: &Sender) -> Result<(), Status> {
     let (header, found) = queue::first(client, queue::edge(name, SortOrder::Ascend)).await?;
     let (header, leader) = match found {

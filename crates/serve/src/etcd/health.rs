@@ -29,7 +29,8 @@ pub(crate) enum Check {
     LinearizableRead,
 }
 
-/// The checks behind a path: all of a probe, or the one named after it. `None` if the server has no such path.
+/// Returns the checks for a path: all checks of a probe, or the one that the path names. Returns `None` if the server
+/// has no such path.
 pub(crate) fn checks_at(client: &Client, path: &str) -> Option<Vec<Check>> {
     let parts: Vec<&str> = path.split('/').collect();
     let mut checks = match parts[..] {
@@ -65,7 +66,7 @@ impl Check {
     }
 }
 
-/// Answers `/livez` or `/readyz`.
+/// Handles `/livez` and `/readyz`.
 pub(crate) async fn probe(client: &Client, checks: Vec<Check>, query: &str) -> Response<Frames> {
     let (mut report, mut is_well) = (String::new(), true);
     for check in checks.into_iter().filter(|check| !has(query, "exclude", check.name())) {
@@ -83,7 +84,7 @@ pub(crate) async fn probe(client: &Client, checks: Vec<Check>, query: &str) -> R
     http::text(StatusCode::OK, if is_verbose { report + "ok\n" } else { "ok\n".to_owned() })
 }
 
-/// Answers `/health`: the server has no alarm, knows a leader, and can read.
+/// Handles `/health`. A healthy server has no alarm, has a leader, and can serve a read.
 pub(crate) async fn summary(client: &Client, query: &str) -> Response<Frames> {
     let is_local = is_from(client, 29) && has(query, "serializable", "true");
     let is_excluded = |alarm: &str| is_from(client, 16) && has(query, "exclude", alarm);
@@ -116,7 +117,8 @@ async fn can_read(
     let Err(refusal) = ask(client, timeout_ns, asks("KV/Range", encoded(&range))).await else {
         return Ok(());
     };
-    // A real server reads as root and past its gRPC layer. Here permissions are checked after a quorum has answered.
+    // Real etcd reads as root and bypasses gRPC. Here the permission check follows the quorum check, so an auth error
+    // still shows that the read would succeed.
     let is_about_user = matches!(
         refusal.code,
         Code::InvalidArgument | Code::PermissionDenied | Code::Unauthenticated
@@ -128,7 +130,7 @@ async fn can_read(
     Err(refusal.message)
 }
 
-/// `Health/Check`: only the server as a whole, with the empty name, is known.
+/// Handles `Health/Check`. The only known service is the empty name, which means the whole server.
 pub(super) fn check(message: Bytes) -> Result<Bytes, Status> {
     if !read::<HealthRequest>(message)?.service.is_empty() {
         return Err(Status::new(Code::NotFound, "unknown service"));
@@ -136,7 +138,7 @@ pub(super) fn check(message: Bytes) -> Result<Bytes, Status> {
     Ok(encoded(&HealthResponse { status: SERVING }))
 }
 
-/// `Health/Watch`: the status, which never changes.
+/// Handles `Health/Watch`. Sends the status once, because it never changes.
 pub(super) async fn watch(messages: &mut Messages, sender: &grpc::Sender) -> Result<(), Status> {
     let HealthRequest { service } = read(messages.first().await?)?;
     let status = if service.is_empty() { SERVING } else { SERVICE_UNKNOWN };

@@ -1,4 +1,4 @@
-//! Tells the person who runs `serve` how to start a member that a client has added.
+//! Prints how to start a member that a client has added with `MemberAdd`.
 
 use etcd::request::Reply;
 use sim::World;
@@ -14,7 +14,7 @@ pub(super) async fn announce(client: &Client, reply: &Reply) {
     let names: Vec<String> = change.members.iter().map(|member| member.name.clone()).collect();
     let urls = added.peer_urls.clone();
     if let Ok(step) = client.common.host.look(move |world| next_step(world, &names, &urls)).await {
-        warn(format_args!("a client added the member {:x}; {step}", added.id));
+        warn(format_args!("a client added member {:x}; {step}", added.id));
     }
 }
 
@@ -25,14 +25,15 @@ fn next_step(world: &World, names: &[String], urls: &[String]) -> String {
     let Some(machine) = free.clone().find(is_named).or_else(|| free.clone().next()) else {
         let nodes = world.machines().len();
         return format!(
-            "no machine is free to run it: serve a file with `cluster etcd nodes={} members={nodes}`",
+            "no machine is free to run it; start `serve` with a scenario that has \
+             `cluster etcd nodes={} members={nodes}`",
             nodes + 1
         );
     };
     let node = machine.node();
     if machine.has_log() {
-        format!("the lines `wipe {node}` and `restart {node}` start it")
+        format!("start it with `wipe {node}` and `restart {node}`")
     } else {
-        format!("the line `restart {node}` starts it")
+        format!("start it with `restart {node}`")
     }
 }

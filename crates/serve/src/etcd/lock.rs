@@ -1,4 +1,4 @@
-//! The service `v3lockpb.Lock`.
+//! Implements the gRPC service `v3lockpb.Lock`.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ struct UnlockRequest {
     key: Bytes,
 }
 
-/// The methods of the service.
+/// The service's methods, both unary.
 #[derive(Clone, Copy)]
 pub(super) enum Method {
     Lock,

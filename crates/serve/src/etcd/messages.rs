@@ -1,5 +1,5 @@
-//! `rpc.proto` and its neighbours (proto3): what servers answer. Source: etcd release-3.4, `etcdserverpb/rpc.proto`,
-//! `v3lockpb`, `v3electionpb`; grpc's `health.proto`.
+//! Protobuf (proto3) response messages of the etcd API. Source: etcd release-3.4, `etcdserverpb/rpc.proto`, `v3lockpb`,
+//! `v3electionpb`; gRPC's `health.proto`.
 
 use bytes::Bytes;
 use etcd::proto::mvccpb::KeyValue;
@@ -17,7 +17,7 @@ pub(crate) struct ResponseHeader {
     pub(crate) raft_term: u64,
 }
 
-/// Of `Compact`, `LeaseRevoke`, `Unlock`, `Proclaim` and `Resign`.
+/// The response of `Compact`, `LeaseRevoke`, `Unlock`, `Proclaim` and `Resign`.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub(crate) struct HeaderResponse {
     #[prost(message, optional, tag = "1")]
@@ -70,7 +70,7 @@ pub(crate) struct ResponseOp {
     pub(crate) response: Option<Response>,
 }
 
-/// The choice inside a [`ResponseOp`].
+/// The `oneof` field of a [`ResponseOp`].
 #[derive(Clone, PartialEq, Eq, prost::Oneof)]
 pub(crate) enum Response {
     #[prost(message, tag = "1")]
@@ -178,7 +178,7 @@ pub(crate) struct Member {
     pub(crate) is_learner: bool,
 }
 
-/// Of `MemberList`, `MemberRemove`, `MemberUpdate` and `MemberPromote`.
+/// The response of `MemberList`, `MemberRemove`, `MemberUpdate` and `MemberPromote`.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct MembersResponse {
     #[prost(message, optional, tag = "1")]
@@ -268,7 +268,8 @@ pub(crate) struct HealthResponse {
     pub(crate) status: i32,
 }
 
-/// Of every method of `Auth`: a token, names and permissions are all bytes on the wire.
+/// The response of every `Auth` method. Tokens, names and permissions have the same wire type, so one message covers
+/// them all.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct AuthResponse {
     #[prost(message, optional, tag = "1")]

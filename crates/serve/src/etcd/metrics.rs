@@ -1,4 +1,4 @@
-//! `/version`, and `/metrics` with the figures that scripts and dashboards ask for first.
+//! Serves `/version` and `/metrics`. The metrics are the few that scripts and dashboards use most.
 
 use etcd::request::StatusReply;
 use hyper::{Response, StatusCode};
@@ -35,7 +35,7 @@ pub(crate) async fn metrics(client: &Client) -> Response<Frames> {
     http::typed(StatusCode::OK, "text/plain; version=0.0.4; charset=utf-8", lines)
 }
 
-/// The memory of this process, which runs all servers. As in etcd 3.4, it needs Linux's `/proc`.
+/// Returns the resident memory of this process, which runs all servers. Needs Linux's `/proc`, as etcd 3.4 does.
 fn resident_bytes() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let kib = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
@@ -43,5 +43,5 @@ fn resident_bytes() -> Option<u64> {
 }
 
 fn unavailable() -> Response<Frames> {
-    http::text(StatusCode::SERVICE_UNAVAILABLE, "the server does not answer\n")
+    http::text(StatusCode::SERVICE_UNAVAILABLE, "the server is not responding\n")
 }

@@ -1,7 +1,8 @@
-//! etcd's v3 API over gRPC.
+//! Serves etcd's v3 API over gRPC.
 //!
-//! A call becomes a request of the simulated cluster with the client's own bytes, and its reply a message again. What
-//! servers do not know by themselves is made here, as in real servers: locks and elections, of requests for keys.
+//! Each call becomes a request to the simulated cluster that carries the client's original bytes, and the reply is
+//! encoded as a gRPC message. The simulated servers have no lock or election service. This module builds both from key
+//! requests, as real etcd does.
 
 mod answer;
 mod election;
@@ -31,7 +32,7 @@ use sim::scenario::SECOND_NS;
 use crate::connection::Client;
 use crate::grpc::{self, Answer, Code, Messages, Sender, Status};
 
-/// Answers a call.
+/// Handles a gRPC call.
 pub(crate) async fn call(client: &Arc<Client>, request: Request<Incoming>) -> Answer {
     let path = request.uri().path().trim_start_matches('/').to_owned();
     let headers = request.headers();
@@ -50,7 +51,7 @@ pub(crate) async fn call(client: &Arc<Client>, request: Request<Incoming>) -> An
     dispatch(client, &path, Messages::new(request.into_body()), context).await
 }
 
-/// Answers a call of `SERVICE/METHOD`, whichever way it came.
+/// Handles a call to `SERVICE/METHOD` from gRPC or the JSON gateway.
 pub(crate) async fn dispatch(
     client: &Arc<Client>,
     path: &str,
@@ -88,17 +89,18 @@ pub(crate) async fn dispatch(
     }
 }
 
-/// What comes with a call beside its messages.
+/// The metadata of a call.
 #[derive(Clone, Copy)]
 pub(crate) struct Context {
     requires_leader: bool,
     timeout_ns: Option<u64>,
-    /// The code of a deadline that has passed. Before 3.4.28, etcd's gRPC library had none for it.
+    /// The status code for an expired deadline. Before 3.4.28, etcd returned UNKNOWN.
     deadline: Code,
 }
 
 impl Context {
-    /// The gateway is a gRPC client: it notices its own deadline, and has another header that asks for a leader.
+    /// Reads the metadata of a gateway request. The gateway is itself a gRPC client, so it detects its own deadline. It
+    /// also uses a different header to require a leader.
     pub(crate) fn of_gateway(client: &Client, headers: &HeaderMap) -> Context {
         let context = Context::of(client, headers, "grpc-metadata-hasleader");
         let deadline = context.timeout_ns.map_or(context.deadline, |_| Code::DeadlineExceeded);
@@ -113,13 +115,13 @@ impl Context {
         }
     }
 
-    /// The status as this client gets it.
+    /// Replaces the code of an expired deadline with the code that this client would receive.
     fn coded(self, status: Status) -> Status {
         let code = if status.code == Code::DeadlineExceeded { self.deadline } else { status.code };
         Status { code, ..status }
     }
 
-    /// Ends what consists of several requests when the client's time is over.
+    /// Applies the client's deadline to an operation that may take several requests.
     async fn in_time<T>(
         self,
         answer: impl Future<Output = Result<T, Status>>,
@@ -129,15 +131,15 @@ impl Context {
         answer.map_err(|_| status::of(&RequestError::DeadlineExceeded.to_string()))?
     }
 
-    /// Whether the call requires a leader that the client's server does not know.
+    /// Whether the call requires a leader and the client's server has none.
     fn lacks_leader(self, client: &Client) -> bool {
         self.requires_leader && !client.server.borrow().has_leader
     }
 }
 
-/// A method that takes one request and gives one answer.
+/// A method with one request and one response.
 enum Unary<'a> {
-    /// A method of the simulated servers, without its package.
+    /// A method that the simulated servers implement, named without its package.
     Own(&'a str),
     Lock(lock::Method),
     Election(election::Method),
@@ -173,7 +175,7 @@ async fn unary(
     let message = context.in_time(messages.first()).await?;
     match method {
         Unary::Own(method) => {
-            // A call without arguments does not read its message.
+            // Validate the encoding here, because a call without arguments never decodes its message.
             queue::read::<()>(message.clone())?;
             let call = Call::new(method, message, context.requires_leader).map_err(refused)?;
             let mut reply = ask(client, context.timeout_ns, call).await?;
@@ -191,7 +193,7 @@ async fn unary(
     }
 }
 
-/// The status of a message that no server takes.
+/// Returns the status for an invalid request message.
 fn refused(error: CallError) -> Status {
     match error {
         CallError::UnknownMethod(_) => Status::new(Code::Unimplemented, error.to_string()),
@@ -201,14 +203,14 @@ fn refused(error: CallError) -> Status {
     }
 }
 
-/// The same for a message on a stream, where gRPC has other words.
+/// Like `refused`, for a stream, where gRPC words the error differently.
 fn refused_on_stream(error: CallError) -> Status {
     let Status { code, message } = refused(error);
     let words = "failed to unmarshal the received message";
     Status::new(code, message.replacen("error unmarshalling request:", words, 1))
 }
 
-/// The status of a message that cannot be decoded. One that ends too early gets the words of Go's decoder.
+/// Returns the status for a message that cannot be decoded. A truncated message gets the error text of Go's decoder.
 fn malformed(error: &prost::DecodeError) -> Status {
     let error = error.to_string();
     let is_short = error.contains("buffer underflow") || error.contains("invalid varint");
@@ -216,12 +218,12 @@ fn malformed(error: &prost::DecodeError) -> Status {
     Status::new(Code::Internal, format!("grpc: error unmarshalling request: {error}"))
 }
 
-/// A request of the server's own making.
+/// Builds a request that the server issues internally.
 pub(crate) fn asks(method: &str, message: Bytes) -> Call {
     Call::new(method, message, false).expect("the server knows its own methods")
 }
 
-/// Asks the server of a client.
+/// Sends a request to the client's server and waits for the reply.
 async fn ask(client: &Client, timeout_ns: Option<u64>, call: Call) -> Result<Reply, Status> {
     let command = readable::command(call.signed(&client.token), client.common.context).into();
     let asked = client.common.host.ask(client.number, client.node, timeout_ns, command);
@@ -229,7 +231,7 @@ async fn ask(client: &Client, timeout_ns: Option<u64>, call: Call) -> Result<Rep
     match &ended.answer.body {
         AnswerBody::Etcd(reply) => Ok(reply.clone()),
         AnswerBody::Error(words) | AnswerBody::Unavailable(words) => Err(status::of(words)),
-        other @ AnswerBody::Zookeeper(_) => unreachable!("no answer of etcd's: {other:?}"),
+        other @ AnswerBody::Zookeeper(_) => unreachable!("expected an etcd reply: {other:?}"),
     }
 }
 
@@ -250,14 +252,14 @@ fn is_from(client: &Client, patch: u16) -> bool {
     settings(client).version >= Version::of_patch(patch)
 }
 
-/// Each message renews a lease and has an answer, in order.
+/// Handles `LeaseKeepAlive`. Each message renews a lease and gets one response, in order.
 async fn keep_alive(
     client: &Client,
     messages: &mut Messages,
     context: Context,
     sender: &Sender,
 ) -> Result<(), Status> {
-    // Only the beginning of a stream is refused at once; later renewals wait for a leader.
+    // A missing leader rejects the stream only when it opens. Later renewals wait for a leader.
     let is_refused = context.lacks_leader(client);
     while let Some(message) = messages.next().await? {
         let call =

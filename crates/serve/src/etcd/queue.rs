@@ -1,8 +1,10 @@
-//! Locks and elections: keys below a name, and whoever has the oldest of them has its turn.
+//! The wait queue behind locks and elections. Each waiter creates a key under the lock's name, and the oldest key holds
+//! the lock.
 //!
-//! Real servers make them of requests to themselves, and so does this: each is a request of the client's. Nobody asks
-//! on while a key waits behind others; it watches the one before its own. The server's internal client drops the codes of
-//! errors, so a caller gets UNKNOWN with etcd's message.
+//! Real etcd builds the queue from requests to itself. Here each of those requests is recorded as a request from the
+//! client. A waiter does not poll: it watches the key just before its own. etcd's internal client drops error codes, so
+//! the caller gets UNKNOWN with etcd's message.
+//!
 //! Source: etcd release-3.4, `clientv3/concurrency/{key,mutex,election}.go`, `etcdserver/api/{v3lock,v3election}`.
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "each request has one kind of reply")]
@@ -26,22 +28,22 @@ use crate::connection::Client;
 use crate::grpc::{Code, Status};
 use crate::host::Heard;
 
-/// Of a lease that the server grants for a lock, in seconds.
+/// TTL in seconds of the lease that the server grants when the client supplies none.
 const TTL_S: i64 = 60;
 
-/// A key that waits for its turn, or has it.
+/// A waiter's key in the queue.
 #[derive(Clone, Debug)]
 pub(super) struct Place {
     pub(super) key: Bytes,
-    /// The revision that created it.
+    /// The key's create revision.
     pub(super) revision: i64,
     pub(super) lease: i64,
     pub(super) header: ResponseHeader,
-    /// What another call with the same lease left there.
+    /// The existing value, if an earlier call with the same lease created the key.
     pub(super) found: Option<Bytes>,
 }
 
-/// Takes a place below a name, with a lease of the client's or a new one.
+/// Creates a queue key under `name`. Grants a new lease if `lease` is 0.
 pub(super) async fn join(
     client: &Client,
     name: &Bytes,
@@ -63,7 +65,7 @@ pub(super) async fn join(
     Ok(Place { key, revision, lease, header: reply.header, found })
 }
 
-/// Waits until no key below the name is older than this one.
+/// Waits until no key under `name` is older than the waiter's key.
 async fn turn(client: &Client, name: &Bytes, place: &Place) -> Result<ResponseHeader, Status> {
     loop {
         let before =
@@ -74,7 +76,7 @@ async fn turn(client: &Client, name: &Bytes, place: &Place) -> Result<ResponseHe
     }
 }
 
-/// Waits for the turn of a place, which is given up if that fails or if the client no longer waits.
+/// Waits until the key is first in the queue. Deletes the key if the wait fails or is canceled.
 pub(super) async fn wait(
     client: &Arc<Client>,
     name: &Bytes,
@@ -86,7 +88,7 @@ pub(super) async fn wait(
     Ok(header)
 }
 
-/// Deletes the key of a place unless that is taken out before.
+/// Deletes the queue key on drop, unless `key` was cleared.
 struct Leaving<'a> {
     client: &'a Arc<Client>,
     key: Option<Bytes>,
@@ -96,18 +98,18 @@ impl Drop for Leaving<'_> {
     fn drop(&mut self) {
         if let Some(key) = self.key.take() {
             let client = Arc::clone(self.client);
-            // The key's lease ends what this cannot.
+            // If the delete fails, the key expires with its lease.
             tokio::spawn(async move { drop(delete(&client, key).await) });
         }
     }
 }
 
-/// What all keys of a name begin with.
+/// Returns the prefix of all queue keys for `name`.
 pub(super) fn below(name: &Bytes) -> Bytes {
     [name, &b"/"[..]].concat().into()
 }
 
-/// The oldest or the newest key below a name.
+/// Builds a request for the oldest or newest key under `name`.
 pub(super) fn edge(name: &Bytes, sort_order: SortOrder) -> Range {
     let key = below(name);
     let range_end = prefix_end(&key);
@@ -134,7 +136,7 @@ pub(super) async fn first(
     }
 }
 
-/// Deletes a key, whether it is there or not.
+/// Deletes a key. A missing key is not an error.
 pub(super) async fn delete(client: &Client, key: Bytes) -> Result<ResponseHeader, Status> {
     let delete = rpc::DeleteRangeRequest::from(DeleteRange { key, ..DeleteRange::default() });
     match ask(client, asks("KV/DeleteRange", encoded(&delete))).await? {
@@ -143,7 +145,7 @@ pub(super) async fn delete(client: &Client, key: Bytes) -> Result<ResponseHeader
     }
 }
 
-/// Does something if a compare holds.
+/// Runs a transaction with one comparison.
 pub(super) async fn txn(
     client: &Client,
     compare: Compare,
@@ -165,7 +167,7 @@ async fn grant(client: &Client) -> Result<i64, Status> {
     }
 }
 
-/// Waits until a key is deleted that was there at a revision.
+/// Waits until a key that existed at `revision` is deleted.
 async fn gone(client: &Client, key: Bytes, revision: i64) -> Result<(), Status> {
     let filters = vec![WatchFilter::Noput.into()];
     let start_revision = revision + 1;
@@ -173,7 +175,7 @@ async fn gone(client: &Client, key: Bytes, revision: i64) -> Result<(), Status> 
     Watch::begin(client, create).events().await.map(|_| ())
 }
 
-/// A watch stream of the server's own, for as long as it lives.
+/// An internal watch stream, closed on drop.
 pub(super) struct Watch<'a>(Stream<'a>);
 
 impl<'a> Watch<'a> {
@@ -184,7 +186,7 @@ impl<'a> Watch<'a> {
         Watch(stream)
     }
 
-    /// The next events; never none.
+    /// Waits for the next non-empty batch of events.
     pub(super) async fn events(&mut self) -> Result<(ResponseHeader, Vec<Event>), Status> {
         while let Some(Heard::Answer(answer)) = self.0.heard.recv().await {
             let response = answer.etcd();
@@ -208,5 +210,5 @@ pub(super) fn encoded(message: &impl Message) -> Bytes {
 }
 
 pub(super) fn unexpected(reply: &Reply) -> Status {
-    Status::new(Code::Internal, format!("another answer was expected: {reply:?}"))
+    Status::new(Code::Internal, format!("unexpected reply: {reply:?}"))
 }

@@ -1,7 +1,7 @@
-//! Requests as people type them, where that says all: a recording has `put a 1` in place of `call KV/Put CgFhEgEx`.
+//! Converts requests to readable commands, so a recording has `put a 1` instead of `call KV/Put CgFhEgEx`.
 //!
-//! A command takes the place of a message only if it is the same request, was sent as the same bytes, and reads back from
-//! its own text. Whatever else a client sends is recorded as it came.
+//! A command replaces a message only if it makes the same request, encodes to the same bytes, and parses back from its
+//! text. Every other request is recorded byte for byte.
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "the rest is recorded byte for byte")]
 
@@ -16,10 +16,10 @@ use sim::engine::etcd::{
 };
 use sim::scenario::{Action, ClientAction, Context, parse_command};
 
-/// Longer messages stay as they are: nobody reads them.
+/// Longer messages are not converted, because they would not be readable anyway.
 const BYTES_MAX: usize = 1024;
 
-/// The command for a call.
+/// Returns the readable command for a call if there is one, otherwise the raw call.
 pub(crate) fn command(call: Call, context: Context) -> Command {
     let typed = typed(&call).filter(|typed| reads_back(typed, context));
     typed.unwrap_or(Command::Call(call))
@@ -41,7 +41,7 @@ fn reads_back(command: &Command, context: Context) -> bool {
     !text.contains(['\n', '\r']) && parse_command(&text, context).is_ok_and(is_it)
 }
 
-/// The bytes that a client of today sends for a request.
+/// Encodes a request as current clients do.
 fn sent(request: &Request) -> Option<Vec<u8>> {
     Some(match request.clone() {
         Request::Put(put) => rpc::PutRequest::from(put).encode_to_vec(),

@@ -1,12 +1,13 @@
-//! Which code of gRPC goes with the words of an error. Clients of Go compare both.
+//! Maps etcd's error messages to gRPC status codes. Go clients compare both the code and the message.
+//!
 //! Source: etcd release-3.4, `etcdserver/api/v3rpc/rpctypes/error.go` and `v3rpc/util.go`.
 
 use crate::grpc::{Code, Status};
 
-/// What all words of etcd's begin with.
+/// The prefix of etcd's error messages.
 const PREFIX: &str = "etcdserver: ";
 
-/// The words of each code, without the prefix; whatever is not here is unknown.
+/// The messages for each code, without the prefix. Unlisted messages get UNKNOWN.
 const CODES: &[(Code, &[&str])] = &[
     (
         Code::InvalidArgument,
@@ -78,7 +79,7 @@ const CODES: &[(Code, &[&str])] = &[
     (Code::DataLoss, &["corrupt cluster"]),
 ];
 
-/// The status of an error in etcd's words.
+/// Returns the status for an etcd error message.
 pub(crate) fn of(words: &str) -> Status {
     let own = words.strip_prefix(PREFIX);
     let found = CODES.iter().find(|(_, all)| own.is_some_and(|own| all.contains(&own)));
@@ -107,7 +108,7 @@ mod tests {
         assert_eq!(code(RequestError::NotLeader), Code::FailedPrecondition);
         assert_eq!(code(RequestError::TimeoutLeaderFailure), Code::Unavailable);
         assert_eq!(code(RequestError::Corrupt), Code::DataLoss);
-        // Oversights of etcd's that clients know.
+        // etcd omits these errors from its table, so clients see UNKNOWN.
         assert_eq!(code(RequestError::MemberNotEnoughStarted), Code::Unknown);
         assert_eq!(code(RequestError::TooManyRequests), Code::Unknown);
     }

@@ -1,7 +1,7 @@
-//! What all calls with many answers share: a task of their own, the client's deadline, and `hasleader`.
+//! Runs streaming calls, each in its own task, and enforces the client's deadline and `hasleader`.
 //!
-//! A stream that requires a leader is refused by a server that knows none, and ended when the server has had none for
-//! three election timeouts. Source: etcd release-3.4, `etcdserver/api/v3rpc/interceptor.go`.
+//! A server without a leader rejects a new stream that requires one. It ends an open stream of that kind after three
+//! election timeouts without a leader. Source: etcd release-3.4, `etcdserver/api/v3rpc/interceptor.go`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::connection::Client;
 use crate::grpc::{self, Answer, Sender, Status};
 
 const LEADERLESS_ELECTIONS: u64 = 3;
-/// A server without a leader waits this long for a stream's first message, so that the refusal is in the recording.
+/// A server without a leader waits this long for a stream's first message, so that the rejection is recorded.
 const FIRST_MESSAGE: Duration = Duration::from_millis(100);
 
 /// Runs a call until it ends, its client leaves, or the server ends it.

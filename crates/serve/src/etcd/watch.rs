@@ -1,4 +1,4 @@
-//! Watch streams: each is a client of the world with a number of its own.
+//! Serves watch streams. The simulation treats each stream as a separate client with its own number.
 
 use etcd::request::{Call, CallError};
 use sim::engine::etcd::Command;
@@ -9,7 +9,7 @@ use crate::connection::Client;
 use crate::grpc::{Code, Messages, Sender, Status};
 use crate::host::Heard;
 
-/// Messages that a client has not read. One that is further behind loses the stream.
+/// Maximum number of unread messages. A client that falls further behind loses the stream.
 const UNREAD_MAX: usize = 4096;
 
 /// A watch stream at the client's server, which is closed when this is dropped.
@@ -37,7 +37,7 @@ impl Drop for Stream<'_> {
     }
 }
 
-/// Carries messages both ways until the stream fails.
+/// Forwards messages in both directions until the stream fails.
 pub(super) async fn serve(
     client: &Client,
     messages: &mut Messages,
@@ -54,14 +54,14 @@ pub(super) async fn serve(
                     Err(CallError::Empty) => {}
                     Err(error) => return Err(refused_on_stream(error)),
                 },
-                // A client that has said all still listens.
+                // The client has closed its sending side but still receives events.
                 None => speaks = false,
             },
             heard = stream.heard.recv() => match heard {
                 Some(Heard::Answer(heard)) => sender.send(&answer::watch(heard.etcd())).await?,
                 Some(Heard::End(why)) => return Err(end(why).await),
-                // A client that can go on does so at this code.
-                None => return Err(Status::new(Code::Unavailable, "the client does not read its events")),
+                // Clients retry on UNAVAILABLE.
+                None => return Err(Status::new(Code::Unavailable, "the client is too slow to read its watch events")),
             },
         }
     }
@@ -71,7 +71,7 @@ async fn end(why: Option<String>) -> Status {
     if let Some(why) = why {
         return status::of(&why);
     }
-    // A process that is gone sends no status: the end of its connection comes first.
+    // A dead process sends no status. Wait, so that the connection closes first.
     tokio::time::sleep(std::time::Duration::from_secs(5)).await;
     Status::new(Code::Unavailable, "transport is closing")
 }

@@ -20,7 +20,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
     GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true),
 );
 
-/// The names that etcd's errors have for the enums of `messages.txt`.
+/// Maps the enums in `messages.txt` to the names that etcd's error messages use.
 const ENUMS: [(&str, &str); 8] = [
     ("SortOrder", "etcdserverpb.RangeRequest_SortOrder"),
     ("SortTarget", "etcdserverpb.RangeRequest_SortTarget"),
@@ -32,7 +32,7 @@ const ENUMS: [(&str, &str); 8] = [
     ("PermissionType", "authpb.Permission_Type"),
 ];
 
-/// The message, or etcd's error.
+/// Converts JSON to a message, or returns etcd's error text.
 pub(super) fn message(kind: &MessageDescriptor, json: &Json) -> Result<DynamicMessage, String> {
     let mut message = DynamicMessage::new(kind.clone());
     if json.is_null() {

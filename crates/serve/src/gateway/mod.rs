@@ -1,9 +1,10 @@
-//! etcd's JSON gateway: `POST /v3/kv/put {"key":"YQ==","value":"MQ=="}`.
+//! Serves etcd's JSON gateway: `POST /v3/kv/put {"key":"YQ==","value":"MQ=="}`.
 //!
-//! A body becomes the messages of a gRPC call, which is served and recorded as any other. Bytes are base64, integers of
-//! 64 bits are text, zeros are left out and unknown fields ignored. A stream is a line `{"result":…}` for each message.
-//! A stream that fails before its first message has the HTTP status of that error. The whole body is read before the call
-//! begins, and no connection is upgraded to a web socket.
+//! The request body is converted to gRPC messages, and the call is then served and recorded like any other. Bytes are
+//! base64 and 64-bit integers are strings. Zero values are omitted and unknown fields are ignored.
+//!
+//! A streaming response has one `{"result":…}` line per message. If a stream fails before its first message, the HTTP
+//! status reflects the error. The whole body is read before the call starts, and WebSocket upgrades are not supported.
 
 mod json;
 mod routes;
@@ -26,16 +27,16 @@ use crate::grpc::{self, Answer, Code, Frames, Messages, Part, Status};
 use crate::http;
 pub(crate) use routes::Route;
 
-/// Room for the largest message of gRPC in base64.
+/// Large enough for the largest gRPC message in base64.
 const BODY_BYTES_MAX: usize = 3 << 20;
 const JSON: &str = "application/json";
 
-/// The rest of a path that belongs to the gateway.
+/// Strips the gateway prefix. Returns `None` for a path outside the gateway.
 pub(crate) fn path_in(path: &str) -> Option<&str> {
     path.strip_prefix("/v3/").or_else(|| path.strip_prefix("/v3beta/"))
 }
 
-/// Answers a request for such a path.
+/// Handles a gateway request.
 pub(crate) async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Frames> {
     let Some(route) = path_in(request.uri().path()).and_then(Route::find) else {
         return http::text(StatusCode::NOT_FOUND, "Not Found\n");
@@ -81,7 +82,7 @@ async fn read(body: Incoming, route: &Route) -> Result<Messages, Status> {
     let body = Limited::new(body, BODY_BYTES_MAX).collect().await.map_err(|error| {
         Status::new(
             Code::ResourceExhausted,
-            format!("{error}: a body may have {BODY_BYTES_MAX} bytes"),
+            format!("{error}: the body limit is {BODY_BYTES_MAX} bytes"),
         )
     })?;
     let code = if route.takes_many() { Code::Unknown } else { Code::InvalidArgument };
@@ -89,8 +90,8 @@ async fn read(body: Incoming, route: &Route) -> Result<Messages, Status> {
     Ok(Messages::of(&messages))
 }
 
-/// A call with one request takes the first value of the body, or an empty message if there is none. A stream ends before its
-/// first malformed value, which is an error only at the beginning.
+/// Converts a body to request messages. A unary call takes the first JSON value, or an empty message if the body has
+/// none. A stream stops at the first malformed value, which is an error only if no valid value precedes it.
 pub(crate) fn from_json(body: &[u8], route: &Route) -> Result<Vec<Bytes>, String> {
     let encode = |value: serde_json::Result<Value>| -> Result<Bytes, String> {
         let value = value.map_err(|error| {

@@ -1,10 +1,10 @@
-//! The paths of the gateway, and the calls that they stand for.
+//! Maps gateway paths to gRPC methods.
 
 use prost_reflect::MessageDescriptor;
 
 use super::schema;
 
-/// The path below `/v3/`, the method, and the messages of request and reply.
+/// Each row has the path under `/v3/`, the method, the request message and the response message.
 const ROUTES: &[[&str; 4]] = &[
     ["kv/range", "etcdserverpb.KV/Range", "Range", "RangeReply"],
     ["kv/put", "etcdserverpb.KV/Put", "Put", "PutReply"],
@@ -61,7 +61,7 @@ const ROUTES: &[[&str; 4]] = &[
     ["auth/role/revoke", "etcdserverpb.Auth/RoleRevokePermission", "Forbid", "Done"],
 ];
 
-/// A call.
+/// A gRPC method with the descriptors of its request and response.
 pub(crate) struct Route {
     pub(crate) method: &'static str,
     pub(super) request: MessageDescriptor,
@@ -74,7 +74,7 @@ impl Route {
         Some(Route { method, request: schema::message(request), reply: schema::message(reply) })
     }
 
-    /// Whether a body may have any number of requests.
+    /// Whether the method accepts a stream of requests.
     pub(super) fn takes_many(&self) -> bool {
         self.method.ends_with("/Watch") || self.method.ends_with("/LeaseKeepAlive")
     }

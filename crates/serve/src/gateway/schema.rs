@@ -1,9 +1,9 @@
-//! Descriptors of the API's messages, from which `prost-reflect` reads and writes JSON.
+//! Builds the message descriptors that `prost-reflect` needs to read and write JSON.
 //!
-//! They are made from `messages.txt`, so that building needs no compiler for `.proto` files:
+//! The descriptors come from `messages.txt`, so the build needs no protobuf compiler:
 //!
 //! ```text
-//! Message: NUMBER name type, NUMBER name type*      `*` repeats; a line that ends in a comma goes on
+//! Message: NUMBER name type, NUMBER name type*      `*` means repeated; a trailing comma continues the line
 //! Enum = FIRST SECOND                               numbered from 0
 //! ```
 
@@ -32,12 +32,12 @@ static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| {
     pool
 });
 
-/// The message of this name.
+/// Returns the descriptor of a message.
 pub(super) fn message(name: &str) -> MessageDescriptor {
     POOL.get_message_by_name(name).expect("a test looks up the messages of all routes")
 }
 
-/// An enum gets a message around it, since the names of values must be unique beside their enum.
+/// Parses one definition. An enum is wrapped in a message, because protobuf scopes value names to the enum's parent.
 fn definition(line: &str) -> DescriptorProto {
     let (name, parts) = line.split_once([':', '=']).expect("a message or an enum");
     let message =

@@ -1,9 +1,9 @@
-//! The file of a recording. It is a valid scenario at every instant, so the process may be killed at any time.
+//! Writes a recording so that the file is a valid scenario at every instant, even if the process is killed.
 //!
 //! A line is written in two steps: first with `#` in place of its first byte, then that byte. An interrupted write
-//! therefore leaves a comment, never a shorter request. A pipe cannot seek, so it gets each line in one step.
+//! therefore leaves a comment, never a truncated request. A pipe cannot seek, so it gets each line in one step.
 //!
-//! Nothing is synced: a recording survives its process, not a power failure of the host.
+//! Nothing is synced, so a recording survives a process crash but not a power failure of the host.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{self, Seek, SeekFrom, Write};
@@ -14,9 +14,9 @@ pub(super) struct RecordFile {
     file: File,
     /// False for a pipe or a device.
     is_regular: bool,
-    /// Bytes of the lines that stay.
+    /// Length of the file in bytes, without the provisional line.
     length: u64,
-    /// Whether a provisional line follows them.
+    /// Whether the file ends with a provisional line.
     has_provisional: bool,
 }
 
@@ -64,9 +64,9 @@ impl RecordFile {
     }
 }
 
-/// Writes the head of an empty file. The lock decides between two runs that start at the same time.
+/// Writes `head` to an empty file. The lock ensures that only one of two concurrent runs gets the file.
 fn claim(file: &mut File, head: &str) -> io::Result<()> {
-    // Some network file systems have no locks. The check of the length still protects them.
+    // Some network file systems have no locks. The length check still applies there.
     let is_locked = matches!(file.try_lock(), Err(TryLockError::WouldBlock));
     if is_locked || file.metadata()?.len() > 0 {
         let message = "the file exists and is not empty; delete it or record to another file";

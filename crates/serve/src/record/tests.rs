@@ -1,4 +1,4 @@
-//! Recordings at the limits of the scenario language, after a kill and after a panic.
+//! Tests recordings at the scenario limits, after a kill and after a panic.
 
 use std::fs;
 use std::net::Ipv4Addr;

@@ -1,4 +1,4 @@
-//! What a program did or was told, in the same terms for both engines.
+//! Classifies client requests and their responses as client actions (`Deed`), in the same terms for etcd and ZooKeeper.
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "scenes care about few kinds of requests")]
 
@@ -14,25 +14,25 @@ use zookeeper::Code;
 use zookeeper::request::{self as zk, CreateMode, OperationResult, Read, Write};
 use zookeeper::server::{Message, Said};
 
-/// What kind of thing happened.
+/// The kind of client action.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Did {
     /// A write took effect.
     Write,
-    /// A write was refused: its comparison or version did not hold, or its node exists.
+    /// A write was rejected because its comparison or version check failed, or its node already exists.
     Refused,
     Read,
-    /// It asked etcd for a watch, or ZooKeeper for a persistent watch.
+    /// The client created an etcd watch or a persistent ZooKeeper watch.
     Watch,
-    /// A watch of its own reported a change.
+    /// The client received a watch event.
     Event,
-    /// A watch of its own was cancelled for a compaction.
+    /// A compaction canceled the client's watch.
     Compacted,
-    /// It was told that its lease or session is gone.
+    /// The client was notified that its lease or session has expired.
     Expired,
-    /// It began a session.
+    /// The client opened a new session.
     Session,
-    /// It came back to this session.
+    /// The client reconnected to this session.
     Resumed(i64),
     /// A request or stream ended with any other error.
     #[default]
@@ -48,21 +48,21 @@ pub(super) enum Watching {
     Persistent,
 }
 
-/// See the module's head.
+/// One client action that a scene has observed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Deed {
     pub(super) at_ns: u64,
     pub(super) did: Did,
-    /// The server of etcd that was asked, or that of ZooKeeper at which a session was resumed.
+    /// The etcd server that got the request, or the ZooKeeper server where a session was resumed.
     pub(super) node: Option<Node>,
-    /// The key or path, and the end of a range.
+    /// The key or path. For a range, `end` is the range end.
     pub(super) key: Vec<u8>,
     pub(super) end: Vec<u8>,
-    /// That of the answer; of a watch, where it is to begin.
+    /// The response's revision, or a watch's start revision.
     pub(super) revision: i64,
-    /// Equal for writes that ask for the same.
+    /// A hash of the request, used to detect a repeated write.
     pub(super) digest: u64,
-    /// What was written ends with a lease or a session.
+    /// Whether the written key has a lease, or the node is ephemeral.
     pub(super) is_held: bool,
     pub(super) is_sequential: bool,
     pub(super) watching: Option<Watching>,
@@ -73,7 +73,8 @@ impl Deed {
         Deed { did, key: key.to_vec(), ..Deed::default() }
     }
 
-    /// Of what a program sends, only a new watch counts: its answers do not name the key.
+    /// Classifies an outgoing request. Only watch creation is tracked here, because its response does not include the
+    /// key.
     pub(crate) fn sent(program: &Program) -> Option<Deed> {
         let Does::Ask { on, command: Command::Etcd(engine::etcd::Command::Call(call)), .. } =
             &program.does
@@ -85,7 +86,7 @@ impl Deed {
         Some(Deed { node: Some(*on), end, revision, ..Deed::of(Did::Watch, &create.key) })
     }
 
-    /// What a message to a program shows.
+    /// Classifies a response or event delivered to a client.
     pub(crate) fn delivered(delivery: &Delivery) -> Option<Deed> {
         match delivery {
             Delivery::Answer(ended) => {
@@ -101,7 +102,7 @@ impl Deed {
         }
     }
 
-    /// Whether its key or range contains this key.
+    /// Whether the action's key or range contains `key`.
     pub(super) fn covers(&self, key: &[u8]) -> bool {
         key == self.key || *key > *self.key && (self.end == [0] || *key < *self.end)
     }

@@ -1,8 +1,9 @@
-//! Scenes: a classic failure, played against whatever program connects, and a report of what that did about it.
+//! Scenes are failure scripts. A scene injects a well-known failure into any connected client and reports how the
+//! client reacted.
 //!
-//! A scene waits for its cue among the program's [`Deed`]s, such as a key put with a lease. Then it enters ordinary lines,
-//! so the recording replays without it. All connections count as one program. The report states what the servers saw;
-//! whether that is a bug, only the program's author knows.
+//! A scene waits for its trigger (`cue`) among the client's actions ([`Deed`]), such as a put with a lease. It then
+//! runs ordinary scenario commands, so the recording replays without the scene. All connections count as one client.
+//! The report states what the servers observed, and leaves it to the client's author to decide whether that is a bug.
 
 mod deed;
 mod play;
@@ -20,15 +21,15 @@ use play::Step;
 use report::Seen;
 use sim::World;
 
-/// One scene.
+/// A failure script and its report.
 #[derive(Debug)]
 pub struct Scene {
-    /// Its word.
+    /// The name that `--scene` accepts.
     pub name: &'static str,
     servers: Servers,
-    /// What the program must do for it to begin.
+    /// The client action that starts the scene, phrased to follow "a client".
     pub cue: &'static str,
-    /// Its steps, if this deed is the cue.
+    /// Returns the scene's steps if the action is its trigger.
     script: fn(&Deed, &World) -> Option<Vec<Step>>,
     report: fn(&Seen<'_>) -> Vec<String>,
 }
@@ -47,7 +48,8 @@ const ZOOKEEPER: Servers = Servers { engine: "zookeeper", nodes: 1..=u32::MAX };
 const ENSEMBLE: Servers = Servers { engine: "zookeeper", nodes: 3..=u32::MAX };
 
 impl Scene {
-    /// Returns the start of its `cluster` line for this number of servers, or why it cannot run on them.
+    /// Returns the start of the `cluster` line for `nodes` servers, or an error if the scene does not support that
+    /// number.
     pub fn cluster(&self, nodes: Option<u32>) -> Result<String, String> {
         let Servers { engine, nodes: allowed } = &self.servers;
         let (least, nodes) = (allowed.start(), nodes.unwrap_or(*allowed.start()));
@@ -59,7 +61,7 @@ impl Scene {
     }
 }
 
-/// All scenes.
+/// Every scene that `--scene` accepts.
 pub static SCENES: &[Scene] = &[
     Scene {
         name: "paused-holder",

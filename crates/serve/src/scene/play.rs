@@ -1,4 +1,4 @@
-//! A scene while it runs: it is shown each deed of the program, and takes its steps in virtual time.
+//! Runs a scene: observes each client action and executes the scene's steps in virtual time.
 
 use std::collections::VecDeque;
 
@@ -11,47 +11,47 @@ use super::{Deed, Scene, script};
 use crate::hand::Pending;
 use crate::terminal::log;
 
-/// Memory for the deeds since the cue.
+/// Memory limit for the client actions stored since the trigger.
 const DEED_BYTES_MAX: usize = 64 << 20;
-/// A line may fail while a leader is elected; it is tried once a second, so often.
+/// A command may fail during a leader election. It is retried once a second, up to this many times.
 const TRIES: u32 = 20;
 
 type Look<T> = Box<dyn Fn(&World) -> T + Send>;
 
 /// One step of a scene.
 pub(super) enum Step {
-    /// The answer that was the cue never reaches the program.
+    /// Drops the response that triggered the scene.
     LoseAnswer,
-    /// Enters a line, and waits until it is done.
+    /// Runs a command and waits for it to finish.
     Enter(Look<String>),
     Wait(u64),
     Until(Look<bool>),
-    /// Unless this is so, the network heals and the scene waits for another cue.
+    /// If the condition is false, heals the network and waits for a new trigger.
     Require(Look<bool>),
-    /// Tells the person what to do.
+    /// Prints an instruction for the user.
     Say(&'static str),
-    /// The moment from which the report counts.
+    /// Sets the reference time and revision for the report.
     Mark,
-    /// The same, with the revision of the last change instead of the cluster's.
+    /// Like `Mark`, but uses the revision of the last change instead of the cluster's revision.
     MarkChange(Look<Option<i64>>),
-    /// The only step for a deed that resembles the cue: why the scene does not begin.
+    /// Explains why an action that resembles the trigger does not start the scene. Must be the only step.
     Decline(String),
 }
 
-/// See the module's head.
+/// The state of a running scene.
 pub(crate) struct Play {
     scene: &'static Scene,
     steps: VecDeque<Step>,
-    /// The cue, and what came after it.
+    /// The trigger and all later client actions.
     deeds: Vec<Deed>,
     deed_bytes: usize,
     mark: Option<Moment>,
-    /// The line of the first step, once it is entered.
+    /// The command of the current step, while it is running.
     pending: Option<(String, Pending)>,
     tries: u32,
     resumes_ns: u64,
     failure: Option<String>,
-    /// Why the first deed that resembled the cue did not begin the scene.
+    /// The first `Decline` message, if any.
     declined: Option<String>,
 }
 
@@ -71,7 +71,7 @@ impl Play {
         }
     }
 
-    /// Takes a deed; gives whether its answer is to be lost.
+    /// Records a client action. Returns whether its response must be dropped.
     pub(crate) fn see(&mut self, deed: Deed, world: &World) -> bool {
         if self.deeds.is_empty() {
             let Some(steps) = (self.scene.script)(&deed, world) else { return false };
@@ -96,17 +96,17 @@ impl Play {
         matches!(self.steps.front(), Some(Step::LoseAnswer))
     }
 
-    /// Whether it has begun and is not over.
+    /// Whether the scene has started and not yet finished.
     pub(crate) fn is_under_way(&self) -> bool {
         !self.steps.is_empty()
     }
 
-    /// When it goes on, if it waits for a time.
+    /// Returns the time at which the scene continues, if it is in a timed wait.
     pub(crate) fn due_ns(&self, now_ns: u64) -> Option<u64> {
         (self.resumes_ns > now_ns).then_some(self.resumes_ns)
     }
 
-    /// Takes the steps that are due.
+    /// Executes the steps that are due.
     pub(crate) fn advance(&mut self, world: &mut World) {
         while world.now_ns() >= self.resumes_ns
             && let Some(step) = self.steps.pop_front()
@@ -115,12 +115,12 @@ impl Play {
                 return self.steps.push_front(step);
             }
             if self.steps.is_empty() && self.mark.is_some() {
-                log("scene: over; `report` or the end of the run says what the program did");
+                log("scene: finished; enter `report` or end the run to see how the client reacted");
             }
         }
     }
 
-    /// Gives whether the step is done.
+    /// Executes a step and returns whether it has finished.
     fn take(&mut self, step: &Step, world: &mut World) -> bool {
         match step {
             Step::Enter(line) => return self.enter(line, world),
@@ -167,23 +167,25 @@ impl Play {
         true
     }
 
-    /// What the program did so far, or why there is nothing to say.
+    /// Returns the report so far, or the reason why there is no report.
     pub(crate) fn report(&self) -> Result<String, String> {
         let Scene { name, cue, report, .. } = self.scene;
         if let Some(failure) = &self.failure {
-            return Err(format!("{name} could not go on: {failure}"));
+            return Err(format!("{name} was aborted: {failure}"));
         }
         let declined = self.declined.as_ref().map_or_else(String::new, |why| format!("\n  {why}"));
-        let waits = || format!("{name} has not begun: it waits until a program {cue}{declined}");
+        let waits = || format!("{name} has not started: waiting until a client {cue}{declined}");
         let (cue, deeds) = self.deeds.split_first().ok_or_else(waits)?;
-        let mark = self.mark.ok_or_else(|| format!("{name} was ended too early"))?;
+        let mark = self.mark.ok_or_else(|| {
+            format!("{name} has no report: the run ended before the scene finished")
+        })?;
         let mut lines = report(&Seen { cue, mark, deeds });
         if self.deed_bytes >= DEED_BYTES_MAX {
             lines.push(format!(
-                "(only its first {} requests and events were looked at)",
+                "(the report covers only the first {} requests and events)",
                 deeds.len()
             ));
         }
-        Ok(format!("{name}: the program\n  {}", lines.join("\n  ")))
+        Ok(format!("{name}: the client\n  {}", lines.join("\n  ")))
     }
 }

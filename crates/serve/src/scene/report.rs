@@ -1,4 +1,4 @@
-//! What a program did in a scene. Each line continues "the program …".
+//! Writes the report of each scene. Every report line continues the sentence "the client …".
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use sim::World;
 use super::deed::{Deed, Did};
 use super::script::changed_key;
 
-/// A time, and the highest revision that a server had then.
+/// A virtual time and the highest revision of any server at that time.
 #[derive(Clone, Copy)]
 pub(super) struct Moment {
     at_ns: u64,
@@ -21,12 +21,12 @@ impl Moment {
     }
 }
 
-/// What a report is made from.
+/// The input of a report.
 #[derive(Clone, Copy)]
 pub(super) struct Seen<'a> {
     pub(super) cue: &'a Deed,
     pub(super) mark: Moment,
-    /// Since the cue.
+    /// The client actions after the trigger.
     pub(super) deeds: &'a [Deed],
 }
 
@@ -43,7 +43,7 @@ impl<'a> Seen<'a> {
         self.all(did).filter(|one| one.at_ns >= self.mark.at_ns)
     }
 
-    /// Between the mark and a deed.
+    /// Formats the time between the mark and an action.
     fn time(&self, deed: &Deed) -> String {
         let time = Duration::from_nanos(deed.at_ns.abs_diff(self.mark.at_ns));
         format!("{:.1} s", time.as_secs_f64())
@@ -59,13 +59,13 @@ fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// The verdict, and those of the other lines that apply.
+/// Returns the main finding, followed by the optional lines that apply.
 fn lines<const N: usize>(first: String, more: [Option<String>; N]) -> Vec<String> {
     [first].into_iter().chain(more.into_iter().flatten()).collect()
 }
 
 pub(super) fn lost_lease(seen: &Seen<'_>) -> Vec<String> {
-    lost_hold(seen, "its lease had run out")
+    lost_hold(seen, "its lease had expired")
 }
 
 pub(super) fn lost_session(seen: &Seen<'_>) -> Vec<String> {
@@ -74,26 +74,25 @@ pub(super) fn lost_session(seen: &Seen<'_>) -> Vec<String> {
 
 fn lost_hold(seen: &Seen<'_>, loss: &str) -> Vec<String> {
     let held = seen.cue.name();
-    // Giving back what it has lost does no harm.
+    // Releasing a lock that is already lost is harmless.
     let is_work = |one: &&Deed| one.key != seen.cue.key;
     let mut unheld = seen.after(Did::Write).take_while(|one| !one.is_held).filter(is_work);
     let verdict = match unheld.next() {
         Some(first) => {
             let (time, all) = (seen.time(first), counted(1 + unheld.count(), "write"));
             format!(
-                "wrote {time} after {loss}: {all} without {held}, the first to {}",
+                "wrote {time} after {loss}: {all} without holding {held}, the first to {}",
                 first.name()
             )
         }
-        None => format!("made no write without {held} after {loss}"),
+        None => format!("did not write without holding {held} after {loss}"),
     };
     let refused = seen.after(Did::Refused).find(is_work);
-    let refused =
-        refused.map(|one| format!("had a write to {} refused by its condition", one.name()));
+    let refused = refused.map(|one| format!("had a conditional write to {} rejected", one.name()));
     let told = seen.after(Did::Expired).next();
     let told = told.map(|one| format!("was notified of the loss after {}", seen.time(one)));
     let again = seen.after(Did::Write).find(|one| one.is_held);
-    let again = again.map(|one| format!("took {} after {}", one.name(), seen.time(one)));
+    let again = again.map(|one| format!("acquired {} after {}", one.name(), seen.time(one)));
     lines(verdict, [refused, told, again, seen.errors()])
 }
 
@@ -110,12 +109,12 @@ pub(super) fn compacted_watch(seen: &Seen<'_>) -> Vec<String> {
     };
     let cancels = seen.after(Did::Compacted).count();
     let cancels =
-        (cancels > 0).then(|| format!("had its watch cancelled {}", counted(cancels, "time")));
+        (cancels > 0).then(|| format!("had its watch canceled {}", counted(cancels, "time")));
     let is_live = |one: &Deed| one.covers(&key) && !(1..revision).contains(&one.revision);
     let watch = if seen.after(Did::Watch).any(is_live) {
-        "watched again"
+        "created a new watch"
     } else {
-        "was left without a watch"
+        "did not create a working watch again"
     };
     lines(verdict, [cancels, Some(watch.to_owned())])
 }
@@ -125,13 +124,13 @@ pub(super) fn lost_answer(seen: &Seen<'_>) -> Vec<String> {
     let again = seen.deeds.iter().find(|one| one.digest == cue.digest && one.did != Did::Failed);
     let verdict = match again.map(|one| (one.did, one.name(), seen.time(one))) {
         Some((Did::Write, second, _)) if cue.is_sequential => {
-            format!("made its node twice: {name} and {second}")
+            format!("created its node twice: {name} and {second}")
         }
         Some((Did::Write, _, time)) => {
             format!("repeated its write to {name} after {time}: it took effect twice")
         }
         Some((_, _, time)) => format!(
-            "repeated its write to {name} after {time} and was refused: the first had taken effect"
+            "repeated its write to {name} after {time} and was rejected: the first attempt had taken effect"
         ),
         None => format!("did not repeat its write to {name}, which had taken effect"),
     };
@@ -149,8 +148,8 @@ pub(super) fn silent_watch(seen: &Seen<'_>) -> Vec<String> {
     };
     let verdict = match seen.deeds.iter().filter(|one| one.at_ns >= seen.mark.at_ns).find(shows_it)
     {
-        Some(one) => format!("learned of a change of {name} {} late", seen.time(one)),
-        None => format!("never learned of a change of {name}"),
+        Some(one) => format!("saw a change to {name} {} late", seen.time(one)),
+        None => format!("never saw the change to {name}"),
     };
     let moved = seen.all(Did::Watch).filter(|one| one.covers(&key) && one.node != seen.cue.node);
     let moved = moved.filter_map(|one| one.node).last().map_or_else(
@@ -168,11 +167,11 @@ pub(super) fn stale_read(seen: &Seen<'_>) -> Vec<String> {
     let all = counted(reads().count(), "read");
     let verdict = match stale().last() {
         Some(last) => format!(
-            "got a stale {name} in {} of {all}, up to {} after it had changed",
+            "got a stale value of {name} in {} of {all}, up to {} after it had changed",
             stale().count(),
             seen.time(last)
         ),
-        None => format!("got no stale {name} in {all}"),
+        None => format!("got no stale value of {name} in {all}"),
     };
     lines(verdict, [seen.errors()])
 }
@@ -184,35 +183,35 @@ pub(super) fn restored_backup(seen: &Seen<'_>) -> Vec<String> {
     let ahead = seen.after(Did::Watch).next().filter(|one| one.revision > revision + 1);
     let ahead = ahead.map(|one| {
         format!(
-            "watched {} from revision {}, and gets no events before that",
+            "watched {} from revision {}, so it misses all events before that revision",
             one.name(),
             one.revision
         )
     });
     let read = seen.after(Did::Read).next().map_or_else(
-        || "read nothing again".to_owned(),
+        || "did not read any key again".to_owned(),
         |one| format!("read {} again after {}", one.name(), seen.time(one)),
     );
-    let verdict = format!("lost {lost} when the cluster went back to revision {revision}");
+    let verdict = format!("lost {lost} when the cluster was restored to revision {revision}");
     lines(verdict, [ahead, Some(read), seen.errors()])
 }
 
 pub(super) fn early_restart(seen: &Seen<'_>) -> Vec<String> {
     let name = seen.cue.name();
     let Some(session) = seen.before(Did::Session).last() else {
-        return vec![format!("began no second session before {name} was gone")];
+        return vec![format!("did not open a second session before {name} was deleted")];
     };
     let verdict = match seen.all(Did::Write).find(|one| one.is_held && one.at_ns > session.at_ns) {
         Some(one) if one.at_ns < seen.mark.at_ns => {
-            format!("held {} beside the old {name} for {}", one.name(), seen.time(one))
+            format!("held both {} and the old {name} for {}", one.name(), seen.time(one))
         }
         Some(one) => {
-            format!("created {} {} after the old node was gone", one.name(), seen.time(one))
+            format!("created {} {} after the old node was deleted", one.name(), seen.time(one))
         }
-        None => format!("did not create {name} again after the old node was gone"),
+        None => format!("did not create {name} again after the old node was deleted"),
     };
     let began =
-        format!("began its new session {} before the old node was gone", seen.time(session));
+        format!("opened its new session {} before the old node was deleted", seen.time(session));
     let found = seen.before(Did::Refused).find(|one| one.key == seen.cue.key);
     lines(verdict, [Some(began), found.map(|_| format!("got NodeExists for {name}"))])
 }
@@ -227,12 +226,14 @@ pub(super) fn moved_session(seen: &Seen<'_>) -> Vec<String> {
                 one.node.map_or_else(|| "another server".to_owned(), |node| node.to_string());
             format!("moved its session to {node} {} after its server was killed", seen.time(one))
         }
-        None => format!("did not move its session to another server: {name} ends with it"),
+        None => format!(
+            "did not move its session to another server: {name} is deleted when the session expires"
+        ),
     };
     let told = seen.after(Did::Expired).next();
     let told = told.map(|one| format!("was notified of the expiry after {}", seen.time(one)));
     let new = seen.after(Did::Session).next();
-    let new = new.map(|one| format!("began a new session after {}", seen.time(one)));
+    let new = new.map(|one| format!("opened a new session after {}", seen.time(one)));
     let found = seen.after(Did::Refused).find(|one| one.is_held && one.key == seen.cue.key);
     let found = found.map(|_| format!("created {name} again and got NodeExists"));
     let second = seen.after(Did::Write).find(|one| one.is_held);
@@ -248,7 +249,7 @@ pub(super) fn single_watch(seen: &Seen<'_>) -> Vec<String> {
     let events = counted(seen.all(Did::Event).filter(is_own).count(), "event");
     let again = if reads().any(|one| one.watching.is_some()) { "set" } else { "did not set" };
     vec![
-        format!("{verdict} the last change of {name}"),
+        format!("{verdict} the last change to {name}"),
         format!("got {events} for 4 changes"),
         format!("{again} its watch again"),
     ]

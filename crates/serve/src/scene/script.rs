@@ -1,4 +1,4 @@
-//! What each scene does. A script gives nothing for a deed that is not its cue.
+//! Defines the steps of each scene. A script returns `None` for a client action that is not its trigger.
 
 use etcd::proto::rpc::PutRequest;
 use prost::Message as _;
@@ -13,13 +13,13 @@ use super::play::Step;
 use super::report::Moment;
 use crate::etcd::{asks, readable};
 
-/// Time for an answer to reach the program, and for a write to reach all servers.
+/// Time for a response to reach the client, and for a write to reach all servers.
 const SETTLE: Step = Step::Wait(200 * MILLISECOND_NS);
-/// How long a server stays cut off: longer than its requests take to time out.
+/// How long a server stays isolated. This is longer than its request timeout.
 const OUTAGE: Step = Step::Wait(10 * SECOND_NS);
-/// How long a program stays cut off after it has lost what it held.
+/// How long a client stays isolated after its lease or session has expired.
 const OVERTIME: Step = Step::Wait(2 * SECOND_NS);
-/// The key or node that a scene writes as its own, and the value.
+/// The name and value of the keys and nodes that scenes create.
 const OWN: &str = "quorarium";
 
 fn enter(line: impl Into<String>) -> Step {
@@ -27,7 +27,7 @@ fn enter(line: impl Into<String>) -> Step {
     Step::Enter(Box::new(move |_| line.clone()))
 }
 
-/// The etcd server that was asked.
+/// Returns the etcd server that received the trigger.
 fn server(cue: &Deed) -> Node {
     cue.node.unwrap_or(Node(1))
 }
@@ -36,7 +36,7 @@ fn others(node: Node) -> [Node; 2] {
     [Node(node.0 % 3 + 1), Node((node.0 + 1) % 3 + 1)]
 }
 
-/// As the leader has it; `None` without a leader.
+/// Whether the key exists on the leader. Returns `None` if there is no leader.
 fn exists(world: &World, key: &[u8]) -> Option<bool> {
     let leader = world.machine(world.leader()?).server().filter(|one| !one.is_booting())?;
     Some(leader.value(key).is_some())
@@ -46,7 +46,7 @@ fn holds(cue: &Deed) -> bool {
     cue.did == Did::Write && cue.is_held
 }
 
-/// A lock that was given back before the cut is not lost.
+/// Requires that the key still exists. A lock that the client has already released cannot be lost.
 fn still_held(cue: &Deed) -> Step {
     let key = cue.key.clone();
     Step::Require(Box::new(move |world| exists(world, &key) == Some(true)))
@@ -57,13 +57,13 @@ fn until_gone(cue: &Deed) -> Step {
     Step::Until(Box::new(move |world| exists(world, &key) == Some(false)))
 }
 
-/// The key that a scene changes in what a program reads or watches.
+/// Picks the key to change within the range that the client reads or watches.
 pub(super) fn changed_key(cue: &Deed) -> Vec<u8> {
     let inside = [&cue.key, OWN.as_bytes()].concat();
     if cue.covers(&inside) { inside } else { cue.key.clone() }
 }
 
-/// A key that exists keeps value and lease: the program may not be able to read another value.
+/// Writes the key. An existing key keeps its value and lease, because the client may fail to parse another value.
 fn change(cue: &Deed) -> Step {
     let key = changed_key(cue);
     Step::Enter(Box::new(move |world| {
@@ -90,12 +90,12 @@ fn bounce(node: Node) -> [Step; 2] {
     [enter(format!("kill {node}")), enter(format!("restart {node}"))]
 }
 
-/// To the servers, a process that stands still is one that is cut off.
+/// Simulates a paused client by isolating it. The servers cannot tell the difference.
 pub(super) fn silent_holder(cue: &Deed, _: &World) -> Option<Vec<Step>> {
     holds(cue).then(|| lose_hold(cue, vec![enter("isolate client all")]))
 }
 
-/// The program is on the small side of a partition, with a server that still answers.
+/// Puts the client on the minority side of a partition, with a server that still responds.
 pub(super) fn lease_partition(cue: &Deed, _: &World) -> Option<Vec<Step>> {
     let node = server(cue);
     let mut cut = vec![enter(format!("isolate {node}"))];
@@ -133,7 +133,7 @@ pub(super) fn double_create(cue: &Deed, world: &World) -> Option<Vec<Step>> {
     is_cue.then(|| writer_at(world, Zxid(cue.revision)))?.map(lose_answer_at)
 }
 
-/// The ZooKeeper server at which the client of a recent transaction is connected.
+/// Returns the ZooKeeper server connected to the client that issued a recent transaction.
 fn writer_at(world: &World, zxid: Zxid) -> Option<Node> {
     if !world.has_connections() {
         return Some(Node(1));
@@ -181,7 +181,7 @@ pub(super) fn restored_backup(cue: &Deed, world: &World) -> Option<Vec<Step>> {
     Some(steps)
 }
 
-/// The program's server is gone until the session has found another one, or has ended.
+/// Kills the client's server, and restarts it after the session has moved or expired.
 pub(super) fn moved_session(cue: &Deed, world: &World) -> Option<Vec<Step>> {
     let path = String::from_utf8(cue.key.clone()).ok().filter(|_| holds(cue))?;
     let owner =
@@ -203,25 +203,25 @@ pub(super) fn moved_session(cue: &Deed, world: &World) -> Option<Vec<Step>> {
     ])
 }
 
-/// The servers of ZooKeeper that run.
+/// Returns the running ZooKeeper servers.
 fn ensemble(world: &World) -> impl Iterator<Item = (Node, View<'_>)> {
     let view = |node| Some((node, world.machine(node).server()?.zookeeper().server().view()));
     world.up().filter_map(view)
 }
 
-/// The server that has a connection of a session.
+/// Returns the server that a session is connected to.
 pub(super) fn connected_at(world: &World, session: i64) -> Option<Node> {
     let has_it = |(_, view): &(_, View<'_>)| view.connections().any(|one| one.session == session);
     ensemble(world).find(has_it).map(|(node, _)| node)
 }
 
-/// Only its owner can restart a program.
+/// Asks the user to restart the client, because the scene cannot do that.
 pub(super) fn early_restart(cue: &Deed, _: &World) -> Option<Vec<Step>> {
-    let ask = Step::Say("kill your program with `kill -9` and start it again at once");
+    let ask = Step::Say("kill your client with `kill -9` and restart it immediately");
     holds(cue).then(|| vec![SETTLE, still_held(cue), ask, until_gone(cue), Step::Mark])
 }
 
-/// Three changes before the program can react, and a fourth when it has had time to.
+/// Changes the node three times before the client can react, and a fourth time after a pause.
 pub(super) fn single_watch(cue: &Deed, world: &World) -> Option<Vec<Step>> {
     let path =
         String::from_utf8(cue.key.clone()).ok().filter(|path| !path.starts_with("/zookeeper"))?;
@@ -229,7 +229,7 @@ pub(super) fn single_watch(cue: &Deed, world: &World) -> Option<Vec<Step>> {
     let [odd, even] = match watching {
         Watching::Persistent => {
             return Some(vec![Step::Decline(format!(
-                "the watch on {} is persistent: it never has to be set again, so this scene does not apply to it",
+                "the watch on {} is persistent; this scene applies only to one-time watches",
                 cue.name()
             ))]);
         }

@@ -1,4 +1,4 @@
-//! Each scene against a careless program, and some against a careful one; in virtual time, without ports.
+//! Runs each scene against a careless client, and some against a careful client, in virtual time and without ports.
 
 use std::sync::Arc;
 
@@ -81,7 +81,7 @@ impl Run {
         self.frame(Call::first, Writer::default().int(0).long(0).int(10_000).long(0).buffer(None))
     }
 
-    /// Goes on with its session at another server.
+    /// Resumes the session on another server.
     fn move_to(&mut self, server: u32) -> &mut Run {
         let view = self.world.machine(Node(server)).server().unwrap().zookeeper().server().view();
         let session = *view.database().unwrap().sessions.keys().next().unwrap();
@@ -117,10 +117,10 @@ impl Run {
 fn a_write_without_the_lease_is_reported_and_one_under_a_new_lease_is_not() {
     for scene in ["paused-holder", "lease-partition"] {
         let mut run = Run::of(scene);
-        run.send("lease grant 3 --id 7").reports("has not begun");
-        run.send("put lock me --lease 7").finish().send("del lock").reports("made no write");
+        run.send("lease grant 3 --id 7").reports("has not started");
+        run.send("put lock me --lease 7").finish().send("del lock").reports("did not write");
         run.send("put work 1").send("lease grant 60 --id 8").send("put lock me --lease 8");
-        run.send("put work 2").reports("after its lease had run out: 1 write without lock");
+        run.send("put work 2").reports("after its lease had expired: 1 write without holding lock");
     }
 }
 
@@ -128,15 +128,15 @@ fn a_write_without_the_lease_is_reported_and_one_under_a_new_lease_is_not() {
 fn a_lock_that_is_given_back_at_once_is_no_cue() {
     let mut run = Run::of("paused-holder");
     run.send("lease grant 3 --id 7").send("put lock me --lease 7").send("del lock");
-    run.finish().reports("has not begun");
+    run.finish().reports("has not started");
 }
 
 #[test]
 fn a_watch_below_the_compaction_needs_a_new_read() {
     let mut run = Run::of("compacted-watch");
     run.send(WATCH).finish().send(WATCH_FROM_2).wait(SECOND_NS);
-    run.reports("missed a change").reports("cancelled 1 time\n  was left without a watch");
-    run.send("get a").send(WATCH).reports("read a again").reports("watched again");
+    run.reports("missed a change").reports("canceled 1 time\n  did not create a working watch");
+    run.send("get a").send(WATCH).reports("read a again").reports("created a new watch");
 }
 
 #[test]
@@ -153,14 +153,14 @@ fn a_server_that_is_cut_off_is_late_with_events_and_stale_in_serializable_reads(
     Run::of("silent-watch").send(WATCH).finish().reports("s late\n  did not move");
     let mut run = Run::of("stale-read");
     run.send("get a").wait(5 * SECOND_NS).send("get a --consistency=s").finish().send("get a");
-    run.reports("got a stale a in 1 of 2 reads");
+    run.reports("got a stale value of a in 1 of 2 reads");
 }
 
 #[test]
 fn a_restored_backup_loses_what_came_after_it() {
     let mut run = Run::of("restored-backup");
     run.send("put a 1").wait(SECOND_NS).send("put a 2").finish().send("get a");
-    run.reports("lost 1 acknowledged write when the cluster went back to revision 2\n  read a");
+    run.reports("lost 1 acknowledged write when the cluster was restored to revision 2\n  read a");
     assert_eq!(run.world.up().count(), 3);
 }
 
@@ -168,7 +168,7 @@ fn a_restored_backup_loses_what_came_after_it() {
 fn an_ephemeral_node_belongs_to_the_old_session() {
     let mut run = Run::of("expired-session");
     run.connect().create("/lock", 1).finish().connect().create("/work", 0);
-    run.reports("after its session had expired: 1 write without /lock, the first to /work");
+    run.reports("after its session had expired: 1 write without holding /lock, the first to /work");
     let mut run = Run::of("early-restart");
     run.connect().create("/me", 1).wait(5 * SECOND_NS).connect().create("/me", 1).finish();
     run.reports("did not create /me again").reports("NodeExists");
@@ -182,7 +182,7 @@ fn a_watch_that_is_not_set_again_misses_later_changes() {
         read.int(1).int(get_data_or_children).string("/a").bool(true);
         let mut run = Run::of("single-watch");
         run.connect().create("/a", 0).frame(Call::request, &read).finish();
-        run.reports("missed the last change of /a\n  got 1 event for 4 changes\n  did not set");
+        run.reports("missed the last change to /a\n  got 1 event for 4 changes\n  did not set");
     }
 }
 
@@ -195,7 +195,7 @@ fn a_session_that_moves_keeps_its_node_and_one_that_does_not_loses_it() {
     let mut run = Run::of("moved-session");
     run.connect().create("/me", 1).finish().connect().create("/me", 1);
     run.reports("did not move its session")
-        .reports("began a new session")
+        .reports("opened a new session")
         .reports("created /me after");
 }
 
@@ -215,7 +215,9 @@ fn in_an_ensemble_a_session_expires_at_a_follower_and_at_the_leader() {
     for server in [2, 3] {
         let mut run = Run::in_ensemble("expired-session", server);
         run.connect().create("/lock", 1).finish().connect().create("/work", 0);
-        run.reports("after its session had expired: 1 write without /lock, the first to /work");
+        run.reports(
+            "after its session had expired: 1 write without holding /lock, the first to /work",
+        );
         let mut run = Run::in_ensemble("early-restart", server);
         run.connect().create("/me", 1).wait(5 * SECOND_NS).connect().create("/me", 1).finish();
         run.reports("did not create /me again").reports("NodeExists");
@@ -229,8 +231,8 @@ fn in_an_ensemble_a_client_that_reads_again_sees_the_last_change() {
         read.int(1).int(get_data_or_children).string("/a").bool(true);
         let mut run = Run::in_ensemble("single-watch", server);
         run.connect().create("/a", 0).frame(Call::request, &read).finish();
-        run.reports("missed the last change of /a\n  got 1 event for 4 changes\n  did not set");
-        run.frame(Call::request, &read).reports("read the last change of /a");
+        run.reports("missed the last change to /a\n  got 1 event for 4 changes\n  did not set");
+        run.frame(Call::request, &read).reports("read the last change to /a");
     }
 }
 
@@ -242,7 +244,7 @@ fn a_persistent_watch_is_explained_and_a_later_one_time_watch_begins_the_scene()
         run.frame(Call::request, Writer::default().int(1).int(106).string("/a").int(mode));
         run.reports("sets a one-time watch").reports("the watch on /a is persistent");
         run.frame(Call::request, Writer::default().int(1).int(4).string("/b").bool(true));
-        run.finish().reports("missed the last change of /b");
+        run.finish().reports("missed the last change to /b");
     }
 }
 

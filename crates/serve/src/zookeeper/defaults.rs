@@ -12,7 +12,7 @@ use sim::{Action, Scenario};
 use zookeeper::request::{CreateMode, Request, Write};
 use zookeeper::server::Said;
 
-/// Fills in the settings that a ZooKeeper scenario leaves open.
+/// Fills in the ZooKeeper settings that the scenario does not set.
 pub(crate) fn set_defaults(scenario: &mut Scenario) {
     let Settings::Zookeeper(mut settings) = scenario.cluster.engine.clone() else { return };
     // A client that passes here must not fail on a real server with default settings.

@@ -1,7 +1,8 @@
-//! ZooKeeper's client protocol: frames both ways, each with its length in front.
+//! Serves ZooKeeper's client protocol, which uses length-prefixed frames in both directions.
 //!
-//! A connection is a stream of the world, and each frame of the client an action on it. What frames mean is the
-//! server's business (`zookeeper::wire`). A web page gets nowhere: the first four bytes of HTTP are too great a length.
+//! Each connection is a stream in the simulation, and each client frame is an action on that stream. The simulated
+//! server parses the frames (`zookeeper::wire`). Web pages cannot use the port, because the first four bytes of an HTTP
+//! request exceed the frame length limit.
 
 mod defaults;
 mod last_request;
@@ -34,16 +35,16 @@ use crate::room::{self, Room};
 
 /// `zookeeper.nio.sessionlessCnxnTimeout`: how long a client may take for its first frame.
 const FIRST_FRAME: Duration = Duration::from_secs(10);
-/// A client that reads nothing for so long loses its connection.
+/// Write timeout. A client that stops reading for this long loses its connection.
 const WRITE: Duration = Duration::from_mins(1);
-/// How long a client is given to read the last answer and close.
+/// Time for a client to read the last response and close the connection.
 const LINGER: Duration = Duration::from_secs(1);
-/// Requests of one connection without an answer; further ones wait in the socket.
+/// Maximum outstanding requests per connection. Further requests wait in the socket.
 const OUTSTANDING_MAX: usize = 128;
-/// Messages that wait for a client. One transaction can fire a watch on each node of a large session.
+/// Maximum messages queued for a client. One transaction can trigger a watch on every node of a large session.
 const UNREAD_MAX: usize = 1 << 16;
 
-/// A request without an answer: when it came, and its memory.
+/// The arrival time and memory reservation of an outstanding request.
 type Outstanding = (Instant, Room);
 
 struct Connection<'a> {
@@ -53,9 +54,9 @@ struct Connection<'a> {
 
 /// Serves a connection until either side closes it.
 pub(crate) async fn serve(client: &Client, traffic: &Shared<Traffic>, stream: &mut TcpStream) {
-    // As a real server, it closes without a word whatever went wrong.
+    // Like real ZooKeeper, close the connection on any error without sending a message.
     let _ = Connection { client, traffic }.run(stream).await;
-    // Closing with unread bytes would reset the connection, and with it the last answer.
+    // Closing with unread bytes would reset the connection and discard the last response.
     let _ = stream.shutdown().await;
     let _ = timeout(LINGER, tokio::io::copy(stream, &mut tokio::io::sink())).await;
 }
@@ -82,7 +83,8 @@ impl Connection<'_> {
         }
     }
 
-    /// `isolate client N` follows the session of that connection, or the client would just connect again.
+    /// Blocks a reconnecting session while its previous connection is isolated. Otherwise a client could escape
+    /// `isolate client N` by reconnecting.
     async fn wait_out_cut(&self, first: &Call, stream: &TcpStream) -> Option<()> {
         let Said::Connect(connect) = first.said() else { return Some(()) };
         let Some(last) = self.traffic.lock().last_connection(connect.session) else {
@@ -124,7 +126,7 @@ impl Connection<'_> {
     ) -> io::Result<()> {
         let mut to = BufWriter::new(to);
         while let Some(next) = heard.recv().await {
-            // The process is gone; how the client finds out depends on its machine.
+            // The server process has exited. The machine's state determines how the connection ends.
             let Heard::Answer(answer) = next else { return std::future::pending().await };
             let WatchAnswer::Frame(frame) = answer.zookeeper() else { continue };
             let Some(payload) = frame.payload() else { break };

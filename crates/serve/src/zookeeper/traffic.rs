@@ -1,4 +1,4 @@
-//! What went through the ports since `serve` began, or since `srst` and `crst`.
+//! Counts packets and latencies on the ZooKeeper ports since `serve` started, or since the last `srst` or `crst`.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant, SystemTime};
@@ -8,16 +8,16 @@ use sim::scenario::Node;
 
 use super::last_request::LastRequest;
 
-/// Sessions whose last connection is remembered; the oldest are forgotten.
+/// Number of sessions whose last connection is tracked. The lowest session IDs are evicted first.
 const SESSIONS_MAX: usize = 10_000;
 
-/// See the module's head.
+/// The counters of all servers and connections.
 #[derive(Debug)]
 pub(crate) struct Traffic {
     /// The origin of the monotonic clock that `cons` reports.
     started: Instant,
     pub(super) servers: BTreeMap<Node, Counts>,
-    /// By their numbers.
+    /// Counters by client number.
     pub(super) connections: BTreeMap<u32, Counted>,
     last_connections: BTreeMap<i64, u32>,
 }
@@ -33,12 +33,12 @@ impl Default for Traffic {
     }
 }
 
-/// One connection.
+/// The counters and session of one connection.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Counted {
     pub(super) counts: Counts,
     pub(super) queued: u64,
-    /// With its timeout in milliseconds.
+    /// The session ID and its timeout in milliseconds.
     pub(super) session: Option<(i64, i32)>,
     /// When its first frame arrived.
     pub(super) established: Option<SystemTime>,
@@ -82,7 +82,7 @@ impl Traffic {
         self.servers.entry(node).or_default().received += 1;
     }
 
-    /// An event has no latency.
+    /// Counts a sent frame. `latency` is `None` for a watch event.
     pub(super) fn sent(
         &mut self,
         node: Node,

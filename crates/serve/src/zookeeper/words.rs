@@ -1,7 +1,9 @@
-//! Four-letter words: four letters in place of the first length, answered with a text.
+//! Serves ZooKeeper's four-letter words. The client sends four letters in place of the first frame length, and gets a
+//! text response.
 //!
-//! They only look at a server, so they are no actions, and a health check does not fill the recording. Figures that
-//! only a JVM has are left out.
+//! These commands only read server state. They are not recorded as actions, so health checks do not fill the recording.
+//! JVM metrics are omitted.
+//!
 //! Source: release-3.8, `server/command/`.
 
 use std::collections::BTreeMap;
@@ -17,10 +19,10 @@ use crate::connection::Client;
 use crate::limit::CONNECTIONS_MAX;
 use crate::peers::{Peer, Shared};
 
-/// Clients take the release from the front, and some insist on the rest.
+/// Clients parse the release from the start of this string, and some also require the build date.
 const VERSION: &str = "3.8.0-quorarium, built on 2024-01-01 00:00 UTC";
 
-/// What a word can look at.
+/// The server state that a four-letter word can read.
 struct Server<'a> {
     view: View<'a>,
     traffic: &'a mut Traffic,
@@ -31,7 +33,7 @@ struct Server<'a> {
     now_ns: u64,
 }
 
-/// The answer; `None` if these bytes are no word.
+/// Returns the response, or `None` if the bytes are not a known four-letter word.
 pub(super) async fn answer(
     word: [u8; 4],
     client: &Client,
@@ -130,7 +132,7 @@ impl Server<'_> {
         )
     }
 
-    /// Sessions with paths. A real server lists no watches on children either.
+    /// Returns (session, path) pairs. Like real ZooKeeper, it omits child watches.
     fn watches(&self) -> impl Iterator<Item = (String, String)> {
         self.view.connections().flat_map(|one| {
             let on_data = self.view.watches(one.id).filter(|(_, what)| *what != "children");

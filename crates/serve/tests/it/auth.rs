@@ -1,4 +1,4 @@
-//! Users, roles and tokens, beside the real etcd 3.4.
+//! Compares users, roles and tokens with real etcd 3.4.
 
 use std::net::SocketAddr;
 
@@ -62,7 +62,7 @@ kv/range {"key":"YQ=="}
 auth/authenticate {"name":"root","password":"new"}
 auth/disable {}"#;
 
-/// The status and first line of an answer. A token in it replaces the one that was given.
+/// Returns a response's status and first line. A token in the response replaces the current token.
 fn call(server: SocketAddr, token: &mut String, line: &str) -> (String, Value) {
     let (path, body) = line.split_once(' ').unwrap();
     let is_anonymous = token.is_empty() || path == "auth/authenticate";

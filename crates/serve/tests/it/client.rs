@@ -1,4 +1,4 @@
-//! A client of gRPC that sends any bytes, and shows all that comes back.
+//! A test gRPC client that sends arbitrary bytes and returns the full response.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use tokio::runtime::Runtime;
 
 type Body = http_body_util::combinators::BoxBody<Bytes, std::convert::Infallible>;
 
-/// Nothing here takes longer.
+/// Timeout for every operation.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// One connection.
@@ -39,12 +39,12 @@ impl Client {
         Client { runtime, sender }
     }
 
-    /// A call with one message: all messages of the answer, and its end; `None` if the connection broke.
+    /// Makes a call with one message. Returns the response messages and the status, or `None` if the connection broke.
     pub(crate) fn call(&mut self, path: &str, message: &[u8]) -> Option<(Vec<Bytes>, Status)> {
         self.call_with(path, message, &[])
     }
 
-    /// The same with metadata.
+    /// Makes a call with metadata.
     pub(crate) fn call_with(
         &mut self,
         path: &str,
@@ -54,7 +54,7 @@ impl Client {
         self.call_unframed(path, framed(message), metadata)
     }
 
-    /// The same with any bytes as the body.
+    /// Makes a call with a raw body.
     pub(crate) fn call_unframed(
         &mut self,
         path: &str,
@@ -83,7 +83,7 @@ impl Client {
         self.open_with(path, Some(message), &[])
     }
 
-    /// The same with metadata. Without a message the server must answer unasked.
+    /// Opens a stream with metadata. If there is no message, the server must respond first.
     pub(crate) fn open_with(
         &mut self,
         path: &str,
@@ -115,7 +115,7 @@ impl Client {
     }
 }
 
-/// A stream both ways.
+/// A bidirectional stream.
 pub(crate) struct Stream {
     say: tokio::sync::mpsc::UnboundedSender<Bytes>,
     answer: Answer,

@@ -1,4 +1,4 @@
-//! Ports behave as those of real machines: closed, silent or reset.
+//! Tests that ports refuse, hang or reset like the ports of real machines.
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use crate::{cluster, enter, server};
 
-/// For an answer that must come, however slow the machine is.
+/// Timeout for an expected response, long enough for a slow host.
 const PATIENCE: Duration = Duration::from_mins(1);
-/// For one that must not.
+/// How long to wait for a response that must not arrive.
 const MOMENT: Duration = Duration::from_millis(300);
 
-/// What a server answers on a connection within a time.
+/// Returns the response that arrives on a connection within the timeout.
 fn asked(stream: &mut TcpStream, time: Duration) -> Result<String, ErrorKind> {
     stream.set_read_timeout(Some(time)).unwrap();
     let request = b"GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n";

@@ -1,4 +1,5 @@
-//! Malformed and unusual use of gRPC and HTTP. Each case has the answer of etcd 3.4.23, which the long tier checks.
+//! Tests malformed and unusual gRPC and HTTP requests. Each case expects the response of etcd 3.4.23, which the long
+//! tier verifies.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -15,7 +16,7 @@ const RANGE: &str = "etcdserverpb.KV/Range";
 const WATCH: &str = "etcdserverpb.Watch/Watch";
 const GET: &[u8] = b"\x0a\x01a";
 
-/// What is done at a server, and the answer as text.
+/// A request to a server, and the expected response as text.
 type Case = (&'static str, fn(SocketAddr) -> String, &'static str);
 
 const CASES: &[Case] = &[
@@ -187,6 +188,6 @@ fn edge_cases_have_the_answers_of_a_real_server() {
 #[ignore = "long tier: needs a real etcd"]
 fn a_real_server_gives_these_answers() {
     let Some(etcd) = Etcd::start("serve-real-edges") else { return };
-    // Two goroutines of a real stream notice its deadline, and the faster one sets the code.
+    // In real etcd, two goroutines detect a stream's deadline, and the faster one sets the code.
     check(|case| case(etcd.address).replace("4 context deadline", "2 context deadline"));
 }

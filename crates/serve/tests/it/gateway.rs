@@ -1,4 +1,4 @@
-//! The JSON gateway, beside that of the real etcd 3.4.
+//! Compares the JSON gateway with the gateway of real etcd 3.4.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -41,7 +41,7 @@ pub(crate) fn get(server: SocketAddr, path: &str) -> (u16, String) {
     send(server, &format!("GET {path} HTTP/1.0\r\n\r\n"))
 }
 
-/// The same for any request that ends its connection.
+/// Returns the status and body for any request that closes its connection.
 pub(crate) fn send(server: SocketAddr, request: &str) -> (u16, String) {
     let mut stream = TcpStream::connect(server).unwrap();
     stream.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
@@ -52,7 +52,7 @@ pub(crate) fn send(server: SocketAddr, request: &str) -> (u16, String) {
     (head.split(' ').nth(1).unwrap().parse().unwrap(), body.to_owned())
 }
 
-/// Without what names the server.
+/// Removes the fields that identify the server.
 fn comparable(line: String) -> Value {
     let mut value = serde_json::from_str(&line).unwrap_or(Value::String(line));
     for place in ["/header", "/result/header"] {

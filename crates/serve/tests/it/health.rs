@@ -1,5 +1,5 @@
-//! `/health`, `/livez`, `/readyz` and `/metrics` of 3.4.34. No real server of that release is packaged; these answers
-//! follow its source.
+//! Tests `/health`, `/livez`, `/readyz` and `/metrics` for etcd 3.4.34. That release is not packaged, so the expected
+//! responses come from its source.
 
 use crate::gateway::{get, post};
 use crate::{cluster, enter, server};

@@ -1,4 +1,4 @@
-//! A leader that is cut off from the other members: right after the cut, and once it has stepped down.
+//! Tests an isolated leader, both right after the partition and after it has stepped down.
 
 use std::net::SocketAddr;
 use std::thread;
@@ -14,8 +14,8 @@ const PUT: &[u8] = b"\x0a\x01a\x12\x011";
 const GET: &[u8] = b"\x0a\x01a";
 const HAS_LEADER: &[(&str, &str)] = &[("hasleader", "true")];
 
-/// What is asked of a server without a leader, and the answer of etcd 3.4.23. `DEADLINE` stands for the code of a
-/// deadline of the server's own and `HTTP` for its status, which depend on the release.
+/// Requests to a server without a leader, and the responses of etcd 3.4.23. `DEADLINE` stands for the code of a
+/// server-side deadline and `HTTP` for its HTTP status. Both depend on the release.
 type Case = (&'static str, fn(SocketAddr) -> String, &'static str);
 
 const AT_ONCE: &[Case] = &[
@@ -100,7 +100,7 @@ fn leads(at: SocketAddr) -> bool {
     get(at, "/metrics").1.contains("\netcd_server_is_leader 1\n")
 }
 
-/// Cuts the leader off and compares its answers. `deadline` are the values of `DEADLINE` and `HTTP`.
+/// Isolates the leader and compares its responses. `deadline` has the values for `DEADLINE` and `HTTP`.
 fn check(leader: SocketAddr, cut: impl FnOnce(), deadline: (&str, &str)) {
     let mut client = Client::new(leader);
     assert_eq!(
@@ -131,7 +131,7 @@ fn check(leader: SocketAddr, cut: impl FnOnce(), deadline: (&str, &str)) {
 }
 
 fn check_ours(settings: &str, deadline: (&str, &str)) {
-    // Its clock runs ten times as fast, with a leader that takes five times as long to notice.
+    // The clock runs ten times as fast, and the leader takes five times as long to detect the partition.
     let cluster = start(&format!("cluster etcd nodes=3 election=50 {settings}"), 10.0, &[]);
     let leader = (1..=3).map(|number| server(&cluster, number)).find(|at| leads(*at));
     check(leader.unwrap(), || drop(enter(&cluster, "isolate leader")), deadline);

@@ -1,4 +1,4 @@
-//! A client of our own against simulated servers on real ports: streams, errors, and servers that go away.
+//! Tests simulated servers on real ports with a custom client: streams, errors and server failures.
 #![allow(
     clippy::unwrap_used,
     reason = "a test stops where it cannot go on; the comparison is the claim"
@@ -53,7 +53,7 @@ fn server(cluster: &Cluster, number: usize) -> SocketAddr {
     cluster.endpoints()[number - 1].address
 }
 
-/// Enters a line that is done.
+/// Runs a command that must succeed.
 fn enter(cluster: &Cluster, line: &str) -> String {
     let answer = cluster.line().enter(line).unwrap();
     assert!(answer.ok, "{line}: {answer:?}");

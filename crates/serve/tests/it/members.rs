@@ -1,4 +1,4 @@
-//! Members that a client adds under peer URLs of its own.
+//! Tests members that a client adds with custom peer URLs.
 
 use serve::Cluster;
 

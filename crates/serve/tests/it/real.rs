@@ -1,4 +1,5 @@
-//! The same calls to the real etcd 3.4 of Debian, answered byte for byte alike but for who answers.
+//! Sends the same calls to simulated servers and Debian's etcd 3.4. The responses must match byte for byte, except for
+//! the server's identity.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -11,7 +12,7 @@ use crate::client::{Client, Status};
 use crate::gateway::get;
 use crate::{cluster_at, server};
 
-/// A real server; it ends with the test.
+/// A real etcd server, killed on drop.
 pub(crate) struct Etcd {
     process: Child,
     pub(crate) address: SocketAddr,
@@ -69,8 +70,8 @@ impl Drop for Etcd {
     }
 }
 
-/// A message without the headers of its answer, which name server and term; of those inside a transaction only the
-/// first.
+/// Removes the response headers, which contain the server ID and term. In a transaction, only the first nested header
+/// is removed.
 pub(crate) fn body(message: &Bytes) -> Bytes {
     let mut rest = message.clone();
     if rest.first() == Some(&0x0a) {
@@ -84,7 +85,7 @@ pub(crate) fn answered(client: &mut Client, path: &str, message: &[u8]) -> (Vec<
     (messages.iter().map(body).collect(), status)
 }
 
-/// In this order, since each sees what those before it did.
+/// The order matters, because each call sees the effects of the earlier calls.
 const CALLS: &[(&str, &[u8])] = &[
     ("KV/Put", b"\x0a\x01a\x12\x011"),
     ("KV/Put", b"\x0a\x01a\x12\x012\x20\x01"),
@@ -140,7 +141,7 @@ fn odd_calls_are_answered_as_by_a_real_server() {
     let Some(etcd) = Etcd::start("serve-real-etcd") else { return };
     let cluster = cluster_at(1.0);
     let mut real = Client::new(etcd.address);
-    // Leadership is moved by the leader alone, which is the real server too.
+    // Only the leader can transfer leadership, and the real server is a leader too.
     let leader = (1..=3).find(|number| {
         let status = crate::enter(&cluster, &format!("on n{number} endpoint status"));
         status.split(", ").nth(4) == Some("true")

@@ -1,4 +1,4 @@
-//! Calls with one answer and with many, and the words of refusals.
+//! Tests unary calls, streaming calls and their error messages.
 
 use crate::client::Client;
 use crate::{cluster, cluster_at, enter, server};
@@ -57,7 +57,7 @@ fn a_watch_stream_carries_several_watches_and_ends_each_alone() {
     assert_eq!(status, ok());
     let event = client.next(&mut stream).unwrap();
     assert!(event.windows(6).any(|part| part == b"\x0a\x01a\x10\x02\x18"), "{event:?}");
-    // Cancels the first, then asks for progress, which the second has made.
+    // Cancel the first watch, then request progress on the second.
     stream.say(b"\x12\x00");
     ends(&client.next(&mut stream).unwrap(), &[0x20, 1]);
     stream.say(b"\x1a\x00");
@@ -93,7 +93,7 @@ fn a_lock_is_given_to_one_after_the_other() {
     assert_eq!(status, ok());
     let key = &messages[0][messages[0].windows(2).position(|part| part == b"l/").unwrap()..];
     let held = client.call_with(lock, b"\x0a\x01l", &[("grpc-timeout", "1S")]);
-    // The client gives up, not the server; ours waits for the end of its own time.
+    // The client enforces this deadline. The test client waits until the server's deadline expires.
     assert_eq!(held.unwrap().1.0, 4, "another has it");
     let unlock = [&[0x0a, u8::try_from(key.len()).unwrap()], key].concat();
     assert_eq!(client.call("v3lockpb.Lock/Unlock", &unlock).unwrap().1, ok());
@@ -105,7 +105,7 @@ fn without_a_leader_a_call_that_requires_one_ends_at_once() {
     let cluster = cluster();
     enter(&cluster, "stop n2");
     enter(&cluster, "stop n3");
-    // The leader of before needs an election timeout to notice.
+    // The old leader needs an election timeout to detect the partition.
     while enter(&cluster, "on n1 endpoint status").matches("no leader").count() == 0 {}
     let mut client = Client::new(server(&cluster, 1));
     let leader = [("hasleader", "true")];

@@ -1,4 +1,4 @@
-//! ZooKeeper's port, frame by frame.
+//! Tests the ZooKeeper port with raw frames.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -11,7 +11,7 @@ use zookeeper::session::password_of;
 
 use crate::{enter, server, start};
 
-/// No session expires, however slow the machine is. The second port is that of `worker`.
+/// Sessions do not expire, even on a slow host. The second port belongs to the client `worker`.
 fn cluster() -> Cluster {
     start("cluster zookeeper minSessionTimeout=3600s maxSessionTimeout=3600s", 1.0, &["worker"])
 }

@@ -1,5 +1,5 @@
-//! The real etcd 3.4 of Debian, as tests start it: on loopback addresses and in folders of
-//! their own, ended by its process id.
+//! Starts Debian's etcd 3.4 for tests. Each server has its own loopback address and directory, and is stopped by
+//! process ID.
 
 use std::fs;
 use std::net::TcpStream;
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-/// Whether server and client are there; says so if not.
+/// Whether `etcd` and `etcdctl` are installed. Prints a message if not.
 pub(crate) fn has_programs() -> bool {
     let mut client = Command::new("etcdctl");
     client.env("ETCDCTL_API", "3").arg("version");
@@ -44,7 +44,7 @@ pub(crate) struct Server {
     child: Child,
     endpoint: String,
     log: PathBuf,
-    /// What we read of its directory before it started.
+    /// What the CLI read from the directory before the server started.
     booted: Value,
 }
 
@@ -65,7 +65,7 @@ impl Server {
             .args(["--listen-client-urls", &endpoint, "--advertise-client-urls", &endpoint])
             .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
             .args(["--initial-cluster", &format!("{name}={peer}"), "--logger", "zap"])
-            // Alone it has nobody to wait for.
+            // A single member does not have to wait for peers.
             .args(["--heartbeat-interval", "10", "--election-timeout", "100"])
             .args(flags)
             .stdout(Stdio::null())
@@ -80,7 +80,7 @@ impl Server {
     fn wait(&mut self) {
         let address = self.endpoint.trim_start_matches("http://").to_owned();
         for _ in 0..500 {
-            // It listens before it answers; to connect costs less than a client's whole life.
+            // The port opens before the server responds, and connecting is cheaper than running a client.
             let listens = TcpStream::connect(&address).is_ok();
             if listens && self.answers() {
                 return;
@@ -93,7 +93,7 @@ impl Server {
         panic!("no answer in 10 s: {}", fs::read_to_string(&self.log).unwrap_or_default());
     }
 
-    /// Also one that wants to know who asks.
+    /// A server that requires authentication also counts as responding.
     fn answers(&self) -> bool {
         let output = self.try_ctl(&["get", "no such key"]);
         let error = String::from_utf8_lossy(&output.stderr);
@@ -116,7 +116,7 @@ impl Server {
         serde_json::from_slice(&output.stdout).unwrap_or(Value::Null)
     }
 
-    /// It leads itself, in the term after the one that we read, and has all that was committed.
+    /// Checks that the server is the leader in the next term and has every committed entry.
     fn compare_status(&self, case: &str) {
         let status = &self.ctl(&["endpoint", "status"])[0]["Status"];
         assert_eq!(status["leader"], status["header"]["member_id"], "{case}: it leads itself");
@@ -144,7 +144,7 @@ impl Drop for Server {
     }
 }
 
-/// Keys and hash of a server are those that we read from `path`, its status that of its directory.
+/// Checks that the server's keys and hash match `path`, and that its status matches its directory.
 pub(crate) fn compare(case: &str, server: &Server, path: &str) {
     server.compare_status(case);
     let keys = ours(&["get", path, "--json"]);
@@ -165,7 +165,7 @@ pub(crate) fn compare(case: &str, server: &Server, path: &str) {
     assert_eq!(compact(&hash), compact(&theirs), "{case}");
 }
 
-/// The server writes, stops, and we read what it wrote to its directory.
+/// Writes through the server, stops it, and reads its directory back.
 pub(crate) fn goes_on(case: &str, server: Server, data: &Path) {
     write_more(&server);
     let before = server.ctl(&["endpoint", "hashkv"])[0]["HashKV"].clone();
@@ -192,7 +192,7 @@ fn write_more(server: &Server) {
     server.ctl(&["put", "acceptance/d", "5"]);
 }
 
-/// What `etcdctl snapshot status` says of a file.
+/// Returns the output of `etcdctl snapshot status` for a file.
 pub(crate) fn snapshot_status(path: &str) -> Value {
     let status = Command::new("etcdctl")
         .env("ETCDCTL_API", "3")
@@ -203,7 +203,7 @@ pub(crate) fn snapshot_status(path: &str) -> Value {
     serde_json::from_slice(&status.stdout).unwrap()
 }
 
-/// Lets `etcdctl` make a directory of a snapshot file.
+/// Restores a snapshot file with `etcdctl`.
 pub(crate) fn restore(path: &str, data: &Path) {
     let restored = Command::new("etcdctl")
         .env("ETCDCTL_API", "3")
