@@ -203,11 +203,11 @@ export const pictures = [
         await page.locator(".boot-steps", { hasText: "checksum OK: entry 4 of term 2" }).waitFor();
 
         await page.locator("#server-n1").click();
-        await until("the torn write, without a click", async () => (await says.innerText()).startsWith("cuts the last"));
+        await until("the torn write, without a click", async () => (await says.innerText()).includes("drop a torn write"));
         await page.locator(".record .hex").waitFor();
-        const torn = page.locator(".boot-steps [data-kind=gone]", { hasText: "cuts the last" });
+        const torn = page.locator(".boot-steps [data-kind=gone]", { hasText: "drop a torn write" });
         await torn.click();
-        await until("that step", async () => (await says.innerText()).startsWith("cuts the last"));
+        await until("that step", async () => (await says.innerText()).includes("drop a torn write"));
         const step = async () => Number((await page.locator(".picture-acts .quiet").innerText()).match(/step (\d+)/)[1]);
         const cut = await step();
         await page.keyboard.press("ArrowUp");

@@ -127,7 +127,7 @@ async function samples(visitor, screen) {
   await reads(page, ".stage .guest", "watches /greeting");
   await visitor.show("Recovery");
   await button(page, "First step").click();
-  await reads(page, ".step", "the newest that can be read");
+  await reads(page, ".step", "the newest readable snapshot");
   await looked(visitor, screen, "zookeeper-recovery");
   await visitor.show("Log");
   await reads(page, ".wal-table .segment", "log.1f");

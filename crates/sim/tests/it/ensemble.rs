@@ -362,7 +362,7 @@ fn expectations_name_how_a_server_was_synchronised() {
     );
     for (line, found) in [
         ("expect epoch 1", "the epoch is 2"),
-        ("expect synced n3 snap", "n3 was synchronised by TRUNC"),
+        ("expect synced n3 snap", "n3 was synchronized by TRUNC"),
         ("expect synced n2 diff", "n2 leads"),
     ] {
         assert_eq!(told(world, line), format!("{line}: it does not hold, {found}"));

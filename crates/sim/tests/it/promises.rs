@@ -151,8 +151,8 @@ fn a_watch_that_misses_a_deletion_is_reported_in_words_of_etcd() {
     assert_eq!(
         missed.map(|one| one.detail.english()),
         Some(
-            "`watch --rev 3 color` at n1 receives events after revision 2 up to 4 without revision \
-             3, the deletion of color"
+            "`watch --rev 3 color` on n1 advanced from revision 2 to 4 but missed the deletion of \
+             color at revision 3"
         )
     );
 }

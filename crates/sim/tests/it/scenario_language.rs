@@ -119,7 +119,7 @@ fn every_kind_of_mistake_is_named_where_it_stands() {
         ("expect watch putt a 1", 14, "did you mean `put`"),
         ("expect watch put a", 19, "a value"),
         ("expect watch compacted no", 24, "a revision from 0"),
-        ("member update", 14, "a server such as `n2`, or a member's id"),
+        ("member update", 14, "a server such as `n2`, or an ID"),
         ("member update me --peer-urls=a", 15, "no such member"),
         ("member update n4 --peer-urls=a", 15, "from n1 to n3"),
         ("member update n2", 17, "`--peer-urls=http://n2:2380`"),

@@ -99,8 +99,9 @@ fn a_rejected_session_is_printed_and_its_retries_are_counted() {
         (behind_the_leader, "0x200000000 our last zxid is 0x100000002"),
         (wiped, "0x2 our last zxid is 0x0"),
     ] {
-        let refusal =
-            format!("n1 is behind a client: Refusing session request as it has seen zxid {zxids}");
+        let refusal = format!(
+            "n1 lags behind a client: Refusing session request as it has seen zxid {zxids}"
+        );
         let printed = prints(scenario, &["another server (", "more later)"]);
         assert_eq!(printed.matches(&refusal).count(), 3, "{printed}");
     }
@@ -114,7 +115,7 @@ fn an_epoch_loop_names_its_epochs_and_is_counted_until_the_next_fault() {
         let printed = prints(&format!("{start}{end}"), &["more later)"]);
         let reason = "Leaders epoch, 1 is less than accepted epoch, 2";
         assert_eq!(printed.matches(reason).count(), times, "{printed}");
-        let events = printed.lines().skip_while(|line| !line.contains("has written snapshot.0"));
+        let events = printed.lines().skip_while(|line| !line.contains("wrote snapshot.0"));
         assert!(events.count() < 100, "{printed}");
     }
 }

@@ -79,7 +79,7 @@ impl engine::Event for Event {
 
 fn words(event: &Event) -> Option<(Tone, Phrase)> {
     Some(match event {
-        Event::Repaired { segment } => (Tone::Agreed, say!("cuts a torn record off {segment}")),
+        Event::Repaired { segment } => (Tone::Agreed, say!("truncates a torn record in {segment}")),
         Event::Booted { replayed_entries, last_index, .. } if *replayed_entries > 0 => {
             (Tone::Agreed, say!("replays {replayed_entries} log entries, up to index {last_index}"))
         }
@@ -94,7 +94,7 @@ fn words(event: &Event) -> Option<(Tone, Phrase)> {
         }
         Event::CorruptionFound { member } => (
             Tone::Broken,
-            say!("finds another KV hash on member {member:x} and raises the CORRUPT alarm"),
+            say!("finds a KV hash mismatch on member {member:x} and raises the CORRUPT alarm"),
         ),
         Event::Warned(warning) => (Tone::Undecided, say!("warns: {warning}")),
         Event::SegmentCut { segment } => (Tone::Plain, say!("starts WAL segment {segment}")),
@@ -165,9 +165,7 @@ fn words_of_snapshot(event: &Event) -> Option<(Tone, Phrase)> {
         Event::SnapshotSent { index, bytes, .. } => {
             (Tone::Undecided, say!("sends a snapshot at index {index}, {bytes} bytes"))
         }
-        Event::SnapshotSendEnded { ok: true, .. } => {
-            (Tone::Agreed, say!("has its snapshot delivered"))
-        }
+        Event::SnapshotSendEnded { ok: true, .. } => (Tone::Agreed, say!("delivered its snapshot")),
         Event::SnapshotSendEnded { ok: false, .. } => {
             (Tone::Broken, say!("fails to send its snapshot"))
         }

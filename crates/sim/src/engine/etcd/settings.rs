@@ -205,7 +205,7 @@ impl Flags for Settings {
             "auto-compaction" => self.auto_compaction = Some(retention(value)?),
             "auth-token" if value.text == "simple" && AUTH.is_some() => self.has_auth = true,
             "auth-token" => {
-                return Err(value.problem(text!("no such tokens:"), "`auth-token=simple`"));
+                return Err(value.problem(text!("unsupported token type"), "`auth-token=simple`"));
             }
             "watch-progress" => self.watch_progress_ns = value.time_from(INTERVAL_NS_MIN)?,
             "lease-checkpoint" => {
@@ -280,7 +280,7 @@ fn pre_vote(word: &Word) -> Result<PreVote, Problem> {
 
 fn version(word: &Word) -> Result<Version, Problem> {
     let known = |error: UnknownVersion| {
-        Problem::new(word.column, &error, text!("one of these, such as `3.4.34`"))
+        Problem::new(word.column, &error, text!("a listed version, such as `3.4.34`"))
     };
     word.text.parse().map_err(known)
 }

@@ -43,9 +43,9 @@ pub(super) fn message(message: &Message) -> (String, u64, Phrase) {
 fn hash_label(message: &HashMessage) -> (&'static str, Phrase) {
     let revision = message.revision;
     match message.says {
-        HashSays::Ask => ("HashKV", say!("hash of the history up to revision {revision}?")),
+        HashSays::Ask => ("HashKV", say!("requests the KV hash at revision {revision}")),
         HashSays::Is(found) => ("HashKVResp", format!("{:08x}", found.hash).into()),
-        HashSays::Refused => ("HashKVResp", say!("no hash of revision {revision}")),
+        HashSays::Refused => ("HashKVResp", say!("no hash for revision {revision}")),
     }
 }
 
@@ -110,14 +110,14 @@ pub(crate) fn logged(entry_type: i32, data: Option<&Bytes>) -> (Phrase, Phrase) 
     let summary = match entry_type {
         0 => return request(data),
         1 => conf_change(data),
-        _ => say!("a change of members"),
+        _ => say!("membership change"),
     };
     (say!("kind of entry" => "conf change"), summary)
 }
 
 fn conf_change(data: &Bytes) -> Phrase {
     let Ok(ConfChange { change_type, node_id, context, .. }) = ConfChange::decode(data) else {
-        return say!("a change of members");
+        return say!("membership change");
     };
     match change_type {
         ConfChangeType::AddNode if context == promote_context(node_id).as_bytes() => {

@@ -36,33 +36,33 @@ macro_rules! toggles {
 
 toggles! {
     37 "epoch-before-transactions" W1 [Member(Bug::EpochBeforeTransactions)]
-        text!("a follower writes currentEpoch before the transactions of a DIFF (ZOOKEEPER-4643)");
+        text!("a follower writes currentEpoch before a DIFF's transactions (ZOOKEEPER-4643)");
     39 "snap-not-saved" Z1 [Member(Bug::SnapNotSaved)]
-        text!("the tree of a SNAP stays unsaved if the leader is gone before NEWLEADER (ZOOKEEPER-3642)");
+        text!("a learner does not save a SNAP if the leader fails before NEWLEADER (ZOOKEEPER-3642)");
     40 "fuzzy-snapshot-forgets-acls" Z1 [ForgetsAcls]
-        text!("a replay over a fuzzy snapshot forgets access lists that are newer than it (ZOOKEEPER-4846)");
+        text!("replay over a fuzzy snapshot loses newer ACLs (ZOOKEEPER-4846)");
     41 "snapshot-with-half-a-multi" Z4 [CountsHalfMulti]
-        text!("a snapshot that begins within a `multi` counts as one with all of it (ZOOKEEPER-3127)");
+        text!("a snapshot started during a `multi` claims to contain all of it (ZOOKEEPER-3127)");
     42 "votes-ignore-epoch" Z7 [Member(Bug::VotesIgnoreEpoch)]
-        text!("the election compares zxids and not epochs (ZOOKEEPER-1154)");
+        text!("the election compares zxids but not epochs (ZOOKEEPER-1154)");
     43 "votes-differ-by-round" Liveness [Member(Bug::VotesDifferByRound)]
-        text!("votes for an established leader differ if their rounds do (ZOOKEEPER-1732)");
+        text!("votes for an established leader do not match across rounds (ZOOKEEPER-1732)");
     44 "dial-holds-up-votes" Liveness [Member(Bug::DialHoldsUpVotes)]
-        text!("no vote is sent while a silent server is being dialled (ZOOKEEPER-2164)");
+        text!("connecting to an unresponsive server blocks all votes (ZOOKEEPER-2164)");
     45 "epoch-in-memory-first" Z8 [Member(Bug::EpochInMemoryFirst)]
-        text!("an epoch is in memory before it is in its file (ZOOKEEPER-2307)");
+        text!("an epoch is updated in memory before it is on disk (ZOOKEEPER-2307)");
     46 "diff-moves-last-zxid" Z7 [Member(Bug::DiffMovesLastZxid)]
-        text!("a learner's last zxid moves with the packet DIFF, before the transactions (ZOOKEEPER-2355)");
+        text!("a learner advances its last zxid on DIFF, before the transactions arrive (ZOOKEEPER-2355)");
     47 "diff-across-gap" Z7 [Member(Bug::DiffAcrossGap)]
         text!("the leader sends a DIFF across a gap in its log (ZOOKEEPER-2418)");
     48 "check-is-proposed" Liveness [Member(Bug::CheckIsProposed)]
-        text!("`check` outside of a `multi` is proposed, and no follower can read it (ZOOKEEPER-2623)");
+        text!("the leader proposes a `check` outside a `multi`, which followers cannot parse (ZOOKEEPER-2623)");
     49 "commit-before-uptodate" Liveness [Member(Bug::CommitBeforeUpToDate)]
         text!("a follower fails on a COMMIT between NEWLEADER and UPTODATE (ZOOKEEPER-4394)");
     50 "ack-before-transactions" R7 [Member(Bug::AckBeforeTransactions)]
-        text!("a follower acknowledges NEWLEADER before the transactions of a DIFF are durable (up to 3.8.4)");
+        text!("a follower acknowledges NEWLEADER before a DIFF's transactions are durable (up to 3.8.4)");
     51 "leaves-while-logging" Z8 [Member(Bug::LeavesWhileLogging)]
-        text!("a server that leaves its role reads the end of its log while that is being written (ZOOKEEPER-4712)");
+        text!("a server leaving its role reads its log while writes are still pending (ZOOKEEPER-4712)");
 }
 
 /// Makes a server's settings those of one with these bugs.

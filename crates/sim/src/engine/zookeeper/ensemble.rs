@@ -61,7 +61,7 @@ pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), Phra
             // Before it serves, its tree may have transactions that nobody has committed.
             let view = view(&machines[node.index()]).filter(|view| serving(*view).is_some());
             let database = view.and_then(View::database);
-            match database.ok_or_else(|| say!("{node} does not serve clients"))?.last_processed {
+            match database.ok_or_else(|| say!("{node} is not serving clients"))?.last_processed {
                 last if last.0 >= index.cast_signed() => Ok(()),
                 last => Err(say!("{node} has committed up to {last}")),
             }
@@ -72,7 +72,7 @@ pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), Phra
             match leaders.map(PeerView::current_epoch).max() {
                 Some(found) if found == wanted.cast_signed() => Ok(()),
                 Some(found) => Err(say!("the epoch is {found}")),
-                None => Err(say!("nobody leads")),
+                None => Err(say!("there is no leader")),
             }
         }
         _ => find_same_tree(&running().collect::<Vec<_>>()),
@@ -88,12 +88,12 @@ fn serving(view: View<'_>) -> Option<PeerView<'_>> {
 }
 
 fn find_synced(node: Node, view: Option<View<'_>>, by: &str) -> Result<(), Phrase> {
-    let view = view.ok_or_else(|| say!("{node} does not run"))?;
-    let peer = serving(view).ok_or_else(|| say!("{node} does not serve clients"))?;
+    let view = view.ok_or_else(|| say!("{node} is not running"))?;
+    let peer = serving(view).ok_or_else(|| say!("{node} is not serving clients"))?;
     match peer.last_sync() {
         Some(kind) if kind.name().eq_ignore_ascii_case(by) => Ok(()),
-        Some(kind) => Err(say!("{node} was synchronised by {}", kind.name())),
-        None => Err(say!("{node} leads")),
+        Some(kind) => Err(say!("{node} was synchronized by {}", kind.name())),
+        None => Err(say!("{node} is leader")),
     }
 }
 
@@ -101,18 +101,18 @@ fn find_synced(node: Node, view: Option<View<'_>>, by: &str) -> Result<(), Phras
 fn find_logged(machine: &Machine, zxid: u64, epoch: u64) -> Result<(), Phrase> {
     let (node, zxid) = (machine.node(), Zxid(zxid.cast_signed()));
     if zxid.epoch() != epoch.cast_signed() {
-        return Err(say!("{zxid} is of epoch {}", zxid.epoch()));
+        return Err(say!("{zxid} is in epoch {}", zxid.epoch()));
     }
     match txnlog::contains(&machine.disk, LOG_DIR, zxid) {
         Ok(true) => Ok(()),
-        Ok(false) => Err(say!("the log of {node} has no transaction {zxid}")),
-        Err(error) => Err(say!("the log of {node} cannot be read: {error}")),
+        Ok(false) => Err(say!("{node}'s log has no transaction {zxid}")),
+        Err(error) => Err(say!("cannot read {node}'s log: {error}")),
     }
 }
 
 fn find_same_tree(running: &[(Node, View<'_>)]) -> Result<(), Phrase> {
     let states = running.iter().map(|(node, view)| {
-        let database = view.database().ok_or_else(|| say!("{node} still reads its disk"))?;
+        let database = view.database().ok_or_else(|| say!("{node} is still loading"))?;
         Ok((*node, position(*view, database), database))
     });
     let states = states.collect::<Result<Vec<_>, Phrase>>()?;

@@ -202,10 +202,10 @@ pub(super) fn words(event: &ServerEvent) -> Option<(Tone, Phrase)> {
             (Tone::Agreed, say!("removes {file}, which has no header"))
         }
         ServerEvent::SnapshotUnreadable { file, reason } => {
-            (Tone::Broken, say!("cannot read {file} and goes on with an older one: {reason}"))
+            (Tone::Broken, say!("cannot read {file} and tries an older snapshot: {reason}"))
         }
         ServerEvent::DigestMismatch { zxid } => {
-            (Tone::Broken, say!("has another tree than was logged after transaction {zxid}"))
+            (Tone::Broken, say!("finds a digest mismatch after transaction {zxid}"))
         }
         ServerEvent::Restored { snapshot: None, .. } => {
             (Tone::Plain, say!("finds an empty data directory"))
@@ -213,27 +213,25 @@ pub(super) fn words(event: &ServerEvent) -> Option<(Tone, Phrase)> {
         ServerEvent::Restored { snapshot: Some(snapshot), replayed, last } => {
             let file = format!("snapshot.{:x}", snapshot.0);
             let text = match replayed {
-                0 => say!("reads {file}, and no transaction of the log follows it"),
-                1 => say!("reads {file}, and replays 1 transaction, {last}"),
-                _ => say!("reads {file}, and replays {replayed} transactions, up to {last}"),
+                0 => say!("reads {file}; the log has no later transactions"),
+                1 => say!("reads {file} and replays 1 transaction, {last}"),
+                _ => say!("reads {file} and replays {replayed} transactions, up to {last}"),
             };
             (Tone::Agreed, text)
         }
         ServerEvent::Ready => (Tone::Agreed, say!("serves clients")),
-        ServerEvent::LogRolled => (Tone::Plain, say!("begins a new file of the log")),
+        ServerEvent::LogRolled => (Tone::Plain, say!("starts a new log file")),
         ServerEvent::SnapshotBegun { zxid } => {
-            (Tone::Plain, say!("begins a snapshot at transaction {zxid}"))
+            (Tone::Plain, say!("starts a snapshot at transaction {zxid}"))
         }
-        ServerEvent::SnapshotTaken { file, .. } => (Tone::Agreed, say!("has written {file}")),
+        ServerEvent::SnapshotTaken { file, .. } => (Tone::Agreed, say!("wrote {file}")),
         ServerEvent::SnapshotSkipped => {
             (Tone::Plain, say!("skips a snapshot: the last one is still being written"))
         }
         ServerEvent::SessionExpired { session } => {
             (Tone::Broken, say!("expires session {session:#x}"))
         }
-        ServerEvent::ContainerExpired { path } => {
-            (Tone::Plain, say!("deletes {path}: its time is over"))
-        }
+        ServerEvent::ContainerExpired { path } => (Tone::Plain, say!("deletes expired {path}")),
         ServerEvent::SlowSync { .. } | ServerEvent::RequestTooLong { .. } => {
             let (_, text) = warning(event)?;
             (Tone::Broken, say!("warns: {text}"))

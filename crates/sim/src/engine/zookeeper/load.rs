@@ -79,7 +79,7 @@ impl Workload for Sessions {
                     load.key = KeyPattern::parse(&value)?;
                     if !::zookeeper::request::is_valid_path(&load.first_path()) {
                         return Err(value
-                            .problem(text!("not a path:"), text!("a path such as `/k/{0..9}`")));
+                            .problem(text!("invalid path"), text!("a path such as `/k/{0..9}`")));
                     }
                 }
                 "value" => load.value_bytes = small(value.size(VALUE_BYTES_MAX)?),

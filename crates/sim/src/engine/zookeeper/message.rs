@@ -184,7 +184,7 @@ fn contents(packet: &QuorumPacket) -> Phrase {
             say!("currentEpoch {current_epoch}, last zxid {zxid}")
         }
         QuorumPacket::Diff(_) => say!("DIFF" => "up to {zxid}"),
-        QuorumPacket::Trunc(_) => say!("cut the log after {zxid}"),
+        QuorumPacket::Trunc(_) => say!("truncate the log after {zxid}"),
         QuorumPacket::Snap { snapshot, .. } => {
             say!("the tree at {zxid}, {} bytes", snapshot.len())
         }
@@ -201,8 +201,8 @@ fn contents(packet: &QuorumPacket) -> Phrase {
         }
         QuorumPacket::Ping(_) => say!("last proposed {zxid}"),
         QuorumPacket::Pong { sessions, .. } => match sessions.len() {
-            1 => say!("has heard from 1 session"),
-            count => say!("has heard from {count} sessions"),
+            1 => say!("1 active session"),
+            count => say!("{count} active sessions"),
         },
         QuorumPacket::Request(request @ Forwarded { session, .. }) => {
             say!("{} of session {session:#x}", operation(request.name(), request.path()))

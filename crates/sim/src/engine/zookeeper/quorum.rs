@@ -84,7 +84,7 @@ pub(super) fn words(event: &QuorumEvent) -> Option<(Tone, Phrase)> {
                 "Refusing session request as it has seen zxid {seen} our last zxid is {last} \
                  client must try another server"
             );
-            (Tone::Undecided, say!("is behind a client: {logged}"))
+            (Tone::Undecided, say!("lags behind a client: {logged}"))
         }
         QuorumEvent::Submitted { .. } | QuorumEvent::Committed(_) => return None,
     })
@@ -115,11 +115,11 @@ fn voted(new: Vote, old: Vote) -> Phrase {
     if new <= old || old.leader == Vote::NOBODY {
         say!("votes for {vote}")
     } else if new.epoch > old.epoch {
-        say!("votes for {vote}, which has a later epoch compared with {other}")
+        say!("votes for {vote}, which has a later epoch than {other}")
     } else if new.zxid > old.zxid {
-        say!("votes for {vote}, which has a higher zxid compared with {other}")
+        say!("votes for {vote}, which has a higher zxid than {other}")
     } else {
-        say!("votes for {vote}, which has the same history and a higher id compared with {other}")
+        say!("votes for {vote}, which has the same history as {other} and a higher ID")
     }
 }
 
@@ -160,7 +160,7 @@ fn synchronizing(learner: ServerId, last: Zxid, reason: SyncReason, transactions
 }
 
 fn synchronized(kind: SyncKind, last: Zxid) -> Phrase {
-    say!("is synchronised by {} up to {last}", kind.name())
+    say!("is synchronized by {} up to {last}", kind.name())
 }
 
 fn left(state: PeerState, reason: &Parting) -> Phrase {

@@ -128,7 +128,7 @@ impl Session {
             Arguments::read(words, &[], &["-t", "--session", "--watched", "--auth", "--xid"])?;
         arguments.at_most(0)?;
         let timeout_ms = arguments.value("-t").map_or(Ok(TIMEOUT_MS), timeout_ms)?;
-        let id = |word: &Word| word.number(text!("a session's number")).map(u64::cast_signed);
+        let id = |word: &Word| word.number(text!("a session ID")).map(u64::cast_signed);
         let id = arguments.value("--session").map_or(Ok(0), id)?;
         let watched = arguments.values("--watched").map(watched).collect::<Result<_, _>>()?;
         let auth = arguments.values("--auth").map(auth).collect::<Result<_, _>>()?;
@@ -223,7 +223,7 @@ pub(super) fn nanoseconds(ms: i32) -> u64 {
 fn timeout_ms(word: &Word) -> Result<i32, Problem> {
     let ms = word.time()? / MILLISECOND_NS;
     let ms = i32::try_from(ms).ok().filter(|ms| (1..=TIMEOUT_MS_MAX).contains(ms));
-    ms.ok_or_else(|| word.problem(text!("no timeout of a session:"), text!("from 1ms to 1h")))
+    ms.ok_or_else(|| word.problem(text!("invalid session timeout"), text!("1ms to 1h")))
 }
 
 fn watched(word: &Word) -> Result<Watched, Problem> {
@@ -232,9 +232,7 @@ fn watched(word: &Word) -> Result<Watched, Problem> {
         let (_, kind) = WatchedKind::NAMES.iter().find(|(known, _)| *known == name)?;
         Some(Watched { kind: *kind, path: path.to_owned() })
     });
-    found.ok_or_else(|| {
-        word.problem(text!("nothing that is watched:"), text!("`data:/path` or the like"))
-    })
+    found.ok_or_else(|| word.problem(text!("invalid watch"), text!("a watch such as `data:/path`")))
 }
 
 fn auth(word: &Word) -> Result<(String, String), Problem> {

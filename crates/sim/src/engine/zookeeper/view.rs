@@ -356,7 +356,7 @@ impl Log {
             let damage = match record.what {
                 Err(_) => Some(summary.clone()),
                 Ok(_) if self.stops.iter().any(is_after_stop) => {
-                    Some(say!("A server stops reading the file before this record: {summary}"))
+                    Some(say!("A server stops reading before this record: {summary}"))
                 }
                 Ok(_) => None,
             };
@@ -444,9 +444,7 @@ fn said(record: &Record<'_>) -> (String, Phrase) {
 /// Describes damage. Zeros are damage only if something was written after them.
 fn why(kind: &EndKind) -> Phrase {
     if *kind == EndKind::Zeros {
-        return say!(
-            "a length of 0 marks the end of the file for a server, although more data follows"
-        );
+        return say!("a server treats length 0 as the end of the file, but more data follows");
     }
     say!("{kind}")
 }

@@ -124,7 +124,7 @@ impl Clients {
     fn took_effect(&mut self, node: Node, replayed: &Replayed, found: &mut Found) {
         let Replayed { placed: Placed { index, effect }, request, twin, .. } = *replayed;
         if let Some(before) = twin.filter(|_| effect.modified) {
-            let detail = say!("entries {before} and {index} are one proposal");
+            let detail = say!("entries {before} and {index} hold the same proposal");
             found.broken(Promise::AtMostOnce, &[node], index, request.as_slice(), detail);
         }
         let Some(request) = request.filter(|_| effect.modified) else { return };
@@ -135,7 +135,7 @@ impl Clients {
         }
         found.look(Promise::AtMostOnce, first.is_none(), &[node], index, || {
             say!(
-                "request {request} asks again for what request {} did; both took effect",
+                "request {request} is a retry of request {}, and both took effect",
                 first.unwrap_or(operation)
             )
         });
@@ -145,7 +145,7 @@ impl Clients {
     /// A client was told that it did not happen.
     fn is_denied(&self, node: Node, index: u64, request: u64, found: &mut Found) {
         if self.denied.contains(&request) {
-            let detail = say!("request {request} failed, and took effect in entry {index}");
+            let detail = say!("request {request} failed but took effect in entry {index}");
             found.broken(Promise::Replay, &[node], index, &[request], detail);
         }
     }
@@ -190,7 +190,7 @@ impl Look<'_> {
         let operations = if succeeds { &txn.success } else { &txn.failure };
         let holds = reply.succeeded == succeeds && reply.responses.len() == operations.len();
         self.report(read_promise(is_serializable), holds, found, || {
-            say!("{} takes the wrong branch of a transaction at revision {revision}", self.node)
+            say!("{} took the wrong transaction branch at revision {revision}", self.node)
         });
         for pair in operations.iter().zip(&reply.responses).filter(|_| holds) {
             if let (Operation::Range(range), OperationReply::Range(reply)) = pair {
@@ -205,8 +205,7 @@ impl Look<'_> {
         let is_fresh = is_serializable || revision >= floor.revision;
         self.report(promise, is_fresh, found, || {
             say!(
-                "{} answers a linearizable read at revision {revision}; revision {} was known to a \
-                 client before it was asked",
+                "{} served a linearizable read at revision {revision}, but a client had already seen revision {}",
                 self.node,
                 floor.revision
             )
@@ -227,7 +226,7 @@ impl Look<'_> {
         if is_past && !is_serializable && floor.compact_revision > 0 {
             let holds = at >= floor.compact_revision;
             self.report(Promise::M3, holds, found, || {
-                say!("{} reads at {at}, below the compact revision", self.node)
+                say!("{} served a read at compacted revision {at}", self.node)
             });
         }
         let promise = if is_past { Promise::M3 } else { read_promise(is_serializable) };
@@ -269,7 +268,7 @@ impl Look<'_> {
             let answered: Vec<String> = reply.kvs.iter().take(4).map(shown).collect();
             let right: Vec<String> = expected.iter().take(4).map(|kv| shown(kv)).collect();
             say!(
-                "{} answers [{}] as of revision {at}; the log says [{}]",
+                "{} returned [{}] at revision {at}; expected [{}]",
                 self.node,
                 answered.join(" "),
                 right.join(" ")
@@ -283,7 +282,7 @@ impl Look<'_> {
                 let (answered, right) = wrong.map_or_else(Default::default, |(one, other)| {
                     (describe::pair(one), describe::pair(other))
                 });
-                say!("{} answers {answered} as of revision {at}; the log says {right}", self.node)
+                say!("{} returned {answered} at revision {at}; expected {right}", self.node)
             });
         }
     }
@@ -294,7 +293,10 @@ impl Look<'_> {
             let compact = self.replay.model.compact_revision();
             self.report(Promise::M3, range.revision < compact, found, || {
                 let at = range.revision;
-                say!("{} calls {at} compacted; the compact revision is {compact}", self.node)
+                say!(
+                    "{} rejected revision {at} as compacted, but the compact revision is {compact}",
+                    self.node
+                )
             });
         }
     }
@@ -305,7 +307,7 @@ impl Look<'_> {
         let Some(revision) = reply.revision().filter(|_| is_write) else { return };
         let floor = self.floor;
         let Some(Placed { index, effect }) = self.replay.placed(self.request) else {
-            let detail = say!("{} acknowledges a write that is not committed", self.node);
+            let detail = say!("{} acknowledged an uncommitted write", self.node);
             found.broken(Promise::Replay, &[self.node], 0, &[self.request], detail);
             return;
         };
@@ -324,8 +326,8 @@ impl Look<'_> {
             && succeeded == effect.succeeded;
         self.report(Promise::Replay, holds, found, || {
             say!(
-                "{} answers revision {revision}, {deleted} deleted; entry {index} makes revision \
-                 {}, {} deleted, and revision {} was known before",
+                "{} returned revision {revision}, {deleted} deleted; entry {index} gives revision {}, {} deleted, \
+                 and clients had seen revision {}",
                 self.node,
                 effect.revision,
                 effect.deleted,
@@ -333,7 +335,7 @@ impl Look<'_> {
             )
         });
         self.report(Promise::Replay, Told::of(reply).fits(effect.told), found, || {
-            say!("{} tells other keys than those that entry {index} finds", self.node)
+            say!("{} returned the wrong keys for entry {index}", self.node)
         });
     }
 }

@@ -23,7 +23,7 @@ impl Check for Deaths {
         if by_disk || is_removed || fatal.blames == Blame::Signal {
             return;
         }
-        let detail = say!("{node}: {}; before that: {}", fatal.reason, facts.past.of(node));
+        let detail = say!("{node}: {}; preceded by: {}", fatal.reason, facts.past.of(node));
         found.broken(Promise::Fatal, &[node], 0, &[], detail);
     }
 
@@ -80,7 +80,7 @@ mod tests {
         let mut checks = world.checks().clone();
         checks.refused(machine, &Fatal::of("member 1 has already been bootstrapped"));
         let detail = &checks.found().violations()[0].detail;
-        let words = "n1: member 1 has already been bootstrapped; before that: start 1 of n1 at 0s";
+        let words = "n1: member 1 has already been bootstrapped; preceded by: boot 1 of n1 at 0s";
         assert_eq!(detail, words, "it has lost its disk");
     }
 }

@@ -24,9 +24,9 @@ pub(super) fn value(kv: Option<&KeyValue>) -> Phrase {
 pub(super) fn change(revision: i64, key: &[u8], is_put: bool) -> Phrase {
     let key = String::from_utf8_lossy(key);
     if is_put {
-        say!("revision {revision}, the put of {key}")
+        say!("the put of {key} at revision {revision}")
     } else {
-        say!("revision {revision}, the deletion of {key}")
+        say!("the deletion of {key} at revision {revision}")
     }
 }
 

@@ -69,7 +69,7 @@ impl Check for Durability {
             Some(false) => {}
         }
         let detail = say!(
-            "{node} acknowledges a write in entry {index}, which is durable on {}",
+            "{node} acknowledged the write in entry {index}, which is durable on {}",
             list(shadows, is_durable)
         );
         found.broken(Promise::W1, &[node], index, &[request], detail);
@@ -91,10 +91,10 @@ impl Durability {
             let last = shadow.log.last_index();
             if shadow.repaired {
                 say!(
-                    "{node} had synced its log up to {synced} and came up with one up to {last}, cut by its repair"
+                    "{node} had synced its log up to {synced}, but WAL repair truncated it to {last}"
                 )
             } else {
-                say!("{node} had synced its log up to {synced} and came up with one up to {last}")
+                say!("{node} had synced its log up to {synced}, but recovered it only up to {last}")
             }
         };
         // A flipped bit by hand may take entries with it; a server that goes on with less must not.
@@ -113,7 +113,7 @@ impl Durability {
         let Some(is_left) = facts.configurations.quorum_could(shadows, index, has) else { return };
         found.look(Promise::W1, is_left, &[node], index, || {
             say!(
-                "entry {index} was acknowledged; after {node} recovered it is left on {}",
+                "entry {index} was acknowledged, but after {node} recovered it remains on {}",
                 list(shadows, has)
             )
         });
@@ -128,13 +128,13 @@ fn claimed(shadow: &Shadow, batch: Option<&Batch>, disk: &Disk, found: &mut Foun
     };
     let (node, index, path) = (shadow.node, batch.last_index(), &batch.path);
     let (promise, why) = if !disk.is_name_durable(path) {
-        (Promise::W6, text!("the name of its file is not"))
+        (Promise::W6, text!("the file name is not synced"))
     } else if shadow.sync_failed {
-        (Promise::W5, text!("its fsync had failed"))
+        (Promise::W5, text!("the fsync failed"))
     } else {
-        (Promise::W1, text!("its bytes are not"))
+        (Promise::W1, text!("the data is not synced"))
     };
-    let detail = say!("{node} takes its log up to {index} for durable; {why} ({path})");
+    let detail = say!("{node} treats its log as durable up to {index}, but {why} ({path})");
     found.broken(promise, &[node], index, &[], detail);
 }
 
@@ -157,9 +157,7 @@ fn snapshot_is_durable(node: Node, event: &EtcdEvent, disk: &Disk, found: &mut F
     };
     let holds = paths.map(|entry| format!("{SNAP_DIR}/{}", entry.name)).any(is_durable);
     found.look(Promise::W7, holds, &[node], index, || {
-        say!(
-            "{node} has a record of a snapshot at entry {index}; the snapshot's file is not durable"
-        )
+        say!("{node} recorded the snapshot at entry {index} before the snapshot file was durable")
     });
 }
 
@@ -177,7 +175,7 @@ fn says_nothing(shadow: &Shadow, step: &Step<'_>, found: &mut Found) {
     let told = step.messages().find(|(_, message)| acknowledges(message));
     let index = told.map_or(0, |(_, message)| message.index);
     found.look(Promise::W5, told.is_none(), &[node], index, || {
-        say!("{node} acknowledges its log up to {index} after an fsync of it failed")
+        say!("{node} acknowledged entries up to {index} after a WAL fsync failed")
     });
 }
 

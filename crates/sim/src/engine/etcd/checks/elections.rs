@@ -72,7 +72,7 @@ impl Elections {
         let (term, node) = (shadow.now.term, shadow.node);
         let first = *self.leaders.get_or_insert_with(term, || node);
         found.look(Promise::R1, first == node, &[first, node], 0, || {
-            say!("{first} and {node} both lead in term {term}")
+            say!("{first} and {node} are both leader in term {term}")
         });
     }
 
@@ -90,8 +90,8 @@ impl Elections {
             found.look(Promise::R11, own >= vote.last, &[node, voter], own.1, || {
                 let ((own_term, own_index), (term_of, index_of)) = (own, vote.last);
                 say!(
-                    "{node} leads in term {term} with a log that ended at {own_term}/{own_index}; \
-                     {voter} voted for it with one that ended at {term_of}/{index_of}"
+                    "{node} won term {term} with last entry {own_term}/{own_index} (term/index), but its voter \
+                     {voter} had {term_of}/{index_of}"
                 )
             });
         }
@@ -102,7 +102,7 @@ impl Elections {
         };
         let holds = wins(&conf.voters) && wins(&conf.voters_outgoing);
         found.look(Promise::C4, holds, &[node], 0, || {
-            say!("{node} leads in term {term} without the votes of a quorum of voters")
+            say!("{node} became leader in term {term} without a quorum of votes")
         });
     }
 
@@ -115,7 +115,12 @@ impl Elections {
         let record = || hard_state_record(shadow.node, disk);
         found.look_at_record(Promise::R8, holds || is_excused, &[shadow.node], record, || {
             let describe = |state: HardState| say!("term {} vote {:x}", state.term, state.vote);
-            say!("{} had {} durable and came up with {}", shadow.node, describe(had), describe(has))
+            say!(
+                "{} had persisted {} but restarted with {}",
+                shadow.node,
+                describe(had),
+                describe(has)
+            )
         });
     }
 
@@ -146,7 +151,7 @@ impl Elections {
             let first = *self.votes.get_or_insert_with((term, shadow.member_id), || vote);
             let nodes = [node, first.to, to];
             found.look_at_record(Promise::R8, first.to == to, &nodes, record, || {
-                say!("{node} voted for {} and for {to} in term {term}", first.to)
+                say!("{node} voted for both {} and {to} in term {term}", first.to)
             });
         }
         let is_needed = |state: &HardState| {
@@ -160,8 +165,7 @@ impl Elections {
         found.look_at_record(Promise::R8, is_needed(known), &[node, to], record, || {
             let (msg_type, HardState { term: has, vote, .. }) = (message.msg_type, known);
             say!(
-                "{node} sends {msg_type} of term {term} to {to}; durable are term {has} and a vote \
-                 for {}",
+                "{node} sent {msg_type} for term {term} to {to}, but has persisted term {has} and a vote for {}",
                 shadows.of_member(*vote).map_or_else(
                     || say!("no server" => "nobody"),
                     |shadow| shadow.node.to_string().into()
@@ -192,9 +196,8 @@ fn leader_is_complete(shadows: &Shadows, shadow: &Shadow, found: &mut Found) {
         let has = shadow.log.term(index);
         let committed = shadows.committed.term(index);
         say!(
-            "{node} leads in term {term}; entry {index} of term {committed} is committed, and in \
-             its log there is {}",
-            if has == 0 { say!("no entry" => "none") } else { say!("another, of term {has}") }
+            "{node} is leader in term {term} without committed entry {index} (term {committed}); its log has {} there",
+            if has == 0 { say!("no entry") } else { say!("a term {has} entry") }
         )
     });
 }
@@ -216,8 +219,7 @@ fn campaigned(shadow: &Shadow, found: &mut Found) {
     let (node, now) = (shadow.node, shadow.now);
     if let Some(index) = unapplied_change(shadow, now) {
         let detail = say!(
-            "{node} campaigns at term {} and has not applied the change of members in entry {index}, \
-             which is committed",
+            "{node} campaigned in term {} before applying the committed membership change in entry {index}",
             now.term
         );
         found.broken(Promise::C3, &[node], index, &[], detail);

@@ -73,7 +73,7 @@ impl Judge for Checks {
     fn resumed(&mut self, drawn: &FaultNames) {
         self.every.history.goes_on();
         if !drawn.is_empty() {
-            let why = say!("a fault of before this world was resumed may be the reason of a death");
+            let why = say!("a fault from before the run was resumed may explain a server exit");
             self.found.undecided(Promise::Fatal, why);
         }
     }
@@ -93,7 +93,7 @@ impl Judge for Checks {
 
     fn booted(&mut self, machine: &Machine) {
         let (node, boots) = (machine.node(), machine.boots());
-        let (start, its) = (say!("start {boots} of {node}"), vec![Target::Node(node)]);
+        let (start, its) = (say!("boot {boots} of {node}"), vec![Target::Node(node)]);
         self.facts.past.push(self.found.now_ns, start, its, None);
         self.facts.shadows.of_mut(node).booted(boots, machine.member_id());
         self.every.disturbed();

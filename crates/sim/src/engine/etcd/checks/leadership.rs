@@ -80,9 +80,9 @@ fn judge(facts: &Facts, deposed: Leader, found: &mut Found) {
     }
     let next = facts.shadows.iter().find(|one| one.now.leads());
     let next = next.map_or_else(
-        || say!("no server leads"),
-        |next| say!("{} leads in term {}", next.node, next.now.term),
+        || say!("there is no leader"),
+        |next| say!("{} is leader in term {}", next.node, next.now.term),
     );
-    let detail = say!("{node} led in term {term} and a quorum heard it; now {next}");
+    let detail = say!("{node} was leader in term {term} and could reach a quorum, but now {next}");
     found.broken(Promise::StableLeader, &[node], 0, &[], detail);
 }

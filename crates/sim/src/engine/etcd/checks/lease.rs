@@ -190,13 +190,13 @@ impl Leases {
         found.look(Promise::L2, leads && of_term == term, &[node], index, || {
             if leads {
                 say!(
-                    "{node} leads in term {of_term} when it finds lease {lease:x} expired; \
-                     entry {index} of term {term} ends it"
+                    "{node} expired lease {lease:x} as leader in term {of_term}, but entry {index} revoked it in \
+                     term {term}"
                 )
             } else {
                 say!(
-                    "{node} does not lead in term {of_term} when it finds lease {lease:x} \
-                     expired; entry {index} of term {term} ends it"
+                    "{node} expired lease {lease:x} in term {of_term} without being leader; entry {index} revoked \
+                     it in term {term}"
                 )
             }
         });
@@ -209,8 +209,8 @@ impl Leases {
         let holds = lived_ns / SECOND_NS >= due_s.unsigned_abs();
         found.look(Promise::L1, holds, &[node], index, || {
             say!(
-                "{node} ends lease {lease:x} of {ttl} s, of which {due_s} were left, in entry \
-                 {index}, {} ms after it last gave it its time, by its clock",
+                "{node} revoked lease {lease:x} (TTL {ttl} s, {due_s} s left) in entry {index}, only {} ms after \
+                 the last renewal by its clock",
                 lived_ns / 1_000_000
             )
         });
@@ -233,8 +233,8 @@ impl Leases {
         found.look(Promise::L6, late.is_none(), &[node], 0, || {
             let (lease, ttl_s, ends_ns) = late.unwrap_or_default();
             say!(
-                "{node} leads undisturbed and has not ended lease {lease:x} of {ttl_s} s, whose time was over {} ms \
-                 ago by its clock",
+                "{node} is a stable leader but has not revoked lease {lease:x} (TTL {ttl_s} s), which expired {} \
+                 ms ago by its clock",
                 (clock.now_ns - ends_ns) / 1_000_000
             )
         });
@@ -278,10 +278,9 @@ impl Leases {
             return found.looked(Promise::L4);
         }
         let detail = match ended {
-            None => say!("{node} keeps lease {lease:x} alive; it was never granted"),
+            None => say!("{node} renewed lease {lease:x}, which was never granted"),
             Some(ended) => say!(
-                "{node} keeps lease {lease:x} alive; it was ended by entry {ended}, which was committed \
-                 before that was asked"
+                "{node} renewed lease {lease:x} after its revocation was committed in entry {ended}"
             ),
         };
         found.broken(Promise::L4, &[node], ended.unwrap_or(0), &[request], detail);
@@ -306,7 +305,7 @@ impl Leases {
             return;
         }
         let detail = say!(
-            "{node} says that lease {lease:x} of {} s, of which {had} were left, has {} s left",
+            "{node} reported {1} s left for lease {lease:x} (TTL {0} s), which had only {had} s left",
             reply.granted_ttl,
             reply.ttl
         );
@@ -340,7 +339,7 @@ fn keys_are_gone<B: Backend>(
     let left = result.kvs.iter().find(|kv| kv.lease == lease);
     found.look(Promise::L3, left.is_none(), &[node], index, || {
         let key = left.map_or_else(Default::default, |kv| String::from_utf8_lossy(kv.key));
-        say!("{node} ended lease {lease:x} at revision {revision}; {key} still hangs on it")
+        say!("{node} revoked lease {lease:x} at revision {revision}, but {key} is still attached")
     });
 }
 
@@ -412,7 +411,7 @@ mod tests {
         };
         assert_eq!(told(21, true), [""; 0], "there is still time to end it");
         assert_eq!(told(40, false), [""; 0], "it has ended");
-        let expected = "n1 leads undisturbed and has not ended lease 7 of 5 s, whose time was over 7000 ms ago by its \
+        let expected = "n1 is a stable leader but has not revoked lease 7 (TTL 5 s), which expired 7000 ms ago by its \
                         clock";
         assert_eq!(told(22, true), [expected]);
     }

@@ -84,14 +84,14 @@ impl Check for Liveness {
             return;
         }
         let stuck = match leader {
-            None => Some(say!("nobody leads")),
+            None => Some(say!("there is no leader")),
             Some(leader) => self.stuck(leader, shadows),
         };
         let since = crate::scenario::print_time(self.since_ns);
         match stuck {
             None => found.looked(Promise::Liveness),
             Some(stuck) => {
-                let detail = say!("left alone since {since}: {stuck}");
+                let detail = say!("no faults since {since}, but {stuck}");
                 let request = self.hung.filter(|_| self.is_served).or(self.unserved);
                 found.broken(Promise::Liveness, &self.quorum, 0, request.as_slice(), detail);
             }
@@ -157,7 +157,7 @@ impl Liveness {
     fn stuck(&self, leader: &Shadow, shadows: &Shadows) -> Option<Phrase> {
         let (now, node) = (leader.now, leader.node);
         if leader.log.term(now.commit) != now.term {
-            return Some(say!("{node} leads in term {} and has committed nothing", now.term));
+            return Some(say!("leader {node} has committed nothing in term {}", now.term));
         }
         if now.commit < self.last_index {
             return Some(say!("{node} has not committed entry {}", self.last_index));
@@ -168,10 +168,10 @@ impl Liveness {
             return Some(say!("{} has not applied entry {}", behind.node, self.last_index));
         }
         if let Some(hung) = self.hung.filter(|_| self.is_served) {
-            return Some(say!("{node} leads and answers others, but never request {hung}"));
+            return Some(say!("leader {node} serves other requests but not request {hung}"));
         }
         let unserved = self.unserved.filter(|_| !self.is_served)?;
-        Some(say!("{node} leads, and no write is answered, such as request {unserved}"))
+        Some(say!("leader {node} completes no writes, including request {unserved}"))
     }
 
     fn begin(&mut self, shadows: &Shadows, now_ns: u64) {
@@ -269,7 +269,7 @@ mod tests {
         assert_eq!(ends(6, Certainty::Done, 0), None, "others are answered");
         assert_eq!(ends(7, Certainty::Unknown, 1), None, "its client had no patience");
         let hangs = ends(8, Certainty::Unknown, 2).expect("it had time enough");
-        assert!(hangs.ends_with("answers others, but never request 8"), "{hangs}");
+        assert!(hangs.ends_with("serves other requests but not request 8"), "{hangs}");
     }
 
     #[test]
@@ -283,7 +283,7 @@ mod tests {
         let late = answer(Certainty::Unknown, words("context deadline exceeded"));
         for unserved in [dropped, late] {
             let found = left_alone([2, 2], Some(&unserved));
-            assert!(found[0].ends_with("no write is answered, such as request 7"), "{found:?}");
+            assert!(found[0].ends_with("completes no writes, including request 7"), "{found:?}");
         }
     }
 }

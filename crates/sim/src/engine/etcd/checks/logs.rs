@@ -63,8 +63,7 @@ impl Logs {
                 Some(&chain) => {
                     found.look(Promise::R3, chain == written.chain, &[shadow.node], index, || {
                         say!(
-                            "{} has an entry {index} of term {} that differs from another log's \
-                             there, in itself or in what is before it",
+                            "{} and another server both have entry {index} (term {}), but their logs differ up to it",
                             shadow.node,
                             written.term
                         )
@@ -82,7 +81,7 @@ fn only_appended(shadow: &Shadow, found: &mut Found) {
     if leads_on && (shadow.cut_to.is_some() || now.last_index != before.last_index) {
         let holds = shadow.cut_to.is_none() && now.last_index >= before.last_index;
         found.look(Promise::R2, holds, &[node], before.last_index, || {
-            say!("{node} leads in term {} and overwrote its own log", now.term)
+            say!("{node} overwrote its own log as leader in term {}", now.term)
         });
     }
 }
@@ -99,7 +98,7 @@ fn went_on(shadow: &Shadow, found: &mut Found) {
         && now.sentinel <= now.commit;
     found.look(Promise::R9, holds, &[node], now.commit, || {
         say!(
-            "{node} was at term {} commit {}, and is at term {} commit {} applied {} snapshot {}",
+            "{node} went from term {} commit {} to term {} commit {} applied {} snapshot {}",
             before.term,
             before.commit,
             now.term,
@@ -120,8 +119,7 @@ fn is_committed_prefix(shadow: &Shadow, committed: &Log, before: u64, found: &mu
     found.look(Promise::R5, log.agrees(committed, known), &[*node], known, || {
         let first = first_difference(log, committed, known);
         say!(
-            "{node} takes {} for committed; its entry {first} is of term {}, and one of term {} is \
-             committed there",
+            "{node} has commit index {}, but its entry {first} has term {} and the committed entry has term {}",
             now.commit,
             log.term(first),
             committed.term(first)
@@ -141,7 +139,7 @@ fn commits_own_term(shadow: &Shadow, found: &mut Found) {
         return;
     }
     found.look(Promise::R10, of == now.term, &[node], now.commit, || {
-        say!("{node} leads in term {} and commits entry {} of term {of}", now.term, now.commit)
+        say!("{node}, leader in term {}, committed entry {} from term {of}", now.term, now.commit)
     });
 }
 
@@ -154,7 +152,7 @@ fn commit_is_durable(facts: &Facts, leader: &Shadow, found: &mut Found) {
     let Some(has_quorum) = configurations.quorum_could(shadows, index, is_durable) else { return };
     let holds = index <= now.last_index && has_quorum;
     found.look(Promise::R7, holds, &[node], index, || {
-        say!("{node} commits up to {index}, which is durable on {}", list(shadows, is_durable))
+        say!("{node} committed entry {index}, which is durable on {}", list(shadows, is_durable))
     });
 }
 
@@ -174,7 +172,7 @@ fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, found: &mut Fou
         |shadow: &Shadow| shadow.is_unknown || shadow.holds().agrees(&shadows.committed, index);
     let holds = every_quorum_has_one(shadows, conf, holds_it);
     found.look(Promise::R6, holds, &[node], index, || {
-        say!("up to {index} is committed; of all servers {} hold that", list(shadows, holds_it))
+        say!("entries up to {index} are committed but stored only on {}", list(shadows, holds_it))
     });
 }
 

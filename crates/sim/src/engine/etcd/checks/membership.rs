@@ -57,8 +57,7 @@ impl Check for Membership {
             return found.looked(Promise::C6);
         }
         let detail = say!(
-            "{from} was removed; its campaign moves {to} from term {}, in which it hears of its \
-             leader {}, to term {}",
+            "removed member {from} campaigned and moved {to} from term {0} to term {2}, although leader {1} was active",
             before.term,
             leader.node,
             now.term
@@ -96,8 +95,8 @@ impl Membership {
             // What it committed in this step may have come before the proposal.
             found.look(Promise::C2, now.commit >= inherited, &[node], index, || {
                 say!(
-                    "{node} leads in term {} and proposes a change in entry {index}; it inherited \
-                     entries up to {inherited} and has committed them up to {}",
+                    "{node}, leader in term {}, proposed a membership change in entry {index} with commit index \
+                     {}; it inherited entries up to {inherited}",
                     now.term,
                     now.commit
                 )
@@ -114,7 +113,7 @@ fn came_into_force(node: Node, index: u64, facts: &Facts, found: &mut Found) {
     let (Some(before), Some(conf)) = (before, now) else { return };
     found.look(Promise::C1, intersect(before, conf), &[node], index, || {
         let (before, now) = (describe::members(shadows, before), describe::members(shadows, conf));
-        say!("entry {index} replaces the configuration {before} by {now}")
+        say!("entry {index} changed the configuration from {before} to {now}")
     });
 }
 
@@ -129,8 +128,7 @@ fn installed(facts: &Facts, shadow: &Shadow, machine: &Machine, found: &mut Foun
         let has = describe::members(&facts.shadows, &conf);
         let expected = describe::members(&facts.shadows, expected);
         say!(
-            "{node} installed a snapshot and has the configuration {has} at entry {applied}; in \
-             force there is {expected}"
+            "{node} installed a snapshot and has configuration {has} at entry {applied}; expected {expected}"
         )
     });
 }
@@ -142,7 +140,7 @@ fn leaves(node: Node, snapshot: &raft::Snapshot, facts: &Facts, found: &mut Foun
     found.look(Promise::C5, conf.is_equivalent(expected), &[node], change, || {
         let has = describe::members(&facts.shadows, conf);
         let expected = describe::members(&facts.shadows, expected);
-        say!("the snapshot at entry {index} contains the configuration {has}; in force there was {expected}")
+        say!("the snapshot at entry {index} has configuration {has}; expected {expected}")
     });
 }
 

@@ -87,8 +87,8 @@ impl Stores {
         };
         found.look(Promise::M2, revision == expected, &[node], index, || {
             say!(
-                "{node} takes up a store with consistent index {index} and revision {revision}; \
-                 after that entry the revision is {expected}"
+                "{node} loaded a store with consistent index {index} and revision {revision}; expected revision \
+                 {expected}"
             )
         });
     }
@@ -106,7 +106,7 @@ impl Stores {
         }
         let Some(expected) = replay.revision_after(index) else { return };
         found.look(Promise::M1, revision == expected, &[node], index, || {
-            say!("{node} is at revision {revision} after entry {index}; it should be {expected}")
+            say!("{node} is at revision {revision} after entry {index}; expected {expected}")
         });
     }
 
@@ -139,8 +139,7 @@ impl Stores {
         found.look(Promise::M5, first == hash.hash, &[other, node], 0, || {
             let (revision, compact) = key;
             say!(
-                "at revision {revision}, compacted at {compact}, {other} has hash {first} and \
-                 {node} has {}",
+                "at revision {revision} (compacted at {compact}), {other} has hash {first} but {node} has {}",
                 hash.hash
             )
         });
@@ -174,7 +173,7 @@ fn compacted(node: Node, store: &Store<DiskBackend>, model: &Model, found: &mut 
             .is_some_and(|history| history.since(at).iter().any(|revision| revision.main == at));
         found.look_at_revision(Promise::M4, is_kept, &[node], at, || {
             let key = String::from_utf8_lossy(key);
-            say!("{node} compacted at {at}; that {key} was deleted at {at} is forgotten")
+            say!("{node} compacted at {at} and lost the tombstone of {key} at {at}")
         });
     }
 }
@@ -198,9 +197,9 @@ fn equals_model(
     let first = || has.iter().find(|kv| model.value(&kv.key, at) != Some(*kv));
     found.look(promise, holds, &[node], 0, || match first() {
         Some(kv) => {
-            say!("{node} has {} as of revision {at}; the log does not", describe::pair(kv))
+            say!("{node} has {} at revision {at}, which contradicts the log", describe::pair(kv))
         }
-        None => say!("{node} lacks keys as of revision {at}"),
+        None => say!("{node} is missing keys at revision {at}"),
     });
 }
 
@@ -210,7 +209,7 @@ fn pages(node: Node, file: &File, found: &mut Found) {
     let first = check.problems.first();
     found.look(Promise::M8, first.is_none(), &[node], 0, || {
         let what = first.map(|problem| say!("{problem}")).unwrap_or_default();
-        say!("{node}: {} problems in its backend, the first: {what}", check.problems.len())
+        say!("{node}: {} backend problems, starting with: {what}", check.problems.len())
     });
 }
 
@@ -223,7 +222,7 @@ fn rebuilt(node: Node, store: &Store<DiskBackend>, found: &mut Found) {
     let again = match Store::restore(store.backend().clone(), store.rules()) {
         Ok(again) => again,
         Err(error) => {
-            let detail = say!("{node}: no index can be built from the backend: {error}");
+            let detail = say!("{node}: cannot rebuild the index from the backend: {error}");
             found.broken(Promise::M7, &[node], 0, &[], detail);
             return;
         }

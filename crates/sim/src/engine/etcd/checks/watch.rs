@@ -154,8 +154,8 @@ impl Told {
         let holds = up_to < compacted && compacted <= model.compact_revision();
         self.look(Promise::WatchReliable, holds, compacted, found, || {
             say!(
-                "is cancelled because revision {compacted} is compacted; it had received everything up to \
-                 {up_to}, and the compact revision is {}",
+                "was canceled as compacted at revision {compacted}; it had received events up to {up_to}, and the \
+                 compact revision is {}",
                 model.compact_revision()
             )
         });
@@ -166,7 +166,7 @@ impl Told {
         let missing = self.expected(up_to, revision, model).next();
         let at = missing.map_or(revision, |(at, _)| at);
         self.look(Promise::WatchReliable, missing.is_none(), at, found, || {
-            say!("receives nothing for seconds; {} is missing", changed(missing, model))
+            say!("received nothing for seconds and is missing {}", changed(missing, model))
         });
     }
 
@@ -176,7 +176,7 @@ impl Told {
         let at = missing.map_or(revision, |(at, _)| at);
         self.look(Promise::WatchBookmarkable, missing.is_none(), at, found, || {
             let missing = changed(missing, model);
-            say!("is notified of progress up to revision {revision} without {missing}")
+            say!("received a progress notification for revision {revision} before {missing}")
         });
         self.up_to = Some(revision);
     }
@@ -195,7 +195,7 @@ impl Told {
             self.look(Promise::WatchOrdered, events.is_sorted_by_key(at), last, found, || {
                 let revisions: Vec<String> =
                     events.iter().map(|event| at(event).to_string()).collect();
-                say!("receives revisions in the order {}", Phrase::list(revisions))
+                say!("received revisions in the order {}", Phrase::list(revisions))
             });
         }
         let old = events.iter().find(|event| at(event) <= up_to);
@@ -216,8 +216,7 @@ impl Told {
         let promise = if is_below { Promise::WatchExact } else { Promise::WatchUnique };
         self.look(promise, old.is_none(), revision, found, || {
             say!(
-                "receives revision {revision}; it asked for events from {} on, and had received \
-                 everything up to {up_to}",
+                "received revision {revision}, but started at {} and already had events up to {up_to}",
                 self.from_revision
             )
         });
@@ -233,7 +232,7 @@ impl Told {
         if let Some((revision, key)) = twice {
             self.look(Promise::WatchUnique, false, revision, found, || {
                 let key = String::from_utf8_lossy(key);
-                say!("receives the change of {key} at revision {revision} twice")
+                say!("received the event for {key} at revision {revision} twice")
             });
         }
         let missing = self.expected(up_to, last, model).find(|change| !has.contains_key(change));
@@ -246,17 +245,20 @@ impl Told {
         let has_several = has.keys().zip(has.keys().skip(1)).any(|(one, next)| one.0 == next.0);
         if is_torn || has_several {
             self.look(Promise::WatchAtomic, !is_torn, at, found, || {
-                say!("receives events after revision {up_to} up to {last}, one of them in part, without {}", without())
+                say!("advanced from revision {up_to} to {last} with an incomplete revision: it missed {}", without())
             });
         }
         let skipped = missing.as_ref().is_some_and(|missing| !is_part(missing));
         if self.is_resumed {
             self.look(Promise::WatchResumable, !skipped, at, found, || {
-                say!("receives events after revision {up_to} up to {last}, when it has reconnected, without {}", without())
+                say!(
+                    "reconnected and advanced from revision {up_to} to {last}, but missed {}",
+                    without()
+                )
             });
         }
         self.look(Promise::WatchReliable, !skipped, at, found, || {
-            say!("receives events after revision {up_to} up to {last} without {}", without())
+            say!("advanced from revision {up_to} to {last} but missed {}", without())
         });
     }
 
@@ -289,13 +291,13 @@ impl Told {
             let (now, before) = (describe::value(now), describe::value(before));
             if event.kind == EventKind::Put {
                 say!(
-                    "receives at revision {at} a put, {told}, with the previous value \
-                     {previous}; by the log the key changed from {before} to {now}"
+                    "received a put of {told} at revision {at} with previous value {previous}; the log has a \
+                     change from {before} to {now}"
                 )
             } else {
                 say!(
-                    "receives at revision {at} a deletion, {told}, with the previous value \
-                     {previous}; by the log the key changed from {before} to {now}"
+                    "received a deletion of {told} at revision {at} with previous value {previous}; the log has a \
+                     change from {before} to {now}"
                 )
             }
         });
@@ -338,7 +340,7 @@ impl Told {
         say: impl FnOnce() -> Phrase,
     ) {
         found.look_at_revision(promise, holds, &[self.node], revision, || {
-            say!("`{watch}` at {node} {does}", watch = self.watch, node = self.node, does = say())
+            say!("`{watch}` on {node} {does}", watch = self.watch, node = self.node, does = say())
         });
     }
 }

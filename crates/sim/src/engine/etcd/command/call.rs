@@ -17,7 +17,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "call",
     group: Group::Client,
     usage: "call METHOD MESSAGE [--hasleader] [--token=TOKEN]",
-    help: text!("sends a message of gRPC, in base64, as a program did"),
+    help: text!("replays an external client's gRPC message (base64)"),
     example: "call KV/Put CgFhEgEx",
     parse: |words, _| client(words, call),
 }];
@@ -26,23 +26,20 @@ fn call(words: &mut Words) -> Result<Command, Problem> {
     let arguments = Arguments::read(words, &["--hasleader"], &["--token"])?;
     arguments.at_most(2)?;
     let method = arguments.required(0, text!("a method such as `KV/Put`"))?;
-    let message = arguments.required(1, text!("a message in base64; an empty one is ''"))?;
+    let message = arguments.required(1, text!("a base64 message ('' if empty)"))?;
     let bytes = STANDARD.decode(&message.text);
     let bytes = bytes.map_err(|_| {
-        message.problem(text!("problem" => "not base64:"), text!("a message in base64"))
+        message.problem(text!("problem" => "not base64:"), text!("a base64 message"))
     })?;
     if !Call::methods().any(|known| known == method.text) {
         let problem =
-            method.problem(text!("problem" => "unknown method"), text!("a method of etcd's API"));
+            method.problem(text!("problem" => "unknown method"), text!("an etcd API method"));
         return Err(problem.suggest(&method.text, Call::methods()));
     }
     let call = Call::new(&method.text, bytes.into(), arguments.has("--hasleader"));
     let token = arguments.value("--token").map_or("", |word| &word.text);
     call.map(|call| Command::Call(call.signed(token))).map_err(|error| {
-        message.problem(
-            text!("problem" => "servers refuse"),
-            say!("a message that they take ({error})"),
-        )
+        message.problem(text!("problem" => "invalid message"), say!("a valid request ({error})"))
     })
 }
 

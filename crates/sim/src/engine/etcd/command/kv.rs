@@ -128,7 +128,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "put KEY VALUE [--lease ID] [--prev-kv] · put KEY --ignore-value · \
                 put KEY VALUE --ignore-lease",
-        help: text!("writes a value; acknowledged once a majority holds it"),
+        help: text!("writes a key; returns once a majority has stored it"),
         example: "put greeting hello",
         parse: |words, _| client(words, |words| put(words).map(Command::Put)),
     },
@@ -138,7 +138,7 @@ pub(super) const VERBS: &[Verb] = &[
         usage: "get KEY [RANGE_END] [--prefix|--from-key] [--rev N] [--consistency=l|s] \
                 [--limit N] [--order=ASCEND|DESCEND] [--sort-by=KEY|CREATE|MODIFY|VALUE|VERSION] \
                 [--keys-only|--print-value-only|--count-only]",
-        help: text!("reads keys, now or as of a revision"),
+        help: text!("reads keys at the current or a past revision"),
         example: "get greeting --rev 2",
         parse: |words, _| client(words, |words| get(words).map(Command::Get)),
     },
@@ -146,7 +146,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "del",
         group: Group::Client,
         usage: "del KEY [RANGE_END] [--prefix|--from-key] [--prev-kv]",
-        help: text!("deletes keys; their history stays until it is compacted"),
+        help: text!("deletes keys; their history remains until compaction"),
         example: "del user/ --prefix",
         parse: |words, _| client(words, |words| delete(words).map(Command::Delete)),
     },
@@ -154,7 +154,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "compact",
         group: Group::Client,
         usage: "compact REVISION [--physical]",
-        help: text!("forgets what was overwritten before a revision"),
+        help: text!("discards key history before a revision"),
         example: "compact 3",
         parse: |words, _| client(words, compact),
     },
@@ -162,7 +162,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "compaction",
         group: Group::Client,
         usage: "compaction REVISION [--physical]",
-        help: text!("the same as compact"),
+        help: text!("alias for compact"),
         example: "compaction 3 --physical",
         parse: |words, _| client(words, compact),
     },
@@ -234,12 +234,11 @@ pub(super) fn keys(arguments: Arguments) -> Result<Keys, Problem> {
         && let Some(word) = arguments.word(1)
     {
         return Err(word.problem(
-            text!("a range end beside `--prefix` or `--from-key`:"),
-            text!("one of them"),
+            text!("`--prefix` and `--from-key` take no range end:"),
+            text!("only one of them"),
         ));
     }
-    let [key, end] =
-        arguments.plain(1, [text!("expected" => "a key"), text!("the end of the range")])?;
+    let [key, end] = arguments.plain(1, [text!("expected" => "a key"), text!("a range end")])?;
     let until = match (prefix, from_key, end) {
         (true, _, _) => Until::Prefix,
         (false, true, _) => Until::FromKey,

@@ -45,16 +45,14 @@ pub enum LeaseCommand {
 }
 
 const NAMES: [&str; 5] = ["grant", "revoke", "keep-alive", "timetolive", "list"];
-const ID: Text = text!("a lease's id in hexadecimal");
+const ID: Text = text!("a hexadecimal lease ID");
 
 pub(super) const VERBS: &[Verb] = &[Verb {
     name: "lease",
     group: Group::Client,
     usage: "lease grant TTL [--id ID] · lease revoke ID · lease keep-alive ID [--once] · \
             lease timetolive ID [--keys] · lease list",
-    help: text!(
-        "keys attached to a lease go when it does; a lease that nobody keeps alive expires"
-    ),
+    help: text!("manages leases; a lease expires unless kept alive, and its keys are deleted"),
     example: "lease grant 10 --id 1f",
     parse: |words, _| client(words, |words| lease(words).map(Command::Lease)),
 }];
@@ -99,7 +97,7 @@ pub(super) fn lease_of(arguments: &Arguments, option: &str) -> Result<i64, Probl
 /// A lease's id: hexadecimal, as etcdctl writes it.
 fn lease_id(word: &Word) -> Result<i64, Problem> {
     i64::from_str_radix(&word.text, 16).ok().filter(|id| *id > 0).ok_or_else(|| {
-        word.problem(text!("not a lease:"), text!("its id in hexadecimal, such as `1f2e`"))
+        word.problem(text!("invalid lease ID"), text!("a hexadecimal ID such as `1f2e`"))
     })
 }
 

@@ -49,7 +49,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "endpoint",
         group: Group::Client,
         usage: "endpoint status · endpoint health · endpoint hashkv [--rev N]",
-        help: text!("what one server says of itself"),
+        help: text!("shows one server's status"),
         example: "on n2 endpoint status",
         parse: |words, _| client(words, |words| endpoint(words).map(Command::Maintenance)),
     },
@@ -57,7 +57,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "alarm",
         group: Group::Client,
         usage: "alarm list · alarm disarm",
-        help: text!("alarms that members raised: no space, corrupt data"),
+        help: text!("lists or clears NOSPACE and CORRUPT alarms"),
         example: "alarm list",
         parse: |words, _| client(words, |words| alarm(words).map(Command::Maintenance)),
     },
@@ -65,7 +65,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "defrag",
         group: Group::Client,
         usage: "defrag",
-        help: text!("one server writes its database anew, without free pages; it waits meanwhile"),
+        help: text!("rewrites one server's database without free pages; blocks that server"),
         example: "on n2 defrag",
         parse: |words, _| client(words, |_| Ok(Command::Maintenance(Maintenance::Defrag))),
     },
@@ -74,7 +74,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "snapshot save · snapshot take SERVER|leader",
         help: text!(
-            "save reads a whole database from one server; take makes a server snapshot its state now"
+            "save downloads a server's database; take makes a server write a raft snapshot now"
         ),
         example: "snapshot take n2",
         parse: snapshot,
@@ -84,7 +84,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "raft compact SERVER|leader INDEX",
         help: text!(
-            "drops a server's raft entries from memory up to an index that a snapshot covers"
+            "drops a server's in-memory raft entries up to an index that a snapshot covers"
         ),
         example: "raft compact n2 40",
         parse: log,
@@ -119,8 +119,7 @@ fn snapshot(words: &mut Words, context: Context) -> Result<Action, Problem> {
 fn log(words: &mut Words, context: Context) -> Result<Action, Problem> {
     sub_command(words, &[("compact", Maintenance::LogCompact { index: 0 })])?;
     let on = server(words, context)?;
-    let index =
-        words.expect(text!("the index of an entry"))?.number(text!("the index of an entry"))?;
+    let index = words.expect(text!("a log index"))?.number(text!("a log index"))?;
     Ok(on_server(on, Maintenance::LogCompact { index }))
 }
 

@@ -60,7 +60,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "member list · member add SERVER [--learner] · member remove SERVER · \
                 member promote SERVER · member update SERVER|ID --peer-urls=URL[,URL]…",
-        help: text!("lists the members of the cluster, or changes who they are"),
+        help: text!("lists or changes the cluster's members"),
         example: "member list",
         parse: |words, context| {
             client_of(words, context, |words, context| member(words, context).map(Command::Member))
@@ -70,7 +70,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "move-leader",
         group: Group::Client,
         usage: "move-leader SERVER",
-        help: text!("the leader hands over to another server"),
+        help: text!("transfers leadership to another server"),
         example: "on leader move-leader n2",
         parse: |words, context| {
             client_of(words, context, |words, context| words.node(context).map(Command::MoveLeader))
@@ -103,7 +103,7 @@ fn member(words: &mut Words, context: Context) -> Result<MemberCommand, Problem>
 fn update(words: &mut Words, context: Context) -> Result<MemberCommand, Problem> {
     let arguments = Arguments::read(words, &[], &["--peer-urls"])?;
     arguments.at_most(1)?;
-    let expected = text!("a server such as `n2`, or a member's id as `member list` shows it");
+    let expected = text!("a server such as `n2`, or an ID from `member list`");
     let word = arguments.required(0, expected)?;
     let member = match u64::from_str_radix(&word.text, 16) {
         Ok(id) => MemberName::Id(id),

@@ -87,7 +87,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "txn",
     group: Group::Client,
     usage: "txn [if 'COMPARE'…] [then 'REQUEST'…] [else 'REQUEST'…]",
-    help: text!("compares, then does one of two lists of put, get and del as one step"),
+    help: text!("compares keys, then atomically runs one of two lists of put, get and del"),
     example: "txn if 'create(\"k\") = \"0\"' then 'put k first' else 'get k'",
     parse: |words, _| client(words, |words| txn(words).map(Command::Txn)),
 }];
@@ -104,10 +104,8 @@ fn txn(words: &mut Words) -> Result<Txn, Problem> {
         txn.failure = until(words, &[], request)?;
     }
     match words.take() {
-        Some(word) => Err(word.problem(
-            text!("not part of a transaction:"),
-            text!("expected" => "`if`, `then` or `else`"),
-        )),
+        Some(word) => Err(word
+            .problem(text!("invalid txn clause"), text!("expected" => "`if`, `then` or `else`"))),
         None => Ok(txn),
     }
 }
@@ -137,14 +135,14 @@ fn request(word: &Word) -> Result<TxnRequest, Problem> {
         "put" => kv::put(&mut words).map(TxnRequest::Put),
         "get" => kv::get(&mut words).map(TxnRequest::Get),
         "del" => kv::delete(&mut words).map(TxnRequest::Delete),
-        _ => Err(verb.problem(text!("not a request of a transaction:"), expected)),
+        _ => Err(verb.problem(text!("invalid txn request"), expected)),
     };
     request.map_err(inside)
 }
 
 fn compare(word: &Word) -> Result<Compare, Problem> {
     let expected = text!("a comparison such as `mod(\"key\") > \"0\"` in quotes");
-    let wrong = || word.problem(text!("not a comparison:"), expected);
+    let wrong = || word.problem(text!("invalid comparison"), expected);
     let mut input = word.text.as_str();
     let (target, key, result, value) =
         parts.parse_next(&mut input).ok().filter(|_| input.is_empty()).ok_or_else(wrong)?;

@@ -36,9 +36,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "watch KEY [RANGE_END] [--prefix|--from-key] [--rev N] [--prev-kv] \
                 [--progress-notify] [--no-put] [--no-delete]",
-        help: text!(
-            "tells every change of some keys; goes on at another server when its own is gone"
-        ),
+        help: text!("streams changes to keys; reconnects to another server on failure"),
         example: "watch user/ --prefix --rev 2",
         parse: |words, _| client(words, |words| watch(words).map(Command::Watch)),
     },
@@ -46,7 +44,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "unwatch",
         group: Group::Client,
         usage: "unwatch",
-        help: text!("ends the watches of the console"),
+        help: text!("cancels the console's watches"),
         example: "unwatch",
         parse: |words, _| client(words, |_| Ok(Command::Unwatch)),
     },

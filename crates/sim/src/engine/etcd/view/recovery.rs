@@ -82,7 +82,7 @@ impl Steps for Start {
             }
             BootStep::DatabaseReplaced => {
                 let says = say!(
-                    "the database is older than the snapshot: replaces it with the database that came with the snapshot"
+                    "the database is older than the snapshot: replaces it with the snapshot's database"
                 );
                 (StepKind::Gone, says)
             }
@@ -96,7 +96,8 @@ impl Steps for Start {
             }
             BootStep::TornEndCut { segment, offset, bytes } => {
                 let says = say!(
-                    "cuts the last {bytes} bytes, a torn write at offset {offset}, off {segment}, keeps a copy as .broken, and reads the WAL again"
+                    "truncates {segment} at offset {offset} to drop a torn write ({bytes} bytes), keeps a .broken \
+                     copy, and rereads the WAL"
                 );
                 (StepKind::Gone, says)
             }
@@ -260,10 +261,11 @@ fn told(event: &ServerEvent) -> (StepKind, Phrase) {
             "raft starts in term {term} with {replayed_entries} entries, last index {last_index}, commit index {commit}"
         ),
         ServerEvent::StoreRestored { consistent_index: 0, .. } => {
-            say!("the database has consistent index 0: it contains no entry yet")
+            say!("the database has consistent index 0: no entry is applied yet")
         }
         ServerEvent::StoreRestored { consistent_index, revision } => say!(
-            "the database is at revision {revision}, consistent index {consistent_index}: entries up to that index do not change it again"
+            "the database is at revision {revision}, consistent index {consistent_index}: entries up to that index \
+             are not applied again"
         ),
         ServerEvent::CompactionResumed { revision } => say!(
             "finds scheduledCompactRev {revision} above finishedCompactRev, and restarts that compaction"

@@ -369,11 +369,11 @@ impl Log {
 /// Marks a damaged record. etcd cuts off a torn record, and exits at any other damage.
 fn mark_damage(piece: &mut Piece, is_torn: bool, is_readable: bool) {
     let (kind, damage) = if is_torn {
-        ("torn", say!("Torn record: one of its sectors has only zeros, so the checksum is wrong."))
+        ("torn", say!("Torn record: a sector is all zeros, so the checksum fails."))
     } else if is_readable {
         ("damaged", say!("Damaged record: its checksum is wrong."))
     } else {
-        ("damaged", say!("Damaged record: it is not readable."))
+        ("damaged", say!("Damaged record: cannot be decoded."))
     };
     (piece.kind, piece.damage) = (kind.to_owned(), Some(damage));
 }
@@ -462,8 +462,8 @@ fn is_chained(record: &walpb::Record, chain: u32) -> bool {
 
 fn damage(segment: &Segment, offset: u64, error: FrameError) -> DamageView {
     let why = match error {
-        FrameError::UnexpectedEof => say!("the log ends within this record"),
-        FrameError::TooLarge { length } => say!("the record would have {length} bytes"),
+        FrameError::UnexpectedEof => say!("the WAL ends inside this record"),
+        FrameError::TooLarge { length } => say!("the record claims {length} bytes"),
     };
     DamageView { file: segment.name.to_string(), offset, why }
 }
@@ -489,7 +489,7 @@ impl Said {
             Some(RecordKind::State) => Said::of_state(data),
             Some(RecordKind::Snapshot) => Said::of_snapshot(data),
             Some(RecordKind::Metadata) => Said::of_metadata(data),
-            Some(RecordKind::Crc) => Some(Said::new(None, None, say!("the checksum so far"))),
+            Some(RecordKind::Crc) => Some(Said::new(None, None, say!("running checksum"))),
             None => None,
         };
         let kind =

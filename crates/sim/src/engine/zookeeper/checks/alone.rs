@@ -183,7 +183,7 @@ impl Alone {
         let detail = difference(live, restored).map(|Difference { what, since }| {
             let (last, since) = (self.transaction(live.last_processed), self.transaction(since));
             say!(
-                "{node} is restored to transaction {last}, and differs: {what}, last changed by {since}; {faults}"
+                "{node} restored a different state at transaction {last}: {what}, last changed by {since}; {faults}"
             )
         });
         Some((live, detail))
@@ -193,7 +193,7 @@ impl Alone {
     fn compare(&self, node: Node, database: &Database, faults: &Faults, found: &mut Found) {
         let (last, answered) = (database.last_processed, self.answered);
         found.look(Promise::W1, answered <= last, &[node], number(answered), || {
-            say!("{node} has answered transaction {answered}, and its database ends with {last}")
+            say!("{node} acknowledged transaction {answered}, but its database ends at {last}")
         });
         let (live, detail) = self.differs(node, database, faults).unzip();
         if let Some(detail) = detail {

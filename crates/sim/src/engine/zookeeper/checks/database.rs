@@ -17,7 +17,7 @@ pub(super) fn look_at_ephemerals(node: Node, database: &Database, found: &mut Fo
     found.look(Promise::Z2, left.is_none(), &[node], number(database.last_processed), || {
         let owner = left.copied().unwrap_or_default();
         let path = database.tree.ephemerals(owner).next().unwrap_or_default();
-        say!("{node}: session {owner:#x} has ended, and {path} is still there")
+        say!("{node}: session {owner:#x} has ended, but {path} still exists")
     });
 }
 
@@ -37,7 +37,7 @@ fn other_session(live: &Database, restored: &Database) -> Option<Difference> {
         Some(timeout_ms) => say!("a timeout of {timeout_ms} ms"),
         None => say!("no such session"),
     };
-    let what = say!("session {session:#x} has {}, and had {}", of(restored), of(live));
+    let what = say!("session {session:#x}: found {}, expected {}", of(restored), of(live));
     Some(Difference { what, since: live.last_processed })
 }
 
@@ -58,7 +58,7 @@ fn other_field(was: &Stat, is: &Stat) -> Option<Phrase> {
     };
     let mut pairs = fields(was).into_iter().zip(fields(is));
     let ((name, was), (_, is)) = pairs.find(|(was, is)| was != is)?;
-    Some(say!("{name} {is:#x}, and had {was:#x}"))
+    Some(say!("{name} {is:#x}, expected {was:#x}"))
 }
 
 /// Compares two databases, but for the configuration, which a member of an ensemble sets without a transaction.
@@ -67,8 +67,8 @@ pub(super) fn difference(live: &Database, restored: &Database) -> Option<Differe
         return other_session(live, restored);
     }
     let there = |node: &Znode, what| Some(Difference { what, since: node.stat.mzxid });
-    let gone = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} is gone"));
-    let come = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} has come"));
+    let gone = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} is missing"));
+    let come = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} should not exist"));
     let is_compared = |(path, _): &(&str, &Znode)| *path != CONFIG;
     let mut before = live.tree.nodes().filter(is_compared);
     let mut after = restored.tree.nodes().filter(is_compared);
@@ -89,15 +89,11 @@ pub(super) fn difference(live: &Database, restored: &Database) -> Option<Differe
                 let (had, has) = (list(&live.tree, was), list(&restored.tree, is));
                 let path = if path.is_empty() { "/" } else { path };
                 let what = if was.data != is.data {
-                    say!("{path} has the data `{}`, and had `{}`", data(is), data(was))
+                    say!("{path} has data `{}`, expected `{}`", data(is), data(was))
                 } else if let Some(field) = other_field(&was.stat, &is.stat) {
                     say!("a field of a znode" => "{path} has {field}")
                 } else if had != has {
-                    say!(
-                        "{path} has the access list {}, and had {}",
-                        print_list(has),
-                        print_list(had)
-                    )
+                    say!("{path} has ACL {}, expected {}", print_list(has), print_list(had))
                 } else {
                     continue;
                 };
@@ -124,7 +120,7 @@ mod tests {
         assert!(difference(&live, &restored).is_none(), "they are equal");
         restored.sessions.insert(7, 4000);
         let found = difference(&live, &restored).expect("there is one session more");
-        assert_eq!(found.what, "session 0x7 has a timeout of 4000 ms, and had no such session");
+        assert_eq!(found.what, "session 0x7: found a timeout of 4000 ms, expected no such session");
         let was = Stat { mzxid: Zxid(6), ..Stat::default() };
         let is = Stat { mzxid: Zxid(5), ..was };
         assert_eq!(other_field(&was, &is).as_deref(), Some("mZxid 0x5, and had 0x6"));
@@ -151,7 +147,7 @@ mod tests {
         look_at_ephemerals(Node(1), &database, found);
         assert_eq!(
             found.violations()[0].detail,
-            "n1: session 0x7 has ended, and /left is still there"
+            "n1: session 0x7 has ended, but /left still exists"
         );
     }
 }

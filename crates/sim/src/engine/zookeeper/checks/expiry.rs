@@ -75,7 +75,8 @@ impl Expiry {
             if now_ns - contact.at_ns.max(calm_ns) > allowed_ns {
                 let (gone, calm) = (print_time(contact.at_ns), print_time(calm_ns));
                 let detail = say!(
-                    "{node} has not ended session {session:#x} with a timeout of {timeout_ms} ms: its client is gone since {gone}, and there has been no fault since {calm}"
+                    "{node} has not expired session {session:#x} (timeout {timeout_ms} ms), with no client since \
+                     {gone} and no faults since {calm}"
                 );
                 found.broken(Promise::Z9, &[node], 0, &[], detail);
                 contact.at_ns = now_ns;

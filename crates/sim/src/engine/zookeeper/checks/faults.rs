@@ -50,13 +50,13 @@ impl Say for Faults {
     fn say(&self) -> Phrase {
         let excuses = self.excuses.iter().map(|excuse| match excuse {
             Excuse::Full => text!("its disk was full"),
-            Excuse::Failing => text!("its disk refused calls"),
+            Excuse::Failing => text!("its disk had I/O errors"),
             Excuse::Rotten => text!("its log was damaged"),
             Excuse::Lost => text!("its disk lost data"),
         });
         let power = self.lost_power.then_some(text!("it lost power"));
-        let sync = self.sync_failed.then_some(text!("a sync had failed"));
+        let sync = self.sync_failed.then_some(text!("an fsync failed"));
         let all = Phrase::list(excuses.chain(power).chain(sync));
-        if all.is_empty() { say!("nothing had happened to it") } else { all }
+        if all.is_empty() { say!("it had no faults") } else { all }
     }
 }

@@ -286,14 +286,14 @@ impl Judge for Checks {
 
     fn resumed(&mut self, drawn: &FaultNames) {
         if !drawn.is_empty() {
-            let why = say!("a fault of before this world was resumed may be the reason of a death");
+            let why = say!("a fault from before the run was resumed may explain a server exit");
             self.shared.found.undecided(Promise::Fatal, why);
         }
         let loses = |kind: &&&Kind| matches!(kind.survival, Survival::NotSurvived(_));
         if let Some(kind) = KINDS.iter().filter(loses).find(|kind| drawn.contain(kind.name)) {
             self.shared
                 .found
-                .may_lose_writes(say!("`{}` came before this world was resumed", kind.name));
+                .may_lose_writes(say!("`{}` occurred before the run was resumed", kind.name));
         }
         self.in_ensemble(|ensemble, _| ensemble.resumed());
     }

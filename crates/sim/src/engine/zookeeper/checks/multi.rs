@@ -104,7 +104,7 @@ impl Multi {
             return;
         }
         let (Part { done, of }, zxid) = (part, self.zxid);
-        let detail = say!("{node} has {done} of {of} changes of transaction {zxid}, a `multi`");
+        let detail = say!("{node} has only {done} of {of} changes from `multi` transaction {zxid}");
         found.broken(Promise::Z4, &[node], zxid.0.cast_unsigned(), &[self.request], detail);
     }
 

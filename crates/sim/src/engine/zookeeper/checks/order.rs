@@ -69,17 +69,17 @@ impl Order {
             sent.is_one_request && ask.is_write() && !matches!(ask, Ask::Call(_));
         let detail = if let Some(overtaken) = overtaken {
             say!(
-                "request {request} was sent after request {}, and is answered before it",
+                "request {request} was sent after request {} but answered first",
                 overtaken.request
             )
         } else if zxid < self.seen {
             say!(
-                "request {request} is answered as of transaction {zxid:#x}: its client has seen {:#x}",
+                "request {request} was served at transaction {zxid:#x}, but its client had seen {:#x}",
                 self.seen
             )
         } else if zxid == self.seen && is_own_transaction {
             say!(
-                "request {request} is a write, and its client had seen transaction {zxid:#x} before"
+                "write request {request} returned transaction {zxid:#x}, which its client had already seen"
             )
         } else {
             found.looked(Promise::Z3);
@@ -163,7 +163,7 @@ mod tests {
         assert!(found(&mut Order::default(), &sent, &[(1, 5), (2, 5), (3, 6)]).is_empty());
         assert_eq!(
             found(&mut Order::default(), &sent, &[(2, 4), (1, 5), (3, 6)]),
-            ["request 2 was sent after request 1, and is answered before it"]
+            ["request 2 was sent after request 1 but answered first"]
         );
     }
 
@@ -172,11 +172,11 @@ mod tests {
         let sent = [(1, delete()), (2, delete())];
         assert_eq!(
             found(&mut Order::default(), &sent, &[(1, 6), (2, 5)]),
-            ["request 2 is answered as of transaction 0x5: its client has seen 0x6"]
+            ["request 2 was served at transaction 0x5, but its client had seen 0x6"]
         );
         assert_eq!(
             found(&mut Order::default(), &sent, &[(1, 6), (2, 6)]),
-            ["request 2 is a write, and its client had seen transaction 0x6 before"]
+            ["write request 2 returned transaction 0x6, which its client had already seen"]
         );
     }
 
@@ -193,7 +193,7 @@ mod tests {
         order.connected(9);
         assert_eq!(
             found(order, &[(2, get())], &[(2, 8)]),
-            ["request 2 is answered as of transaction 0x8: its client has seen 0x9"]
+            ["request 2 was served at transaction 0x8, but its client had seen 0x9"]
         );
         let resumed = &mut Order::default();
         resumed.connected(9);

@@ -78,10 +78,8 @@ impl Watching {
             None => {}
             Some(true) => found.looked(Promise::Z5),
             Some(false) => {
-                let detail = say!(
-                    "`{}` shows a change of which its client has not heard, although it watches that",
-                    ask
-                );
+                let detail =
+                    say!("`{}` returned a change before the client received its watch event", ask);
                 found.broken(Promise::Z5, &[node], zxid.cast_unsigned(), &[request], detail);
             }
         }

@@ -20,14 +20,14 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "call",
     group: Group::Client,
     usage: "call TYPE FRAME",
-    help: text!("sends a frame of the client protocol, in base64, as a program did"),
+    help: text!("replays an external client's protocol frame (base64)"),
     example: "client 1 on n1 call getData AAAAAQAAAAQAAAACL2EA",
     parse: |words, _| client(words, parse),
 }];
 
 fn parse(words: &mut Words) -> Result<Ask, Problem> {
-    let name = words.expect(text!("`connect`, or a type of request such as `getData`"))?;
-    let expected = text!("a frame in base64, without its length");
+    let name = words.expect(text!("`connect`, or a request type such as `getData`"))?;
+    let expected = text!("a base64 frame without its length");
     let frame = words.expect(expected)?;
     let bytes = STANDARD
         .decode(&frame.text)

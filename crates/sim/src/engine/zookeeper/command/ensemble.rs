@@ -20,7 +20,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "config",
         group: Group::Client,
         usage: "config [-s] [-w]",
-        help: text!("prints the servers of the ensemble and the version of that list"),
+        help: text!("prints the ensemble's configuration and its version"),
         example: "config",
         parse: |words, _| client(words, config),
     },
@@ -29,8 +29,8 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "reconfig [-s] [-v VERSION] [-add SERVER,…] [-remove SERVER,…] · reconfig [-s] [-v VERSION] -members SERVER,…",
         help: text!(
-            "changes the servers of an ensemble with `reconfigEnabled=true skipACL=true`; a server is `n4`, \
-               `n4:observer` or a line of the configuration"
+            "changes the membership (needs `reconfigEnabled=true skipACL=true`); a server is `n4`, `n4:observer` \
+             or a config line"
         ),
         example: "reconfig -add n1:participant",
         parse: reconfig,
@@ -83,7 +83,7 @@ fn reconfig(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let is_incremental = !reconfig.joining.is_empty() || !reconfig.leaving.is_empty();
     if is_incremental != reconfig.members.is_empty() {
         let what = if is_incremental {
-            text!("two kinds of change")
+            text!("conflicting options")
         } else {
             text!("problem" => "no change")
         };
@@ -101,7 +101,7 @@ fn version(word: &Word) -> Result<i64, Problem> {
     let digits = word.text.strip_prefix("0x").unwrap_or(&word.text);
     let parsed = i64::from_str_radix(digits, 16).ok().filter(|version| *version >= 0);
     parsed.ok_or_else(|| {
-        word.problem(text!("not a version:"), text!("a hexadecimal number such as `100000000`"))
+        word.problem(text!("invalid version"), text!("a hexadecimal number such as `100000000`"))
     })
 }
 

@@ -199,7 +199,7 @@ fn path(word: &Word) -> Result<String, Problem> {
     if ::zookeeper::request::is_valid_path(&word.text) {
         Ok(word.text.clone())
     } else {
-        Err(word.problem(text!("not a path:"), text!("a path such as `/app/config`")))
+        Err(word.problem(text!("invalid path"), text!("a path such as `/app/config`")))
     }
 }
 
@@ -215,9 +215,9 @@ fn version(arguments: &Arguments) -> Result<i32, Problem> {
 }
 
 fn version_of(word: &Word) -> Result<i32, Problem> {
-    let expected = text!("a version: a whole number, or -1 for any");
+    let expected = text!("a version number, or -1 for any");
     let parsed = word.text.parse().ok().filter(|version| *version >= -1);
-    parsed.ok_or_else(|| word.problem(text!("not a version:"), expected))
+    parsed.ok_or_else(|| word.problem(text!("invalid version"), expected))
 }
 
 impl From<Command> for engine::Command {

@@ -17,9 +17,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "create",
         group: Group::Client,
         usage: "create [-s] [-e] [-c] [-t MILLISECONDS] PATH [DATA] [ACL]",
-        help: text!(
-            "creates a node: -s numbered, -e until the session ends, -c a container, -t with a time to live"
-        ),
+        help: text!("creates a znode: -s sequential, -e ephemeral, -c container, -t with a TTL"),
         example: "create -e /workers/a ready",
         parse: |words, _| client(words, create),
     },
@@ -27,7 +25,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "get",
         group: Group::Client,
         usage: "get [-s] [-w] PATH",
-        help: text!("reads a node's data: -s with its stat, -w tells of its next change"),
+        help: text!("reads a znode: -s adds its stat, -w sets a watch"),
         example: "get -s /config",
         parse: |words, _| client(words, |words| look(words).map(Ask::Get)),
     },
@@ -35,9 +33,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "set",
         group: Group::Client,
         usage: "set [-p] [-s] [-v VERSION] PATH DATA",
-        help: text!(
-            "sets a node's data: -v only if it has that version, -p creates what is missing"
-        ),
+        help: text!("sets a znode's data: -v only at that version, -p creates missing znodes"),
         example: "set -v 3 /config on",
         parse: |words, _| client(words, set),
     },
@@ -45,7 +41,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "ls",
         group: Group::Client,
         usage: "ls [-s] [-w] [-R] PATH",
-        help: text!("lists a node's children, with -R everything below it"),
+        help: text!("lists a znode's children, -R recursively"),
         example: "ls -R /",
         parse: |words, _| client(words, list),
     },
@@ -53,7 +49,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "stat",
         group: Group::Client,
         usage: "stat [-w] PATH",
-        help: text!("tells what the server records of a node: zxids, times, versions, owner"),
+        help: text!("shows a znode's zxids, times, versions and owner"),
         example: "stat /config",
         parse: |words, _| client(words, |words| look(words).map(Ask::Stat)),
     },
@@ -61,7 +57,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "delete",
         group: Group::Client,
         usage: "delete [-v VERSION] PATH",
-        help: text!("deletes a node that has no children"),
+        help: text!("deletes a znode that has no children"),
         example: "delete /config",
         parse: |words, _| client(words, delete),
     },
@@ -69,7 +65,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "deleteall",
         group: Group::Client,
         usage: "deleteall PATH",
-        help: text!("deletes a node and everything below it, as one transaction"),
+        help: text!("deletes a subtree in one transaction"),
         example: "deleteall /workers",
         parse: |words, _| client(words, |words| only(words).map(Ask::DeleteAll)),
     },
@@ -77,7 +73,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "multi",
         group: Group::Client,
         usage: "multi 'create …' 'set …' 'delete …' 'check PATH VERSION'",
-        help: text!("does all of these as one transaction, or none"),
+        help: text!("runs several requests as one atomic transaction"),
         example: "multi 'check /config 3' 'set /config on' 'create /log/change on'",
         parse: |words, _| client(words, multi),
     },
@@ -125,13 +121,13 @@ fn create(words: &mut Words) -> Result<Ask, Problem> {
     // As zkCli says it.
     if has("-c") && (has("-s") || has("-e")) {
         let what = text!("-c cannot be combined with -s or -e");
-        return Err(Problem::new(1, what, text!("containers are neither numbered nor ephemeral")));
+        return Err(Problem::new(1, what, text!("-c without -s and -e")));
     }
     if ttl_ms > 0 && (has("-e") || has("-c")) {
         return Err(Problem::new(
             1,
             text!("TTLs cannot be used with Ephemeral or Container znodes"),
-            text!("one of them"),
+            text!("only one of them"),
         ));
     }
     Ok(Ask::Create(Create {
@@ -150,7 +146,7 @@ fn set(words: &mut Words) -> Result<Ask, Problem> {
     arguments.at_most(2)?;
     Ok(Ask::Set {
         path: path(arguments.required(0, text!("expected" => "a path"))?)?,
-        data: arguments.required(1, text!("the node's new data"))?.text.clone(),
+        data: arguments.required(1, text!("the new data"))?.text.clone(),
         version: version(&arguments)?,
         stat: arguments.has("-s"),
         creates: arguments.has("-p"),
@@ -200,7 +196,7 @@ fn request(word: &Word) -> Result<Ask, Problem> {
         "set" => set(&mut words),
         "delete" => delete(&mut words),
         "check" => check(&mut words),
-        _ => Err(verb.problem(text!("not a request of a `multi`:"), REQUEST)),
+        _ => Err(verb.problem(text!("invalid `multi` request"), REQUEST)),
     };
     request.map_err(inside)
 }

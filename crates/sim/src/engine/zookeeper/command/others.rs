@@ -10,15 +10,14 @@ use crate::scenario::error::Problem;
 use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::{Word, Words};
 
-const ACL: Text =
-    text!("an access list such as `world:anyone:cdrwa` or `auth::r,ip:10.0.0.0/8:rw`");
+const ACL: Text = text!("an ACL such as `world:anyone:cdrwa` or `auth::r,ip:10.0.0.0/8:rw`");
 
 pub(super) const VERBS: &[Verb] = &[
     Verb {
         name: "getAcl",
         group: Group::Client,
         usage: "getAcl [-s] PATH",
-        help: text!("tells who may do what with a node"),
+        help: text!("shows a znode's ACL"),
         example: "getAcl /config",
         parse: |words, _| client(words, |words| look(words).map(Ask::GetAcl)),
     },
@@ -26,9 +25,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "setAcl",
         group: Group::Client,
         usage: "setAcl [-s] [-v VERSION] PATH ACL",
-        help: text!(
-            "says who may do what with a node: c create, d delete children, r read, w write, a this command"
-        ),
+        help: text!("sets a znode's ACL: c create, d delete children, r read, w write, a admin"),
         example: "setAcl /config world:anyone:r",
         parse: |words, _| client(words, set_acl),
     },
@@ -36,7 +33,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "addauth",
         group: Group::Client,
         usage: "addauth digest USER:PASSWORD",
-        help: text!("says who the client is, for access lists"),
+        help: text!("authenticates the client for ACLs"),
         example: "addauth digest ann:secret",
         parse: |words, _| client(words, add_auth),
     },
@@ -44,7 +41,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "whoami",
         group: Group::Client,
         usage: "whoami",
-        help: text!("tells who the server takes the client for"),
+        help: text!("shows the client's identities"),
         example: "whoami",
         parse: |words, _| client(words, |_| Ok(Ask::WhoAmI)),
     },
@@ -52,7 +49,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "sync",
         group: Group::Client,
         usage: "sync PATH",
-        help: text!("waits until the server has applied what was written before"),
+        help: text!("waits until the server has applied earlier writes"),
         example: "sync /",
         parse: |words, _| client(words, |words| only(words).map(Ask::Sync)),
     },
@@ -60,9 +57,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "addWatch",
         group: Group::Client,
         usage: "addWatch [-m PERSISTENT|PERSISTENT_RECURSIVE] PATH",
-        help: text!(
-            "tells of every change of a node and of what is below it, until `removewatches`"
-        ),
+        help: text!("watches a znode and its subtree until `removewatches`"),
         example: "addWatch /config",
         parse: |words, _| client(words, add_watch),
     },
@@ -70,7 +65,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "removewatches",
         group: Group::Client,
         usage: "removewatches PATH",
-        help: text!("removes the client's watches of a node"),
+        help: text!("removes the client's watches on a znode"),
         example: "removewatches /config",
         parse: |words, _| client(words, |words| only(words).map(Ask::RemoveWatches)),
     },
@@ -78,7 +73,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "getEphemerals",
         group: Group::Client,
         usage: "getEphemerals [PREFIX]",
-        help: text!("lists the nodes that end with the client's session"),
+        help: text!("lists the session's ephemeral znodes"),
         example: "getEphemerals /workers",
         parse: |words, _| client(words, ephemerals),
     },
@@ -86,7 +81,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "getAllChildrenNumber",
         group: Group::Client,
         usage: "getAllChildrenNumber PATH",
-        help: text!("counts the nodes below one"),
+        help: text!("counts a znode's descendants"),
         example: "getAllChildrenNumber /",
         parse: |words, _| client(words, |words| only(words).map(Ask::Count)),
     },
@@ -94,7 +89,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "mntr",
         group: Group::Client,
         usage: "mntr",
-        help: text!("the server's numbers, as monitoring reads them"),
+        help: text!("shows the server's metrics"),
         example: "mntr",
         parse: |words, _| client(words, |_| Ok(Ask::Monitor)),
     },
@@ -102,7 +97,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "srvr",
         group: Group::Client,
         usage: "srvr",
-        help: text!("the server's role and last zxid"),
+        help: text!("shows the server's role and last zxid"),
         example: "srvr",
         parse: |words, _| client(words, |_| Ok(Ask::Summary)),
     },
@@ -110,7 +105,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "conf",
         group: Group::Client,
         usage: "conf",
-        help: text!("the server's settings"),
+        help: text!("shows the server's settings"),
         example: "conf",
         parse: |words, _| client(words, |_| Ok(Ask::Settings)),
     },
@@ -118,7 +113,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "dump",
         group: Group::Client,
         usage: "dump",
-        help: text!("the server's sessions with their ephemeral nodes"),
+        help: text!("lists sessions and their ephemeral znodes"),
         example: "dump",
         parse: |words, _| client(words, |_| Ok(Ask::Dump)),
     },
@@ -177,7 +172,7 @@ pub(super) fn acl(word: &Word) -> Result<Vec<Acl>, Problem> {
         Some(Acl { perms, scheme: scheme.to_owned(), id: id.to_owned() })
     };
     let all: Option<Vec<Acl>> = word.text.split(',').map(one).collect();
-    all.ok_or_else(|| word.problem(text!("not an access list:"), ACL))
+    all.ok_or_else(|| word.problem(text!("invalid ACL"), ACL))
 }
 
 pub(super) fn print_acl(acl: &[Acl]) -> String {

@@ -67,7 +67,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "setquota -n|-b|-N|-B NUMBER PATH",
         help: text!(
-            "limits the nodes (-n) or the bytes (-b) below a node; -N and -B are enforced if the server does so"
+            "limits a subtree's znodes (-n) or bytes (-b); -N and -B are hard limits if the server enforces quotas"
         ),
         example: "setquota -n 10 /workers",
         parse: |words, _| client(words, set),
@@ -76,7 +76,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "listquota",
         group: Group::Client,
         usage: "listquota PATH",
-        help: text!("tells a node's quota and what is counted"),
+        help: text!("shows a znode's quota and usage"),
         example: "listquota /workers",
         parse: |words, _| client(words, |words| only(words).map(Ask::ListQuota)),
     },
@@ -84,7 +84,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "delquota",
         group: Group::Client,
         usage: "delquota PATH",
-        help: text!("removes a node's quota"),
+        help: text!("removes a znode's quota"),
         example: "delquota /workers",
         parse: |words, _| client(words, |words| only(words).map(Ask::DeleteQuota)),
     },
@@ -98,7 +98,7 @@ fn set(words: &mut Words) -> Result<Ask, Problem> {
     let (limit, most) = given.ok_or_else(|| {
         Problem::new(
             column,
-            text!("a quota without a limit"),
+            text!("missing limit"),
             text!("`-n`, `-b`, `-N` or `-B` with a number"),
         )
     })?;

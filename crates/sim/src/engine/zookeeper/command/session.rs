@@ -17,7 +17,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "connect [-t TIMEOUT]",
         help: text!(
-            "begins a session with a timeout of its own; without it the first command begins one of 10 s"
+            "opens a session with this timeout; otherwise the first command opens a 10 s session"
         ),
         example: "connect -t 4s",
         parse: |words, _| client(words, |words| Session::parse(words).map(Ask::Connect)),
@@ -26,7 +26,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "close",
         group: Group::Client,
         usage: "close",
-        help: text!("ends the session, and its ephemeral nodes at once"),
+        help: text!("closes the session and deletes its ephemeral znodes"),
         example: "close",
         parse: |words, _| client(words, |_| Ok(Ask::Close)),
     },
@@ -34,7 +34,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "vanish",
         group: Group::Client,
         usage: "vanish",
-        help: text!("the client dies without a word: its session ends when its timeout has passed"),
+        help: text!("kills the client without closing its session, which then times out"),
         example: "as worker vanish",
         parse: |words, _| client(words, |_| Ok(Ask::Vanish)),
     },
@@ -42,14 +42,14 @@ pub(super) const VERBS: &[Verb] = &[
         name: "as",
         group: Group::Client,
         usage: "as NAME [on SERVER] COMMAND",
-        help: text!("another client asks, in a session of its own"),
+        help: text!("runs a command as another client, in its own session"),
         example: "as worker create -e /workers/b ready",
         parse: other_client,
     },
 ];
 
 fn other_client(words: &mut Words, context: Context) -> Result<Action, Problem> {
-    let name = words.expect(text!("a name for the client"))?;
+    let name = words.expect(text!("a client name"))?;
     let on = words.take_if("on").then(|| words.one_target(context)).transpose()?;
     let expected = text!("a client command such as `create` or `get`");
     let verb = words.expect(expected)?;

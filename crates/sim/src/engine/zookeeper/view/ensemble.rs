@@ -180,7 +180,7 @@ fn learners(leader: Option<(Node, PeerView<'_>)>) -> Sheet {
         let phase = match learner.zab_state {
             ZabState::Election => text!("phase of ZAB" => "election"),
             ZabState::Discovery => text!("phase of ZAB" => "discovery"),
-            ZabState::Synchronization => text!("phase of ZAB" => "synchronisation"),
+            ZabState::Synchronization => text!("phase of ZAB" => "synchronization"),
             ZabState::Broadcast => text!("phase of ZAB" => "broadcast"),
         };
         // An observer acknowledges no proposal.

@@ -126,7 +126,7 @@ impl Steps for Start {
             }
             BootStep::Loaded(progress) => (
                 StepKind::Found,
-                say!("loads snapshot.{:x}, the newest that can be read", progress.zxid.0),
+                say!("loads snapshot.{:x}, the newest readable snapshot", progress.zxid.0),
             ),
             BootStep::Replayed(progress) => {
                 let summary = self.record(progress.zxid).map(|row| row.piece.summary);
@@ -134,7 +134,7 @@ impl Steps for Start {
             }
             BootStep::Saved => {
                 let zxid = self.tree_after(number).zxid;
-                (StepKind::Found, say!("writes snapshot.{zxid:x}, and serves clients after that"))
+                (StepKind::Found, say!("writes snapshot.{zxid:x}, then serves clients"))
             }
             BootStep::Refused(fatal) => (StepKind::Refused, refusal(fatal)),
         };

@@ -41,8 +41,8 @@ fn znode(path: &str, node: &Znode) -> ZnodeView {
         bytes: stat.data_length,
         children: stat.num_children,
         ends: match node.stat.owner() {
-            Owner::Container => Some(say!("container: ends after its last child")),
-            Owner::Ttl(ms) => Some(say!("ends after {ms} ms without a change")),
+            Owner::Container => Some(say!("container: deleted after its last child")),
+            Owner::Ttl(ms) => Some(say!("expires after {ms} ms without a change")),
             Owner::Nobody | Owner::Session(_) => None,
         },
     }

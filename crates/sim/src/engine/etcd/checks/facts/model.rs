@@ -173,7 +173,7 @@ impl Model {
                 self.checkpoints.insert(one.id, Checkpoints::after(before, one.remaining_ttl));
             }
         } else if request.range.is_none() {
-            self.lost = Some(text!("an entry has a request that the model does not know"));
+            self.lost = Some(text!("a log entry has a request that the model does not support"));
         }
         let modified = self.revision > before;
         let revision = self.revision;
@@ -184,7 +184,7 @@ impl Model {
         let is_corrupt = alarm.alarm() == AlarmType::Corrupt;
         match alarm.action() {
             AlarmAction::Activate if is_corrupt => _ = self.corrupt.insert(alarm.member_id),
-            AlarmAction::Activate => self.lost = Some(text!("an alarm says that there is no room")),
+            AlarmAction::Activate => self.lost = Some(text!("a NOSPACE alarm was raised")),
             AlarmAction::Deactivate if is_corrupt => _ = self.corrupt.remove(&alarm.member_id),
             AlarmAction::Deactivate | AlarmAction::Get => {}
         }

@@ -162,7 +162,7 @@ impl Replay {
             news.replayed.extend(self.next(entry.term, data));
         }
         let is_gap = self.last_index() < committed;
-        let gap = is_gap.then_some(text!("entries were compacted before this world was resumed"));
+        let gap = is_gap.then_some(text!("entries were compacted before the run was resumed"));
         news.lost = gap.or(self.model.lost());
         self.is_lost = news.lost.is_some();
     }

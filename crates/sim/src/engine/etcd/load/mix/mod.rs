@@ -157,10 +157,9 @@ impl Workload for Mix {
         mix.weights = match weights {
             None => Weights { replace: 0, ..Weights::of([1; 10]) },
             Some((weights, word)) if weights == [0; 10] => {
-                return Err(word.problem(
-                    text!("nothing to do:"),
-                    text!("a weight above 0 for some operation"),
-                ));
+                return Err(
+                    word.problem(text!("all weights are 0:"), text!("at least one weight above 0"))
+                );
             }
             Some((weights, _)) => Weights::of(weights),
         };
@@ -211,7 +210,7 @@ impl Mix {
             "value" => self.value_bytes = small(value.size(VALUE_BYTES_MAX)?),
             "think" | "rate" if self.pace != THINKS => {
                 return Err(word.problem(
-                    text!("a second pace:"),
+                    text!("conflicting setting"),
                     text!("expected" => "either `think=` or `rate=`"),
                 ));
             }

@@ -53,7 +53,7 @@ impl Answered<'_> {
         let is_sync = matches!((self.ask, self.reply), (Ask::Sync(_), Reply::Answer(_)));
         let is_old_sync = is_sync && zxid < before && !known.is_superseded;
         if is_old_sync || self.is_transaction() && zxid <= before {
-            return self.broken(&say!("but {before} was committed before it was asked"), found);
+            return self.broken(&say!("but {before} was committed before the request"), found);
         }
         let Some(state) = history.state(zxid) else { return };
         if let (Ask::Multi(all), Reply::Answer(answer)) = (self.ask, self.reply) {
@@ -66,7 +66,9 @@ impl Answered<'_> {
             return multi.look(is_right, part, self.node, found);
         }
         match self.fits(&state.tree, history.state_before(zxid).map(|was| &was.tree)) {
-            Some(false) => self.broken(&say!("whose tree does not explain the answer"), found),
+            Some(false) => {
+                self.broken(&say!("but the tree at that point gives a different result"), found)
+            }
             Some(true) => found.looked(Promise::Replay),
             None if is_sync => found.looked(Promise::Replay),
             None => {}
@@ -151,7 +153,7 @@ impl Answered<'_> {
         let Answered { node, request, ask, zxid, .. } = *self;
         let (verb, path) =
             (ask.verb(), ask.path().map_or_else(String::new, |path| format!(" {path}")));
-        let detail = say!("{node} answers `{verb}{path}` as of transaction {zxid}, {problem}");
+        let detail = say!("{node} served `{verb}{path}` at transaction {zxid}, {problem}");
         found.broken(Promise::Replay, &[node], number(zxid), &[request], detail);
     }
 }
@@ -204,13 +206,16 @@ mod tests {
         let get = Ask::Get(Look { path: "/a".to_owned(), ..Look::default() });
         let absent = |zxid| found(&get, &Reply::Failed(Code::NoNode), zxid);
         assert_eq!(absent(1), None);
-        assert_eq!(absent(2).as_deref(), Some("whose tree does not explain the answer"));
+        assert_eq!(
+            absent(2).as_deref(),
+            Some("but the tree at that point gives a different result")
+        );
         assert_eq!(absent(3).as_deref(), Some("which is not committed"));
     }
 
     #[test]
     fn a_write_and_a_sync_come_after_all_that_was_committed() {
-        let late = Some("but 0x2 was committed before it was asked");
+        let late = Some("but 0x2 was committed before the request");
         let delete = Ask::Delete { path: "/a".to_owned(), version: -1 };
         assert_eq!(found(&delete, &Reply::Failed(Code::NoNode), 1).as_deref(), late);
         let (sync, synced) =

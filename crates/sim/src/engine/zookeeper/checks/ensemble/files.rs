@@ -65,7 +65,7 @@ impl Files {
     ) {
         let last = std::mem::replace(&mut self.last, zxid);
         found.look(Promise::Z8, zxid > last, &[node], number(zxid), || {
-            say!("{node} logs transaction {zxid} after {last}")
+            say!("{node} logged transaction {zxid} after {last}")
         });
         self.pending.push_back(Record { zxid, path: format!("{LOG_DIR}/{file}"), bytes });
     }
@@ -106,7 +106,7 @@ impl Files {
         let owed = std::mem::take(&mut self.owed);
         if owed != Zxid::ZERO && !is_excused {
             found.look(Promise::Z8, last >= owed, &[node], number(owed), || {
-                say!("{node} had transaction {owed} on its disk, and is restored to {last}")
+                say!("{node} had transaction {owed} on disk but restored only up to {last}")
             });
         }
         self.pending.clear();
@@ -122,7 +122,7 @@ impl Files {
             let is_gone = *had > 0 && !disk.exists(&format!("{LOG_DIR}/{name}"));
             let Some((epoch, is_durable)) = read.or(is_gone.then_some((0, true))) else { continue };
             found.look(Promise::Z8, epoch >= *had, &[node], 0, || {
-                say!("{node} has {name} {epoch} on its disk, and had {had}")
+                say!("{name} on {node}'s disk went back from {had} to {epoch}")
             });
             if is_durable {
                 *had = epoch;
@@ -130,7 +130,7 @@ impl Files {
         }
         if let [Some((accepted, _)), Some((current, _))] = read {
             found.look(Promise::Z8, current <= accepted, &[node], 0, || {
-                say!("{node} has currentEpoch {current} and acceptedEpoch {accepted} on its disk")
+                say!("{node} has currentEpoch {current} above acceptedEpoch {accepted} on disk")
             });
         }
     }
@@ -164,7 +164,7 @@ mod tests {
             power_cut_that_keeps_all(disk);
             files.look_at_epochs(Node(1), disk, found);
         }
-        assert_eq!(details(found), ["n1 has acceptedEpoch 1 on its disk, and had 3"]);
+        assert_eq!(details(found), ["acceptedEpoch on n1's disk went back from 3 to 1"]);
     }
 
     #[test]
@@ -193,6 +193,6 @@ mod tests {
         assert_eq!(files.durable, Zxid(1));
         files.stopped(files.durable);
         files.restored(Node(1), Zxid::ZERO, false, found);
-        assert_eq!(details(found), ["n1 had transaction 0x1 on its disk, and is restored to 0x0"]);
+        assert_eq!(details(found), ["n1 had transaction 0x1 on disk but restored only up to 0x0"]);
     }
 }

@@ -58,7 +58,7 @@ impl Ensemble {
         match self.leaders.insert(epoch, node) {
             None => found.looked(Promise::Z6),
             Some(other) => {
-                let detail = say!("{node} is established in epoch {epoch}, as {other} was");
+                let detail = say!("{node} and {other} both became leader in epoch {epoch}");
                 self.broken(Promise::Z6, &[node, other], Zxid::ZERO, detail, found);
             }
         }
@@ -83,27 +83,27 @@ impl Ensemble {
         let Established { node, epoch, last, .. } = leader;
         let Some(proposed) = self.history.last() else { return last };
         let (committed, acknowledged) = (self.history.committed, self.acknowledged);
-        let begins = say!("{node} begins epoch {epoch} after transaction {last}");
+        let begins = say!("{node} started epoch {epoch} after transaction {last}");
         let last = match self.history.place(last) {
             Place::At(last) => last,
             Place::Forgotten => last,
             // A step that a power cut ended has reported nothing, and may have written something.
             Place::Outside if last > proposed && self.may_be_unreported(last, epoch) => last,
             Place::Outside => {
-                let detail = say!("{begins}, which an earlier leader has dropped");
+                let detail = say!("{begins}, which an earlier leader discarded");
                 self.broken(Promise::Z7, &[node], last, detail, found);
                 last
             }
         };
         if last < acknowledged {
-            let detail = say!("{begins}, and a client was answered as of {acknowledged}");
+            let detail = say!("{begins}, but a client had seen {acknowledged}");
             self.broken(Promise::W1, &[node], acknowledged, detail, found);
             found.entries_lost(node, &|zxid| zxid > number(last));
         } else if acknowledged != Zxid::ZERO {
             found.looked(Promise::W1);
         }
         if last < committed {
-            let detail = say!("{begins}, and {committed} was committed");
+            let detail = say!("{begins}, but {committed} was committed");
             self.broken(Promise::Z7, &[node], committed, detail, found);
         } else {
             found.looked(Promise::Z7);
@@ -135,7 +135,8 @@ impl Ensemble {
         {
             let session = logged.header.session;
             let detail = say!(
-                "{node} proposes transaction {zxid} for an old connection of session {session:#x}, after write {newer} was acknowledged on a newer one"
+                "{node} proposed transaction {zxid} from an old connection of session {session:#x}, after write \
+                 {newer} was acknowledged on a newer one"
             );
             self.broken(Promise::Z3, &[node], zxid, detail, found);
         }
@@ -150,7 +151,7 @@ impl Ensemble {
         let is_forgotten = self.leaders.first_key_value().is_some_and(|(first, _)| epoch < *first);
         let is_leader = self.leaders.get(&epoch) == Some(&node);
         if !is_leader && !is_forgotten {
-            let detail = say!("{node} leads in epoch {epoch}, in which it was not established");
+            let detail = say!("{node} acts as leader in epoch {epoch} but was never established");
             self.broken(Promise::Z6, &[node], Zxid::ZERO, detail, found);
         }
         is_leader
@@ -163,7 +164,7 @@ impl Ensemble {
         }
         let before = self.history.committed;
         if self.history.up_to(Zxid(zxid.0 - 1)) != Some(before) {
-            let detail = say!("{node} commits transaction {zxid} right after {before}");
+            let detail = say!("{node} committed transaction {zxid} right after {before}");
             self.broken(Promise::Z7, &[node], zxid, detail, found);
         }
         self.history.committed = before.max(zxid);
@@ -189,12 +190,12 @@ impl Ensemble {
             Place::Forgotten => return,
             Place::At(at) if at <= self.history.committed => return found.looked(Promise::Z7),
             Place::At(_) => text!("which is not committed"),
-            Place::Outside => text!("which a later leader has dropped"),
+            Place::Outside => text!("which a later leader discarded"),
         };
         let detail = match act {
-            Act::IsEstablished => say!("{node} is established with transaction {zxid}, {problem}"),
-            Act::Commits => say!("{node} commits transaction {zxid}, {problem}"),
-            Act::Serves => say!("{node} serves transaction {zxid}, {problem}"),
+            Act::IsEstablished => say!("{node} became leader with transaction {zxid}, {problem}"),
+            Act::Commits => say!("{node} committed transaction {zxid}, {problem}"),
+            Act::Serves => say!("{node} served transaction {zxid}, {problem}"),
         };
         self.broken(Promise::Z7, &[node], zxid, detail, found);
     }
@@ -202,8 +203,7 @@ impl Ensemble {
     /// R7: a quorum of the configuration has a transaction on its disks.
     fn look_at_disks(&mut self, node: Node, zxid: Zxid, found: &mut Found) {
         if self.skips_syncs {
-            return found
-                .undecided(Promise::R7, say!("with forceSync=false nobody waits for a disk"));
+            return found.undecided(Promise::R7, say!("servers do not fsync with forceSync=false"));
         }
         if zxid.counter() == 0 {
             return;
@@ -218,7 +218,7 @@ impl Ensemble {
         let (have, voters) = (self.members.voters().filter(|id| has(*id)), self.members.voters());
         let (have, voters) = (have.count(), voters.count());
         let detail = say!(
-            "{node} commits transaction {zxid}, which {have} of {voters} voters have on their disks"
+            "{node} committed transaction {zxid}, which is durable on only {have} of {voters} voters"
         );
         self.broken(Promise::R7, &[node], zxid, detail, found);
     }
@@ -315,7 +315,7 @@ mod tests {
         three.commit(0x1_0000_0001);
         assert_eq!(three.broken(), [""; 0]);
         three.commit(0x1_0000_0002);
-        let detail = "n1 commits transaction 0x100000002, which 1 of 2 voters have on their disks";
+        let detail = "n1 committed transaction 0x100000002, which is durable on only 1 of 2 voters";
         assert_eq!(three.1.violations()[0].detail, detail);
     }
 }

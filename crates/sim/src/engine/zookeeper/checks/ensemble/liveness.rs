@@ -83,9 +83,9 @@ impl Liveness {
         }
         let idle = self.expected(all).find(is_idle);
         let stuck =
-            idle.map(|idle| say!("{idle} does not serve")).or_else(|| self.behind(all, last));
+            idle.map(|idle| say!("{idle} is not serving")).or_else(|| self.behind(all, last));
         found.look(Promise::Liveness, stuck.is_none(), &self.quorum, 0, || {
-            say!("left alone since {}: {}", print_time(self.since_ns), stuck.unwrap_or_default())
+            say!("no faults since {}, but {}", print_time(self.since_ns), stuck.unwrap_or_default())
         });
         self.begin(all, last, now_ns);
     }
@@ -136,7 +136,7 @@ impl Liveness {
     pub(super) fn timed_out(&self, node: Node, request: u64, started_ns: u64, found: &mut Found) {
         let is_settled = self.serving_since_ns.is_some_and(|since_ns| since_ns <= started_ns);
         if is_settled && self.quorum.contains(&node) {
-            let detail = say!("{node} serves in a quorum, and never answers request {request}");
+            let detail = say!("{node} is serving in a quorum but never answered request {request}");
             found.broken(Promise::Liveness, &[node], 0, &[request], detail);
         }
     }
@@ -188,7 +188,7 @@ mod tests {
         assert!(behind.ends_with("n2 has not applied transaction 0x9"), "{behind}");
         let looking = Member { looking_since_ns: Some(0), ..Member::default() };
         let [(166, idle)] = &found(looking)[..] else { panic!("and a pause of 60 s") };
-        assert!(idle.ends_with("n2 does not serve"), "{idle}");
+        assert!(idle.ends_with("n2 is not serving"), "{idle}");
     }
 
     #[test]

@@ -336,8 +336,9 @@ impl Ensemble {
                 self.committed(node, *zxid, found);
             }
             QuorumEvent::Left { reason: Parting::Protocol(exception), .. } => {
-                let detail =
-                    say!("{node} cannot take a packet of its leader, and leaves: {exception}");
+                let detail = say!(
+                    "{node} left its role after an unexpected packet from the leader: {exception}"
+                );
                 self.broken(Promise::Liveness, &[node], Zxid::ZERO, detail, found);
             }
             _ => {}
@@ -361,7 +362,7 @@ impl Ensemble {
             None => found.looked(promise),
             Some(Difference { what, since }) => {
                 let detail = say!(
-                    "{node} serves transaction {zxid}, and differs from what was committed: {what}, last changed by {since}"
+                    "{node} differs from the committed state at transaction {zxid}: {what}, last changed by {since}"
                 );
                 self.broken(promise, &[node], zxid, detail, found);
             }
