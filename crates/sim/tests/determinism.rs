@@ -1,13 +1,13 @@
-//! The same scenarios give the same fingerprints everywhere: this one file runs natively and, as a module of
-//! `crates/wasm-tests`, in wasm, and both compare with `fingerprints.txt`. Natively it runs every file of
-//! `www/scenarios`; in wasm, where there are no files, a few of them.
+//! Checks that scenarios have the same fingerprints on every platform. This file runs natively and, as a module of
+//! `crates/wasm-tests`, in wasm. Both compare with `fingerprints.txt`. The native run covers every file in
+//! `www/scenarios`. The wasm run has no file system and covers a few of them.
 //!
-//! What each run is like stands in `runs/NAME.txt`, as `quorarium run` prints it: if a rule changes, the diff shows who
-//! is elected, what is lost and what clients are answered instead.
+//! `runs/NAME.txt` has each run's transcript as `quorarium run` prints it. If server behavior changes, the diff shows
+//! the effect on elections, lost data and client responses.
 //!
-//! `QUORARIUM_FREEZE=1 cargo test -p quorarium-sim --test determinism` writes these texts again, and appends the
-//! fingerprints of new scenarios. An existing fingerprint is never changed: if a change of the event stream is
-//! intended, delete its line first.
+//! `QUORARIUM_FREEZE=1 cargo test -p quorarium-sim --test determinism` rewrites the transcripts, and appends the
+//! fingerprints of new scenarios. It never changes an existing fingerprint. If a change to the event stream is
+//! intended, delete the fingerprint's line first.
 
 use std::sync::LazyLock;
 
@@ -21,7 +21,7 @@ use wasm_bindgen_test::wasm_bindgen_test;
 
 const FINGERPRINTS: &str = include_str!("fingerprints.txt");
 
-/// Not for visitors: as much as possible happens.
+/// A test-only scenario that exercises as many features as possible.
 const EVERYTHING: &str = "\
 cluster etcd nodes=5 seed=18446744073709551615 tick=50ms latency=500us..7ms sync=1ms..20ms segment=8KB
 0s load put key=a/{0..20} value=100B rate=40/s
@@ -106,7 +106,7 @@ struct Shown {
     /// The run as text.
     #[cfg_attr(target_arch = "wasm32", expect(dead_code, reason = "it is compared with files"))]
     text: String,
-    /// Expectations that were not met, and broken promises that the scenario does not announce.
+    /// Failed expectations, and violations that the scenario does not expect.
     surprises: Vec<String>,
 }
 

@@ -1,5 +1,5 @@
-//! What the world asks of an engine's own types: of its settings, of what clients ask, of messages
-//! between servers and of what servers tell. Of a server itself it asks [`Process`](crate::machine::Process).
+//! The traits that the simulator uses to work with an engine's settings, client commands, peer messages and server
+//! events. The server itself implements [`Process`](crate::machine::Process).
 
 use std::fmt;
 use std::ops::Range;
@@ -15,108 +15,107 @@ use crate::scenario::error::Problem;
 use crate::scenario::word::Word;
 use crate::trace::MarkKind;
 
-/// The settings of the `cluster` line that only one engine has.
+/// The engine-specific settings of the `cluster` line.
 pub(crate) trait Flags {
-    /// Takes one over; false for one that it does not have.
+    /// Applies a setting. Returns false if the engine has no such setting.
     fn set(&mut self, key: &str, value: &Word) -> Result<bool, Problem>;
 
-    /// Each with its value as the line has it; one that is off has an empty value.
+    /// Returns each setting and its value as written on the `cluster` line. A disabled setting has an empty value.
     fn printed(&self) -> Vec<(&'static str, String)>;
 
-    /// Applied entries between two snapshots.
+    /// The number of applied entries between two snapshots.
     fn snapshot_entries(&self) -> u64;
 
-    /// Refuses what does not fit a cluster of this many machines.
+    /// Rejects settings that are invalid for a cluster of this size.
     fn check(&self, _nodes: u32, _column: u32) -> Result<(), Problem> {
         Ok(())
     }
 
-    /// Makes the choices that the line leaves to the seed, as this seed does.
+    /// Resolves the settings that the `cluster` line leaves to the seed.
     fn choose(&mut self, _seed: u64) {}
 }
 
-/// What the world knows of what a client asks.
+/// An engine's client command, as the simulator sees it.
 pub trait Request: fmt::Display {
-    /// Its first word.
+    /// The first word of the command.
     fn verb(&self) -> &'static str;
 
-    /// What it wants to hear of from now on. Such a command has no answer of its own.
+    /// The watch that the command opens, if any. A watch command has no response of its own.
     fn watch(&self) -> Option<Watch>;
 
-    /// The session in which it is asked, if the engine's clients have such: it begins with the first command.
+    /// The session that the command runs in, if the engine has sessions. A client's first command opens its session.
     fn session(&self) -> Option<Watch> {
         None
     }
 
-    /// Whether it goes to no server, since it only ends the client's watches.
+    /// Whether the command only cancels the client's watches. It is then not sent to a server.
     fn ends_watches(&self) -> bool;
 
-    /// Whether it is said on a watch stream that its client keeps open, by a program that knows the protocol itself.
+    /// Whether an external client sends the command on a watch stream that it keeps open.
     fn is_on_stream(&self) -> bool {
         false
     }
 
-    /// The kind of operation that it counts as, if it is sent on a stream and gets one response there.
+    /// The operation kind to count, if the command is sent on a stream and gets exactly one response there.
     fn stream_operation(&self) -> Option<RequestKind> {
         None
     }
 
-    /// The number of what its client keeps alive from now on, by asking for it again and again.
+    /// The ID of the object, such as a lease, that the client renews periodically after this command.
     fn keeps_alive(&self) -> Option<i64>;
 
-    /// Whether the server looks at its connections to the other members before it answers.
+    /// Whether the server checks its peer connections before it responds.
     fn is_about_members(&self) -> bool;
 
-    /// Whether the answer describes the server that gives it, without naming that server.
+    /// Whether the response describes the responding server without naming it.
     fn is_about_server(&self) -> bool {
         false
     }
 
-    /// Whether only the leader can answer it.
+    /// Whether only the leader can serve the request.
     fn is_for_leader(&self) -> bool;
 
-    /// Whether a follower passes it on to the leader.
+    /// Whether a follower forwards the request to the leader.
     fn is_passed_on(&self) -> bool;
 
-    /// Whether a server that would answer so looks for the leader instead, in the place of a program that is connected
-    /// to it.
+    /// Whether this response is withheld from an external client while the request is retried on the leader.
     fn is_left_to_leader(&self, _answer: &AnswerBody) -> bool {
         false
     }
 
-    /// Whether it changes nothing that another client could see.
+    /// Whether the request changes nothing that another client could see.
     fn is_read(&self) -> bool;
 
-    /// What it is to the cluster, as the page names its way.
+    /// The request's category, which the web app uses to label its request trace.
     fn kind(&self) -> RequestKind {
         RequestKind::of(false, self.is_read())
     }
 
-    /// Whether a server alone commits it by the sync of its log, without a step of its own.
+    /// Whether a standalone server commits the request by syncing its log, with no separate commit step.
     fn is_committed_by_sync(&self) -> bool {
         false
     }
 
-    /// Whether its client asks again after such an answer, until its time is over.
+    /// Whether the client retries after this response, until its timeout.
     fn repeats(&self, _answer: &AnswerBody) -> bool {
         false
     }
 
-    /// The revision up to which it discards history.
+    /// The revision up to which the request compacts the history.
     fn compacts(&self) -> Option<i64> {
         None
     }
 }
 
-/// What a request is to the cluster.
+/// The category of a request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RequestKind {
-    /// It changes what other clients can see, and becomes an entry of the log.
+    /// Becomes a log entry and changes what other clients can see.
     #[default]
     Write,
-    /// It reads keys or what belongs to them.
+    /// Reads keys or their metadata.
     Read,
-    /// It makes one server do something, or asks about that server.
+    /// Runs an action on one server, or queries that server.
     Act,
 }
 
@@ -130,201 +129,202 @@ impl RequestKind {
     }
 }
 
-/// What a client wants to hear of, for as long as it listens: on a stream to one server after the other.
+/// A client's watch or session. It runs on a stream to one server, and moves to another server if the stream breaks.
 pub trait Subscription: fmt::Display {
-    /// The first revision that it wants to hear of; 0 for whatever comes next.
+    /// The first revision to deliver; 0 for the next change.
     fn first_revision(&self) -> i64;
 
-    /// The same from another revision on.
+    /// Returns a copy that starts at another revision.
     fn starting_at(&self, revision: i64) -> Watch;
 
-    /// Whether requests are asked in it, so that a connection is of no use to a server once its client has given it up.
+    /// Whether this is a session. Requests are sent in a session, so its connection is useless to the server once the
+    /// client abandons it.
     fn is_session(&self) -> bool {
         false
     }
 
-    /// The timeout that its client asks for, if it is a session.
+    /// The session timeout that the client requests.
     fn timeout_ns(&self) -> u64 {
         0
     }
 
-    /// The name of its client, if that has one.
+    /// The client's name, if it has one.
     fn client_name(&self) -> Option<&str> {
         None
     }
 
-    /// Whether another one is of the same client, where one number stands for several.
+    /// Whether `other` belongs to the same client. Several clients can share a client number.
     fn is_of_client(&self, _other: &Watch) -> bool {
         true
     }
 
-    /// As a client types it, without what it has learned since.
+    /// The command as a user types it, without the state that the client has gathered since.
     fn typed(&self) -> String {
         self.to_string()
     }
 
-    /// The command to which an answer belongs, as a client types it.
+    /// The command that a response belongs to, as a user types it.
     fn typed_for(&self, _answer: &WatchAnswer) -> String {
         self.typed()
     }
 
-    /// What the client asks for at its next connection, if this answer changes that.
+    /// The subscription to send on reconnect, if this response changes it.
     fn after(&self, _answer: &WatchAnswer) -> Option<Watch> {
         None
     }
 }
 
-/// What a server says on such a stream.
+/// A server's response on a watch or session stream.
 pub trait Telling {
-    /// What it means for the client.
+    /// The response's effect on the client.
     fn heard(&self) -> Heard;
 
-    /// What the client prints of it, or its error line. Nothing, if it only confirms the watch.
+    /// The client's output or error line. The output is empty if the response only confirms the watch.
     fn print(&self) -> Result<String, String>;
 
-    /// The request that it answers, in a few words, where programs send requests on the stream too.
+    /// A summary of the request that this responds to, for external clients that send requests on the stream.
     fn request(&self) -> Option<String> {
         None
     }
 
-    /// The [operation](Request::stream_operation) that it ends, and whether that has succeeded.
+    /// The [operation](Request::stream_operation) that the response completes, and whether it succeeded.
     fn ended_operation(&self) -> Option<(RequestKind, bool)> {
         None
     }
 
-    /// The timeout of the session, if the server accepts one with it.
+    /// The negotiated timeout, if the response accepts a session.
     fn timeout_ns(&self) -> Option<u64> {
         None
     }
 
-    /// The changes that it tells of, in their order.
+    /// The watch events in the response, in order.
     fn events(&self) -> Vec<WatchEvent>;
 }
 
-/// A change that a client hears of.
+/// A watch event.
 pub trait Change {
-    /// Its revision, and a digest of the key and its new value.
+    /// The event's revision, and a digest of the key and its new value.
     fn mark(&self) -> (i64, u64);
 
-    /// What the client prints of it.
+    /// The event as the client prints it.
     fn print(&self) -> String;
 }
 
-/// What a message on a client's stream means to the client.
+/// The effect of a stream response on the client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Heard {
-    /// It tells of changes, or of none.
+    /// The response carries zero or more changes.
     Changes {
-        /// It is the first: the watch is in place.
+        /// Whether this is the first response, which confirms the watch.
         is_first: bool,
-        /// All was told up to this revision; `None` while the rest of a revision is to come.
+        /// All changes up to this revision have been delivered; `None` while a revision is incomplete.
         up_to: Option<i64>,
     },
     /// The server ended the watch.
     Ended {
-        /// In these words.
+        /// The reason to show to the user.
         reason: Phrase,
-        /// Since history is gone up to this revision; `None` for another reason.
+        /// The compact revision, if a compaction ended the watch.
         compacted: Option<i64>,
     },
 }
 
 /// A message between servers.
 pub trait Packet {
-    /// The id of the member that it is for: the server of another member on the same machine does not take
-    /// it.
+    /// The recipient's member ID. Another member that runs on the same machine ignores the message.
     fn member(&self) -> u64;
 
-    /// What it is about, as rules tell messages apart.
+    /// The category that fault rules match on.
     fn kind(&self) -> MessageKind;
 
-    /// Its part in a request over a connection of its own; `None` for what just flows.
+    /// The message's role in a request that has its own connection; `None` for a streamed message.
     fn part(&self) -> Option<Part>;
 
-    /// Its place on a connection. Every message of an engine that has connections has one, and no other.
+    /// The message's connection. Either all of an engine's messages have one, or none does.
     fn segment(&self) -> Option<Segment> {
         None
     }
 
-    /// The segment from this end that ends its connection in this way; `None` for the rejection of an end.
+    /// Builds the segment that ends this message's connection from the side of `from`. Returns `None` instead of
+    /// rejecting a segment that itself ends the connection.
     fn ending(&self, _how: Ending, _from: Node) -> Option<Message> {
         None
     }
 
-    /// Whether it answers another message.
+    /// Whether this is a response to another message.
     fn is_response(&self) -> bool {
         self.part() == Some(Part::Response)
     }
 
-    /// Whether its sender has just come by a milestone.
+    /// Whether the message shows that its sender has just reached a milestone.
     fn shows(&self, milestone: Milestone) -> bool;
 
-    /// Whether it brings an entry of the log.
+    /// Whether the message carries this log entry.
     fn brings(&self, index: u64, term: u64) -> bool;
 
-    /// Whether it acknowledges the log up to an index.
+    /// Whether the message acknowledges the log up to this index.
     fn acknowledges(&self, index: u64) -> bool;
 
-    /// Its name, its term (0 for none) and a few words.
+    /// The message's name, its term (0 for none) and a short summary.
     fn words(&self) -> (String, u64, Phrase);
 
-    /// Its letter and its caption on the stage, if its kind does not say enough.
+    /// The letter and caption to show in the cluster view, if the message kind is not specific enough.
     fn sign(&self) -> Option<(char, Phrase)> {
         None
     }
 
-    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    /// The message's key in the table of upstream functions (`www/sources.txt`); empty if it has none.
     fn source(&self) -> &'static str {
         ""
     }
 }
 
-/// A message as a part of a connection that keeps its order and breaks as a whole.
+/// A message's place on a connection. A connection delivers in order and fails as a whole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Segment {
-    /// The connection; no two of a run have the same number.
+    /// The connection ID, unique within a run.
     pub connection: u64,
-    /// What it does to it.
+    /// The segment's effect on the connection.
     pub flag: Flag,
 }
 
-/// What a segment does to its connection.
+/// A segment's effect on its connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flag {
-    /// It is the first.
+    /// Opens the connection.
     Dial,
-    /// Nothing.
+    /// Only carries data.
     Data,
-    /// It is the last of its sender, and its receiver sends no more either.
+    /// Ends the connection in both directions.
     End,
 }
 
-/// How a connection ends without its servers' doing.
+/// The ways a connection can end without either server closing it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// The process at one end is gone.
+    /// The process at one end has stopped.
     Close,
-    /// It breaks.
+    /// The connection is reset.
     Reset,
-    /// A segment has come for a process that does not run.
+    /// A segment arrived for a process that is not running.
     Rejection,
 }
 
-/// Part of a message in a request. Who asked waits for the end and notices when either is lost.
+/// A message's role in a request. The requester waits for the response and notices if either message is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// What is asked.
+    /// The message that starts the exchange.
     Request,
-    /// What is answered.
+    /// The message that ends the exchange.
     Response,
 }
 
-/// Something that a server tells about itself.
+/// An event that a server reports.
 pub trait Event {
-    /// Whether it has just come by a milestone.
+    /// Whether the event shows that the server has just reached a milestone.
     fn shows(&self, milestone: Milestone) -> bool;
 
-    /// What it did with entries of its log.
+    /// The log operation that the event reports, if any.
     fn log_step(&self) -> Option<LogStep>;
 
     /// The warning that a real server writes to its log.
@@ -332,37 +332,37 @@ pub trait Event {
         None
     }
 
-    /// Whether it is part of the run, and so of its fingerprint. Some warnings are for people alone.
+    /// Whether the event is part of the run and its fingerprint. Some warnings are only displayed.
     fn is_of_run(&self) -> bool {
         true
     }
 
-    /// Equal for the repetitions of an event in a retry loop, which a transcript counts.
+    /// A key shared by repetitions of the event in a retry loop, so that a transcript can count them.
     fn retry_key(&self) -> Option<Phrase> {
         None
     }
 
-    /// What people want to read of it.
+    /// The event's description, if it is shown to users.
     fn words(&self) -> Option<(Tone, Phrase)>;
 
-    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    /// The message's key in the table of upstream functions (`www/sources.txt`); empty if it has none.
     fn source(&self) -> &'static str;
 
-    /// Whether people want to go back to it; then there are words for it too.
+    /// The timeline mark for the event, if any. An event with a mark also has a description.
     fn mark(&self) -> Option<MarkKind>;
 }
 
-/// What a line about the recent past means for the cluster, for its mark.
+/// What an event means for the cluster. It selects the mark next to the event's description.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Tone {
-    /// It happened.
+    /// A routine event.
     #[default]
     Plain,
-    /// Something is settled: a leader, a recovery, a healed network.
+    /// Something is settled, such as a new leader, a recovery or a healed network.
     Agreed,
-    /// Something is open: an election, a lost answer.
+    /// Something is pending, such as an election or a lost response.
     Undecided,
-    /// Something broke: a crash, a partition, damage.
+    /// Something failed, such as a crash, a partition or corruption.
     Broken,
 }
 
@@ -371,39 +371,39 @@ pub enum Tone {
 pub struct Warning {
     /// Equal for warnings that differ only in numbers.
     pub kind: &'static str,
-    /// The line, in the words of the real server.
+    /// The log line as a real server writes it.
     pub text: String,
 }
 
-/// What a server does with entries of its log: the way of a client's request.
+/// A server's operation on log entries. Request traces are built from these steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LogStep {
-    /// It proposed one for a client.
+    /// The server proposed an entry for a client.
     Proposed {
-        /// The id that travels in the entry.
+        /// The proposal ID stored in the entry.
         proposal: u64,
         /// The client's request.
         request: u64,
     },
-    /// It wrote some.
+    /// The server appended entries.
     Appended {
-        /// Their indices.
+        /// The indexes of the appended entries.
         entries: Range<u64>,
-        /// Where.
+        /// The record's position on disk.
         record: Option<RecordPlace>,
     },
-    /// All up to this index are durable.
+    /// All entries up to this index are durable.
     Synced(u64),
-    /// All up to this index are committed.
+    /// All entries up to this index are committed.
     Committed(u64),
-    /// One is applied.
+    /// The server applied an entry.
     Applied {
-        /// Its index.
+        /// The entry's log index.
         index: u64,
-        /// The store's revision after it.
+        /// The store's revision after the entry.
         revision: i64,
     },
-    /// A batch of the compaction at this revision is durable, and it is not the last one.
+    /// A compaction batch other than the last became durable.
     Compacted {
         /// The compaction's revision.
         revision: i64,
@@ -412,7 +412,7 @@ pub enum LogStep {
     },
 }
 
-/// Where a record lies.
+/// A record's position in the log files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordPlace {
     /// Sequence number of the segment.

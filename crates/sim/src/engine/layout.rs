@@ -1,27 +1,26 @@
-//! Where the servers of an engine keep what.
+//! Describes where an engine's servers store their files.
 
 use disk::Operation;
 
-/// Paths that faults, scenarios and the command line name.
+/// The paths that faults, scenarios and the CLI refer to.
 #[derive(Debug)]
 pub struct Layout {
     /// The data directory, absolute.
     pub data_dir: &'static str,
-    /// The directory of the log, absolute; it is there once a server has run.
+    /// The log directory, absolute. It exists once a server has run.
     pub log_dir: &'static str,
-    /// Whether a file of that directory is a part of the log. The names of later parts sort after
-    /// those of earlier ones.
+    /// Whether a file in the log directory is part of the log. Later files sort after earlier files by name.
     pub(crate) is_log: fn(&str) -> bool,
-    /// The database, below the data directory.
+    /// The database file, relative to the data directory.
     pub(crate) database: &'static str,
-    /// Files that a server reads when it starts, the surest first, and how many sectors each has at
-    /// least.
+    /// The files that a server reads at startup, each with its minimum number of sectors. The file most certain to be
+    /// read comes first.
     pub(crate) read_at_boot: &'static [(&'static str, usize)],
-    /// Where a crash can wait for an operation of the disk.
+    /// The disk operations at which a crash can be triggered.
     pub(crate) disk_points: &'static [DiskPoint],
 }
 
-/// A [point](crate::fault::POINTS) that is known from an operation on a path.
+/// A crash [point](crate::fault::POINTS) that is defined by an operation on a path.
 #[derive(Clone, Copy, Debug)]
 pub struct DiskPoint {
     /// The point's name.
@@ -31,12 +30,12 @@ pub struct DiskPoint {
 }
 
 impl Layout {
-    /// A path as a scenario has it: absolute, or below the data directory.
+    /// Resolves a path from a scenario, which is absolute or relative to the data directory.
     pub(crate) fn absolute(&self, path: &str) -> String {
         if path.starts_with('/') { path.to_owned() } else { format!("{}/{path}", self.data_dir) }
     }
 
-    /// The operation that a point of that name is.
+    /// Looks up the disk operation for a crash point's name.
     pub(crate) fn disk_point(&self, name: &str) -> Option<&'static DiskPoint> {
         self.disk_points.iter().find(|one| one.point == name)
     }

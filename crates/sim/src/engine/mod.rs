@@ -1,11 +1,12 @@
-//! Engines: the servers that the machines of a world can run, one folder each.
+//! The engines: the kinds of server that a simulated machine can run.
 //!
-//! Everything that only one of them has is in its folder. The table below is the only other place that
-//! knows of it: a new engine is one folder and one row. `docs/internals/adding-an-engine.md` says what is in the folder.
+//! All engine-specific code is in the engine's folder. The only other reference to an engine is its row in the table
+//! below, so a new engine needs one folder and one row. `docs/internals/adding-an-engine.md` lists the folder's
+//! contents.
 //!
-//! The table makes an enum of each kind of thing that every engine has in its own way, such as commands or
-//! messages. The rest of the world asks such a thing what its contract has (`contract.rs`); an engine's own
-//! code takes it out again, as in `command.etcd()`.
+//! The table generates an enum for each type that differs between engines, such as commands and messages. The rest of
+//! the simulator uses these enums through the traits in `contract.rs`. An engine's own code unwraps them, as in
+//! `command.etcd()`.
 
 mod contract;
 mod layout;
@@ -23,9 +24,9 @@ pub use self::contract::{
     Change, Ending, Event, Flag, Heard, LogStep, Packet, Part, RecordPlace, Request, RequestKind,
     Segment, Subscription, Telling, Tone, Warning,
 };
-/// What a machine remembers of its servers beside the disk. Only those of etcd leave something.
+/// The state that a machine keeps about its servers outside the disk. Only etcd uses it.
 pub(crate) use self::etcd::Memory;
-/// Loads that speak one engine's language, for the table of loads.
+/// The engine-specific workloads, exported for the workload table.
 pub use self::etcd::{Mix, Operator};
 pub use self::layout::{DiskPoint, Layout};
 pub use self::row::Engine;
@@ -36,7 +37,7 @@ use crate::check::Judge;
 use crate::machine::Process;
 use crate::scenario::Node;
 
-/// What the world asks goes to the engine's own type.
+/// Forwards a contract trait to the engine's own type.
 macro_rules! answers_to {
     ($contract:ident: $type:ident $($variant:ident)*) => {
         impl Deref for $type {
@@ -49,11 +50,11 @@ macro_rules! answers_to {
     };
 }
 
-/// Which engine something is of.
+/// Adds a method that returns a value's engine.
 macro_rules! known_by_engine {
     ($type:ident: $($variant:ident = $module:ident;)*) => {
         impl $type {
-            /// Whose it is.
+            /// The engine that this value belongs to.
             pub fn engine(&self) -> &'static Engine {
                 match self { $($type::$variant(_) => &$module::ENGINE,)* }
             }
@@ -61,7 +62,7 @@ macro_rules! known_by_engine {
     };
 }
 
-/// For an engine's own code, which meets nothing of another one: `settings.etcd()`.
+/// Adds accessors such as `settings.etcd()` for an engine's own code, which never sees another engine's values.
 macro_rules! of_one_engine {
     ($type:ident: $($variant:ident = $own:ty, $name:ident;)*) => {
         #[allow(
@@ -101,7 +102,7 @@ macro_rules! engines {
                 match self { $(Settings::$variant(own) => own,)* }
             }
 
-            /// The release whose rules the servers follow, where a scenario can choose one.
+            /// The upstream release that the servers follow, if a scenario can choose one.
             pub fn version(&self) -> Option<String> {
                 let mut printed = self.flags().printed().into_iter();
                 printed.find_map(|(name, value)| (name == "version").then_some(value))
@@ -132,13 +133,13 @@ macro_rules! engines {
             }
         }
 
-        /// What makers of pictures keep from one picture to the next.
+        /// The data that views cache between frames.
         #[derive(Clone, Debug, Default)]
         pub(crate) struct Caches {
             $(pub(crate) $module: $module::Cache,)*
         }
 
-        /// What looks whether a cluster keeps its promises.
+        /// An engine's invariant checks.
         #[derive(Clone)]
         pub enum Checks {
             $($(#[doc = $doc])* $variant(Box<$module::Checks>),)*
@@ -158,40 +159,39 @@ macro_rules! engines {
             }
         }
 
-        /// What a client asks, in its engine's own language. Traces and fingerprints have the command
-        /// alone.
+        /// A client command in its engine's syntax. Traces and fingerprints contain only the inner command.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
         #[serde(untagged)]
         pub enum Command {
             $($(#[doc = $doc])* $variant($module::Command),)*
         }
 
-        /// What a client wants to hear of.
+        /// A client's watch or session.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum Watch {
             $($(#[doc = $doc])* $variant(Arc<$module::Watch>),)*
         }
 
-        /// What a server says on a watch stream.
+        /// A server's response on a watch stream.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
         pub enum WatchAnswer {
             $($(#[doc = $doc])* $variant($module::WatchAnswer),)*
         }
 
-        /// A change that a watch tells of.
+        /// A change that a watch reports.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum WatchEvent {
             $($(#[doc = $doc])* $variant($module::WatchEvent),)*
         }
 
-        /// A message between servers. Traces and fingerprints have the engine's own alone.
+        /// A message between servers. Traces and fingerprints contain only the inner message.
         #[derive(Clone, Debug, PartialEq, Serialize)]
         #[serde(untagged)]
         pub enum Message {
             $($(#[doc = $doc])* $variant($module::Message),)*
         }
 
-        /// Something that a server tells about itself.
+        /// An event that a server reports.
         #[derive(Clone, Debug, PartialEq, Serialize)]
         pub enum ServerEvent {
             $($(#[doc = $doc])* $variant($module::Event),)*
@@ -220,13 +220,13 @@ macro_rules! engines {
             }
         }
 
-        /// A server's answer in its engine's own words, or why there is none.
+        /// A server's engine-specific response, or an error.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum AnswerBody {
             $($(#[doc = $doc])* $variant($module::Reply),)*
             /// An error, as the client prints it.
             Error(String),
-            /// The same of an error that another server might not give: this one is gone, or not able to.
+            /// An error that another server might not return, because this server is down or cannot serve the request.
             Unavailable(String),
         }
 
@@ -243,7 +243,7 @@ macro_rules! engines {
         }
 
         impl AnswerBody {
-            /// Gives the seconds that are left of what the answer renews, 0 when it is gone.
+            /// Returns the remaining seconds of the object that the response renews, or 0 if it is gone.
             pub(crate) fn renewed_s(&self) -> Option<u64> {
                 match self {
                     $(AnswerBody::$variant(reply) => $module::renewed_s(reply),)*
@@ -278,14 +278,14 @@ engines! {
     Etcd = etcd,
 }
 
-/// Whether an engine of this program has ensembles. Without one, the compiler drops all that only they need.
+/// Whether this build has an engine with ensembles. If not, the compiler removes the ensemble code.
 pub(crate) const HAS_ENSEMBLES: bool = cfg!(feature = "zookeeper");
 
-/// Engines and settings that this program was built without: another one has them.
+/// The engines and settings that this build omits. Another build has them.
 const LEFT_OUT: &[&str] =
     if cfg!(feature = "zookeeper") { &[] } else { &["zookeeper", "auth-token=simple"] };
 
-/// Whether a scenario begins with one of those.
+/// Whether a scenario's first line needs something in `LEFT_OUT`.
 pub fn is_left_out(scenario: &str) -> bool {
     let is_said = |line: &&str| !line.is_empty() && !line.starts_with('#');
     let first = scenario.lines().map(str::trim).find(is_said).unwrap_or_default();

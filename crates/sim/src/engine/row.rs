@@ -1,4 +1,4 @@
-//! A row of the table: what is known of an engine, and done by it, beside its types.
+//! Defines a row of the engine table: an engine's constants and functions, apart from its types.
 
 use std::fmt;
 
@@ -16,95 +16,93 @@ use crate::scenario::{ClusterSpec, Expected, Node};
 use crate::view::{Inside, LogView, NodeView, Query, WalView};
 use crate::world::World;
 
-/// Whether something is true of these machines; if not, what is the case instead.
+/// Checks an expectation against the machines. The error describes the actual state.
 type Find = fn(&[Machine], &Expected) -> Result<(), Phrase>;
 
-/// What is known of an engine before any of its processes runs.
+/// The static description of an engine.
 pub struct Engine {
-    /// As the first line of a scenario names it.
+    /// The engine's name on the `cluster` line.
     pub name: &'static str,
-    /// That line's grammar.
+    /// The grammar of the `cluster` line.
     pub(crate) usage: &'static str,
-    /// Most servers that a cluster of it can have.
+    /// The maximum number of servers in a cluster.
     pub(crate) nodes_max: u32,
-    /// How many it has unless the line says so.
+    /// The default number of servers.
     pub(crate) nodes_usual: u32,
-    /// Whether several of its servers are an ensemble: they talk over connections that keep their order and break as a
-    /// whole, they keep exact timers, and sessions move between them. Otherwise each message travels on its own.
+    /// Whether the servers form an ensemble. Ensemble members use ordered connections that fail as a whole, have exact
+    /// timers, and let sessions move between them. Otherwise each message is delivered independently.
     pub(crate) has_connections: bool,
-    /// The usual tick of a server's clock.
+    /// The default tick interval.
     pub(crate) tick_ns: u64,
     /// The real server's name for the setting `tick`, which also takes a number of milliseconds.
     pub(crate) tick_key: Option<&'static str>,
-    /// Every setting of that line, in the order in which it is printed.
+    /// All keys of the `cluster` line, in print order.
     pub(crate) keys: &'static [&'static str],
-    /// Its own settings as they are without a word.
+    /// Returns the engine's default settings.
     pub(crate) usual: fn() -> Settings,
-    /// What its clients can ask, by family, in the order in which `help` lists them.
+    /// The client commands by family, in the order in which `help` lists them.
     pub(crate) verbs: &'static [&'static [Verb]],
-    /// The command that writes a value to a key. In an ensemble a load has a session for each server, which is given.
+    /// Builds the command that writes a value to a key. In an ensemble, a workload has one session per server, selected
+    /// by the last argument.
     pub(crate) write: fn(String, String, Option<Node>) -> Command,
-    /// The command that keeps alive what has this number, if its clients have such things.
+    /// Builds the command that renews the object with this ID, if the engine has such objects.
     pub(crate) renewal: Option<fn(i64) -> Command>,
-    /// What joins a client to a server for as long as it listens.
+    /// The name for a client's long-lived stream to a server.
     pub(crate) stream: Text,
-    /// What its clients say when there is no answer.
+    /// The client's error messages for a request without a response.
     pub(crate) no_answer: NoAnswer,
-    /// Kinds of load that only its clients have.
+    /// The workload kinds that only this engine supports.
     pub(crate) loads: &'static [&'static str],
-    /// Known bugs of its servers.
+    /// The engine's injected bugs.
     pub(crate) toggles: &'static [ToggleInfo],
-    /// Where its servers keep what.
+    /// The paths of a server's files.
     pub layout: Layout,
-    /// The id of the member that a machine is, before a process says so: by what is remembered, else by
-    /// its disk.
+    /// Returns a machine's member ID before its process reports one: the remembered ID, or else the ID on its disk.
     pub(crate) member_id: fn(&ClusterSpec, Node, &Disk, &mut Memory) -> u64,
-    /// Whether a process could start, or with what words it would exit before it does anything.
+    /// Checks whether a process can start. The error is the message that it would exit with.
     pub(crate) may_start: fn(&Site<'_>, &Memory) -> Result<(), String>,
-    /// A process that has not touched its disk yet, with these bugs and with randomness of its own.
+    /// Creates a process with these injected bugs and its own random stream. The process has not accessed its disk yet.
     pub(crate) start: fn(&Site<'_>, &mut Memory, &Set<Toggle>, &mut Stream) -> Server,
-    /// Writes what a server of the beginning has on its new disk, in a cluster with given logs; `None` if it has no
-    /// such clusters.
+    /// Writes an initial member's disk in a cluster with given logs; `None` if the engine does not support given logs.
     pub(crate) write_past: Option<fn(&ClusterSpec, Node, &mut Disk)>,
-    /// Where a bit of the n-th record of a log file can turn over so that a server notices: offset and
-    /// mask.
+    /// Returns the offset and mask of a bit in a log file's n-th record whose flip a server detects.
     pub(crate) rot: fn(&Disk, &str, u32) -> Option<(u64, u8)>,
-    /// Judges the expectations that only an ensemble has.
+    /// Evaluates the expectations that apply only to ensembles.
     pub(crate) find: Option<Find>,
-    /// What a cluster of these machines is held to.
+    /// Creates the invariant checks for a cluster of these machines.
     pub(crate) checks: fn(&[Machine]) -> Checks,
-    /// The promises of each kind of cluster that it has, in the order of the table.
+    /// The invariants for each kind of cluster that the engine supports, in table order.
     pub promises: fn() -> Vec<Vec<Promise>>,
-    /// Adds to a server on the stage what its status does not contain.
+    /// Adds details to a server in the cluster view that its status does not contain.
     pub(crate) on_stage: fn(&World, &Machine, &mut NodeView),
-    /// What panels show of a server.
+    /// Builds a server's panel data.
     pub(crate) inside: fn(&mut Caches, &World, &Machine, &Query) -> (WalView, Inside),
     /// The outline of a server's log; `None` if servers have no common log.
     pub(crate) log: Option<fn(&mut Caches, &Machine) -> LogView>,
 }
 
-/// What a client says that has got no answer.
+/// A client's error messages for a request that got no response.
 pub(crate) struct NoAnswer {
     /// The connection was refused.
     pub(crate) refused: &'static str,
-    /// The server went away with the request in hand.
+    /// The server went down while it was handling the request.
     pub(crate) broken: &'static str,
-    /// It takes too long.
+    /// The request timed out.
     pub(crate) late: &'static str,
 }
 
-/// Where a process is to start.
+/// The environment in which a process starts.
 #[derive(Clone, Copy)]
 pub(crate) struct Site<'a> {
     pub(crate) spec: &'a ClusterSpec,
     pub(crate) node: Node,
     /// Whether a server ran there before and left its log.
     pub(crate) has_log: bool,
-    /// A server that runs already and answers questions about the cluster.
+    /// A running server that can be queried about the cluster.
     pub(crate) other: Option<&'a Server>,
     /// The member ids of the other machines.
     pub(crate) taken: &'a [u64],
-    /// With which flags.
+    /// The startup flags.
     pub(crate) start: Start,
 }
 

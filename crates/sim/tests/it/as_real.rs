@@ -1,5 +1,5 @@
-//! What real servers and their clients print where a simulated one could be content with less: every text was seen at
-//! etcd 3.4.23 with its etcdctl, or at ZooKeeper 3.8.0 with its zkCli.
+//! Tests that simulated servers and clients print the same details as real ones. Every expected text was observed with
+//! etcd 3.4.23 and its etcdctl, or with ZooKeeper 3.8.0 and its zkCli.
 
 use std::fmt::Write as _;
 

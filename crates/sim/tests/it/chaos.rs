@@ -1,6 +1,7 @@
-//! Plans: what they draw, that the cluster survives it, and that a run replays without its plan.
+//! Tests chaos plans: the faults that they draw, that the cluster survives them, and that a run replays without its
+//! plan.
 //!
-//! `SEEDS=1..4000` hunts through other runs than the short portion; see docs/internals/testing.md.
+//! `SEEDS=1..4000` runs those seeds instead of the short default set; see docs/internals/testing.md.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The console answers as etcdctl prints.
+//! Tests that the console's output matches etcdctl's.
 
 use crate::support::{typed, world};
 use sim::World;

@@ -1,4 +1,4 @@
-//! A world whose servers compare their histories: a bit that rots in a value is found.
+//! Tests that etcd's corruption check detects bit rot in a value.
 
 use crate::support::{typed, world};
 use sim::engine::etcd::DATA_DIR;

@@ -1,4 +1,4 @@
-//! What only one engine has is in its folder.
+//! Tests that engine-specific code stays in the engine's folder.
 
 use std::path::{Path, PathBuf};
 

@@ -1,6 +1,6 @@
-//! An ensemble of ZooKeeper in the world: what its connections promise, what its clients do, and the language for it.
+//! Tests a simulated ZooKeeper ensemble: its connection guarantees, its clients and its scenario commands.
 //!
-//! `SEEDS=1..200` tries connections under other faults than the short portion; see docs/internals/testing.md.
+//! `SEEDS=1..200` tests connections with those seeds instead of the short default set; see docs/internals/testing.md.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -61,7 +61,7 @@ const LOSS: &str = "Error: KeeperErrorCode = ConnectionLoss";
 #[derive(Default)]
 struct Ends {
     ends: BTreeMap<(u64, Node), End>,
-    /// Of each flight its segment, and how many segments with data were sent to the same end before it.
+    /// Each in-flight message's segment, and the number of data segments sent to the same end before it.
     flights: BTreeMap<u64, (Segment, u64)>,
 }
 

@@ -1,4 +1,4 @@
-//! What panels are shown of an ensemble is what its servers have.
+//! Tests that the ensemble panels match the servers' state.
 
 use crate::support::{played, run_for, typed, world};
 use phrase::Phrase;

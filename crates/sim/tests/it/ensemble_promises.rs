@@ -1,4 +1,5 @@
-//! An ensemble keeps its promises under faults that it survives, and each known bug breaks the one that is named for it.
+//! Tests that an ensemble's invariants hold under survivable faults, and that each injected bug violates its listed
+//! invariant.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! What an etcd leader answers and logs when it loses its quorum or its disk stalls.
+//! Tests an etcd leader's responses and log lines when it loses its quorum or its disk stalls.
 
 use crate::support::transcript;
 

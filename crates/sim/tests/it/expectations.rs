@@ -1,4 +1,4 @@
-//! What `expect` finds of watches and of servers that exited.
+//! Tests `expect` on watches and on servers that have exited.
 
 use crate::support::{run_for, scenario, typed, world};
 use sim::World;

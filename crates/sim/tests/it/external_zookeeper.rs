@@ -1,4 +1,4 @@
-//! The requests of external ZooKeeper clients are counted and checked.
+//! Tests that the requests of external ZooKeeper clients are counted and checked.
 
 use sim::World;
 use sim::check::{Promise, State};

@@ -1,4 +1,4 @@
-//! Correct behaviour that a check once reported as a violation.
+//! Regression tests for correct behavior that a check once reported as a violation.
 
 use sim::World;
 use sim::check::{Promise, State};

@@ -1,5 +1,4 @@
-//! Single kinds of faults: what each does to messages, processes, clocks and disks, and what the
-//! cluster makes of it.
+//! Tests each kind of fault: its effect on messages, processes, clocks and disks, and the cluster's reaction.
 #![expect(clippy::wildcard_enum_match_arm, reason = "a test looks for one kind of event")]
 
 use crate::support::{command, conditions, run_for, world};

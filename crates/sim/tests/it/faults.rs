@@ -1,6 +1,7 @@
-//! What breaks, and what a client may rely on all the same.
+//! Tests the guarantees that clients keep under faults.
 //!
-//! `SEEDS=1..4000` cuts the power in other runs than the short portion; see docs/internals/testing.md.
+//! `SEEDS=1..4000` runs the power loss test with those seeds instead of the short default set; see
+//! docs/internals/testing.md.
 
 use std::collections::BTreeMap;
 

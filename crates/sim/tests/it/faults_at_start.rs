@@ -1,4 +1,4 @@
-//! Faults that have the same time as a server's start.
+//! Tests faults that occur at the same time as a server's startup.
 
 use sim::Node;
 

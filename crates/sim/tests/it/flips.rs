@@ -1,4 +1,4 @@
-//! What a bit by hand does to a server is what `verify` says that it does to a real one.
+//! Tests that a manual bit flip affects a simulated server as `verify` predicts for a real one.
 
 use etcd::datadir::{DataDir, Release, Verdict};
 use sim::engine::ENGINES;

@@ -1,4 +1,4 @@
-//! A run goes on from one of its events with the chance of any seed.
+//! Tests forking a run at an event and continuing it with another seed.
 
 use crate::support::scenario;
 use sim::check::Promise;
@@ -37,7 +37,7 @@ fn a_seed_has_one_future_which_is_a_scenario_of_its_own() {
 
 #[test]
 fn a_violation_becomes_more_likely_and_cannot_be_undone() {
-    // A fault that comes late and breaks a promise only by chance.
+    // A late fault that violates an invariant only with some seeds.
     let scenario = scenario(
         "cluster etcd nodes=3 seed=1\n0s bug cut-at-any-damage\n\
          0s load put key=k/{0..9} value=16B rate=50/s\n2s chaos for=2s faults=disk-rot,crash\n5s end\n",

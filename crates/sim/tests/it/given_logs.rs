@@ -1,4 +1,4 @@
-//! Clusters whose servers begin with stated logs, as in the figures of the Raft paper.
+//! Tests clusters whose servers start with given logs, as in the Raft paper's figures.
 
 use crate::support::{command, run_for, scenario, typed, world};
 use etcd::datadir::{DataDir, Verdict};
@@ -45,7 +45,7 @@ fn servers_begin_with_the_given_logs_and_nothing_committed() {
 #[test]
 fn entries_of_the_log_that_wins_are_committed_and_all_others_go() {
     let mut world = world(FIGURE_7);
-    // Of these four n1 has the best log.
+    // n1 has the most up-to-date log of these four servers.
     for line in ["crash n7", "partition n1 n2 n5 n6 | n3 n4"] {
         world.perform(command(line));
     }

@@ -1,4 +1,4 @@
-//! Links: what was shared once opens forever, and nothing that a stranger sends does harm.
+//! Tests that shared links keep opening, and that malformed links are harmless.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

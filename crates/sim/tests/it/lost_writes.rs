@@ -1,4 +1,4 @@
-//! An acknowledged write that a fault destroys is reported with that fault.
+//! Tests that an acknowledged write destroyed by a fault is reported with that fault.
 
 use sim::World;
 use sim::check::{Promise, State};

@@ -1,5 +1,4 @@
-//! All integration tests of the world in one program: it links once, however often it is built.
-//! In wasm runs `../determinism.rs`, alone.
+//! The simulator's integration tests, in one binary so that they link only once. Only `../determinism.rs` runs in wasm.
 #![allow(
     clippy::unwrap_used,
     reason = "a test stops where it cannot go on; the comparison is the claim"

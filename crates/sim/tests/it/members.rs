@@ -1,4 +1,4 @@
-//! Members come and go while the cluster runs.
+//! Tests membership changes in a running cluster.
 
 use crate::support::{command, run_for, typed, world};
 use sim::World;
@@ -52,7 +52,7 @@ fn a_learner_joins_catches_up_and_is_promoted() {
 fn a_new_member_asks_one_that_answers_not_one_that_still_reads_its_disk() {
     let mut world = with_a_spare();
     done(&mut world, "member add n4");
-    // Nobody leads, and the first to be asked begins when the new one does.
+    // There is no leader, and the first server to be queried starts at the same time as the new server.
     for line in ["kill n1", "kill leader", "restart n1", "restart n4"] {
         world.perform(command(line));
     }

@@ -1,4 +1,4 @@
-//! All logs side by side, the turns of a server's loop, and a run beside another one are what the servers hold.
+//! Tests that the log outlines, the server loop view and the run comparison match the servers' state.
 
 use sim::scenario::SECOND_NS;
 use sim::timeline::{Beside, Timeline};

@@ -1,4 +1,4 @@
-//! What panels are shown is what the world holds.
+//! Tests that the panel data matches the simulator's state.
 
 use crate::support::{command, etcd, run_for, world};
 use sim::scenario::SECOND_NS;
@@ -27,7 +27,7 @@ fn records(world: &World, node: u32) -> Vec<WalRow> {
     server(world, node).wal.rows.iter().map(whole).collect()
 }
 
-/// A cluster with some history, led by whoever won, with nothing under way.
+/// An idle cluster with some history and any leader.
 fn settled() -> World {
     let mut world = world(
         "cluster etcd nodes=3 seed=42\n2s put a 1\n2.1s put a 2\n2.2s del a\n2.3s put b 'x y'\n2.4s put a 3\n",

@@ -1,4 +1,4 @@
-//! Programs that are connected from outside: `client 3 on n1 …`.
+//! Tests the scenario lines of external clients: `client 3 on n1 …`.
 
 use sim::engine::AnswerBody;
 use sim::scenario::{SECOND_NS, Scenario};
@@ -30,7 +30,7 @@ fn answer(deliveries: &[Delivery]) -> String {
     printed.map_or_else(|error| error, phrase::Phrase::into_english)
 }
 
-/// A follower, which is not the leader's neighbour by chance: any will do.
+/// Returns any follower.
 fn follower(world: &World) -> Node {
     let leader = world.leader().unwrap();
     (1..=3).map(Node).find(|node| *node != leader).unwrap()

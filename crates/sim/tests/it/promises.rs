@@ -1,5 +1,5 @@
-//! A healthy cluster keeps its promises, with something to look at; a known bug breaks the one
-//! that is named for it.
+//! Tests that a healthy cluster exercises and satisfies its invariants, and that each injected bug violates its listed
+//! invariant.
 
 use sim::bugs::Toggle;
 use sim::check::{Promise, State, Violation};
@@ -226,7 +226,8 @@ fn a_broken_promise_names_the_entry_its_request_and_where_it_was_written() {
     assert!(record.file.contains("/member/wal/") && record.length > 0, "{record:?}");
 }
 
-/// Of members the entry that changed them, though whoever took a snapshot never wrote it.
+/// A membership violation names the entry with the change, even if the server that installed the snapshot never wrote
+/// it.
 #[test]
 fn a_broken_promise_of_membership_names_the_change_and_where_it_was_written() {
     for (id, first) in [("snapshot-without-configuration", 4), ("removed-server-campaigns", 2)] {
@@ -235,8 +236,8 @@ fn a_broken_promise_of_membership_names_the_change_and_where_it_was_written() {
     }
 }
 
-/// For each toggle a seed of `chaos.scn` that shows it. What is in play changes with every change
-/// of the message stream, so a few seeds after it may do as well.
+/// Lists a seed of `chaos.scn` that exposes each injected bug. Any change to the message stream changes the runs, so
+/// the next few seeds are tried too.
 #[test]
 #[ignore = "long tier: slow"]
 fn every_bug_that_chaos_shows_within_a_few_seeds_breaks_the_promise_named_for_it() {
@@ -266,7 +267,7 @@ fn every_bug_that_chaos_shows_within_a_few_seeds_breaks_the_promise_named_for_it
 
 const SEEDS_TRIED: u64 = 60;
 
-/// How a toggle breaks the promise named for it, soon after a seed of `chaos.scn`.
+/// Finds the violation of a bug's listed invariant in `chaos.scn`, at seed `first` or soon after.
 fn shown_by(id: &str, first: u64) -> Violation {
     let chaos = Scenario::parse(CHAOS).expect("it is a scenario");
     let toggle = Toggle::find(id).expect("it is in the list");
@@ -305,8 +306,8 @@ fn seeded(scenario: &Scenario, seed: u64) -> Scenario {
     scenario
 }
 
-/// Promises that no toggle is named for, and what else some bug does. The seeds come first that
-/// show it; others are tried when the message stream has changed.
+/// Covers invariants that no injected bug is listed for, and the other violations that some bugs cause. Known failing
+/// seeds come first. Other seeds are tried if the message stream has changed.
 #[test]
 #[ignore = "long tier: slow"]
 fn bugs_break_more_promises_than_the_one_that_is_named_for_them() {

@@ -1,4 +1,4 @@
-//! The last start of a server, step by step, is that of the server itself.
+//! Tests that the recovery view's steps match the server's real startup.
 
 use crate::support::etcd;
 use sim::console::enter;

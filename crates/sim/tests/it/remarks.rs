@@ -1,4 +1,4 @@
-//! What a scenario says while it runs: notes and questions.
+//! Tests the notes and questions that a scenario shows while it runs.
 
 use crate::support::{scenario, world};
 use sim::scenario::{Line, Remark, SECOND_NS, Statement};

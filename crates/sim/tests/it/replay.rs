@@ -1,4 +1,4 @@
-//! The world is a function: of its scenario, and after a reload of its head and its disks.
+//! Tests that a run is determined by its scenario and, after a reload, by its saved metadata and disks.
 
 use crate::support::{Store, command, run_for, scenario, world};
 use sim::check::{Promise, State};
@@ -133,8 +133,7 @@ fn a_reload_is_the_same_whether_the_world_was_put_away_or_not() {
     }
 }
 
-/// Every kind of fault with its example, one a moment, and all of what stands mended before the
-/// next begins.
+/// Builds a scenario that runs each fault kind's example in turn, and repairs everything before the next fault.
 fn every_fault() -> String {
     let verbs = sim::fault::KINDS.iter().filter_map(|kind| kind.verb.as_ref());
     let verbs = verbs.filter(|verb| !["reload", "chaos", "wipe"].contains(&verb.name));
@@ -218,7 +217,7 @@ fn after_a_reload_no_promise_looks_broken_for_want_of_what_was_before() {
     }
 }
 
-/// The world that was never away knows of a broken promise; the other one waits for one in vain.
+/// The uninterrupted run remembers a violation. The reloaded run does not, and waits for one in vain.
 #[test]
 fn what_checks_know_of_before_a_reload_is_no_part_of_the_run() {
     let text = "cluster etcd nodes=3 seed=3\n0s bug vote-not-persisted\n2s put a 1\n";
@@ -275,7 +274,7 @@ fn taken_over(world: &World) -> Head {
 fn a_world_of_another_format_boots_from_its_disks() {
     let mut lived = world("cluster etcd nodes=4 members=3 seed=5 snapshot-count=20 catch-up=5\n");
     let mut store = Store::default();
-    // Nobody joins before the members have known each other for a while.
+    // Let the members run together for a while before another server joins.
     run_for(&mut lived, 8);
     for line in ["member add n4", "restart n4", "put greeting hello", "put greeting again"] {
         lived.perform(command(line));
@@ -326,7 +325,8 @@ cluster etcd nodes=5 members=3 seed=3 pre-vote=mixed snapshot-count=50 catch-up=
 11s put later on
 ";
 
-/// A visitor's browser has heads of the last release. Whoever changes them on purpose raises the format.
+/// Users' browsers hold saved metadata from the last release. An intended change to its bytes must raise the format
+/// version.
 #[test]
 fn a_head_has_the_same_bytes_as_long_as_it_has_the_same_format() {
     let mut world = world(CROWDED);

@@ -1,5 +1,4 @@
-//! The scenario language: what is read, what is refused and how it says so, and that printing
-//! reads back.
+//! Tests the scenario language: parsing, error messages, and that a printed scenario parses back.
 
 use crate::support::client_words;
 use ::etcd::server::{Retention, Version};

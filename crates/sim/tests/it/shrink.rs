@@ -1,4 +1,4 @@
-//! A scenario that breaks a promise becomes a smaller one that breaks it too.
+//! Tests that shrinking a failing scenario gives a smaller scenario with the same violation.
 
 use sim::bugs::Toggle;
 use sim::check::Promise;

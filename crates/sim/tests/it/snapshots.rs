@@ -1,4 +1,4 @@
-//! A world in which servers take snapshots, send them to each other, and boot from them.
+//! Tests servers that take snapshots, send them to each other, and boot from them.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Storage at work, as panels show it: revisions under a compaction, its way, and the data directory.
+//! Tests the storage panels: revisions under a compaction, the compaction's trace, and the data directory.
 
 use crate::support::{etcd, typed, world};
 use sim::scenario::SECOND_NS;
@@ -38,7 +38,7 @@ fn history(world: &World, query: Query) -> HistoryView {
     etcd(server(world, query)).store.history.expect("etcd keeps it")
 }
 
-/// Of each key the revisions of one fate.
+/// Returns each key's revisions that have this fate.
 fn with(history: &HistoryView, fate: Fate) -> Vec<Vec<i64>> {
     let of = |row: &sim::view::KeyHistory| {
         row.changes.iter().filter(|one| one.fate == fate).map(|one| one.revision).collect()

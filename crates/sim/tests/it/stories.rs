@@ -1,4 +1,4 @@
-//! Every step of every story in the gallery is reached, is true of the view at that step, and fits the story layout.
+//! Tests that every step of every gallery story is reached, matches the view at that step, and fits the story layout.
 
 mod claims;
 

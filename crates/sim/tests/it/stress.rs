@@ -1,4 +1,4 @@
-//! Each directed stress scenario reaches the situation that it is written for, and holds there.
+//! Tests that each stress scenario reaches the situation that it targets, and that the invariants hold there.
 
 use sim::check::{Promise, State};
 use sim::scenario::{Node, SECOND_NS};

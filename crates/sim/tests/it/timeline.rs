@@ -1,4 +1,5 @@
-//! Any moment of a run is the world that was there, and a branch leaves the run that was as it is.
+//! Tests that seeking to any point in time restores the exact state, and that a branch leaves the original run
+//! unchanged.
 
 use crate::support::command;
 use sim::console;

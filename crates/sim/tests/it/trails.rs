@@ -1,6 +1,6 @@
-//! What the page says of a request is what became of it.
+//! Tests that a request trace matches what happened to the request.
 //!
-//! `SEEDS=1..1001` tries other runs than the short portion; see docs/internals/testing.md.
+//! `SEEDS=1..1001` runs those seeds instead of the short default set; see docs/internals/testing.md.
 
 use std::collections::BTreeMap;
 

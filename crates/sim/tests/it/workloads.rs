@@ -1,4 +1,4 @@
-//! Mixed loads: sessions that do one thing after the other, whatever happens to their servers.
+//! Tests that the sessions of a mixed workload keep working through server faults.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! A ZooKeeper server alone: its clients' sessions, crashes at any point, its promises.
+//! Tests a standalone ZooKeeper server: client sessions, crashes at any point, and its invariants.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! Answers and log lines of ZooKeeper servers, as release 3.8.0 has them.
+//! Tests that ZooKeeper's responses and log lines match release 3.8.0.
 
 use sim::Scenario;
 

@@ -1,4 +1,5 @@
-//! What ZooKeeper's stories say about a panel is in that panel's data. These are the claims that no `when` can express.
+//! Tests that the panel data supports what the ZooKeeper stories say about it. These are the claims that `when` cannot
+//! express.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Known bugs of raft and etcd, and the rules that they break.
+//! The injected bugs for raft and etcd, and the rules that each bug disables.
 
 use ::etcd::bugs::{Bug as EtcdBug, Bugs};
 use ordered::Set;
@@ -8,7 +8,7 @@ use raft::Bug as RaftBug;
 use crate::bugs::{Toggle, ToggleInfo};
 use crate::check::Promise;
 
-/// Whose rule is broken: a condition in `raft::bugs` or in `etcd::bugs`.
+/// A rule that a bug disables: a condition in `raft::bugs` or in `etcd::bugs`.
 #[derive(Clone, Copy, Debug)]
 enum Rule {
     Core(RaftBug),
@@ -19,7 +19,7 @@ use Rule::{Core, Server};
 
 macro_rules! toggles {
     ($($number:literal $id:literal $promise:ident [$($rule:expr),*] $title:expr;)*) => {
-        /// All of them, by number.
+        /// All injected bugs, ordered by number.
         pub(super) const TOGGLES: &[ToggleInfo] = &[$(ToggleInfo {
             id: $id,
             number: $number,
@@ -27,7 +27,7 @@ macro_rules! toggles {
             promise: Promise::$promise,
         },)*];
 
-        /// What each breaks, in the same order.
+        /// The rules that each bug disables, in the order of `TOGGLES`.
         const RULES: &[&[Rule]] = &[$(&[$($rule),*],)*];
     };
 }
@@ -79,7 +79,7 @@ toggles! {
         text!("a compaction loses keys deleted and recreated at its revision (etcd 22376)");
 }
 
-/// What servers are to break, of these toggles.
+/// Collects the server rules that the enabled bugs disable.
 pub(super) fn of_servers(on: &Set<Toggle>) -> Bugs {
     let rows = TOGGLES.iter().zip(RULES).filter(|(info, _)| on.contains(&info.toggle()));
     rows.flat_map(|(_, rules)| *rules).fold(Bugs::default(), |bugs, rule| match *rule {

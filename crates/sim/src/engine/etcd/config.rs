@@ -1,4 +1,4 @@
-//! The flags that a server is started with.
+//! Builds the configuration that an etcd server starts with.
 
 use ::etcd::server::ServerConfig;
 
@@ -8,7 +8,7 @@ use crate::scenario::{ClusterSpec, Node};
 /// `--initial-cluster-token`.
 const TOKEN: &str = "etcd-cluster";
 
-/// The flags of a server that the cluster begins with; those of a spare machine for one that it does not.
+/// The configuration of an initial member. Any other machine gets the configuration of a spare.
 pub(crate) fn founder(spec: &ClusterSpec, node: Node) -> ServerConfig {
     let names: Vec<String> = (1..=spec.founders()).map(|number| Node(number).to_string()).collect();
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
@@ -17,7 +17,7 @@ pub(crate) fn founder(spec: &ClusterSpec, node: Node) -> ServerConfig {
     if own < configs.len() { flags(spec, configs.swap_remove(own)) } else { spare(spec, node) }
 }
 
-/// The flags of a machine that is no member yet: an identity of its own, and nobody else.
+/// The configuration of a machine that is not a member yet: its own identity and no peers.
 pub(super) fn spare(spec: &ClusterSpec, node: Node) -> ServerConfig {
     let name = node.to_string();
     let mut configs = ServerConfig::for_cluster(&[name.as_str()], TOKEN);

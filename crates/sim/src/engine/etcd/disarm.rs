@@ -1,33 +1,33 @@
-//! `etcdctl alarm disarm`: the client asks for the alarms that stand, and then has each cleared.
+//! Implements `etcdctl alarm disarm`, which lists the active alarms and then clears each one.
 //!
-//! Source: etcd release-3.4, `clientv3/maintenance.go` (`AlarmDisarm`). Here the server's process does
-//! what that client does, so that it takes no time between the requests.
+//! The server's process plays the client's part here, so no time passes between the requests. Source: etcd release-3.4,
+//! `clientv3/maintenance.go` (`AlarmDisarm`).
 
 use ::etcd::request::{
     Alarm, AlarmAction, AlarmChange, AlarmReply, Reply, Request, RequestError, RequestId,
 };
 
-/// A client that disarms.
+/// An `alarm disarm` in progress.
 #[derive(Clone, Debug)]
 pub(super) struct Disarm {
     id: RequestId,
-    /// Alarms to clear, the next one last; `None` until they are known.
+    /// The alarms left to clear, in reverse order; `None` until they have been listed.
     left: Option<Vec<Alarm>>,
     cleared: Vec<Alarm>,
 }
 
 impl Disarm {
-    /// A client that has asked what alarms there are.
+    /// Creates the state after the list request has been sent.
     pub(super) fn new(id: RequestId) -> Disarm {
         Disarm { id, left: None, cleared: Vec::new() }
     }
 
-    /// Whose answers it waits for.
+    /// The request ID whose responses this waits for.
     pub(super) fn id(&self) -> RequestId {
         self.id
     }
 
-    /// Takes the server's answer: gives the next request, or changes the answer to that of the whole.
+    /// Handles a response. Returns the next request, or replaces the response with the command's final result.
     pub(super) fn answered(&mut self, answer: &mut Result<Reply, RequestError>) -> Option<Request> {
         let Ok(Reply::Alarm(AlarmReply { alarms })) = answer else { return None };
         let found = std::mem::take(alarms);

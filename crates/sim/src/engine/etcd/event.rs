@@ -1,4 +1,4 @@
-//! What a server tells about itself: where it is in its work, and in words.
+//! Maps etcd's server events to milestones, log steps and descriptions.
 
 use ::etcd::server::{MemberChange, MemberChangeKind, ServerEvent as Event};
 use ::etcd::wal::SegmentName;
@@ -141,7 +141,7 @@ fn words_of_change(change: &MemberChange) -> Phrase {
     }
 }
 
-/// What a server does with snapshots, and what it gives up for them.
+/// Describes events about snapshots, and the log compaction and file purging that follow them.
 #[allow(clippy::wildcard_enum_match_arm, reason = "the caller has sorted the events")]
 fn words_of_snapshot(event: &Event) -> Option<(Tone, Phrase)> {
     let (tone, text) = match event {

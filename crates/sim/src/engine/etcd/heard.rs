@@ -1,4 +1,4 @@
-//! What a client makes of etcd's answers.
+//! Extracts what a simulated client learns from etcd's responses.
 
 use ::etcd::request::{KeyValue, OperationReply, RangeReply, Reply};
 
@@ -6,7 +6,7 @@ use crate::engine::AnswerBody;
 use crate::engine::etcd::{Command, Keys, TxnRequest, Until};
 use crate::machine::Answer;
 
-/// Keys that an answer tells of, each with the revision of its last change: 0 when it is not there.
+/// The keys in a response, each with its mod revision, or 0 if the key does not exist.
 pub(crate) fn seen(command: &Command, answer: &Answer) -> Vec<(String, i64)> {
     let AnswerBody::Etcd(reply) = &answer.body else { return Vec::new() };
     let revision = reply.revision().unwrap_or_default();
@@ -45,7 +45,7 @@ fn gone(keys: &Keys) -> Vec<(String, i64)> {
     if keys.until == Until::One { vec![(keys.key.clone(), 0)] } else { Vec::new() }
 }
 
-/// Gives the seconds that a lease has left after an answer that renews it, 0 when it is gone.
+/// Returns a lease's remaining seconds after a keep-alive response, or 0 if the lease is gone.
 pub(crate) fn renewed_s(reply: &Reply) -> Option<u64> {
     if let Reply::LeaseKeepAlive(reply) = reply { Some(reply.ttl.unsigned_abs()) } else { None }
 }

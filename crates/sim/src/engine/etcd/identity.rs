@@ -1,4 +1,4 @@
-//! Identity of a server among the members, and whether they let it start.
+//! Determines a server's member identity, and whether the running members let it start.
 
 use ::etcd::membership::{Cluster, Member};
 use ::etcd::proto::etcdserverpb::Metadata;
@@ -15,28 +15,28 @@ use crate::engine::{Server, Site};
 use crate::machine::Start;
 use crate::scenario::{ClusterSpec, Node};
 
-/// What a machine remembers of the members that its servers were.
+/// The current and former member identities of a machine.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Memory {
-    /// Set once it has joined a running cluster.
+    /// Set once the machine has joined a running cluster.
     identity: Option<Identity>,
-    /// Ids of members that it was before its disk was replaced: it never is one of them again.
+    /// The machine's member IDs from before its disk was replaced. They are never reused.
     former: Vec<u64>,
 }
 
 impl Memory {
-    /// Its disk is empty.
+    /// Notes that the machine's disk was wiped.
     pub(crate) fn wiped(&mut self) {
         self.identity = None;
     }
 
-    /// It will join as a new member, whatever it was.
+    /// Retires a member ID, so that the machine joins as a new member.
     pub(crate) fn retire(&mut self, member: u64) {
         self.former.push(member);
     }
 
-    /// Takes note of who the others are, where only the disks say so: URLs and names in the log are those of other
-    /// machines.
+    /// Records which machine runs which member, when only the disks show that. The URLs and names in the log then refer
+    /// to other machines.
     pub(crate) fn meet(&mut self, machines: &[(u64, Node)]) {
         let Some(own) = self.identity.as_mut().filter(|own| own.peers.is_empty()) else { return };
         let peer = |&(id, node): &(u64, Node)| Peer {
@@ -47,8 +47,8 @@ impl Memory {
         own.peers = machines.iter().map(peer).collect();
     }
 
-    /// Finds the identity of a server that starts there: a machine that was added to a running cluster joins it, and
-    /// so does any member without a log that is started as an existing one.
+    /// Finds the identity of a starting server. A machine that was added to a running cluster joins it. So does a
+    /// member without a log that starts with `--initial-cluster-state=existing`.
     pub(super) fn join(&mut self, site: &Site<'_>) -> Option<Identity> {
         if self.identity.is_none() {
             self.identity = site.other.and_then(|other| {
@@ -63,24 +63,24 @@ impl Memory {
     }
 }
 
-/// The id of the member that a machine is. A server that is not remembered, since another format stored
-/// the head, is the one that its log names.
+/// Returns a machine's member ID. If the saved metadata had another format and the ID is not remembered, it is read
+/// from the WAL.
 pub(super) fn member_id(spec: &ClusterSpec, node: Node, disk: &Disk, memory: &mut Memory) -> u64 {
     memory.identity = memory.identity.take().or_else(|| Identity::on_disk(spec, node, disk));
     memory.identity.as_ref().map_or_else(|| founder(spec, node).id, |identity| identity.id)
 }
 
-/// Identity of a server that was added to a running cluster; its flags keep it from then on.
+/// The identity of a server that was added to a running cluster. The server starts with it from then on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Identity {
     id: u64,
     cluster_id: u64,
-    /// The members when it was added.
+    /// The cluster's members when the server was added.
     peers: Vec<Peer>,
 }
 
 impl Identity {
-    /// Finds the identity of the machine's member, as another server knows the members.
+    /// Looks up the machine's identity in another server's member list.
     fn of_member(site: &Site<'_>, other: &Server) -> Option<Identity> {
         let view = other.etcd().server().view();
         let id = member_at(view.cluster()?, site)?.id;
@@ -93,7 +93,7 @@ impl Identity {
         Some(Identity { id, cluster_id: view.config().cluster_id, peers: peers.collect() })
     }
 
-    /// Reads that of a server that joined from the beginning of its log, which has the members too.
+    /// Reads a joined server's identity from the start of its WAL, which also lists the members.
     fn on_disk(spec: &ClusterSpec, node: Node, disk: &Disk) -> Option<Identity> {
         let entries = disk.list(LOG_DIR).ok()?;
         let name = entries.iter().find_map(|entry| SegmentName::parse(&entry.name))?;
@@ -130,10 +130,11 @@ fn member_at<'a>(cluster: &'a Cluster, site: &Site<'_>) -> Option<&'a Member> {
     own.or_else(|| cluster.members().find(is_vacant).filter(|_| !site.has_log))
 }
 
-/// What a server without a log checks with those that run, before it does anything. One that is
-/// to join them must be known to them, as somebody whom it never was (`former`); with
-/// `--initial-cluster-state=existing` as anybody.
-/// Source: etcd release-3.4, `etcdserver/server.go`, `NewServer`.
+/// Runs the checks that a server without a log makes against the running members at startup.
+///
+/// A joining server must be in their member list under an ID that the machine never had (`former`). With
+/// `--initial-cluster-state=existing`, any ID is accepted. Source: etcd release-3.4, `etcdserver/server.go`,
+/// `NewServer`.
 pub(super) fn may_start(site: &Site<'_>, memory: &Memory) -> Result<(), String> {
     let Site { spec, node, has_log, other, start, .. } = *site;
     let existing = start == Start::Existing;

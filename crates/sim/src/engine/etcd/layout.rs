@@ -1,20 +1,19 @@
-//! Where etcd keeps what.
+//! The paths in an etcd server's data directory.
 
 use disk::Operation;
 
 use crate::engine::{DiskPoint, Layout};
 
-/// Where a server keeps its data.
+/// The data directory.
 pub const DATA_DIR: &str = "/var/lib/etcd";
-/// Where its log is.
+/// The WAL directory.
 pub const LOG_DIR: &str = "/var/lib/etcd/member/wal";
-/// Where its snapshots are.
+/// The snapshot directory.
 pub(crate) const SNAP_DIR: &str = "/var/lib/etcd/member/snap";
-/// Where its database is, below its data directory.
+/// The database file, relative to the data directory.
 const BACKEND: &str = "member/snap/db";
 
-/// Without the files of snapshots: one that cannot be read is renamed, and stays lost when the disk is
-/// mended.
+/// Snapshot files are excluded. A server renames an unreadable snapshot, so it stays lost after the disk is repaired.
 const READ_AT_BOOT: &[(&str, usize)] = &[("wal", 1), ("wal~1", 8), (BACKEND, 32)];
 
 const fn at(point: &'static str, operation: Operation, path_contains: &'static str) -> DiskPoint {

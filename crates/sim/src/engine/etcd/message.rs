@@ -1,7 +1,7 @@
-//! Messages between etcd's servers, and what the network knows of them.
+//! The messages between etcd servers, and their properties for the simulated network.
 //!
-//! Ids that only say for which member a message is are no part of fingerprints, in which released runs
-//! have none. Their names in traces, and their order, are those of released runs too.
+//! Fingerprints must match those of released runs. So member IDs that only identify the recipient are not hashed, and
+//! the variants must keep their order and their names in traces.
 
 use std::sync::Arc;
 
@@ -18,19 +18,19 @@ use crate::network::MessageKind;
 /// A message between servers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub enum Message {
-    /// raft's own.
+    /// A raft message.
     #[serde(rename = "Etcd")]
     Raft(Arc<raft::Message>),
-    /// The members refuse one that was removed, here by its id, and notify it.
+    /// Notifies a removed member, identified by its ID, that its peers reject it.
     #[serde(rename = "EtcdRemoved")]
     Removed(#[serde(skip)] u64),
-    /// A snapshot with the whole backend, on a stream of its own.
+    /// A snapshot with the whole backend, sent on a separate stream.
     #[serde(rename = "EtcdSnapshot")]
     Snapshot(Arc<SnapshotMessage>),
     /// The answer to a snapshot, on the same stream.
     #[serde(rename = "EtcdSnapshotStatus")]
     SnapshotStatus(SnapshotStatus),
-    /// A question for the hash of another member's history, or the answer.
+    /// A request for another member's KV hash, or the response.
     #[serde(rename = "EtcdHash")]
     Hash(Arc<HashMessage>),
     /// A member opens its stream to another.
@@ -38,7 +38,7 @@ pub enum Message {
     Dial(Dial),
 }
 
-/// A stream that one member opens to another, by their ids.
+/// The member IDs at the two ends of a new stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(into = "u64")]
 pub struct Dial {
@@ -144,7 +144,7 @@ impl Packet for Message {
     }
 }
 
-/// What a message of raft is about.
+/// The category of a raft message.
 fn kind_of(message: &raft::Message) -> MessageKind {
     use raft::MessageType as Type;
     match message.msg_type {

@@ -1,4 +1,4 @@
-//! etcd.
+//! The etcd engine, which runs the reimplemented etcd server in the simulator.
 
 mod bugs;
 mod checks;
@@ -53,7 +53,7 @@ use phrase::text;
 use super::{Engine, NoAnswer};
 use crate::scenario::{MILLISECOND_NS, NODES_MAX};
 
-/// Its row.
+/// etcd's row in the engine table.
 pub(super) static ENGINE: Engine = Engine {
     name: "etcd",
     usage: settings::USAGE,

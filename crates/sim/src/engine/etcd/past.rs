@@ -1,7 +1,7 @@
-//! What a server has on its disk whose log the scenario gives.
+//! Writes the initial disk of a server whose log is given in the scenario.
 //!
-//! Each entry is a put whose key and value say where it stands and of which term it is, so that the store shows which
-//! entries were committed. Every server knows the highest term of all logs: a majority has voted in it, and nobody may
+//! Each entry is a put whose key and value show its position and term, so the store reveals which entries were
+//! committed. Every server starts at the highest term in any log. A majority has voted in that term, so no server may
 //! be elected in it again.
 
 use ::etcd::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
@@ -14,7 +14,7 @@ use raft::Entry;
 use super::config::founder;
 use crate::scenario::{ClusterSpec, Node};
 
-/// Writes the disk of a server that the cluster begins with.
+/// Writes the disk of an initial member.
 pub(super) fn write(spec: &ClusterSpec, node: Node, disk: &mut Disk) {
     let own = spec.logs.iter().find(|log| log.node == node);
     let terms = own.into_iter().flat_map(|log| &log.terms);

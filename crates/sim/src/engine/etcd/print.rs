@@ -1,4 +1,4 @@
-//! Answers as etcdctl prints them.
+//! Formats responses as etcdctl prints them.
 
 use ::etcd::datadir::{DataFile, SnapshotStatus};
 use ::etcd::membership::Member;
@@ -63,7 +63,8 @@ pub(crate) fn print(command: &Command, node: Node, reply: &Reply) -> Result<Phra
     }))
 }
 
-/// `etcdctl` has no such commands, so these are the laboratory's own words.
+/// Formats the result of `snapshot take` or `raft compact`. etcdctl has no such commands, so the wording is
+/// Quorarium's.
 fn of_log(command: &Command, node: Node, index: u64) -> Phrase {
     if *command == Command::Maintenance(Maintenance::SnapshotTake) {
         say!("{node} saved a snapshot at index {index}")
@@ -212,7 +213,7 @@ fn status(node: Node, reply: &StatusReply) -> String {
     )
 }
 
-/// The file's name in what is printed; the page has no files.
+/// The file name to print. No file is written, since the web app has no file system.
 const SNAPSHOT_NAME: &str = "snapshot.db";
 
 /// What `snapshot save` prints, then `snapshot status`: hash, revision, keys, size.

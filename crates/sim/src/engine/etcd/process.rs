@@ -1,4 +1,4 @@
-//! The adapter for etcd: names for ids, scenario commands for API calls.
+//! Adapts the etcd server to the simulator: maps machine names to member IDs, and scenario commands to API calls.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -35,16 +35,16 @@ use crate::scenario::{ClusterSpec, Node};
 #[derive(Clone, Debug)]
 pub struct Server {
     etcd: EtcdServer,
-    /// The machines of the peers that it was told of at its start, or heard of since by a message
-    /// before its log told of them, by member id.
+    /// The peers' machines by member ID. They come from the startup configuration, or from messages that arrived before
+    /// the log listed the peer.
     machines: Vec<(u64, Node)>,
     /// How many machines there are.
     nodes: u32,
-    /// Clients that are clearing alarms.
+    /// The `alarm disarm` commands in progress.
     disarms: Vec<Disarm>,
 }
 
-/// A server that has not touched its disk yet.
+/// Creates a server that has not accessed its disk yet.
 pub(super) fn start(
     site: &Site<'_>,
     memory: &mut Memory,
@@ -59,12 +59,12 @@ pub(super) fn start(
     engine::Server::Etcd(Box::new(Server::new(spec, site.node, memory.join(site), own)))
 }
 
-/// What a process has of its own at a start.
+/// The per-process parameters of a startup.
 #[derive(Clone, Copy)]
 struct Own {
     seed: u64,
     pre_vote: bool,
-    /// It leaves the other members.
+    /// Whether the server drops the other members and starts a new cluster.
     is_alone: bool,
     bugs: Bugs,
 }
@@ -82,14 +82,14 @@ impl Server {
         Server { etcd: EtcdServer::new(config, seed), machines, nodes, disarms: Vec::new() }
     }
 
-    /// The server itself, for pictures of it.
+    /// The wrapped server, for views.
     pub fn server(&self) -> &EtcdServer {
         &self.etcd
     }
 
-    /// The machine of the server with this member id: as it was told at its start, or as the log says of
-    /// members that joined later, by their name once they have started. A peer URL that is updated to
-    /// another breaks no connection: a member opens its own to the others.
+    /// Finds the machine that runs a member. Initial members come from the startup configuration. Later members come
+    /// from the log, by name once they have started. Updating a peer URL breaks no connection, since each member opens
+    /// its own connections to the others.
     pub fn node_of(&self, id: u64) -> Option<Node> {
         let peer = self.machines.iter().find(|(peer, _)| *peer == id);
         let joined = || {
@@ -101,15 +101,15 @@ impl Server {
         peer.map(|(_, machine)| *machine).or_else(joined)
     }
 
-    /// A message of a member came from this machine. Who joined later than this server knows says
-    /// where it can be answered. Source: etcd release-3.4, `rafthttp/http.go` (`AddRemote`).
+    /// Records the machine that a member's message came from, so that the server can respond to a member that it does
+    /// not know yet. Source: etcd release-3.4, `rafthttp/http.go` (`AddRemote`).
     fn hear_of_member(&mut self, id: u64, node: Node) {
         if self.node_of(id).is_none() {
             self.machines.push((id, node));
         }
     }
 
-    /// The member on a machine: members that joined later have ids of their own.
+    /// The member ID on a machine. Members that joined later have new IDs.
     fn id_of(&self, node: Node) -> u64 {
         let cluster = self.etcd.view().cluster();
         let mut members = cluster.into_iter().flat_map(Cluster::members);
@@ -146,7 +146,7 @@ impl Server {
         }
     }
 
-    /// What a client that clears alarms asks next, in place of the answer that it has got.
+    /// Intercepts a response to `alarm disarm`, and returns the command's next request.
     fn disarm(&mut self, own: &mut EtcdEffects) -> Option<EtcdInput> {
         for at in 0..self.disarms.len() {
             let disarm = &mut self.disarms[at];
@@ -174,7 +174,7 @@ impl Server {
         }
     }
 
-    /// What most steps have nothing of.
+    /// Converts the effects that most steps do not have.
     fn rarer_effects(&self, from: EtcdEffects, effects: &mut Effects) {
         for snapshot in from.snapshots {
             let Some(to) = self.node_of(snapshot.message.to) else { continue };
@@ -204,7 +204,7 @@ impl Server {
     }
 }
 
-/// The id that travels in an entry.
+/// The proposal ID stored in an entry.
 fn proposal_of(entry: &raft::Entry) -> Option<u64> {
     if entry.entry_type == raft::EntryType::ConfChange {
         return raft::ConfChange::decode(&entry.data).ok().map(|change| change.id);
@@ -276,7 +276,7 @@ impl Process for Server {
 
     fn hear_of(&mut self, from: Node, message: &engine::Message) {
         match message.etcd() {
-            // What a follower passes on to its leader still names who asked first.
+            // A proposal that a follower forwards to the leader still names its original sender.
             Message::Raft(message)
                 if matches!(
                     message.msg_type,
@@ -395,7 +395,7 @@ fn watch_request(said: &WatchSaid) -> WatchRequest {
     }
 }
 
-/// What a client makes of etcd's answer.
+/// Converts etcd's response to the simulator's `Answer`.
 fn answer(result: Result<Reply, RequestError>) -> Answer {
     match result {
         Ok(reply) => Answer {

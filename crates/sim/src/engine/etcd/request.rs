@@ -1,4 +1,4 @@
-//! Commands as calls of etcd's API, as etcdctl makes them.
+//! Converts commands to the etcd API calls that etcdctl would make.
 
 use ::etcd::mvcc::prefix_end;
 use ::etcd::request::{
@@ -15,17 +15,18 @@ use crate::engine::etcd::{
 };
 use crate::scenario::Node;
 
-/// The call of etcd's API that a command is; where it names a member, without that one's id.
+/// The API call for a command, without resolving any member ID.
 pub fn call(command: &Command) -> Option<Request> {
     of(command, |_| 0)
 }
 
-/// The keys of a watch as etcd has them: the first, and the end of the range.
+/// A watch's keys as etcd represents them: key and range end.
 pub(crate) fn watched(watch: &Watch) -> (Bytes, Bytes) {
     bounds(&watch.keys)
 }
 
-/// The call for a command; `id_of` knows the members. `None` for what is no single call: watches.
+/// The API call for a command, with members resolved by `id_of`. Returns `None` for a watch, which is not a single
+/// call.
 pub(super) fn of(command: &Command, id_of: impl Fn(Node) -> u64) -> Option<Request> {
     Some(match command {
         Command::Put(one) => Request::Put(put(one)),
@@ -44,7 +45,7 @@ pub(super) fn of(command: &Command, id_of: impl Fn(Node) -> u64) -> Option<Reque
     })
 }
 
-/// The call with the token that a program sent.
+/// Adds the auth token that an external client sent.
 pub(super) fn signed(request: Request, command: &Command) -> Request {
     if let Command::Call(call) = command
         && !call.token().is_empty()
@@ -54,17 +55,17 @@ pub(super) fn signed(request: Request, command: &Command) -> Request {
     request
 }
 
-/// Where the other members reach the server of a machine.
+/// The peer URL of a machine's server.
 pub(super) fn peer_url(node: Node) -> String {
     format!("http://{node}:2380")
 }
 
-/// The machine at a peer URL; there may be none of that number.
+/// The machine that a peer URL names. That machine may not exist.
 pub(super) fn node_at(url: &str) -> Option<Node> {
     node_named(url.strip_prefix("http://")?.strip_suffix(":2380")?)
 }
 
-/// The machine that a server has its name from.
+/// The machine that a server is named after.
 pub(super) fn node_named(name: &str) -> Option<Node> {
     name.strip_prefix('n')?.parse().ok().map(Node)
 }
@@ -185,7 +186,7 @@ fn maintenance(command: &Maintenance) -> Request {
         Maintenance::Status => Request::Status,
         Maintenance::Health => Request::get(Bytes::from_static(HEALTH_KEY)),
         Maintenance::HashKv { revision } => Request::HashKv { revision: *revision },
-        // It begins with the question what there is to disarm: see `disarm.rs`.
+        // `alarm disarm` starts by listing the alarms: see `disarm.rs`.
         Maintenance::AlarmList | Maintenance::AlarmDisarm => alarm(AlarmAction::Get),
         Maintenance::Defrag => Request::Defragment,
         Maintenance::SnapshotSave => Request::Snapshot,
@@ -209,7 +210,7 @@ pub(super) fn watch(watch: &Watch) -> WatchCreate {
     }
 }
 
-/// What a program said on its watch stream.
+/// The request that an external client sent on its watch stream.
 pub(super) fn on_stream(command: &Command) -> WatchRequest {
     if let Command::Call(call) = command
         && let Asked::Watch(request) = call.asked()
@@ -223,7 +224,7 @@ fn text(text: &str) -> Bytes {
     Bytes::copy_from_slice(text.as_bytes())
 }
 
-/// All keys from a key on, in the API's way of saying it.
+/// The range end that means "all keys from the key on" in etcd's API.
 const TO_THE_LAST: &[u8] = b"\0";
 
 /// First key and range end. etcdctl reads an empty key with `--prefix` or `--from-key` as all.

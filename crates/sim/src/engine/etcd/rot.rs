@@ -1,23 +1,25 @@
-//! Which bit of a log rots: one that a checksum covers, in a record that a reader can tell from a
-//! torn one. Some sound records are like torn ones once a bit of them is wrong: those whose last few
-//! bytes, in a sector of their own, are zero. etcd cuts them.
+//! Chooses the WAL bit to flip for bit rot.
+//!
+//! The bit is covered by a checksum, and is in a record that a reader can distinguish from a torn write. A record whose
+//! last bytes are zeros in a sector of their own looks torn once any bit is wrong. etcd truncates such a record, so it
+//! is never chosen.
 
 use bytes::Bytes;
 use disk::Disk;
 use etcd::wal::{Decoder, Segment, SegmentName, frame_at};
 
-/// Bytes that fill a record up.
+/// The maximum padding at the end of a record, in bytes.
 const PADDING_MAX: u64 = 7;
 
-/// The data of a record, but for its last bytes: where what stands there might fill it up to 8 bytes.
+/// A record's data, without the last bytes, which could be padding to a multiple of 8.
 struct Data {
     end: u64,
     length: u64,
     looks_torn: bool,
 }
 
-/// Offset in the file and mask of a bit in the data of the n-th record of a segment, counted
-/// round, or of the next one that will do; `None` if none does.
+/// Returns the file offset and mask of a data bit in a segment's n-th record. The count wraps around, and unsuitable
+/// records are skipped. Returns `None` if no record is suitable.
 pub(crate) fn choose(disk: &Disk, path: &str, record: u32) -> Option<(u64, u8)> {
     let name = SegmentName::parse(path.rsplit('/').next()?)?;
     let file = disk.open(path).ok()?;
@@ -59,7 +61,7 @@ mod tests {
 
     const LOG: &str = "/0000000000000000-0000000000000000.wal";
 
-    /// The first record ends with zeros; where they have a sector to themselves, another one rots.
+    /// The first record ends with zeros. If they are alone in their sector, another record is chosen.
     #[test]
     fn what_rots_is_never_taken_for_a_torn_record() {
         let mut spared = 0;

@@ -1,7 +1,7 @@
-//! The flags that only etcd has, on the `cluster` line.
+//! etcd's settings on the `cluster` line.
 //!
-//! `pre-vote=mixed` lets every start of a server choose, and `any` the seed: the line stands for a family
-//! of clusters then, as a hunt wants it.
+//! With `pre-vote=mixed`, each server startup draws the flag. With `pre-vote=any`, the seed chooses the mode, so one
+//! `cluster` line covers a family of clusters in a seed search.
 
 use std::fmt;
 
@@ -14,33 +14,33 @@ use crate::scenario::error::Problem;
 use crate::scenario::word::Word;
 use crate::scenario::{MILLISECOND_NS, SECOND_NS, print_size, print_time, small, yes_or_no};
 
-/// Most entries between two snapshots, or kept below one.
+/// The maximum number of entries between two snapshots, or kept before a snapshot.
 const ENTRIES_MAX: u64 = 1_000_000_000;
-/// A database needs some room before it has any keys; etcd's own limit is 8 GiB.
+/// Even an empty database needs some space. etcd's own upper limit is 8 GiB.
 const QUOTA_BYTES_MIN: u64 = 64 << 10;
 const QUOTA_BYTES_MAX: u64 = 8 << 30;
-/// Most revisions in a batch of a compaction.
+/// The maximum number of revisions in a compaction batch.
 const COMPACTION_BATCH_MAX: u32 = 1_000_000;
 
-/// Shortest time between two checks of the members: each hashes all of the history.
+/// The minimum interval between corruption checks. Each check hashes the whole history.
 const CORRUPT_CHECK_NS_MIN: u64 = 100 * MILLISECOND_NS;
 
-/// Shortest interval of what a server does again and again.
+/// The minimum interval for a server's periodic tasks.
 const INTERVAL_NS_MIN: u64 = 100 * MILLISECOND_NS;
 
-/// Most revisions that automatic compactions leave.
+/// The maximum retention of automatic compaction, in revisions.
 const REVISIONS_MAX: u64 = 1 << 40;
 
-/// Whether servers ask if they would win before they campaign (etcd's `--pre-vote`).
+/// Whether servers run a pre-vote before they campaign (etcd's `--pre-vote`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PreVote {
-    /// All do.
+    /// All servers use pre-vote.
     Always,
-    /// None does.
+    /// No server uses pre-vote.
     Never,
-    /// Each start of a server draws it, as while the flag is rolled out or taken back.
+    /// Each startup draws the flag, as during a rollout or rollback.
     Mixed,
-    /// The seed draws one of these three.
+    /// The seed chooses one of the other three modes.
     Any,
 }
 
@@ -60,43 +60,39 @@ impl fmt::Display for PreVote {
     }
 }
 
-/// See the module's head.
+/// etcd's settings on the `cluster` line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// Whether a server asks if it would win before it campaigns.
+    /// Whether servers run a pre-vote before they campaign.
     pub pre_vote: PreVote,
-    /// Size at which a log segment is cut.
+    /// The size at which a WAL segment is cut.
     pub segment_bytes: u64,
-    /// The release whose rules the servers follow.
+    /// The etcd release whose behavior the servers follow.
     pub version: Version,
     /// Applied entries between two snapshots (`--snapshot-count`).
     pub snapshot_count: u64,
-    /// Entries below a snapshot that stay in memory for slow followers.
+    /// The number of entries before a snapshot that stay in memory for slow followers.
     pub catch_up_entries: u64,
-    /// How often the changes since the last time are written to the database
-    /// (`--backend-batch-interval`).
+    /// The interval at which buffered changes are committed to the database (`--backend-batch-interval`).
     pub batch_interval_ns: u64,
-    /// Revisions that a compaction looks at between two commits
-    /// (`--experimental-compaction-batch-limit`).
+    /// The number of revisions that a compaction scans per commit (`--experimental-compaction-batch-limit`).
     pub compaction_batch: u32,
-    /// Size of the database from which on a server takes no more writes that store something
-    /// (`--quota-backend-bytes`).
+    /// The database size at which a server rejects writes that add data (`--quota-backend-bytes`).
     pub quota_bytes: u64,
-    /// Whether a server that starts again compares its history with the others' first
-    /// (`--experimental-initial-corrupt-check`).
+    /// Whether a restarting server first compares its KV hash with its peers (`--experimental-initial-corrupt-check`).
     pub initial_corrupt_check: bool,
-    /// How often a leader does (`--experimental-corrupt-check-time`).
+    /// The interval at which the leader compares KV hashes (`--experimental-corrupt-check-time`).
     pub corrupt_check_ns: Option<u64>,
-    /// How often a watch that asks for it is told of progress when there is nothing else to tell
+    /// The interval of progress notifications for idle watches that request them
     /// (`--experimental-watch-progress-notify-interval`).
     pub watch_progress_ns: u64,
-    /// How often a leader logs the time that long leases have left, so that the next one does not
-    /// begin anew (`--experimental-enable-lease-checkpoint`, and its interval).
+    /// The interval at which the leader logs the remaining TTL of long leases, so that a new leader does not reset them
+    /// (`--experimental-enable-lease-checkpoint` and its interval).
     pub lease_checkpoint_ns: Option<u64>,
-    /// Whether a leader asks a quorum before every answer about a lease; it does unless this is false.
+    /// Whether the leader checks with a quorum before every lease response; true if it is not set.
     pub confirms_leases: Option<bool>,
-    /// How much history a leader leaves when it compacts by itself (`--auto-compaction-mode` and
-    /// `--auto-compaction-retention`); `None` if it does not.
+    /// The history that automatic compaction keeps (`--auto-compaction-mode` and `--auto-compaction-retention`); `None`
+    /// if it is disabled.
     pub auto_compaction: Option<Retention>,
     /// Whether the servers have the Auth service: `auth-token=simple`.
     pub has_auth: bool,
@@ -124,7 +120,7 @@ impl Default for Settings {
     }
 }
 
-/// Every setting of the line, in the order in which it is printed.
+/// All keys of the `cluster` line, in print order.
 pub(super) const KEYS: &[&str] = &[
     "nodes",
     "members",
@@ -157,18 +153,18 @@ pub(super) const USAGE: &str = "cluster etcd nodes=N [members=N|N..N] seed=N [ti
                                 [initial-corrupt-check=true|false] [corrupt-check-time=T] [watch-progress=T] [lease-checkpoint=T] [auto-compaction=T|REVISIONS] \
                                 [auth-token=simple] [confirm-leases=true|false]";
 
-/// Like the second engine, the Auth service is no part of a page's first visit.
+/// The Auth service ships with the second engine, so the web app does not download it on a first visit.
 pub(super) const AUTH: Option<Auth> =
     if cfg!(feature = "zookeeper") { Some(Auth::SIMPLE_TOKENS) } else { None };
 
 impl Settings {
-    /// Whether each start of a server is to ask before it campaigns; `None` for a draw of its own.
+    /// Whether all servers use pre-vote; `None` if each startup draws the flag.
     pub(super) fn pre_votes(&self, seed: u64) -> Option<bool> {
         match self.pre_vote {
             PreVote::Always => Some(true),
             PreVote::Never => Some(false),
             PreVote::Mixed => None,
-            // Little can be said of the progress of those that differ, so few do.
+            // Mixed clusters are drawn rarely, since their liveness can hardly be checked.
             PreVote::Any => match Stream::new(seed, Consumer::PreVote).below(16) {
                 0 | 1 => None,
                 drawn => Some(drawn % 2 == 0),
@@ -211,7 +207,7 @@ impl Flags for Settings {
             "lease-checkpoint" => {
                 self.lease_checkpoint_ns = Some(value.time_from(INTERVAL_NS_MIN)?);
             }
-            // A page at least, which a thousand bytes fewer count as too.
+            // A segment is at least one page. 4,000 bytes (`4KB`) are rounded up to a page.
             "segment" => self.segment_bytes = value.size_in(4_000, 1 << 30)?.max(4_096),
             _ => return Ok(false),
         }
@@ -254,7 +250,7 @@ impl Flags for Settings {
     }
 }
 
-/// A time, or a number of revisions.
+/// Parses a duration or a number of revisions.
 fn retention(word: &Word) -> Result<Retention, Problem> {
     if !word.text.bytes().all(|byte| byte.is_ascii_digit()) {
         return word.time_from(SECOND_NS).map(Retention::Period);

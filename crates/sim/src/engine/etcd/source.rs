@@ -1,4 +1,4 @@
-//! Keys of events, messages and steps of a start in the table of etcd's functions, `www/sources.txt`.
+//! Maps events, messages and startup steps to their keys in `www/sources.txt`, the table of upstream etcd functions.
 
 use ::etcd::server::{BootStep, ServerEvent as Event, Warning};
 use raft::Role;

@@ -1,4 +1,4 @@
-//! Watches: what a client of etcd's wants to hear of, and what it makes of what it is told.
+//! Implements the simulator's watch traits for etcd's watches, watch responses and events.
 
 use std::sync::Arc;
 
@@ -33,7 +33,7 @@ impl Telling for WatchResponse {
                 revision => Heard::Ended { reason: compacted(revision), compacted: Some(revision) },
             };
         }
-        // Events of one revision may come in fragments: only the last one ends it.
+        // A revision's events may be split into fragments. Only the last fragment completes the revision.
         let told = self.events.last().map_or(self.header.revision, |last| last.kv.mod_revision);
         Heard::Changes { is_first: self.created, up_to: (!self.fragment).then_some(told) }
     }
@@ -63,7 +63,7 @@ impl Change for Event {
         (self.kv.mod_revision, digest(&self.kv.key, value))
     }
 
-    /// Kind, then what was before, then key and value.
+    /// Prints the event type, the previous key-value, then the key and value.
     fn print(&self) -> String {
         let kind = match self.kind {
             EventKind::Put => "PUT",

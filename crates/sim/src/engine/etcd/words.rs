@@ -1,4 +1,4 @@
-//! Messages and entries in words.
+//! Formats short descriptions of peer messages and log entries.
 
 use ::etcd::membership::promote_context;
 use ::etcd::proto::LoggedRequest;
@@ -10,7 +10,7 @@ use raft::{ConfChange, ConfChangeType};
 use super::Message;
 use crate::view::excerpt;
 
-/// Name, term and a few words.
+/// Returns a message's name, term and summary.
 pub(super) fn message(message: &Message) -> (String, u64, Phrase) {
     let message = match message {
         Message::Raft(message) => message,
@@ -69,7 +69,7 @@ fn label(message: &raft::Message) -> Phrase {
             [one] => say!("entry {} (term {})", one.index, one.term),
             [first, .., last] => say!("entries {} to {}", first.index, last.index),
         },
-        // A follower of 3.4 names its last entry, and its leader then goes back one by one.
+        // An etcd 3.4 follower reports its last entry, and the leader then steps back one entry at a time.
         Type::AppResp if message.reject => say!(
             "rejected at index {}, with a hint as in etcd 3.5: entry {} (term {})",
             message.index,

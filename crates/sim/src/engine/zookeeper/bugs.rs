@@ -1,4 +1,4 @@
-//! Known bugs of ZooKeeper, and how its servers are told to make them.
+//! The injected bugs for ZooKeeper, and the server settings that enable them.
 
 use ::zookeeper::server::ServerConfig;
 use ::zookeeper::server::quorum::Bug;
@@ -8,12 +8,12 @@ use phrase::text;
 use crate::bugs::{Toggle, ToggleInfo};
 use crate::check::Promise;
 
-/// Where a mistake is made.
+/// The component that a bug is injected into.
 #[derive(Clone, Copy, Debug)]
 enum Mistake {
     ForgetsAcls,
     CountsHalfMulti,
-    /// In a member of an ensemble.
+    /// A bug in an ensemble member.
     Member(Bug),
 }
 
@@ -21,7 +21,7 @@ use Mistake::{CountsHalfMulti, ForgetsAcls, Member};
 
 macro_rules! toggles {
     ($($number:literal $id:literal $promise:ident [$mistake:expr] $title:expr;)*) => {
-        /// All of them, by number.
+        /// All injected bugs, ordered by number.
         pub(super) const TOGGLES: &[ToggleInfo] = &[$(ToggleInfo {
             id: $id,
             number: $number,
@@ -29,7 +29,7 @@ macro_rules! toggles {
             promise: Promise::$promise,
         },)*];
 
-        /// What each is, in the same order.
+        /// The implementation of each bug, in the order of `TOGGLES`.
         const MISTAKES: &[Mistake] = &[$($mistake,)*];
     };
 }
@@ -65,7 +65,7 @@ toggles! {
         text!("a server leaving its role reads its log while writes are still pending (ZOOKEEPER-4712)");
 }
 
-/// Makes a server's settings those of one with these bugs.
+/// Enables these bugs in a server's configuration.
 pub(super) fn switch_on(on: &Set<Toggle>, config: &mut ServerConfig) {
     for (_, mistake) in TOGGLES.iter().zip(MISTAKES).filter(|(row, _)| on.contains(&row.toggle())) {
         match (mistake, &mut config.ensemble) {

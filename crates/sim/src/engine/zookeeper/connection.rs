@@ -1,4 +1,4 @@
-//! A client's connection: what its library says on it and remembers of it.
+//! Simulates the client library's side of a connection: the requests that it sends and the state that it keeps.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use super::session::{Session, Told, Watched, WatchedKind};
 use crate::client::CONSOLE;
 use crate::engine;
 
-/// A client: its number, and its name if it shares that.
+/// A client's number, and its name if several clients share the number.
 pub(super) type Client = (u32, Option<String>);
 
 /// A client's connection.
@@ -23,13 +23,13 @@ pub(super) type Client = (u32, Option<String>);
 pub(super) struct Connection {
     pub(super) stream: u64,
     pub(super) client: Client,
-    /// The session that the client returned to, or got here; 0 before that.
+    /// The session that the client resumed or created on this connection; 0 before that.
     pub(super) session: i64,
-    /// Requests without an answer, in their order.
+    /// The unanswered requests, in order.
     pub(super) asked: Vec<Asked>,
-    /// Commands of a client that waits for the end of its last one before it asks the next.
+    /// The commands queued behind the client's current command.
     pub(super) waiting: VecDeque<(u64, Arc<engine::Command>)>,
-    /// What the client's library knows of its session.
+    /// The session state in the client library.
     pub(super) library: Session,
     pub(super) last_xid: i32,
     pub(super) timeout_ms: i32,
@@ -42,17 +42,17 @@ pub(super) struct Connection {
 pub(super) struct Asked {
     pub(super) xid: i32,
     pub(super) request: u64,
-    /// What the server was asked last.
+    /// The last request sent to the server.
     pub(super) last: Request,
     pub(super) program: Program,
 }
 
-/// What the client's library asks of its own: nobody waits for the answer.
+/// The xid for requests that the client library sends automatically. No caller waits for their responses.
 pub(super) const OWN_XID: i32 = -8;
 
 impl Connection {
-    /// Takes a command. zkCli asks nothing while a command is under way: that can only be seen where this one is several
-    /// requests, since those of one connection keep their order. Loads ask like programs, without waiting.
+    /// Accepts a command. zkCli sends nothing while a command is in progress. That only matters for a command with
+    /// several requests, since a connection keeps requests in order. Workloads send without waiting, like applications.
     pub(super) fn take(
         &mut self,
         now_ns: u64,
@@ -67,7 +67,7 @@ impl Connection {
         self.begin(now_ns, request, command.zookeeper())
     }
 
-    /// A command has ended: the next ones begin, up to one of several requests.
+    /// Starts the queued commands after a command has ended, up to the first command with several requests.
     pub(super) fn go_on(&mut self, now_ns: u64) -> Vec<Input> {
         let mut inputs = Vec::new();
         while !self.asked.iter().any(|one| one.program.may_go_on()) {
@@ -106,7 +106,7 @@ pub(super) fn connect(session: &Session, from_revision: i64) -> Connect {
     }
 }
 
-/// What a client's library says again when the client comes back: who it is, and what it watches.
+/// The requests that the client library resends on reconnect: credentials and watches.
 pub(super) fn remembered(session: &Session, from_revision: i64) -> impl Iterator<Item = Request> {
     let auth = session.auth.iter().map(|(scheme, credentials)| Request::Auth {
         scheme: scheme.clone(),
@@ -131,7 +131,7 @@ fn set_watches(session: &Session, from_revision: i64) -> Option<Request> {
     (!session.watched.is_empty()).then(|| Request::Read(Read::SetWatches(Box::new(watches))))
 }
 
-/// What an answer means for what a client's library remembers, and has remembered so far.
+/// Derives updates to the client library's session state from a response and the current state.
 pub(super) fn to_remember(
     library: &Session,
     asked: &Request,

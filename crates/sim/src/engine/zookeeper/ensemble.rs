@@ -1,4 +1,4 @@
-//! An ensemble as the world sees it: its configuration, what its members report, and what scenarios expect of it.
+//! Adapts a ZooKeeper ensemble to the simulator: its configuration, member status and scenario expectations.
 
 use ::zookeeper::database::Database;
 use ::zookeeper::server::quorum::{Member, PeerState, PeerView, ServerId, ZabState};
@@ -11,8 +11,8 @@ use super::layout::LOG_DIR;
 use crate::machine::{Machine, Role, ServerStatus};
 use crate::scenario::{Expected, Node};
 
-/// The address of a machine's server. It has no part for clients: Curator would connect there in place of the ports of
-/// `serve`.
+/// The address of a machine's server. It omits the client address, because Curator would connect there instead of to
+/// the ports of `serve`.
 pub(super) fn member(node: Node, is_observer: bool) -> Member {
     Member {
         host: node.to_string(),
@@ -23,16 +23,16 @@ pub(super) fn member(node: Node, is_observer: bool) -> Member {
     }
 }
 
-/// Where every server listens for clients.
+/// The client port of every server.
 pub(super) const CLIENT_PORT: u16 = 2181;
 
-/// The machine of a server. A reconfiguration may name one that has none.
+/// The machine that runs a server. A reconfiguration may name a server that has no machine.
 pub(super) fn machine_of(id: ServerId, nodes: u32) -> Option<Node> {
     u32::try_from(id).ok().filter(|number| (1..=nodes).contains(number)).map(Node)
 }
 
-/// Who has won an election leads only once a quorum has its history: before that it commits nothing, and it may never
-/// get there. So it is a candidate until then.
+/// Builds a member's status. An election winner counts as a candidate until a quorum has its history. Before that it
+/// commits nothing, and it may never get that far.
 pub(super) fn status(peer: PeerView<'_>, nodes: u32, own: Node) -> ServerStatus {
     let role = match peer.state() {
         PeerState::Leading if peer.zab_state() == ZabState::Broadcast => Role::Leader,
@@ -50,7 +50,7 @@ pub(super) fn status(peer: PeerView<'_>, nodes: u32, own: Node) -> ServerStatus 
     }
 }
 
-/// Whether one of the things is true that only an ensemble has; if not, what is the case instead.
+/// Evaluates an ensemble-specific expectation. The error describes the actual state.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the world finds out the rest")]
 pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), Phrase> {
     let running = || machines.iter().filter_map(|one| Some((one.node(), view(one)?)));
@@ -58,7 +58,7 @@ pub(super) fn find(machines: &[Machine], expected: &Expected) -> Result<(), Phra
         Expected::Synced { node, by } => find_synced(*node, view(&machines[node.index()]), by),
         Expected::Log { node, index, term } => find_logged(&machines[node.index()], *index, *term),
         Expected::Committed { node, index } => {
-            // Before it serves, its tree may have transactions that nobody has committed.
+            // Before a server serves, its tree may have uncommitted transactions.
             let view = view(&machines[node.index()]).filter(|view| serving(*view).is_some());
             let database = view.and_then(View::database);
             match database.ok_or_else(|| say!("{node} is not serving clients"))?.last_processed {
@@ -97,7 +97,7 @@ fn find_synced(node: Node, view: Option<View<'_>>, by: &str) -> Result<(), Phras
     }
 }
 
-/// Looks at the files, so a server that is down has a log too.
+/// Reads the log files, so this also works for a server that is down.
 fn find_logged(machine: &Machine, zxid: u64, epoch: u64) -> Result<(), Phrase> {
     let (node, zxid) = (machine.node(), Zxid(zxid.cast_signed()));
     if zxid.epoch() != epoch.cast_signed() {
@@ -126,14 +126,14 @@ fn find_same_tree(running: &[(Node, View<'_>)]) -> Result<(), Phrase> {
     })
 }
 
-/// The zxid of a tree. In an epoch without a transaction the leader is at its start, and a learner at the end of the one
-/// before: that is the same state.
+/// The zxid of a tree. In an epoch without transactions, the leader is at the epoch's start and a learner at the
+/// previous epoch's end. Both are the same state.
 fn position(view: View<'_>, database: &Database) -> Zxid {
     let start = serving(view).map_or(0, |peer| peer.current_epoch() << 32);
     database.last_processed.max(Zxid(start))
 }
 
-/// The first path at which two trees differ. Each server sets the node of the configuration by itself.
+/// The first path at which two trees differ. The config znode is ignored, since each server sets it locally.
 fn difference(one: &Database, other: &Database) -> Option<Phrase> {
     let [mut ours, mut theirs] = [&one.tree, &other.tree].map(|tree| {
         let nodes = tree.nodes().filter(|(path, _)| *path != CONFIG);

@@ -1,4 +1,4 @@
-//! What a server tells about itself: where it is in its work, and in words.
+//! Maps ZooKeeper's server events to milestones, log steps and descriptions.
 
 use ::zookeeper::request::LENGTH_MAX;
 use ::zookeeper::server::quorum::QuorumEvent;
@@ -13,7 +13,7 @@ use crate::engine::{self, LogStep, RecordPlace, Tone, Warning};
 use crate::machine::Milestone;
 use crate::trace::MarkKind;
 
-/// An event of a server, which knows nothing of the world's requests.
+/// A server event, with the simulator's request number, which the server does not have.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Event {
     /// What happened.
@@ -29,18 +29,18 @@ pub struct Event {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum What {
-    /// What the server itself tells.
+    /// An event that the server itself reports.
     Server(ServerEvent),
-    /// Transactions are agreed on: with one server, as soon as they are durable.
+    /// Transactions were committed. A standalone server commits them as soon as they are durable.
     Committed {
-        /// The last of them.
+        /// The last committed transaction.
         committed: Zxid,
     },
 }
 
 impl Event {
-    /// On a server alone a request is known by its transaction, which is committed when it is durable. In an ensemble
-    /// it is known by its session and number, before it has one.
+    /// A standalone server identifies a request by its transaction, which is committed once it is durable. An ensemble
+    /// identifies a request by session and xid, before it has a zxid.
     pub(super) fn all(
         event: ServerEvent,
         is_alone: bool,
@@ -62,7 +62,7 @@ impl Event {
     }
 }
 
-/// One number for the two by which an ensemble knows a request.
+/// Combines a session ID and an xid into one proposal ID.
 pub(super) fn proposal_of(session: i64, xid: i32) -> u64 {
     xxh3_64_with_seed(&xid.to_be_bytes(), session.cast_unsigned())
 }
@@ -154,7 +154,7 @@ impl engine::Event for Event {
     }
 }
 
-/// Its kind, and its line as the log of a real server has it.
+/// Returns a warning's kind, and its line as a real server logs it.
 fn warning(event: &ServerEvent) -> Option<(&'static str, Phrase)> {
     if let ServerEvent::SlowSync { took_ms, written_bytes, file_bytes } = event {
         let text = say!(

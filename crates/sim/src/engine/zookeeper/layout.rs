@@ -1,4 +1,4 @@
-//! Where ZooKeeper keeps what.
+//! The paths in a ZooKeeper server's data directory.
 
 use disk::Operation;
 
@@ -8,7 +8,7 @@ use crate::engine::{DiskPoint, Layout};
 
 /// `dataDir`.
 pub const DATA_DIR: &str = "/var/lib/zookeeper";
-/// Where log and snapshots are.
+/// The directory with the transaction logs and snapshots.
 pub const LOG_DIR: &str = "/var/lib/zookeeper/version-2";
 
 const fn at(point: &'static str, operation: Operation, path_contains: &'static str) -> DiskPoint {
@@ -19,7 +19,7 @@ pub(super) const LAYOUT: Layout = Layout {
     data_dir: DATA_DIR,
     log_dir: LOG_DIR,
     is_log: |name| FileKind::Log.zxid(name).is_some(),
-    // There is none; what changes in place is the newest file of the log.
+    // ZooKeeper has no database file. The file that changes in place is the newest log file.
     database: "wal",
     read_at_boot: &[("wal", 1), ("wal~1", 1)],
     disk_points: &[

@@ -1,13 +1,13 @@
-//! Sessions: clients that use a server as applications do, and end their sessions now and then.
+//! The sessions workload: clients that behave like ZooKeeper applications, and occasionally end their sessions.
 //!
 //! ```text
 //! load sessions clients=3 key=/k/{0..9} value=16B think=5ms..50ms for=30s
 //! ```
 //!
-//! Each client sends a few requests at once, waits for all the answers, thinks for a while and goes on. It reads with
-//! and without watches, writes, creates persistent and ephemeral nodes, deletes, and does several of these at once.
-//! Many of its requests fail, since the others do the same with the same nodes. In an ensemble it also sends
-//! `sync`, and now and then a `check` outside of a `multi`.
+//! Each client sends a few requests at once, waits for all responses, and continues after a think time. It reads with
+//! and without watches, writes, creates persistent and ephemeral znodes, deletes, and sends `multi` requests. Many
+//! requests fail, since all clients use the same znodes. In an ensemble a client also sends `sync`, and occasionally a
+//! `check` outside a `multi`.
 
 use std::fmt;
 
@@ -26,27 +26,27 @@ use crate::scenario::{
 use crate::workload::{LoadCommand, LoadEnd, Quota, Running, Stored, Workload, fill, value_text};
 use crate::world::World;
 
-/// Most clients of one load.
+/// The maximum number of clients in one workload.
 const CLIENTS_MAX: u64 = 64;
-/// Most requests that a client sends at once.
+/// The maximum number of requests that a client sends at once.
 const AT_ONCE: u64 = 4;
-/// After the end of its session a client takes at least so long to begin another one.
+/// The minimum delay between the end of a client's session and its next session.
 const BREAK_NS: u64 = 200 * MILLISECOND_NS;
-/// A pause between two turns takes some time.
+/// The minimum think time, so that time always advances between turns.
 const THINK_NS_MIN: u64 = 1_000;
 
-/// See the module's head.
+/// The settings of a sessions workload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sessions {
-    /// Clients, each with a session.
+    /// The number of clients. Each has its own session.
     pub clients: u32,
-    /// Where paths are drawn from.
+    /// The pattern that paths are drawn from.
     pub key: KeyPattern,
-    /// Length of what is written.
+    /// The length of each written value.
     pub value_bytes: u32,
     /// Time from the last answer to the next requests.
     pub think: Span,
-    /// When it ends.
+    /// When the workload ends.
     pub until: LoadEnd,
 }
 
@@ -137,7 +137,7 @@ impl OfAction for Sessions {
     }
 }
 
-/// Such a load that runs.
+/// A running sessions workload.
 #[derive(Clone, Debug)]
 pub(crate) struct RunningSessions {
     load: Sessions,
@@ -146,15 +146,15 @@ pub(crate) struct RunningSessions {
     clients: Vec<One>,
 }
 
-/// One of its clients.
+/// One client of the workload.
 #[derive(Clone, Debug)]
 struct One {
     stream: Stream,
-    /// When it goes on; `None` while it waits for answers.
+    /// The time of the client's next turn; `None` while it waits for responses.
     next_ns: Option<u64>,
 }
 
-/// What of it goes into the head: of each client its place in its randomness, and when it goes on.
+/// The workload's state in the saved metadata: each client's random stream position and next turn.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SessionsHead {
     #[serde(with = "crate::scenario::as_line")]
@@ -165,7 +165,7 @@ pub(crate) struct SessionsHead {
 }
 
 impl One {
-    /// What it does next; the end of its session it asks for alone.
+    /// Draws the client's next requests. A request that ends the session is sent on its own.
     fn requests(&mut self, load: &Sessions, quota: &mut Quota, is_ensemble: bool) -> Vec<Ask> {
         if self.stream.below(60) == 0 {
             quota.begin();
@@ -180,7 +180,7 @@ impl One {
         (0..count).map(request).collect()
     }
 
-    /// Now and then, what only tells something in an ensemble.
+    /// Occasionally draws a request that is only meaningful in an ensemble.
     fn ensemble_request(&mut self, load: &Sessions) -> Option<Ask> {
         match self.stream.below(100) {
             0 => Some(Ask::Check { path: fill(&load.key, &mut self.stream), version: -1 }),
@@ -210,7 +210,7 @@ impl One {
         }
     }
 
-    /// What can be a part of a `multi`.
+    /// Draws a write that can be part of a `multi`.
     fn write(&mut self, path: String, load: &Sessions, number: u64) -> Ask {
         match self.stream.below(5) {
             0 | 1 => set(path, load, number, false),
@@ -233,7 +233,7 @@ fn set(path: String, load: &Sessions, number: u64, creates: bool) -> Ask {
 }
 
 impl RunningSessions {
-    /// When each client goes on.
+    /// The time of each client's next turn.
     fn turns(&self) -> impl Iterator<Item = (u32, u64)> {
         let clients = (self.first_client..).zip(&self.clients);
         clients.filter_map(|(client, one)| Some((client, one.next_ns?)))
@@ -280,7 +280,7 @@ impl Running for RunningSessions {
         }
     }
 
-    /// Whoever waited for answers that will not come goes on.
+    /// Resumes the clients that wait for responses that will never arrive.
     fn wake(&mut self, now_ns: u64) -> Vec<(u32, u64)> {
         for one in self.clients.iter_mut().filter(|one| one.next_ns.is_none()) {
             one.next_ns = Some(now_ns + one.stream.within(self.load.think).max(THINK_NS_MIN));

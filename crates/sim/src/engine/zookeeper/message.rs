@@ -1,4 +1,4 @@
-//! What the servers of an ensemble send each other, and what the network knows of it.
+//! The messages between ensemble members, and their properties for the simulated network.
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::quorum::{
@@ -14,7 +14,7 @@ use crate::network::MessageKind;
 use crate::scenario::Node;
 use crate::view::excerpt;
 
-/// One thing on a connection between two servers.
+/// A segment on a connection between two servers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Message {
     /// The sender.
@@ -82,7 +82,7 @@ impl Packet for Message {
             )
     }
 
-    /// What a server promises in an election, and must not forget, is the epoch that it accepts.
+    /// ZooKeeper's equivalent of granting a vote is accepting an epoch, which a server must persist.
     fn shows(&self, milestone: Milestone) -> bool {
         match self.packet() {
             Some(QuorumPacket::AckEpoch { .. }) => milestone == Milestone::GrantedVote,
@@ -98,7 +98,7 @@ impl Packet for Message {
         self.packet().and_then(proposal).is_some_and(|one| one.zxid().0 == index.cast_signed())
     }
 
-    /// Each proposal has an acknowledgement of its own.
+    /// Each proposal is acknowledged separately.
     fn acknowledges(&self, index: u64) -> bool {
         self.packet() == Some(&QuorumPacket::Ack(Zxid(index.cast_signed())))
     }
@@ -169,7 +169,7 @@ fn proposal(packet: &QuorumPacket) -> Option<&Proposal> {
     Some(proposal)
 }
 
-/// What is in a packet, in a few words.
+/// Summarizes a packet's contents.
 fn contents(packet: &QuorumPacket) -> Phrase {
     let zxid = packet.zxid();
     match packet {

@@ -1,4 +1,4 @@
-//! ZooKeeper: one server alone, or an ensemble of several.
+//! The ZooKeeper engine, which runs the reimplemented ZooKeeper server in the simulator, standalone or as an ensemble.
 
 mod bugs;
 mod checks;
@@ -41,10 +41,10 @@ use phrase::text;
 use super::{Engine, NoAnswer};
 use crate::scenario::SECOND_NS;
 
-/// Why a request has no answer, to its client.
+/// The client's error for any request that gets no response.
 const LOSS: &str = "KeeperErrorCode = ConnectionLoss";
 
-/// Its row.
+/// ZooKeeper's row in the engine table.
 pub(super) static ENGINE: Engine = Engine {
     name: "zookeeper",
     usage: settings::USAGE,

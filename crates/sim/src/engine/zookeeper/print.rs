@@ -1,4 +1,4 @@
-//! Answers as zkCli prints them.
+//! Formats responses as zkCli prints them.
 
 use ::zookeeper::request::{OperationResult, Reply as Answer};
 use ::zookeeper::{Acl, ClientStat, Code};
@@ -12,16 +12,16 @@ const NO_QUORUM: &str = "No quorum of new config is connected and up-to-date wit
 const IN_PROGRESS: &str =
     "Another reconfiguration is in progress -- concurrent reconfigs not supported (yet)";
 
-/// What a client gets for a command.
+/// The result of a client command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
     /// The server's answer.
     Answer(Answer),
-    /// What the client makes of several answers, or a text of the server.
+    /// Text that the client built from several responses, or a text response from the server.
     Text(String),
-    /// The server refuses, for this reason.
+    /// The server rejected the request with this code.
     Failed(Code),
-    /// The client refuses, in these words.
+    /// The client rejected the command with this message.
     Refused(String),
 }
 
@@ -40,7 +40,7 @@ pub(crate) fn print(command: &Command, _: Node, reply: &Reply) -> Result<Phrase,
     printed.map(Phrase::from)
 }
 
-/// Gives nothing: every message of a client keeps its session alive.
+/// Always returns `None`, since every client message renews the session.
 pub(crate) fn renewed_s(_: &Reply) -> Option<u64> {
     None
 }
@@ -115,7 +115,7 @@ fn operation(result: &OperationResult) -> String {
     }
 }
 
-/// As `CliWrapperException` says it.
+/// Formats an error as `CliWrapperException` does.
 fn failed(ask: &Ask, code: Code) -> String {
     let path = ask.path().unwrap_or_default();
     let words = match code {

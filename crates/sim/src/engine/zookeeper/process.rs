@@ -1,8 +1,9 @@
-//! The adapter for ZooKeeper: what its client's library does with connections, and names for ids.
+//! Adapts the ZooKeeper server to the simulator: manages connections as the client library does, and maps IDs to names.
 //!
-//! A client says what it wants in requests, and is told what happens in its session on a stream (see
-//! [`session`](super::session)). Both are one connection to the server, so a request that comes before its stream waits
-//! for it, and pings are sent here. The client of an ensemble does both by itself, since it has to notice a silent server.
+//! A simulated client sends commands as requests, and receives session events on a stream (see
+//! [`session`](super::session)). The server sees both as one connection. So a request that arrives before its stream
+//! waits for the stream, and this module sends the pings. An ensemble's client does both itself, since it has to detect
+//! an unresponsive server.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -41,28 +42,28 @@ use crate::rng::Stream;
 use crate::scenario::{Node, PROGRAMS_MAX};
 use crate::view::SessionClient;
 
-/// The words with which a process ends that was asked to.
+/// The exit message of a process that was asked to terminate.
 const TERMINATED: &str = "signal: terminated";
 
 /// A server and its clients' connections.
 #[derive(Clone, Debug)]
 pub struct Server {
     node: Node,
-    /// Machines of the cluster.
+    /// The number of machines in the cluster.
     nodes: u32,
-    /// The last transaction that a member of an ensemble knows to be committed. Between two roles its tree has more.
+    /// The last transaction that an ensemble member knows is committed. Between two roles, its tree may have more.
     committed: Zxid,
     zookeeper: ZooKeeper,
     connections: Vec<Connection>,
-    /// Those of programs, by stream.
+    /// The connections of external clients, by stream.
     sockets: Map<u64, Socket>,
-    /// Requests whose connection is still to come.
+    /// Requests that arrived before their connection.
     early: Vec<(Client, u64, Arc<engine::Command>)>,
-    /// Whose each session is, also when its client is gone.
+    /// The client that owns each session, even after the client is gone.
     owners: Map<i64, Client>,
 }
 
-/// A server that has not touched its disk yet.
+/// Creates a server that has not accessed its disk yet.
 pub(super) fn start(
     site: &Site<'_>,
     _: &mut Memory,
@@ -87,12 +88,12 @@ pub(super) fn start(
 }
 
 impl Server {
-    /// The server itself, for pictures of it.
+    /// The wrapped server, for views.
     pub fn server(&self) -> &ZooKeeper {
         &self.zookeeper
     }
 
-    /// Finds whose session it is.
+    /// Finds the client that owns a session.
     pub(super) fn client_of(&self, session: i64) -> Option<SessionClient> {
         Some(match self.owners.get(&session)? {
             (0 | PROGRAMS_MAX.., Some(name)) => SessionClient::Named(name.clone()),
@@ -109,7 +110,7 @@ impl Server {
         self.connections.iter_mut().find(|one| one.stream == stream)
     }
 
-    /// What the server has to hear of an input.
+    /// Converts a simulator input to server inputs.
     fn inputs(
         &mut self,
         now_ns: u64,
@@ -141,7 +142,7 @@ impl Server {
         })
     }
 
-    /// As the client's library does, each client says something at least in every third of its timeout.
+    /// Generates pings. Like the client library, each client sends a message at least every third of its timeout.
     fn pings(&mut self, now_ns: u64) -> Vec<OwnInput> {
         let is_due = |one: &&mut Connection| {
             let third_ns = nanoseconds(one.timeout_ms) / 3;
@@ -182,7 +183,7 @@ impl Server {
         connection.take(now_ns, request, command)
     }
 
-    /// What a client says in its session.
+    /// Handles a client message on a session stream.
     fn heard(
         &mut self,
         now_ns: u64,
@@ -191,7 +192,7 @@ impl Server {
         effects: &mut Effects,
     ) -> Vec<OwnInput> {
         match words {
-            // It takes no connection yet. The client tries again, and what it has asked waits for that.
+            // The server does not accept connections yet. The client retries, and its requests wait.
             WatchSaid::Open { .. } if self.zookeeper.view().phase() != Phase::Serving => {
                 effects.said.push(Word::WatchEnded(stream, "the server does not serve".to_owned()));
                 Vec::new()
@@ -240,14 +241,15 @@ impl Server {
         }
     }
 
-    /// A client of an ensemble has one connection. The end of its last one may still be on its way.
+    /// Closes a client's earlier connection. An ensemble's client has only one, but the close of the old connection may
+    /// still be in flight.
     fn close_earlier(&mut self, client: &Client) -> Vec<OwnInput> {
         let is_member = !self.is_alone();
         let earlier = self.connections.extract_if(.., |one| is_member && one.client == *client);
         earlier.map(|one| said(one.stream, Said::Close)).collect()
     }
 
-    /// What the server says to a client, and what the client's library says to that.
+    /// Handles a server message to a client, and returns the client library's follow-up requests.
     fn told(
         &mut self,
         stream: u64,
@@ -267,7 +269,8 @@ impl Server {
         match message {
             Answers::Connected { session, timeout_ms, .. } => {
                 (connection.session, connection.timeout_ms) = (session, timeout_ms);
-                // A paused server numbers a request after its client has left. A real client numbers it when it sends it.
+                // A paused server assigns a request's xid after its client has left. A real client assigns the xid when
+                // it sends the request.
                 let open = self.zookeeper.view().peer().into_iter().flat_map(PeerView::uncommitted);
                 for logged in open.filter(|logged| logged.header.session == session) {
                     connection.last_xid = connection.last_xid.max(logged.header.cxid);
@@ -338,7 +341,7 @@ impl Server {
     }
 }
 
-/// The server has closed a connection: nobody will hear an answer on it.
+/// Fails a request whose connection the server has closed.
 fn lose(effects: &mut Effects, request: u64) {
     let body = AnswerBody::Unavailable(super::LOSS.to_owned());
     let answer = Answer { certainty: Certainty::Unknown, revision: None, body };
@@ -355,20 +358,21 @@ fn reply(effects: &mut Effects, request: u64, zxid: Option<Zxid>, reply: Reply) 
     effects.said.push(Word::Reply(request, answer));
 }
 
-/// Where in its files a server stopped reading.
+/// The file position at which a server stopped reading.
 fn place(cause: &Cause) -> Option<Phrase> {
     let Cause::Files(RestoreError::Log { file, end }) = cause else { return None };
     Some(say!("{file} at offset {offset}", offset = end.offset))
 }
 
-/// Whether there is a newer file of the log. The newest one may lack its header after a power cut: the server removes it.
+/// Whether a newer log file exists. The newest file may lack its header after a power loss, and the server then removes
+/// it.
 fn is_followed(file: &str, disk: &Disk) -> bool {
     let zxid = |path: &str| FileKind::Log.zxid(path.rsplit('/').next().unwrap_or(path));
     let logs = disk.list(LOG_DIR).unwrap_or_default();
     logs.iter().filter_map(|entry| zxid(&entry.name)).max() > zxid(file)
 }
 
-/// What of its disk a server died of.
+/// Classifies the disk problem that made a server exit.
 fn blames(cause: &Cause, disk: &Disk) -> Blame {
     match cause {
         Cause::Disk(DiskError::NoSpace) => Blame::NoSpace,
@@ -478,7 +482,7 @@ impl Process for Server {
 
     fn hear_of(&mut self, _: Node, _: &Message) {}
 
-    /// On a server alone a transaction has its number from the start.
+    /// On a standalone server, a transaction has its zxid from the start.
     fn proposals(&self, entries: Range<u64>) -> Vec<Proposed> {
         let proposal = |zxid: u64| {
             let Some(peer) = self.zookeeper.view().peer() else { return Some(zxid) };
@@ -496,7 +500,8 @@ impl Process for Server {
 }
 
 impl Server {
-    /// The client's library runs here, and the client has to know at its next server which numbers it has used.
+    /// Reports the last xid to the client. The client library runs here, but the client needs the xid at its next
+    /// server.
     fn note_xid(&self, input: &OwnInput, effects: &mut Effects) {
         if let OwnInput::Client { connection, said: Said::Request { xid: xid @ 1.., .. } } = input
             && !self.is_alone()
@@ -522,7 +527,7 @@ impl Server {
         effects.trace.extend(told.map(engine::ServerEvent::Zookeeper));
     }
 
-    /// A server that has no machine never answers.
+    /// A server that has no machine never responds.
     fn send(&self, segments: Vec<(ServerId, Segment)>, effects: &mut Effects) {
         for (to, segment) in segments {
             if let Some(to) = machine_of(to, self.nodes) {
@@ -531,7 +536,7 @@ impl Server {
         }
     }
 
-    /// The client's request that the server knows by these numbers.
+    /// Finds the client request with this connection and xid.
     fn request_of(&self, connection: ConnectionId, xid: i32) -> Option<u64> {
         let own = self.connections.iter().find(|one| one.stream == connection.0)?;
         own.asked.iter().find(|one| one.xid == xid).map(|one| one.request)
@@ -544,7 +549,8 @@ mod tests {
 
     use super::*;
 
-    /// A power cut can leave a file without its header. The newest one the server removes, so that it never dies of it.
+    /// A power loss can leave a file without its header. The server removes such a file if it is the newest, so that
+    /// file never causes an exit.
     #[test]
     fn only_an_older_log_without_a_header_is_blamed_on_the_disk() {
         let mut disk = Disk::new(1 << 20);

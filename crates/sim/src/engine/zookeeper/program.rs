@@ -1,4 +1,4 @@
-//! What zkCli does for one command: one request after the other, each known when the one before is answered.
+//! Runs a zkCli command as a sequence of requests. Each request depends on the previous response.
 
 use std::collections::VecDeque;
 
@@ -12,22 +12,22 @@ use bytes::Bytes;
 use super::command::{Ask, Create, Limit, Look};
 use super::print::Reply;
 
-/// Deletions that `deleteall` sends in one `multi`.
+/// The number of deletions that `deleteall` sends in one `multi`.
 const DELETE_BATCH: usize = 1_000;
 
-/// A command that is being done.
+/// A command in progress.
 #[derive(Clone, Debug)]
 pub(super) struct Program {
     next: VecDeque<Step>,
     work: Work,
 }
 
-/// What the answers add up to.
+/// The result accumulated from the responses.
 #[derive(Clone, Debug)]
 enum Work {
-    /// The last answer.
+    /// Only the last response matters.
     Last,
-    /// The lines of `ls -R`: the children of a node stand together, before what is below them.
+    /// The output of `ls -R`. A znode's children are listed together, before their descendants.
     List { lines: Vec<String>, watch: bool },
     /// Every node that `deleteall` has found, each after its parent.
     DeleteAll(Vec<String>),
@@ -35,21 +35,21 @@ enum Work {
     SetQuota { path: String, limit: Limit, most: i64 },
     /// The data of the two nodes that `listquota` prints.
     ListQuota { path: String, found: Vec<String> },
-    /// Nodes without children are deleted from here up.
+    /// Deletes childless znodes from the bottom up.
     DeleteQuota,
 }
 
-/// A request, and what of its answers is no reason to end.
+/// A request, and how its response is handled.
 #[derive(Clone, Debug)]
 struct Step {
     request: Request,
-    /// This failure is as good as success …
+    /// An error code that counts as success, once `otherwise` has run.
     forgives: Option<Code>,
-    /// … once this was done.
+    /// The steps to run after the `forgives` error.
     otherwise: Vec<Step>,
-    /// Success is a reason to end, with these words.
+    /// If set, a successful response ends the command with this error message.
     refuses: Option<String>,
-    /// What zkCli says where there is no node, if it has words of its own.
+    /// zkCli's message for a missing znode, if the command has a specific one.
     missing: Option<String>,
 }
 
@@ -67,7 +67,7 @@ impl Step {
     }
 }
 
-/// What comes after an answer.
+/// The next action after a response.
 #[derive(Debug)]
 pub(super) enum Next {
     Ask(Request),
@@ -75,7 +75,7 @@ pub(super) enum Next {
 }
 
 impl Program {
-    /// Begins a command; nothing of one that no server is asked in a session.
+    /// Starts a command. Returns `None` for a command that sends no request in a session.
     #[expect(clippy::wildcard_enum_match_arm, reason = "most commands are one request")]
     pub(super) fn begin(ask: &Ask) -> Option<(Program, Request)> {
         let (steps, work) = match ask {
@@ -111,7 +111,7 @@ impl Program {
             || self.next.front().is_some_and(|step| !step.otherwise.is_empty())
     }
 
-    /// The answer to the last request is there.
+    /// Handles the response to the last request.
     pub(super) fn answered(&mut self, answer: Result<Answer, Code>) -> Next {
         let Some(mut step) = self.next.pop_front() else {
             return Next::Done(Reply::Text(String::new()));
@@ -139,7 +139,7 @@ impl Program {
         }
     }
 
-    /// What the answer adds, and which requests follow from it; or why zkCli ends here.
+    /// Records a response and queues its follow-up requests. Returns zkCli's error message if the command ends here.
     fn note(&mut self, asked: &Request, answer: &Answer) -> Option<String> {
         match (&mut self.work, asked, answer) {
             (_, Request::Read(Read::GetChildren { path, .. }), Answer::Children { names, .. }) => {
@@ -171,7 +171,7 @@ impl Program {
         None
     }
 
-    /// A node has these children.
+    /// Handles a znode's list of children.
     fn found_children(&mut self, path: &str, below: Vec<String>) -> Option<String> {
         match &mut self.work {
             Work::List { lines, watch } => {
@@ -232,7 +232,7 @@ fn text(answer: &Answer) -> String {
     String::from_utf8_lossy(data.unwrap_or_default()).into_owned()
 }
 
-/// A command that is one request.
+/// The request for a command that sends only one.
 fn request(ask: &Ask) -> Option<Request> {
     Some(match ask {
         Ask::Create(_) | Ask::Set { .. } | Ask::Delete { .. } | Ask::Check { .. } => {
@@ -297,12 +297,12 @@ fn write(ask: &Ask) -> Option<Write> {
     })
 }
 
-/// Sets a node's data; if there is none, creates it, after those above it.
+/// Sets a znode's data. Creates the znode and its ancestors if they are missing.
 fn set_or_create(path: &str, data: &str, set: Request) -> Step {
     let above = line(path).rev().skip(1).map(|parent| create(parent.to_owned(), None));
     let mut otherwise: Vec<Step> = above.collect();
     otherwise.reverse();
-    // Another client may have been quicker.
+    // Another client may have created the znode first.
     let again = vec![Step::new(set.clone())];
     otherwise.push(Step { otherwise: again, ..create(path.to_owned(), Some(data.to_owned())) });
     Step { otherwise, ..Step::forgiving(set, Code::NoNode) }
@@ -335,7 +335,7 @@ fn children(path: &str, watch: bool) -> Request {
     Request::Read(Read::GetChildren { path: path.to_owned(), watch, with_stat: false })
 }
 
-/// A node that is gone by now has no children.
+/// A znode that has been deleted in the meantime counts as having no children.
 fn children_if_there(path: &str, watch: bool) -> Step {
     Step::forgiving(children(path, watch), Code::NoNode)
 }
@@ -361,20 +361,20 @@ fn data(path: &str) -> Request {
     Request::Read(Read::GetData { path: path.to_owned(), watch: false })
 }
 
-/// Does this where there is no such node.
+/// Runs `otherwise` if the znode does not exist.
 fn if_absent(path: String, otherwise: Vec<Step>) -> Step {
     Step { otherwise, ..Step::forgiving(exists(path), Code::NoNode) }
 }
 
-/// The node and those above it, the highest first.
+/// The path and its ancestors, from the top down.
 fn line(path: &str) -> impl DoubleEndedIterator<Item = &str> {
     let ends = path.char_indices().skip(1).filter(|(_, char)| *char == '/').map(|(at, _)| at);
     let ends: Vec<usize> = ends.chain([path.len()]).collect();
     ends.into_iter().map(|end| &path[..end])
 }
 
-/// As `SetQuotaCommand.createQuota` does it: one quota on a line from the root, and its nodes one by one. The limits that
-/// are there stay, but for the one that is set.
+/// Follows `SetQuotaCommand.createQuota`: allows only one quota on any path from the root, and creates the quota's
+/// znodes one by one. Other existing limits are kept.
 fn set_quota(path: &str, limit: Limit, most: i64) -> Vec<Step> {
     let place = quota_path(path);
     let mut steps =
@@ -403,7 +403,7 @@ fn list_quota(path: &str) -> Vec<Step> {
     vec![read(LIMITS), read(STATS)]
 }
 
-/// As `DelQuotaCommand.delQuota` does it: the nodes above that only this quota needed go with it.
+/// Follows `DelQuotaCommand.delQuota`: also deletes the ancestor znodes that only this quota needed.
 fn delete_quota(path: &str) -> Vec<Step> {
     let place = quota_path(path);
     let limits = format!("{place}/{LIMITS}");

@@ -1,4 +1,4 @@
-//! What a member of an ensemble reports, in words. What follows a colon is the line of a real server's log.
+//! Describes an ensemble member's events. The text after a colon is the line that a real server logs.
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::quorum::{
@@ -9,7 +9,7 @@ use phrase::{Phrase, say, text};
 use crate::engine::Tone;
 use crate::trace::MarkKind;
 
-/// A server as scenarios name it. A configuration may have numbers that no machine can have.
+/// A server's name in scenarios. A configuration may have IDs that no machine can have.
 pub(super) fn name_of(id: ServerId) -> String {
     if id > 0 { format!("n{id}") } else { format!("server.{id}") }
 }
@@ -90,7 +90,7 @@ pub(super) fn words(event: &QuorumEvent) -> Option<(Tone, Phrase)> {
     })
 }
 
-/// The text by which repetitions of an event are recognised, for the events of retry loops.
+/// The key that identifies repetitions of an event in a retry loop.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other events show progress")]
 pub(super) fn retry_key(event: &QuorumEvent) -> Option<Phrase> {
     match event {
@@ -141,7 +141,7 @@ fn synchronizing(learner: ServerId, last: Zxid, reason: SyncReason, transactions
         SyncReason::Equal => text!("it is up to date"),
         SyncReason::InMemory => text!("the missing transactions are in memory"),
         SyncReason::OnDisk => text!("the missing transactions are in the log on disk"),
-        // The leader cannot tell whether it was committed: after a loss of data it may have been.
+        // The leader cannot tell whether the transaction was committed. After a data loss, it may have been.
         SyncReason::Uncommitted => text!("that transaction is not in the leader's history"),
         SyncReason::OtherEpoch => {
             text!("that transaction is not in the leader's history, and TRUNC cannot cross epochs")

@@ -1,4 +1,4 @@
-//! Which bit of a log rots: one of a transaction, whose checksum covers it.
+//! Chooses the log bit to flip for bit rot. The bit is inside a transaction, so a checksum covers it.
 
 use ::zookeeper::datadir::Records;
 use ::zookeeper::txnlog::{FRAME_BYTES, LogFile};
@@ -6,10 +6,11 @@ use bytes::Bytes;
 use disk::Disk;
 use files::DataFile;
 
-/// Bytes of an entry before its transaction.
+/// The size of a log entry's header, before the transaction.
 const BEFORE: u64 = FRAME_BYTES - 1;
 
-/// Offset in the file and mask of a bit in the n-th transaction, counted round; nothing if there is none.
+/// Returns the file offset and mask of a bit in the n-th transaction. The count wraps around. Returns `None` if the
+/// file has no transaction.
 pub(super) fn choose(disk: &Disk, path: &str, record: u32) -> Option<(u64, u8)> {
     let file = disk.open(path).ok()?;
     let bytes = disk.read_range(file, 0..disk.data_end(file)).ok()?;

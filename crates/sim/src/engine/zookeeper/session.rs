@@ -1,7 +1,7 @@
-//! A client's session, as the client knows it: what it has to say when it comes back.
+//! The client's side of a session: the state that it sends again when it reconnects.
 //!
-//! To the world a session is a watch that goes on at the next connection: the server tells on it when it is there, what
-//! happened to the nodes that the client watches, and when it is over.
+//! The simulator treats a session as a watch that resumes on the next connection. On that stream, the server reports
+//! when the session is established, the client's watch events, and the end of the session.
 
 use std::fmt;
 use std::sync::Arc;
@@ -18,49 +18,49 @@ use crate::scenario::error::Problem;
 use crate::scenario::word::{Word, Words, quoted};
 use crate::scenario::{MILLISECOND_NS, print_time, small};
 
-/// The timeout that a client asks for when nobody says another one.
+/// The default session timeout.
 const TIMEOUT_MS: i32 = 10_000;
-/// The longest one that can be asked for.
+/// The maximum session timeout that a client can request.
 const TIMEOUT_MS_MAX: i32 = 3_600_000;
 
-/// See the module's head.
+/// The session state that a client keeps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Session {
-    /// The client's name, if it is not the only one of its console or load.
+    /// The client's name, if its console or workload has several clients.
     pub client: Option<String>,
     /// The timeout that the client asks for.
     pub timeout_ms: i32,
-    /// Its number; 0 before a server gave it one.
+    /// The session ID; 0 until a server assigns one.
     pub id: i64,
-    /// What the client watches, to be said again after a break.
+    /// The client's watches, which it sets again on reconnect.
     pub watched: Vec<Watched>,
-    /// Scheme and credentials of the client, to be sent again after a break too.
+    /// The client's auth schemes and credentials, which it sends again on reconnect.
     pub auth: Vec<(String, String)>,
-    /// The number of its last request. In an ensemble numbers go on at the next server, which knows a request by it.
+    /// The xid of the last request. In an ensemble, xids identify requests and continue at the next server.
     pub last_xid: i32,
 }
 
 /// A path that a client watches.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Watched {
-    /// For what.
+    /// The watch type.
     pub kind: WatchedKind,
-    /// The path.
+    /// The znode's path.
     pub path: String,
 }
 
-/// For what a path is watched.
+/// The type of a watch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum WatchedKind {
-    /// The node's data and its end, once.
+    /// A one-time watch for a data change or deletion.
     Data,
-    /// Its creation, once.
+    /// A one-time watch for the znode's creation.
     Exist,
-    /// Its children, once.
+    /// A one-time watch for changes to the children.
     Child,
-    /// All of these, until it is removed.
+    /// A watch for all of these events, until it is removed.
     Persistent,
-    /// The same for everything below.
+    /// A persistent watch that also covers all descendants.
     Recursive,
 }
 
@@ -77,7 +77,7 @@ impl WatchedKind {
         Self::NAMES.iter().find(|(_, kind)| *kind == self).map_or("", |(name, _)| name)
     }
 
-    /// What its client is told when it removes it.
+    /// The event that the client receives when it removes the watch.
     fn removed(self) -> EventKind {
         match self {
             WatchedKind::Data | WatchedKind::Exist => EventKind::DataWatchRemoved,
@@ -86,7 +86,7 @@ impl WatchedKind {
         }
     }
 
-    /// The command that sets it.
+    /// The command that sets the watch.
     fn command(self) -> &'static str {
         match self {
             WatchedKind::Data => "get -w",
@@ -97,7 +97,7 @@ impl WatchedKind {
         }
     }
 
-    /// Whether an event uses it up.
+    /// Whether an event consumes the watch.
     fn ends_with(self, event: EventKind) -> bool {
         match self {
             WatchedKind::Data => matches!(event, EventKind::DataChanged | EventKind::Deleted),
@@ -122,7 +122,7 @@ impl Default for Session {
 }
 
 impl Session {
-    /// Reads the options of `connect`. Those after the timeout are what a stored run needs of a client.
+    /// Parses the options of `connect`. The options after the timeout restore a client's state in a saved run.
     pub(super) fn parse(words: &mut Words) -> Result<Session, Problem> {
         let arguments =
             Arguments::read(words, &[], &["-t", "--session", "--watched", "--auth", "--xid"])?;
@@ -161,7 +161,7 @@ impl Session {
         self.watched.retain(|one| !is_over(one));
     }
 
-    /// Takes over what the client learns of its session; says whether that changes what it says at its next connection.
+    /// Updates the session from a message. Returns whether that changes what the client sends on reconnect.
     pub(super) fn take(&mut self, told: &Told) -> bool {
         match told {
             Told::Connected { session: id, .. } => self.id = *id,
@@ -243,7 +243,7 @@ fn auth(word: &Word) -> Result<(String, String), Problem> {
     })
 }
 
-/// The line that begins it.
+/// Formats the `connect` line that opens the session.
 impl fmt::Display for Session {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(client) = &self.client {
@@ -318,49 +318,49 @@ impl Subscription for Arc<Session> {
     }
 }
 
-/// What a client is told in its session.
+/// A message that a client receives on its session stream.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Told {
-    /// The session is there.
+    /// The session is established.
     Connected {
-        /// Its number.
+        /// The session ID.
         session: i64,
-        /// After which it ends if nobody hears of the client.
+        /// The negotiated session timeout.
         timeout_ms: i32,
     },
-    /// The client's own library notes what it watches.
+    /// The client library records a new watch.
     Watching(Watched),
-    /// The same of a path that it watches no more.
+    /// The client library drops its watches on a path.
     NotWatching {
-        /// The path.
+        /// The znode's path.
         path: String,
-        /// What the library reports of it. It follows from what the client watched, and is no part of the trace.
+        /// The events that the library reports. They follow from the client's watches, and are not part of the trace.
         #[serde(skip)]
         removed: Vec<EventKind>,
     },
-    /// The same of whom the server takes it for.
+    /// The client library records credentials that it has sent.
     Known {
         /// `digest`.
         scheme: String,
         /// `user:password`.
         credentials: String,
     },
-    /// Something that it watches has happened.
+    /// A watch has fired.
     Event(WatchEvent),
-    /// The server knows no such session any more.
+    /// The session has expired.
     Expired {
-        /// Its number.
+        /// The session ID.
         session: i64,
     },
-    /// The client has ended it.
+    /// The client has closed the session.
     Closed,
-    /// Anything, to a program that has a library of its own.
+    /// A raw frame for an external client, which has its own library.
     Frame(Box<Frame>),
     /// The answer to a ping.
     Pong,
-    /// The client's own library notes the number of its last request.
+    /// The client library records the xid of its last request.
     Asked {
-        /// The number.
+        /// The last xid used.
         xid: i32,
     },
 }

@@ -1,4 +1,4 @@
-//! The settings of the `cluster` line that only ZooKeeper has.
+//! ZooKeeper's settings on the `cluster` line.
 
 use ::zookeeper::server::ServerConfig;
 use ::zookeeper::server::quorum::{EnsembleConfig, Members};
@@ -13,35 +13,35 @@ use crate::scenario::{
     time_or_milliseconds, yes_or_no,
 };
 
-/// As in `zoo.cfg`; what is missing there is as in its default.
+/// Settings named as in `zoo.cfg`. An omitted setting has ZooKeeper's default.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a setting of the original")]
 pub struct Settings {
-    /// `snapCount`: transactions between two snapshots, at most.
+    /// `snapCount`: the maximum number of transactions between two snapshots.
     pub snapshot_count: u64,
-    /// `preAllocSize`: by so much a file of the log grows at once.
+    /// `preAllocSize`: the increment by which a log file grows.
     pub preallocation_bytes: u64,
-    /// `minSessionTimeout`; two ticks without it.
+    /// `minSessionTimeout`; two ticks by default.
     pub session_timeout_min_ns: Option<u64>,
-    /// `maxSessionTimeout`; 20 ticks without it.
+    /// `maxSessionTimeout`; 20 ticks by default.
     pub session_timeout_max_ns: Option<u64>,
     /// `forceSync`: whether a write is answered only when it is durable.
     pub force_sync: bool,
-    /// Whether snapshots are synced, which the original leaves to the system.
+    /// Whether snapshots are synced. Upstream ZooKeeper leaves that to the operating system.
     pub syncs_snapshots: bool,
-    /// `enforceQuota`: whether hard limits refuse writes.
+    /// `enforceQuota`: whether writes that exceed a hard limit are rejected.
     pub enforces_quota: bool,
-    /// `skipACL`: whether everybody may do everything.
+    /// `skipACL`: whether ACL checks are disabled.
     pub skips_acl: bool,
-    /// How many servers are observers: the last ones.
+    /// The number of observers. They are the highest-numbered servers.
     pub observers: u32,
-    /// `initLimit`: ticks for each wait of discovery and synchronisation.
+    /// `initLimit`: the timeout in ticks for each step of discovery and synchronization.
     pub init_limit: u32,
-    /// `syncLimit`: ticks of silence after which leader and learner give each other up.
+    /// `syncLimit`: the ticks without contact after which a leader and a learner disconnect.
     pub sync_limit: u32,
-    /// `cnxTimeout`: how long a dial to an election port may take.
+    /// `cnxTimeout`: the timeout for connecting to an election port.
     pub dial_timeout_ns: u64,
-    /// `commitLogCount`: committed transactions that stay in memory for learners.
+    /// `commitLogCount`: the number of committed transactions kept in memory for learners.
     pub commit_log_count: u32,
     /// `reconfigEnabled`.
     pub is_reconfig_enabled: bool,
@@ -118,12 +118,12 @@ const COMMIT_LOG_COUNT_MAX: u64 = 100_000;
 /// The end of the year 9999.
 const START_TIME_MS_MAX: u64 = 253_402_300_799_999;
 
-/// Snapshots must be at least so far apart: the original refuses less than two.
+/// Upstream ZooKeeper does not accept a `snapCount` below 2.
 const SNAPSHOT_COUNT_MIN: u64 = 2;
 const SNAPSHOT_COUNT_MAX: u64 = 1 << 40;
 
 impl Settings {
-    /// What the server on a machine is told.
+    /// Builds the configuration of a machine's server.
     pub(super) fn config(&self, spec: &ClusterSpec, node: Node, rejoins: bool) -> ServerConfig {
         let (default, start_ms) =
             (ServerConfig::default(), self.start_time_ms.map(u64::cast_signed));
@@ -147,7 +147,8 @@ impl Settings {
         }
     }
 
-    /// A spare machine lists the founders and itself, as a server does that is going to be added.
+    /// Builds the ensemble configuration. A spare machine lists the initial members and itself, like a server that is
+    /// about to be added.
     fn ensemble(&self, spec: &ClusterSpec, own: Node, rejoins: bool) -> EnsembleConfig {
         let listed = (1..=spec.founders()).map(Node).chain([own]);
         let line = |node: Node| (node.0.into(), member(node, node.0 + self.observers > spec.nodes));

@@ -1,7 +1,7 @@
-//! Connections of programs that speak the protocol themselves.
+//! Handles the connections of external clients, which speak the protocol themselves.
 //!
-//! Such a program has its own library, so nothing is sent or remembered in its place: frames go to the server as they
-//! are, and each message comes back with the call that it answers.
+//! An external client has its own library, so nothing is sent or remembered on its behalf. Its frames go to the server
+//! unchanged, and each response is returned with the call that it answers.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,12 +18,12 @@ use crate::engine::{Change as _, RequestKind, WatchEvent};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Socket(VecDeque<Arc<Call>>);
 
-/// A message of the server to a program.
+/// A message from the server to an external client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frame {
     /// The message.
     pub message: Message,
-    /// What it answers; events and the end of the connection answer nothing.
+    /// The call that the message answers; `None` for an event or the end of the connection.
     pub call: Option<Arc<Call>>,
 }
 
@@ -50,7 +50,7 @@ impl Socket {
         self.0.push_back(Arc::clone(call));
     }
 
-    /// The oldest call is not always the one: the answer to `auth` overtakes others.
+    /// Pairs a message with its call. That is not always the oldest call, since an `auth` response overtakes others.
     pub(super) fn frame(&mut self, message: Message) -> Frame {
         let place = self.0.iter().position(|call| match &message {
             Message::Connected { .. } | Message::SessionExpired => true,
@@ -63,7 +63,7 @@ impl Socket {
 }
 
 impl Frame {
-    /// Its bytes without their length; none if the server closes the connection.
+    /// The frame's bytes without the length prefix; `None` if the server closes the connection.
     pub fn payload(&self) -> Option<Vec<u8>> {
         wire::encode(&self.message, self.call.as_deref())
     }
@@ -73,20 +73,20 @@ impl Frame {
         Some(WatchEvent::Zookeeper(event.clone()))
     }
 
-    /// The operation that it answers, and whether that has succeeded.
+    /// The operation that the frame completes, and whether it succeeded.
     pub(super) fn ended_operation(&self) -> Option<(RequestKind, bool)> {
         let Message::Answer { result, .. } = &self.message else { return None };
         Some((operation(self.call.as_ref()?)?, result.is_ok()))
     }
 
-    /// The call in a few words.
+    /// A short summary of the call.
     pub(super) fn request(&self) -> Option<String> {
         let call = self.call.as_ref()?;
         let name = call.name();
         Some(call.path().map_or_else(|| name.to_owned(), |path| format!("{name} {path}")))
     }
 
-    /// What the text of a run shows of it.
+    /// The frame as a transcript shows it.
     pub(super) fn print(&self) -> Result<String, String> {
         match &self.message {
             Message::Connected { session, timeout_ms, .. } => {
@@ -104,7 +104,7 @@ impl Frame {
     }
 }
 
-/// The fingerprint covers every byte that a program is sent.
+/// The fingerprint covers every byte sent to an external client.
 impl Serialize for Frame {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.payload().map(bytes::Bytes::from).serialize(serializer)

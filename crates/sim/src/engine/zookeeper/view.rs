@@ -1,5 +1,5 @@
-//! Pictures of a ZooKeeper server: its transactions and the files of its log; what it has in memory is in [`state`], and
-//! what an ensemble has as a whole in [`ensemble`].
+//! Builds the views of a ZooKeeper server's transactions and log files. [`state`] has the in-memory state, and
+//! [`ensemble`] has the ensemble-wide tables.
 
 mod ensemble;
 mod recovery;
@@ -32,23 +32,23 @@ use crate::view::{
 };
 use crate::world::World;
 
-/// Room for a file's header.
+/// A placeholder for a file's header.
 const NO_HEADER: [u8; 16] = [0; 16];
 
 /// Longest part of a record that a row shows.
 const ROW_BYTES_MAX: u64 = 4_096;
 
-/// How far a transaction has come.
+/// Returns a transaction's progress.
 type StateOf<'a> = &'a dyn Fn(Zxid) -> EntryState;
 
-/// Where records lie, by server.
+/// The record positions of each server.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
     logs: Map<Node, Log>,
     recovery: recovery::Cache,
 }
 
-/// Only what was appended since the last picture is looked at.
+/// The record positions in one server's log. Only data appended since the last frame is scanned.
 #[derive(Clone, Debug, Default)]
 struct Log {
     files: Vec<Part>,
@@ -58,21 +58,22 @@ struct Log {
     transactions: Vec<Place>,
     /// Where a server stops reading a file although more was written to it, and why; in file order.
     stops: Vec<(Place, EndKind)>,
-    /// The disk's corruptions, and the machine's boots and power. If one of them changes, so may bytes that were read.
+    /// The disk's corruption count, and the machine's boot count and power state. If one changes, scanned bytes may
+    /// have changed too.
     faults: (u32, u32, bool),
 }
 
-/// A file of the log.
+/// A log file.
 #[derive(Clone, Debug)]
 struct Part {
     name: String,
     first: Zxid,
     file: FileId,
-    /// Where its next record would begin.
+    /// The offset of the file's next record.
     end: u64,
 }
 
-/// A record.
+/// A record's position.
 #[derive(Clone, Copy, Debug)]
 struct Place {
     part: usize,
@@ -88,7 +89,7 @@ impl Place {
     }
 }
 
-/// Shows a server as it is now; one that does not run has only the log on its disk.
+/// Builds a server's current view. A server that is not running has only the log on its disk.
 pub(super) fn inside(
     caches: &mut Caches,
     world: &World,
@@ -218,7 +219,7 @@ impl Log {
         Some(read(&Records::from(&log, HEADER_BYTES).next().unwrap_or_else(zeros)))
     }
 
-    /// Counts the transactions on their way to the disk. A server alone applies one when it is there.
+    /// Counts the transactions waiting for the disk. A standalone server applies a transaction once it is on disk.
     fn queue(&self, disk: &Disk, view: View<'_>) -> QueueView {
         let newest = self.transactions.iter().rev();
         let Some(peer) = view.peer() else {
@@ -319,7 +320,7 @@ impl Log {
         self.places[found].zxid.is_none_or(|found| number(found) == zxid).then_some(found)
     }
 
-    /// The number of the record that has a byte of a file, or of the newest one.
+    /// The number of the record that contains this file offset, or of the newest record.
     fn number(&self, byte: Option<(u64, u64)>) -> Option<usize> {
         let begins = |place: &Place| (number(self.files[place.part].first), place.offset);
         let up_to = |byte| self.places.partition_point(|place| begins(place) <= byte).max(1);
@@ -384,14 +385,14 @@ impl Log {
 }
 
 impl Part {
-    /// Bytes from anywhere in the file, as a file of their own behind room for a header.
+    /// Wraps bytes from any part of the file as a separate file, after a placeholder header.
     fn log(&self, bytes: &[u8], length: u64) -> LogFile {
         let bytes = Bytes::from([&NO_HEADER, bytes].concat());
         let file = DataFile::new(self.name.as_str(), bytes, HEADER_BYTES + length);
         LogFile { zxid: self.first, file }
     }
 
-    /// What comes after the records that are known, and where that begins.
+    /// Reads the data after the known records. Also returns its start offset.
     fn rest(&self, disk: &Disk) -> (u64, LogFile) {
         let start = self.end.max(HEADER_BYTES);
         let end = disk.data_end(self.file).max(start);
@@ -429,7 +430,7 @@ fn header(bytes: Vec<u8>) -> Piece {
     Piece { length: HEADER_BYTES, kind, summary, bytes, fields, ..Piece::default() }
 }
 
-/// What kind of transaction a record has, and what that does.
+/// Returns a record's transaction type and a summary.
 fn said(record: &Record<'_>) -> (String, Phrase) {
     match &record.what {
         Ok(logged) => (logged.txn.name().to_owned(), logged.txn.to_string().into()),

@@ -1,4 +1,4 @@
-//! Four-letter words, as far as a simulated server has what they print: no latencies, and nothing of a JVM.
+//! Implements the four-letter words. The output omits latencies and JVM data, which a simulated server does not have.
 //!
 //! Source: release-3.8, `server/command/`.
 
@@ -16,7 +16,7 @@ pub const NOT_SERVING: &str = "This ZooKeeper instance is not currently serving 
 /// The default of `maxClientCnxns`.
 const CONNECTIONS_MAX: usize = 60;
 
-/// The answer, if the command is such a word.
+/// The response, if the command is a four-letter word.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other commands are asked in a session")]
 pub(super) fn answer(view: View<'_>, now_ns: u64, ask: &Ask) -> Option<String> {
     let text = match ask {

@@ -1,4 +1,4 @@
-//! Arbitrary client commands and mixed loads.
+//! Generators for arbitrary client commands and mixed workloads.
 
 use proptest::prelude::*;
 use sim::engine::etcd::{

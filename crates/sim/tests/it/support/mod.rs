@@ -1,4 +1,4 @@
-//! What the tests of the world share.
+//! Shared helpers for the simulator's tests.
 pub(crate) mod client_words;
 
 use std::collections::BTreeMap;
@@ -96,7 +96,7 @@ impl Store {
     }
 }
 
-/// Runs on for so many seconds.
+/// Advances the simulation by this many seconds.
 pub(crate) fn run_for(world: &mut World, seconds: u64) {
     let until_ns = world.now_ns() + seconds * SECOND_NS;
     world.run_until(until_ns);

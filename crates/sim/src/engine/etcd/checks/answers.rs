@@ -1,7 +1,7 @@
-//! What an answer tells of keys: what was there before its operation, for the search of an order.
+//! Extracts the key values that a response reveals from before its operation, for the linearizability search.
 //!
-//! Reads tell it, also those within a transaction, and the previous values of puts and deletions.
-//! A transaction sees its own writes: of a key that it wrote before, nothing more is told.
+//! Reads reveal values, including reads in a transaction. So do the previous values returned by puts and deletions. A
+//! transaction sees its own writes, so it reveals nothing more about a key after writing it.
 
 use bytes::Bytes;
 use etcd::request::{
@@ -12,7 +12,7 @@ use ordered::Map;
 use super::names::Names;
 use crate::check::linearizability::{Key, Sees};
 
-/// What the answer tells; nothing without one.
+/// Returns the values that the response reveals; nothing if there is no response.
 pub(super) fn told(
     names: &mut Names,
     request: &Request,
@@ -35,7 +35,7 @@ pub(super) fn told(
     answer.sees.into_iter().collect()
 }
 
-/// Whether a read tells all its keys with their values, as they are now.
+/// Whether a read returns all keys in its range with their current values.
 pub(super) fn is_whole(range: &Range) -> bool {
     let whole = Range {
         key: range.key.clone(),
@@ -55,7 +55,7 @@ struct Answer<'a> {
 }
 
 impl Answer<'_> {
-    /// These are all the keys of a range that were there.
+    /// Records `kvs` as the complete contents of a range.
     fn range(&mut self, key: &Bytes, range_end: &Bytes, kvs: &[KeyValue]) {
         for kv in kvs {
             let (key, value) = (self.names.key(&kv.key), self.names.value(&kv.value));
@@ -66,7 +66,7 @@ impl Answer<'_> {
         }
     }
 
-    /// The first that is said of a key counts.
+    /// Only the first observation of a key counts.
     fn see(&mut self, key: Key, sees: Sees) {
         if !self.written.contains(&key) {
             self.sees.get_or_insert_with(key, || sees);
@@ -79,7 +79,8 @@ impl Answer<'_> {
         }
     }
 
-    /// What was there, as far as the answer tells; of a single key, at least whether it was.
+    /// Records the previous values that a deletion returns. For a single key, the count at least shows whether it
+    /// existed.
     fn deletion(&mut self, delete: &DeleteRange, reply: &DeleteRangeReply) {
         let DeleteRange { key, range_end, prev_kv } = delete;
         if *prev_kv || reply.deleted == 0 {
@@ -107,7 +108,7 @@ impl Answer<'_> {
                 (Operation::DeleteRange(delete), OperationReply::DeleteRange(reply)) => {
                     self.deletion(delete, reply);
                 }
-                // What a transaction within does is not followed, nor what comes after it.
+                // Nested transactions are not tracked, and neither are the operations after one.
                 _ => return,
             }
         }
@@ -124,7 +125,7 @@ mod tests {
         KeyValue { key: key.into(), value: value.into(), ..KeyValue::default() }
     }
 
-    /// What is told, by the names of keys and values; an absent key has no value.
+    /// Returns the revealed keys and values by name. An absent key has no value.
     fn tells(request: &Request, reply: &Reply) -> Vec<(&'static str, Option<&'static str>)> {
         let (keys, values) = (["a", "b"], ["1", "2"]);
         let mut names = Names::default();

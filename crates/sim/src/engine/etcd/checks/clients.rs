@@ -1,9 +1,8 @@
-//! What clients are told, against the order in which entries were applied: `replay`,
-//! `serializable`, `at-most-once`, M3 and M6.
+//! Checks client responses against the order of applied entries: `replay`, `serializable`, `at-most-once`, M3 and M6.
 //!
-//! The committed log is replayed once ([`Replay`]). An answer names the revision that it
-//! belongs to, so the state that it should show is known; and since it also must not be older than
-//! anything that its client could know of when it asked, that order is a linearization.
+//! The committed log is replayed once ([`Replay`]). Each response carries a revision, which determines the state that
+//! it must show. That revision must also be at least as new as anything the client could have known when it sent the
+//! request. Together, these checks make the log order a linearization.
 
 use etcd::request::{
     KeyValue, Operation, OperationReply, Range, RangeReply, Reply, Request, RequestError, Txn,
@@ -21,7 +20,7 @@ use crate::engine::AnswerBody;
 use crate::machine::Certainty;
 use crate::scenario::Node;
 
-/// What a client could know when it asked.
+/// The newest state that a client could have known when it sent a request.
 #[derive(Clone, Copy, Debug)]
 struct Floor {
     revision: i64,
@@ -34,17 +33,17 @@ impl Default for Floor {
     }
 }
 
-/// What is remembered of operations.
+/// The state of the client checks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Clients {
-    /// The most that any client knows.
+    /// The newest state that any client has seen.
     known: Floor,
     floors: SharedMap<u64, Floor>,
-    /// Requests of which the client was told that they did not happen.
+    /// Requests that were reported to the client as failed.
     denied: SharedSet<u64>,
-    /// The operation of requests that ask again for the same.
+    /// Maps each retry to its operation.
     retries: SharedMap<u64, u64>,
-    /// Operations that took effect, with the request that did.
+    /// Maps each operation that took effect to the request that did it.
     operations: SharedMap<u64, u64>,
 }
 
@@ -109,7 +108,7 @@ impl Check for Clients {
 }
 
 impl Clients {
-    /// The first request of the operation that a request is for.
+    /// Returns the first request of the operation that `request` belongs to.
     fn operation_of(&self, request: u64) -> u64 {
         self.retries.get(&request).copied().unwrap_or(request)
     }
@@ -142,7 +141,7 @@ impl Clients {
         self.is_denied(node, index, request, found);
     }
 
-    /// A client was told that it did not happen.
+    /// Reports a violation if a request took effect after it was reported as failed.
     fn is_denied(&self, node: Node, index: u64, request: u64, found: &mut Found) {
         if self.denied.contains(&request) {
             let detail = say!("request {request} failed but took effect in entry {index}");
@@ -162,7 +161,7 @@ fn passes_filters(range: &Range, kv: &KeyValue) -> bool {
         && is_within(kv.create_revision, range.min_create_revision, range.max_create_revision)
 }
 
-/// One answer under the eye.
+/// The response being checked.
 struct Look<'a> {
     replay: &'a Replay,
     floor: Floor,
@@ -287,7 +286,7 @@ impl Look<'_> {
         }
     }
 
-    /// A read that says compacted below which nothing was compacted.
+    /// Checks that a read rejected as compacted was really below the compact revision.
     fn refused(&self, range: &Range, message: &str, found: &mut Found) {
         if range.revision > 0 && message == RequestError::Compacted.to_string() {
             let compact = self.replay.model.compact_revision();
@@ -354,7 +353,7 @@ mod tests {
 
     use crate::machine::Answer;
 
-    /// What is found when this request, logged after a put of `v` at `k`, is answered with this.
+    /// Logs a put of `k` = `v` and then this request, and returns the invariants that this response violates.
     fn after(logged: InternalRaftRequest, asked: &Request, said: Reply) -> Vec<Promise> {
         let (mut facts, mut clients, mut found) =
             (Facts::new(&[]), Clients::default(), Found::new());
@@ -373,7 +372,7 @@ mod tests {
         found.violations().iter().map(|one| one.promise).collect()
     }
 
-    /// `k` as it was, with another value, and not there.
+    /// Three results for `k`: the correct value, a wrong value, and no value.
     fn tellings() -> [(Option<KeyValue>, &'static [Promise]); 3] {
         let was = KeyValue {
             key: "k".into(),

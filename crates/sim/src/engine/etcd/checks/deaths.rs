@@ -1,4 +1,4 @@
-//! No server dies without a reason: `fatal`.
+//! Checks the `fatal` invariant: a server exits only for a known reason.
 
 use phrase::say;
 
@@ -8,12 +8,12 @@ use crate::check::{Found, Promise};
 use crate::machine::{Blame, Excuse, Fatal};
 use crate::scenario::Node;
 
-/// See the module's head; nothing is remembered.
+/// The stateless `fatal` check.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Deaths;
 
 impl Check for Deaths {
-    /// Accepts a death that a fault or a signal caused, or the removal of the member.
+    /// Accepts an exit caused by a fault, a signal or the member's removal.
     fn died(&mut self, facts: &Facts, node: Node, fatal: &Fatal, found: &mut Found) {
         let shadow = facts.shadows.of(node);
         let by_disk = shadow.excuses.iter().any(|excuse| excuse.explains(fatal))
@@ -27,7 +27,7 @@ impl Check for Deaths {
         found.broken(Promise::Fatal, &[node], 0, &[], detail);
     }
 
-    /// A server that comes up again could have died of what it found on its disk.
+    /// A successful restart exercises the invariant, since the server could have exited on what it read from disk.
     fn stepped(&mut self, facts: &Facts, step: &Step<'_>, _: &News, found: &mut Found) {
         let shadow = facts.shadows.of(step.node);
         if shadow.recovered.is_some() && shadow.boots > 1 {

@@ -1,4 +1,4 @@
-//! How violations name keys, changes and members: in etcd's terms, not as Rust prints its types.
+//! Formats keys, changes and members for violation messages, in etcd's terms instead of Rust's debug format.
 
 use etcd::request::KeyValue;
 use phrase::{Phrase, say};
@@ -15,12 +15,12 @@ pub(super) fn pair(kv: &KeyValue) -> Phrase {
     )
 }
 
-/// The same, or `no value`.
+/// Formats like `pair`, or returns `no value`.
 pub(super) fn value(kv: Option<&KeyValue>) -> Phrase {
     kv.map_or_else(|| say!("in a violation" => "no value"), pair)
 }
 
-/// `revision 3, the deletion of a`.
+/// `the deletion of a at revision 3`.
 pub(super) fn change(revision: i64, key: &[u8], is_put: bool) -> Phrase {
     let key = String::from_utf8_lossy(key);
     if is_put {
@@ -30,7 +30,7 @@ pub(super) fn change(revision: i64, key: &[u8], is_put: bool) -> Phrase {
     }
 }
 
-/// `voters n1 n2 n3, learners n4`. A member that no machine has any more goes by its id.
+/// `voters n1 n2 n3, learners n4`. A member that is no longer on any machine is shown by its ID.
 pub(super) fn members(shadows: &Shadows, conf: &ConfState) -> Phrase {
     let name = |id: &u64| match shadows.of_member(*id) {
         Some(shadow) => shadow.node.to_string(),

@@ -1,7 +1,6 @@
-//! What survives: W1 to W8.
+//! Checks the durability invariants, W1 to W8.
 //!
-//! What is durable is read from the disk's durable image; what a server claims is what its events
-//! and answers say.
+//! The checks read the disk's durable image and compare it with what a server claims in its events and responses.
 
 use disk::Disk;
 use etcd::server::ServerEvent as EtcdEvent;
@@ -19,10 +18,10 @@ use crate::engine::etcd::SNAP_DIR;
 use crate::machine::{Certainty, Fatal, Machine};
 use crate::scenario::Node;
 
-/// What is remembered of acknowledgements.
+/// The state of the durability checks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Durability {
-    /// The newest entry that a client knows to have happened.
+    /// The newest entry that was acknowledged to a client.
     acknowledged: u64,
 }
 
@@ -43,15 +42,15 @@ impl Check for Durability {
         }
     }
 
-    /// W5: nothing of the step in which a process dies leaves it, so that one that dies of a failed
-    /// fsync has said nothing. Those that go on are looked at step by step.
+    /// W5: the output of a process's last step is discarded, so a server that exits on a failed fsync acknowledges
+    /// nothing. A server that keeps running is checked at each step.
     fn died(&mut self, facts: &Facts, node: Node, _: &Fatal, found: &mut Found) {
         if facts.shadows.of(node).sync_failed {
             found.looked(Promise::W5);
         }
     }
 
-    /// W1, when a client is told that its write happened.
+    /// Checks W1 when a write is acknowledged.
     fn answered(&mut self, facts: &Facts, answered: &Answered<'_>, found: &mut Found) {
         let Answered { node, request, .. } = *answered;
         let is_done = answered.answer.certainty == Certainty::Done;
@@ -83,7 +82,7 @@ impl Check for Durability {
 }
 
 impl Durability {
-    /// W2, W3, W8; and W1 once more, since now it is known what is left.
+    /// Checks W2, W3 and W8. Also rechecks W1, now that the recovered log is known.
     fn recovered(&self, facts: &Facts, shadow: &Shadow, recovered: Recovered, found: &mut Found) {
         let (node, shadows) = (shadow.node, &facts.shadows);
         let Recovered { synced, holds, died_booting } = recovered;
@@ -97,7 +96,7 @@ impl Durability {
                 say!("{node} had synced its log up to {synced}, but recovered it only up to {last}")
             }
         };
-        // A flipped bit by hand may take entries with it; a server that goes on with less must not.
+        // A manual bit flip may destroy entries, but the server must not start without them.
         let promise = if shadow.repaired { Promise::W3 } else { Promise::W2 };
         if synced > 0 {
             found.look(promise, holds, &[node], synced, detail);
@@ -120,7 +119,7 @@ impl Durability {
     }
 }
 
-/// W6, W5, W1: what a server takes for durable is so.
+/// Checks W6, W5 and W1: entries that a server treats as durable are durable.
 fn claimed(shadow: &Shadow, batch: Option<&Batch>, disk: &Disk, found: &mut Found) {
     let Some(batch) = batch else {
         found.looked(Promise::W6);
@@ -138,7 +137,7 @@ fn claimed(shadow: &Shadow, batch: Option<&Batch>, disk: &Disk, found: &mut Foun
     found.broken(promise, &[node], index, &[], detail);
 }
 
-/// W7: the record of a snapshot is in the log now; so is its file on the disk.
+/// Checks W7: when the WAL records a snapshot, the snapshot file is already durable.
 fn snapshot_is_durable(node: Node, event: &EtcdEvent, disk: &Disk, found: &mut Found) {
     let (index, saved) = match event {
         EtcdEvent::SnapshotSaved { file, index } => (*index, Some(file)),
@@ -161,7 +160,7 @@ fn snapshot_is_durable(node: Node, event: &EtcdEvent, disk: &Disk, found: &mut F
     });
 }
 
-/// W5.
+/// Checks W5: a server acknowledges nothing after a failed fsync.
 fn says_nothing(shadow: &Shadow, step: &Step<'_>, found: &mut Found) {
     let acknowledges = |message: &raft::Message| {
         message.msg_type == MessageType::AppResp
@@ -179,7 +178,7 @@ fn says_nothing(shadow: &Shadow, step: &Step<'_>, found: &mut Found) {
     });
 }
 
-/// W4: the segments that are left, read as one log. An error that a server is to stop at is none.
+/// Checks W4 by reading the remaining segments as one log. Other errors, which stop a server, are not violations.
 fn chain(node: Node, disk: &Disk, found: &mut Found) {
     let segments: Vec<Segment> = segments(disk).into();
     if segments.len() < 2 {
@@ -235,7 +234,7 @@ mod tests {
         };
         assert_eq!(broken(&disk), [], "as the server wrote it");
         let second = segments(&disk)[1].name;
-        // Behind the frame, the record's type and the tag of its checksum.
+        // Skip the frame header, the record type and the checksum's tag.
         let path = format!("{LOG_DIR}/{second}");
         disk.corrupt(&path, 8 + 2 + 1, 1).expect("it is there");
         assert_eq!(broken(&disk), [Promise::W4]);

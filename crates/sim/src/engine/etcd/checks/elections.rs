@@ -1,4 +1,4 @@
-//! Elections: leaders and the votes that they had. R1, R4, R8, R11, C3, C4.
+//! Checks the election invariants: R1, R4, R8, R11, C3 and C4.
 
 use disk::Disk;
 use ordered::Map;
@@ -23,15 +23,15 @@ struct Vote {
     last: (u64, u64),
 }
 
-/// What is remembered of elections.
+/// The state of the election checks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Elections {
     leaders: Map<u64, Node>,
-    /// By term and voter: a machine with a new disk is another voter.
+    /// Votes by term and member ID. A machine with a new disk counts as a different voter.
     votes: Map<(u64, u64), Vote>,
-    /// By term and candidate: term and index of its last entry when it asked.
+    /// The term and index of each candidate's last entry when it campaigned, by term and candidate.
     candidates: Map<(u64, Node), (u64, u64)>,
-    /// What is known to be durable of each member's hard state.
+    /// Each member's last hard state that is known to be durable.
     durable: Map<u64, HardState>,
 }
 
@@ -56,7 +56,7 @@ impl Check for Elections {
         }
     }
 
-    /// C3: who is handed leadership campaigns at once, unless a change is still to be applied.
+    /// C3: the target of a leadership transfer campaigns at once, unless it has an unapplied membership change.
     fn received(&mut self, facts: &Facts, received: &Received, found: &mut Found) {
         let shadow = facts.shadows.of(received.to);
         let is_handed_over = received.msg_type == MessageType::TimeoutNow;
@@ -67,7 +67,7 @@ impl Check for Elections {
 }
 
 impl Elections {
-    /// R1.
+    /// Checks R1: a term has at most one leader.
     fn leads(&mut self, shadow: &Shadow, found: &mut Found) {
         let (term, node) = (shadow.now.term, shadow.node);
         let first = *self.leaders.get_or_insert_with(term, || node);
@@ -76,7 +76,7 @@ impl Elections {
         });
     }
 
-    /// R11, C4.
+    /// Checks a new leader's votes: R11 and C4.
     fn elected(&mut self, shadow: &Shadow, conf: Option<&ConfState>, found: &mut Found) {
         let (term, node) = (shadow.now.term, shadow.node);
         let Some(own) = self.candidates.get(&(term, node)).copied() else { return };
@@ -106,7 +106,7 @@ impl Elections {
         });
     }
 
-    /// R8: term and vote that were durable are there again, unless something was done to the disk.
+    /// Checks R8: a restart restores the durable term and vote, unless the disk lost data.
     fn recovered(&mut self, shadow: &Shadow, has: HardState, disk: &Disk, found: &mut Found) {
         let Some(had) = self.durable.remove(&shadow.member_id) else { return };
         let keeps_vote = had.vote == 0 || has.vote == had.vote;
@@ -124,7 +124,7 @@ impl Elections {
         });
     }
 
-    /// R8, and what R11 needs.
+    /// Checks R8 for an outgoing message, and records the votes that R11 needs.
     fn sent(
         &mut self,
         shadows: &Shadows,
@@ -175,13 +175,13 @@ impl Elections {
     }
 }
 
-/// Where the term and vote stand that are durable on a server's disk.
+/// Finds the WAL record with a server's durable term and vote.
 fn hard_state_record(node: Node, disk: &Disk) -> Option<RecordPlace> {
     let (_, Place { segment, offset, length }) = durable::hard_state(disk)?;
     Some(RecordPlace { node, file: format!("{LOG_DIR}/{segment}"), offset, length })
 }
 
-/// R4, where some server lacks what the leader must have.
+/// Checks R4, if some server lacks entries that the leader must have.
 fn leader_is_complete(shadows: &Shadows, shadow: &Shadow, found: &mut Found) {
     let (term, node) = (shadow.now.term, shadow.node);
     let earlier = shadows.marks.iter().filter(|(_, of_term)| *of_term < term);
@@ -214,7 +214,7 @@ fn is_for(shadows: &Shadows, state: &HardState, to: Node) -> bool {
     state.vote == shadows.of(to).member_id
 }
 
-/// C3. That a server does not campaign although it is told to is seen where it is told.
+/// Checks C3 for a server that campaigns. `received` handles a server that is told to campaign and does not.
 fn campaigned(shadow: &Shadow, found: &mut Found) {
     let (node, now) = (shadow.node, shadow.now);
     if let Some(index) = unapplied_change(shadow, now) {
@@ -226,7 +226,7 @@ fn campaigned(shadow: &Shadow, found: &mut Found) {
     }
 }
 
-/// The first change of members that a server knew to be committed and had not applied.
+/// The index of the first membership change that a server knew was committed but had not applied.
 fn unapplied_change(shadow: &Shadow, stand: Stand) -> Option<u64> {
     let is_change = |index: &u64| shadow.log.get(*index).is_some_and(|entry| entry.is_change);
     (stand.applied + 1..=stand.commit).find(is_change)

@@ -1,10 +1,10 @@
-//! What a violation involves beyond what its check said: entry, request, and where it was written.
+//! Adds context to a violation: the log entry, the client request and the WAL record involved.
 
 use super::facts::Facts;
 use crate::check::{RecordPlace, Violation};
 use crate::scenario::Node;
 
-/// Completes a violation.
+/// Fills in the details that the check did not provide.
 pub(super) fn explain(violation: &mut Violation, facts: &Facts) {
     let replay = &facts.replay;
     if violation.index == 0 && violation.revision > 0 {

@@ -1,4 +1,4 @@
-//! A group of promises, and what it is told of a world.
+//! The `Check` trait, and the notifications that a check receives from the simulator.
 
 use disk::Disk;
 use etcd::request::{Request, WatchResponse};
@@ -11,50 +11,50 @@ use crate::engine::etcd::{Command, Message};
 use crate::machine::{Answer, Effects, Fatal, Machine};
 use crate::scenario::Node;
 
-/// A group of promises and what it remembers. Each function is told of one kind of thing that
-/// happened; what a check does not care for it leaves out.
+/// A check for a group of invariants. Each method handles one kind of notification, and does nothing by default.
 pub(super) trait Check {
-    /// A server that takes part in consensus did what an input made it do.
+    /// A server that takes part in consensus has processed an input.
     fn stepped(&mut self, _: &Facts, _: &Step<'_>, _: &News, _: &mut Found) {}
 
-    /// A message arrived and its receiver has taken it.
+    /// A server has accepted a message.
     fn received(&mut self, _: &Facts, _: &Received, _: &mut Found) {}
 
-    /// A process ended by itself.
+    /// A process exited on its own.
     fn died(&mut self, _: &Facts, _node: Node, _: &Fatal, _: &mut Found) {}
 
-    /// A process is gone, for whatever reason.
+    /// A process stopped for any reason.
     fn stopped(&mut self, _: Node) {}
 
-    /// Something was done to the cluster.
+    /// The cluster was disturbed, for example by a fault.
     fn disturbed(&mut self) {}
 
-    /// At some times: the servers of the quorum that is left alone, none if there is none.
+    /// Called from time to time with the servers of the fault-free quorum. The list is empty if there is no such
+    /// quorum.
     fn left_alone(&mut self, _: &Facts, _: &LeftAlone, _: &mut Found) {}
 
-    /// A client asks.
+    /// A client sent a request.
     fn asked(&mut self, _: &Facts, _: &Asked<'_>) {}
 
-    /// A server answers.
+    /// A server sent a response.
     fn answered(&mut self, _: &Facts, _: &Answered<'_>, _: &mut Found) {}
 
-    /// The client has the answer, or gave up.
+    /// A client received the response or gave up.
     fn ended(&mut self, _: &Facts, _: &Ended<'_>, _: &mut Found) {}
 
-    /// A client asks to watch, for the first time or again after a break.
+    /// A client opened a watch, or reopened it after a disconnect.
     fn watch_opened(&mut self, _: WatchOpened<'_>) {}
 
     /// A client ends its watch.
     fn watch_closed(&mut self, _stream: u64) {}
 
-    /// A client hears something on a watch stream.
+    /// A client received a response on a watch stream.
     fn watch_heard(&mut self, _: &Facts, _stream: u64, _: &WatchResponse, _: &mut Found) {}
 
-    /// What can only be said at the end of a run.
+    /// Runs the checks that are only possible at the end of a run.
     fn at_end(&mut self, _: &Facts, _: &[Machine], _: &mut Found) {}
 }
 
-/// One input for one server, and what came of it.
+/// One input to a server, and its effects.
 #[derive(Clone, Copy)]
 pub(super) struct Step<'a> {
     pub(super) node: Node,
@@ -89,7 +89,7 @@ fn raft_of(message: &Message) -> Option<&raft::Message> {
     }
 }
 
-/// A message that its receiver has taken.
+/// A message that a server has accepted.
 #[derive(Clone, Copy)]
 pub(super) struct Received {
     pub(super) from: Node,
@@ -101,7 +101,7 @@ pub(super) struct Received {
 pub(super) struct Answered<'a> {
     pub(super) node: Node,
     pub(super) request: u64,
-    /// What was asked, if it is one request of etcd's API.
+    /// The request, if the command is a single etcd API call.
     pub(super) asked: Option<Request>,
     pub(super) is_read: bool,
     pub(super) answer: &'a Answer,
@@ -112,7 +112,7 @@ pub(super) struct Ended<'a> {
     pub(super) node: Node,
     pub(super) request: u64,
     pub(super) command: &'a Command,
-    /// When it left the client.
+    /// When the client sent the request.
     pub(super) started_ns: u64,
     pub(super) answer: &'a Answer,
 }

@@ -1,4 +1,4 @@
-//! What clients did and saw, as the search for an order needs it: values only, no revisions.
+//! Records the client history for the linearizability search. The history has only values, no revisions.
 
 use etcd::request::{Operation as RequestOperation, OperationReply, Reply, Request};
 use ordered::SharedList;
@@ -12,7 +12,7 @@ use crate::engine::etcd::call;
 use crate::engine::{AnswerBody, Command};
 use crate::machine::Machine;
 
-/// See the module's head.
+/// The recorded client operations.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History(check::History);
 
@@ -31,18 +31,18 @@ impl Check for History {
 }
 
 impl History {
-    /// What is there at the beginning may be anything.
+    /// Marks the initial state as unknown.
     pub(super) fn goes_on(&mut self) {
         self.0.goes_on();
     }
 
-    /// Searches an order: `Promise::Linearizable`.
+    /// Searches for a linearization, which decides `Promise::Linearizable`.
     pub(super) fn decide(&self, found: &mut Found) {
         self.0.decide(found, operations);
     }
 }
 
-/// The history as the search takes it.
+/// Converts the history to the search's input format.
 fn operations(history: &SharedList<Did>) -> Vec<Operation> {
     let mut names = Names::default();
     let requests: Vec<Option<Request>> =
@@ -70,7 +70,7 @@ fn reply(did: &Did) -> Option<&Reply> {
     if let AnswerBody::Etcd(reply) = &did.answer()?.body { Some(reply) } else { None }
 }
 
-/// Where an answer says that its operation stands: what changed something before what saw that.
+/// The operation's position according to its response. A write sorts before the reads that saw it.
 fn hint(reply: &Reply) -> Option<u64> {
     let changes = match reply {
         Reply::Put(_) => true,
@@ -91,8 +91,8 @@ fn has_changed(response: &OperationReply) -> bool {
     }
 }
 
-/// Reads of the past and of one server's own state are no part of an order, nor is what shows no
-/// values or writes one that its request does not name.
+/// Whether the search includes a command. It excludes historical and serializable reads, partial reads, commands that
+/// are not about keys, and writes whose value is not in the request.
 fn is_searched(command: &Command) -> bool {
     match call(command.etcd()) {
         Some(Request::Put(put)) => !put.ignore_value,

@@ -1,4 +1,4 @@
-//! What the checks are told by a world, and asked.
+//! Connects the simulator to etcd's checks: forwards events to the checks and answers queries about them.
 
 use ::etcd::server::FOUNDATION;
 use phrase::{Phrase, say};
@@ -15,7 +15,7 @@ use crate::engine::{self, Command, WatchAnswer};
 use crate::machine::{Answer, Effects, Excuse, Fatal, Machine};
 use crate::scenario::{Fault, FaultNames, Node, Target};
 
-/// All checks of one world.
+/// All checks of one simulated cluster.
 #[derive(Clone)]
 pub struct Checks {
     found: Found,
@@ -78,7 +78,7 @@ impl Judge for Checks {
         }
     }
 
-    /// A client may find what none has written.
+    /// Notes that the cluster began with given logs, so a client may read values that no client wrote.
     fn begun_with_logs(&mut self) {
         self.every.history.goes_on();
         self.facts.begin_after(FOUNDATION.index);
@@ -99,21 +99,21 @@ impl Judge for Checks {
         self.every.disturbed();
     }
 
-    /// A disk made something durable.
+    /// A disk sync completed or failed.
     fn synced(&mut self, machine: &Machine, succeeded: bool) {
         let shadow = self.facts.shadows.of_mut(machine.node());
         shadow.settle(&machine.disk);
         shadow.sync_failed |= !succeeded;
     }
 
-    /// The process ended by itself.
+    /// The process exited on its own.
     fn died(&mut self, machine: &Machine, fatal: &Fatal) {
         let node = machine.node();
         self.look(|every, facts, found| every.died(facts, node, fatal, found));
         self.stopped(node, true);
     }
 
-    /// It did not come as far as its disk, which only a member must.
+    /// The process exited before it opened its disk. That is only a violation for a member.
     fn refused(&mut self, machine: &Machine, fatal: &Fatal) {
         let node = machine.node();
         if self.facts.configurations.has_member(machine.member_id()) {
@@ -125,7 +125,7 @@ impl Judge for Checks {
         self.stopped(node, false);
     }
 
-    /// Something was done to a disk that its server need not survive.
+    /// Records a disk fault that the server is not required to survive.
     fn excuse(&mut self, node: Node, excuse: Excuse) {
         if excuse == Excuse::Lost {
             self.found.disk_lost_data(node);
@@ -133,13 +133,13 @@ impl Judge for Checks {
         self.add_excuse(node, excuse);
     }
 
-    /// Its disk works again.
+    /// The machine's disk works again.
     fn mended(&mut self, node: Node) {
         let shadow = self.facts.shadows.of_mut(node);
         shadow.excuses.retain(|excuse| *excuse == Excuse::Lost);
     }
 
-    /// Its disk was replaced by an empty one.
+    /// The machine's disk was replaced by an empty one.
     fn wiped(&mut self, node: Node) {
         // The disk of a removed member holds nothing that the cluster relies on.
         if self.facts.configurations.has_member(self.facts.shadows.of(node).member_id) {
@@ -149,7 +149,7 @@ impl Judge for Checks {
         self.facts.shadows.of_mut(node).durable = Log::default();
     }
 
-    /// A fault strikes or ends; reports leave out what mends.
+    /// A fault starts or ends. Reports omit actions that repair something.
     fn struck(&mut self, fault: &Fault, leader: Option<Node>) {
         if let Fault::RestartAlone(restart) = fault {
             self.found.may_lose_writes(say!("`{}` started a new cluster", restart.to_string()));
@@ -165,7 +165,7 @@ impl Judge for Checks {
         self.every.disturbed();
     }
 
-    /// A server did what an input made it do.
+    /// A server has processed an input.
     fn after_step(&mut self, machine: &Machine, effects: &Effects) {
         let step = Step { node: machine.node(), machine, effects };
         if let Some(news) = self.facts.follow(&step) {
@@ -178,7 +178,7 @@ impl Judge for Checks {
         }
     }
 
-    /// A message arrived and its receiver has taken it.
+    /// A server has accepted a message.
     fn received(&mut self, from: Node, to: Node, message: &engine::Message) {
         if let Message::Raft(message) = message.etcd() {
             let received = Received { from, to, msg_type: message.msg_type };
@@ -186,9 +186,11 @@ impl Judge for Checks {
         }
     }
 
-    /// Whether it is up to these servers alone who leads. It is not while they follow one that is none
-    /// of them; nor while nobody leads, and of those that campaign without asking first (`hasty`)
-    /// one could not win: each time that chance lets it come first, the others start waiting again.
+    /// Whether these servers can decide the leadership on their own. They cannot in two cases:
+    ///
+    /// - They follow a leader outside the group.
+    /// - There is no leader, and a server that campaigns without pre-vote (`hasty`) cannot win. Whenever that server
+    ///   times out first, it resets the other servers' election timers.
     fn is_on_its_own(&self, quorum: &[Node], hasty: &[Node]) -> bool {
         let of = |nodes: &[Node]| nodes.iter().map(|node| self.facts.shadows.of(*node)).collect();
         let (shadows, hasty): (Vec<&Shadow>, Vec<&Shadow>) = (of(quorum), of(hasty));
@@ -207,7 +209,7 @@ impl Judge for Checks {
             && (is_led || all_could_win)
     }
 
-    /// The servers that are left alone; whether they are a quorum is found out here.
+    /// Takes the fault-free servers, and determines whether they are a quorum.
     fn look_at_quorum(&mut self, alone: LeftAlone) {
         let LeftAlone { quorum, .. } = &alone;
         let Facts { shadows, configurations, .. } = &self.facts;
@@ -251,27 +253,27 @@ impl Judge for Checks {
         self.look(|every, facts, found| every.watch_heard(facts, stream, response, found));
     }
 
-    /// The run is at its end; it is looked at once.
+    /// Runs the end-of-run checks once.
     fn finish(&mut self, machines: &[Machine]) {
         if !std::mem::replace(&mut self.is_finished, true) {
             self.look(|every, facts, found| every.at_end(facts, machines, found));
         }
     }
 
-    // ---- what a world asks ----
+    // ---- queries ----
 
-    /// The term of the entry that a server's log has at an index; of one that is down, had last.
+    /// The term of a server's entry at an index. For a server that is down, uses its last known log.
     fn term_of(&self, node: Node, index: u64) -> Option<u64> {
         Some(self.facts.shadows.of(node).log.term(index)).filter(|term| *term > 0)
     }
 
-    /// Whether what a client asked for is committed and changed a key.
+    /// Whether a client's request is committed and changed a key.
     fn took_effect(&self, request: u64) -> bool {
         self.facts.replay.placed(request).is_some_and(|placed| placed.effect.modified)
     }
 
-    /// Whether there can be no leader any more: all members that run would need the vote of one that was
-    /// removed, since they never learned that its removal is committed. Real clusters stay so as well.
+    /// Whether no leader can be elected any more, because all running members need the vote of a removed member. They
+    /// never learned that the removal was committed. Real clusters get stuck in the same way.
     fn needs_removed_member(&self) -> bool {
         let Facts { shadows, configurations, .. } = &self.facts;
         let is_member = |shadow: &Shadow| configurations.has_member(shadow.member_id);
@@ -284,7 +286,7 @@ impl Judge for Checks {
         first.is_some_and(needs_others) && members.all(needs_others)
     }
 
-    /// Whether an order explains what clients saw so far.
+    /// Whether the client history so far is linearizable.
     fn linearizable(&self) -> Result<(), Phrase> {
         let mut found = Found::new();
         self.every.history.decide(&mut found);
@@ -296,7 +298,7 @@ impl Judge for Checks {
     }
 }
 
-/// Whether a promise can only be judged beside the committed log, applied from its beginning.
+/// Whether checking an invariant requires replaying the committed log from its start.
 fn needs_replay(promise: Promise) -> bool {
     match promise.info().group {
         PromiseGroup::Watch | PromiseGroup::Lease => true,

@@ -1,9 +1,9 @@
-//! A leader that a quorum hears stays leader, unless it is asked to hand over or is removed.
+//! Checks that a leader that reaches a quorum stays leader, unless it transfers leadership or is removed.
 //!
-//! Servers that do not hear it campaign in vain: whoever hears a leader ignores them, and their
-//! terms. That holds once the leader has been heard; a candidate may be under way when another one
-//! wins. A server that comes back from elsewhere may bring a later term along, so nothing is judged
-//! soon after a disturbance either.
+//! Servers that cannot reach the leader campaign in vain, because servers that hear from a leader ignore their vote
+//! requests and terms. This holds only once the leader's messages have arrived: a campaign may be in progress when
+//! another server wins. A server that rejoins may also bring a higher term, so the check pauses after every
+//! disturbance.
 
 use phrase::say;
 use raft::MessageType;
@@ -14,7 +14,7 @@ use super::{Check, LeftAlone, Received};
 use crate::check::{Found, PATIENCE_ELECTIONS, Promise};
 use crate::scenario::Node;
 
-/// A leader, and the time from which on it must not lose leadership.
+/// A leader, and the time after which it must not lose leadership.
 #[derive(Clone, Copy, Debug)]
 struct Leader {
     node: Node,
@@ -22,10 +22,10 @@ struct Leader {
     safe_ns: u64,
 }
 
-/// See the module's head.
+/// The state of the stable-leader check.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Leadership {
-    /// When the cluster has been left alone for long enough.
+    /// The time at which the cluster has been fault-free for long enough.
     settled_ns: Option<u64>,
     leader: Option<Leader>,
 }
@@ -51,8 +51,8 @@ impl Check for Leadership {
         });
     }
 
-    /// A campaign against a leader that has settled puts the promise to the test. A handover may come
-    /// long after a client asked for it.
+    /// A campaign against a settled leader exercises the invariant. A leadership transfer may happen long after a
+    /// client requested it.
     fn received(&mut self, facts: &Facts, received: &Received, found: &mut Found) {
         if received.msg_type == MessageType::TimeoutNow {
             self.disturbed();
@@ -71,7 +71,7 @@ impl Check for Leadership {
     }
 }
 
-/// A leader leads no more, and nothing was done to the cluster.
+/// Checks a leader that lost leadership in a fault-free period.
 fn judge(facts: &Facts, deposed: Leader, found: &mut Found) {
     let Leader { node, term, safe_ns } = deposed;
     let shadow = facts.shadows.of(node);

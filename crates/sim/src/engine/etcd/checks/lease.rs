@@ -1,8 +1,8 @@
-//! Leases: L1 to L6.
+//! Checks the lease invariants, L1 to L6.
 //!
-//! The server that proposed an entry, and what its clock showed then, decide whether it may end a lease. The stores of
-//! the servers that applied the entry show what the lease takes with it. The clock is that of the process: skewed or set
-//! forward, it counts as it is.
+//! Whether an entry may revoke a lease depends on the server that proposed it, and on that server's clock at the time.
+//! The stores of the servers that applied the entry show which keys were deleted. The checks use the process's own
+//! clock, including any skew or jump.
 
 use etcd::mvcc::{Backend, KeyRange, RangeOptions, Store};
 use etcd::request::{LeaseKeepAliveReply, LeaseTimeToLiveReply, Reply, Request};
@@ -20,20 +20,20 @@ use crate::engine::AnswerBody;
 use crate::engine::etcd::call;
 use crate::scenario::{Node, SECOND_NS};
 
-/// One server's clock, and since when each lease runs by it.
+/// One server's clock, and each lease's start time on that clock.
 #[derive(Clone, Debug, Default)]
 struct Clock {
     now_ns: u64,
     boots: u32,
-    /// When it began to lead.
+    /// When the server became leader.
     leads_since_ns: u64,
-    /// Grants and renewals since.
+    /// The time of each lease's last grant or renewal since then.
     started_ns: SharedMap<i64, u64>,
-    /// What checkpoints had said then.
+    /// The lease checkpoints when the server became leader.
     checkpoints: SharedMap<i64, Checkpoints>,
 }
 
-/// Something that a server proposed of its own.
+/// A proposal that a server made without a client request.
 #[derive(Clone, Debug)]
 struct Own {
     node: Node,
@@ -42,34 +42,34 @@ struct Own {
     clock: Clock,
 }
 
-/// What an entry that ended a lease did.
+/// The effect of an entry that revoked a lease.
 #[derive(Clone, Copy, Debug)]
 struct End {
     lease: i64,
     revision: i64,
 }
 
-/// What is remembered of leases.
+/// The state of the lease checks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Leases {
     clocks: Map<Node, Clock>,
-    /// By proposal.
+    /// Keyed by proposal ID.
     own: SharedMap<u64, Own>,
-    /// By the entry that made it.
+    /// Granted leases, keyed by entry index.
     granted: SharedMap<u64, i64>,
-    /// By the entry that ended it.
+    /// Revoked leases, keyed by entry index.
     ended: SharedMap<u64, End>,
-    /// The last entry that ended a lease.
+    /// The last entry that revoked each lease.
     ended_at: SharedMap<i64, u64>,
-    /// Seconds that leases were granted, also of those that ended.
+    /// Each lease's granted TTL in seconds, including revoked leases.
     ttls: SharedMap<i64, i64>,
-    /// The newest committed entry when a request was asked.
+    /// The commit index when each request was sent.
     asked: SharedMap<u64, u64>,
-    /// How many checkpoints there were of a lease when a client last asked to keep it alive.
+    /// Each lease's checkpoint count when a client last sent a keep-alive.
     kept: SharedMap<i64, u64>,
-    /// What a leader that begins adds to the time of each lease.
+    /// The time that a new leader adds to every lease.
     extension_ns: u64,
-    /// The leader of a quorum that is left alone, its term, and since when.
+    /// The leader of the fault-free quorum, its term, and the start of that period.
     alone: Option<(Node, u64, u64)>,
 }
 
@@ -92,7 +92,7 @@ impl Check for Leases {
         }
     }
 
-    /// L4, L5.
+    /// Checks keep-alive and time-to-live responses: L4 and L5.
     fn answered(&mut self, facts: &Facts, answered: &Answered<'_>, found: &mut Found) {
         let AnswerBody::Etcd(reply) = &answered.answer.body else { return };
         match reply {
@@ -110,8 +110,8 @@ impl Check for Leases {
         self.asked.remove(&ended.request);
     }
 
-    /// L6: a leader that nothing disturbs has time to end what has expired. It is looked at each time that this time is
-    /// over.
+    /// Checks L6: an undisturbed leader gets a grace period to revoke expired leases. The check runs at the end of each
+    /// such period.
     fn left_alone(&mut self, facts: &Facts, alone: &LeftAlone, found: &mut Found) {
         let mut quorum = alone.quorum.iter().map(|node| facts.shadows.of(*node));
         let leader = quorum.find(|one| one.now.leads()).map(|one| (one.node, one.now.term));
@@ -136,7 +136,7 @@ impl Check for Leases {
 }
 
 impl Leases {
-    /// Takes up a server's clock, and what it proposes of its own.
+    /// Records a server's clock and the proposals that it makes without a client request.
     fn follow(
         &mut self,
         shadow: &Shadow,
@@ -168,7 +168,7 @@ impl Leases {
         }
     }
 
-    /// A committed entry: L1 and L2.
+    /// Checks L1 and L2 for a committed entry.
     fn replayed(
         &mut self,
         replayed: &Replayed,
@@ -216,14 +216,14 @@ impl Leases {
         });
     }
 
-    /// L6: whether a leader has ended all leases whose time was over so long ago, by its clock.
+    /// Checks L6: the leader has revoked all leases that expired more than `patience_ns` ago by its clock.
     fn all_end(&self, open: &SharedSet<i64>, node: Node, patience_ns: u64, found: &mut Found) {
         let Some(clock) = self.clocks.get(&node) else { return };
         let late = open.iter().find_map(|lease| {
             let ttl_s = self.ttls.get(lease)?.unsigned_abs();
             let started_ns = clock.started_ns.get(lease).copied();
             let since_ns = started_ns.unwrap_or(clock.leads_since_ns + self.extension_ns);
-            // No lease is granted less than one and a half of these.
+            // The minimum TTL is 1.5 times `extension_ns`.
             let ends_ns = since_ns + (ttl_s * SECOND_NS).max(2 * self.extension_ns);
             (ends_ns + patience_ns < clock.now_ns).then_some((*lease, ttl_s, ends_ns))
         });
@@ -240,8 +240,8 @@ impl Leases {
         });
     }
 
-    /// What a server applied: L3, and since when leases run there. Those that an earlier leader
-    /// granted run since this one leads, also if it applies the grant only then.
+    /// Checks L3 for the entries that a server applied, and records when its leases started. A lease granted by an
+    /// earlier leader starts when this server became leader, even if it applies the grant later.
     fn applied(&mut self, shadow: &Shadow, step: &Step<'_>, found: &mut Found) {
         for event in step.told() {
             let EtcdEvent::Applied { index, revision, .. } = event else { continue };
@@ -298,7 +298,7 @@ impl Leases {
         let noted = self.checkpointed(node, lease, facts);
         let had = noted.unwrap_or(reply.granted_ttl);
         if reply.ttl <= had.saturating_add(extension) {
-            // What was granted bounds it anyway: only a checkpoint puts the promise to the test.
+            // The granted TTL is always an upper bound, so only a checkpoint exercises the invariant.
             if noted.is_some() {
                 found.looked(Promise::L5);
             }
@@ -312,8 +312,7 @@ impl Leases {
         found.broken(Promise::L5, &[node], 0, &[answered.request], detail);
     }
 
-    /// What a checkpoint had left of a lease when its leader began, if the lease can have got no
-    /// more since.
+    /// A lease's checkpointed TTL when its leader took over, unless the lease may have been renewed since.
     fn checkpointed(&self, node: Node, lease: i64, facts: &Facts) -> Option<i64> {
         let clock = self.clocks.get(&node)?;
         let had = clock.checkpoints.get(&lease).filter(|had| had.last_s > 0)?;
@@ -325,7 +324,7 @@ impl Leases {
     }
 }
 
-/// L3.
+/// Checks L3: a revoked lease has no keys left.
 fn keys_are_gone<B: Backend>(
     node: Node,
     store: &Store<B>,
@@ -363,8 +362,8 @@ mod tests {
 
     const LEADER: Node = Node(1);
 
-    /// Lease 7 of 5 s is granted by entry 1 at 10 s, and ended by entry 2, which the leader of term
-    /// 3 proposed at that time; the entry is of that term.
+    /// Entry 1 grants lease 7 with a TTL of 5 s at time 10 s. Entry 2, in term `of_term`, revokes it. The leader of
+    /// term 3 proposed entry 2 at `at_s`.
     fn ended(at_s: u64, of_term: u64) -> (Leases, Vec<Promise>) {
         let (mut leases, mut replay, mut found) = (Leases::default(), Replay::new(), Found::new());
         let mut next = |leases: &mut Leases, term, request: InternalRaftRequest| {
@@ -445,7 +444,7 @@ mod tests {
         assert_eq!(said(50, &left(6)), [Promise::L5], "more than it was granted");
     }
 
-    /// A leader of lease 7, of 60 s, of which a checkpoint left 20 before it began to lead.
+    /// A leader with lease 7. Its TTL is 60 s, and a checkpoint before the leader took over left 20 s.
     fn checkpointed() -> (Leases, Facts) {
         let mut facts = Facts::new(World::new(ClusterSpec::default()).machines());
         facts.shadows.of_mut(LEADER).now = Stand { role: Role::Leader, ..Stand::default() };

@@ -1,15 +1,15 @@
-//! Progress: a quorum that runs, hears each other and is left alone has, after a while, a leader
-//! that commits in its own term; what was in its log a while ago is committed, and applied by all
-//! that follow it; and if clients write, some write of theirs is answered, and none waits for longer than two elections
-//! take.
+//! Checks liveness. After a while, a quorum that is running, connected and fault-free must meet these conditions:
 //!
-//! The clock of this check starts again with every disturbance and every handover that a client asks
-//! for; servers and links outside of the quorum may stay broken, since that is what quorums are
-//! for. Under a partial partition another leader has other servers around it: that alone is no
-//! disturbance, so that leaders that replace each other forever are found.
+//! - It has a leader that commits in its own term.
+//! - The entries that the leader had a while ago are committed, and applied by all its followers.
+//! - If clients write, some write gets a response, and no write waits longer than two elections.
 //!
-//! A server serves clients once it has published its name, and tries that again only after a request
-//! timeout, which may be longer than the quorum's time: what it lets wait until then is not counted.
+//! The timer restarts at every disturbance and at every leadership transfer that a client requests. Servers and links
+//! outside the quorum may stay broken. Under a partial partition, a new leader may be connected to different servers.
+//! That does not count as a disturbance, so the check finds leaders that depose each other forever.
+//!
+//! A server serves clients only after it has published its name. It retries publishing after a request timeout, which
+//! may be longer than the quorum's deadline. Requests that wait for this are not counted.
 
 use etcd::request::{Request, RequestError};
 use etcd::server::ServerEvent as EtcdEvent;
@@ -25,30 +25,30 @@ use crate::engine::etcd::{Command, call};
 use crate::machine::Certainty;
 use crate::scenario::Node;
 
-/// Election timeouts that a change of leaders may take: up to two until somebody campaigns, and as many
-/// each time that the votes are split, which two servers that do not ask first manage twice.
+/// The election timeouts allowed for a leader change: up to two until a server campaigns, and two more for each split
+/// vote. Two servers without pre-vote can split the vote twice.
 const SETTLING_ELECTIONS: u64 = 6;
-/// Election timeouts in which a leader that is left alone answers a write.
+/// The election timeouts within which an undisturbed leader must respond to a write.
 const ANSWER_ELECTIONS: u64 = 2;
 
-/// See the module's head.
+/// The state of the liveness check.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Liveness {
     quorum: Vec<Node>,
-    /// When the quorum began to be left alone, and how long logs were then.
+    /// The start of the quorum's fault-free period. `last_index` is the log length at that time.
     since_ns: u64,
     last_index: u64,
-    /// The leader, its term, and since when it leads.
+    /// The leader and its term.
     leading: Option<(Node, u64)>,
     leading_since_ns: u64,
-    /// Since when writes are answered, as elections are over.
+    /// The time from which elections are over and writes must get a response.
     serves_since_ns: u64,
-    /// How long an answer may take then.
+    /// The time allowed for a response from then on.
     answers_ns: u64,
-    /// Whether a write that began later was answered, and the first that was not.
+    /// Whether a write sent after that time got a response. `unserved` is the first write that did not.
     is_served: bool,
     unserved: Option<u64>,
-    /// The first that waited in vain although others were answered: the next write may set such a one free.
+    /// The first write that timed out although others got a response. A later write may unblock such a write.
     hung: Option<u64>,
     /// Servers that serve clients.
     serving: Set<Node>,
@@ -105,7 +105,7 @@ impl Check for Liveness {
         }
     }
 
-    /// An answer of whatever kind will do; what is lost or dropped has none.
+    /// Any response counts, including an error. A lost or dropped request has no response.
     fn ended(&mut self, _: &Facts, ended: &Ended<'_>, found: &mut Found) {
         let writes =
             matches!(ended.command, Command::Put(_) | Command::Delete(_) | Command::Txn(_));
@@ -146,8 +146,8 @@ impl Liveness {
         self.answers_ns = patience_ns / PATIENCE_ELECTIONS * ANSWER_ELECTIONS;
     }
 
-    /// When progress is demanded. Where leadership was handed over or given up just now there is time
-    /// for elections, but not again and again.
+    /// The deadline for progress. If the leader has just transferred leadership or stepped down, the deadline allows
+    /// for elections, but not repeatedly.
     fn due_ns(&self, patience_ns: u64) -> u64 {
         let due_ns = self.since_ns + patience_ns;
         let settled_ns = self.leading_since_ns + settling_ns(patience_ns);
@@ -200,8 +200,8 @@ mod tests {
 
     const PATIENCE_NS: u64 = 12 * SECOND_NS;
 
-    /// Two servers, one leading, each with two entries applied up to so many; a write is answered
-    /// so while they are left alone.
+    /// Runs a fault-free leader and follower with two entries each. `applied` has their applied indexes, and `answer`
+    /// is the response to a write.
     fn left_alone(applied: [u64; 2], answer: Option<&Answer>) -> Vec<String> {
         let mut facts = Facts::new(World::new(ClusterSpec::default()).machines());
         let quorum = vec![Node(1), Node(2)];

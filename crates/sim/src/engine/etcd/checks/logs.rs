@@ -1,4 +1,4 @@
-//! What is in the logs and what is committed: R2, R3, R5, R6, R7, R9, R10.
+//! Checks the log and commit invariants: R2, R3, R5, R6, R7, R9 and R10.
 
 use ordered::SharedMap;
 use phrase::say;
@@ -10,10 +10,10 @@ use super::{Check, Step};
 use crate::check::{Found, Promise};
 use crate::scenario::Node;
 
-/// Term of the entries that every server of a new cluster begins with, without a message.
+/// The term of the bootstrap entries, which every server of a new cluster writes on its own.
 const FOUNDING_TERM: u64 = 1;
 
-/// What is remembered of logs beyond what is known of them.
+/// The state of the log checks, in addition to the shared facts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Logs {
     /// The chain of every entry that was ever in a log, by index and term.
@@ -49,7 +49,7 @@ impl Check for Logs {
 }
 
 impl Logs {
-    /// R3.
+    /// Checks R3, log matching.
     fn matches(&mut self, shadow: &Shadow, found: &mut Found) {
         let old = shadow.cut_to.unwrap_or(shadow.before.last_index);
         let from = if shadow.recovered.is_some() { shadow.now.sentinel } else { old };
@@ -74,7 +74,7 @@ impl Logs {
     }
 }
 
-/// R2.
+/// Checks R2: a leader only appends.
 fn only_appended(shadow: &Shadow, found: &mut Found) {
     let (before, now, node) = (shadow.before, shadow.now, shadow.node);
     let leads_on = before.leads() && now.leads() && before.term == now.term;
@@ -86,7 +86,7 @@ fn only_appended(shadow: &Shadow, found: &mut Found) {
     }
 }
 
-/// R9.
+/// Checks R9: term and commit index never decrease.
 fn went_on(shadow: &Shadow, found: &mut Found) {
     let (before, now, node) = (shadow.before, shadow.now, shadow.node);
     if now == before {
@@ -109,7 +109,7 @@ fn went_on(shadow: &Shadow, found: &mut Found) {
     });
 }
 
-/// R5, as far as something was known to be committed before.
+/// Checks R5 for the entries that were known to be committed before this step.
 fn is_committed_prefix(shadow: &Shadow, committed: &Log, before: u64, found: &mut Found) {
     let Shadow { node, now, log, .. } = shadow;
     let known = before.min(now.commit);
@@ -131,7 +131,7 @@ fn first_difference(one: &Log, other: &Log, last: u64) -> u64 {
     (1..=last).find(|index| one.get(*index) != other.get(*index)).unwrap_or(last)
 }
 
-/// R10, where entries of earlier terms were still to be committed.
+/// Checks R10, if entries from earlier terms were still uncommitted.
 fn commits_own_term(shadow: &Shadow, found: &mut Found) {
     let (before, now, node) = (shadow.before, shadow.now, shadow.node);
     let of = shadow.log.term(now.commit);
@@ -143,7 +143,7 @@ fn commits_own_term(shadow: &Shadow, found: &mut Found) {
     });
 }
 
-/// R7.
+/// Checks R7: a committed entry is durable on a quorum.
 fn commit_is_durable(facts: &Facts, leader: &Shadow, found: &mut Found) {
     let Facts { shadows, configurations, .. } = facts;
     let (now, node) = (leader.now, leader.node);
@@ -156,13 +156,13 @@ fn commit_is_durable(facts: &Facts, leader: &Shadow, found: &mut Found) {
     });
 }
 
-/// R6, for a server that has applied every change of members: who replays its log knows a part of
-/// them, and who joins hears of a commit index before it knows any.
+/// Checks R6, but only for a server that has applied every membership change. A server that is replaying its log has
+/// applied only some, and a joining server learns a commit index before it learns any.
 fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, found: &mut Found) {
     let index = shadows.committed.last_index();
     let is_change = |index| shadows.committed.get(index).is_some_and(|entry| entry.is_change);
     let knows_all = !(shadows.of(node).now.applied + 1..=index).any(is_change);
-    // Members whose directories nobody had when this world began are on no machine, and may hold anything.
+    // If the run began without some members' data directories, those members are on no machine and may have any log.
     let are_all_here = conf.voters.len() <= shadows.iter().count();
     let is_founded = shadows.committed.term(index) > FOUNDING_TERM && !conf.voters.is_empty();
     if !(is_founded && knows_all && are_all_here) {
@@ -176,7 +176,7 @@ fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, found: &mut Fou
     });
 }
 
-/// Whether no quorum can be made of those for which it is not true.
+/// Whether every possible quorum includes a server that matches `is`.
 fn every_quorum_has_one(shadows: &Shadows, conf: &ConfState, is: impl Fn(&Shadow) -> bool) -> bool {
     let blocks = |voters: &[u64]| {
         let no = voters.iter().filter(|id| !shadows.of_member(**id).is_some_and(&is)).count();
@@ -193,7 +193,7 @@ mod tests {
     use crate::scenario::ClusterSpec;
     use crate::world::World;
 
-    /// A server between two stands, of one life.
+    /// A server that went from `before` to `now` without a restart.
     fn moved(before: Stand, now: Stand, cut_to: Option<u64>) -> Shadow {
         let world = World::new(ClusterSpec::default());
         let mut shadow = Shadows::new(world.machines()).of(Node(1)).clone();

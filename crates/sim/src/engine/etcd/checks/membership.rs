@@ -1,4 +1,4 @@
-//! Changes of the configuration: C1, C2, C5, C6.
+//! Checks the membership change invariants: C1, C2, C5 and C6.
 
 use etcd::server::{ServerEvent as EtcdEvent, View};
 use ordered::Map;
@@ -13,7 +13,7 @@ use crate::check::{Found, Promise};
 use crate::machine::Machine;
 use crate::scenario::Node;
 
-/// What is remembered of changes.
+/// The state of the membership checks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Membership {
     /// The last index that the leader of a term inherited.
@@ -38,7 +38,7 @@ impl Check for Membership {
         }
     }
 
-    /// C6: a message of a server that was removed, and what it did to its receiver.
+    /// Checks C6: a removed server's vote request must not raise the term of a server that has a leader.
     fn received(&mut self, facts: &Facts, received: &Received, found: &mut Found) {
         let Received { from, to, msg_type } = *received;
         let is_campaign = matches!(msg_type, MessageType::Vote | MessageType::PreVote);
@@ -67,8 +67,8 @@ impl Check for Membership {
 }
 
 impl Membership {
-    /// C2, as long as a leader has not committed what it inherited. In place of a change that is proposed
-    /// then it writes an empty entry.
+    /// Checks C2 until a leader has committed its inherited entries. Until then, the leader replaces a proposed change
+    /// with an empty entry.
     fn proposes(&mut self, shadow: &Shadow, machine: &Machine, found: &mut Found) {
         let (before, now, node) = (shadow.before, shadow.now, shadow.node);
         if !now.leads() {
@@ -91,8 +91,8 @@ impl Membership {
                 }
                 continue;
             }
-            // Raft's word for applied is handed out, which is what is committed: a store may be busy.
-            // What it committed in this step may have come before the proposal.
+            // For raft, an entry is applied once it is handed to the store, which may be busy. So compare the commit
+            // index. A commit in this step may have preceded the proposal.
             found.look(Promise::C2, now.commit >= inherited, &[node], index, || {
                 say!(
                     "{node}, leader in term {}, proposed a membership change in entry {index} with commit index \
@@ -105,11 +105,11 @@ impl Membership {
     }
 }
 
-/// C1.
+/// Checks C1: the quorums of consecutive configurations intersect.
 fn came_into_force(node: Node, index: u64, facts: &Facts, found: &mut Found) {
     let Facts { shadows, configurations, .. } = facts;
     let (before, now) = (configurations.at(index - 1), configurations.at(index));
-    // The members that a cluster begins with are added one by one before it is one.
+    // The initial members are added one by one during bootstrap, before the cluster exists.
     let (Some(before), Some(conf)) = (before, now) else { return };
     found.look(Promise::C1, intersect(before, conf), &[node], index, || {
         let (before, now) = (describe::members(shadows, before), describe::members(shadows, conf));
@@ -117,7 +117,7 @@ fn came_into_force(node: Node, index: u64, facts: &Facts, found: &mut Found) {
     });
 }
 
-/// C5, where a snapshot came from a leader, which has the entry that the receiver never wrote.
+/// Checks C5 for a received snapshot. Only the leader has the entry, since the receiver never wrote it.
 fn installed(facts: &Facts, shadow: &Shadow, machine: &Machine, found: &mut Found) {
     let (node, applied) = (shadow.node, shadow.now.applied);
     let conf = view(machine).and_then(View::conf_state);
@@ -133,7 +133,7 @@ fn installed(facts: &Facts, shadow: &Shadow, machine: &Machine, found: &mut Foun
     });
 }
 
-/// C5, where a snapshot leaves.
+/// Checks C5 for a snapshot that is being sent.
 fn leaves(node: Node, snapshot: &raft::Snapshot, facts: &Facts, found: &mut Found) {
     let (index, conf) = (snapshot.metadata.index, &snapshot.metadata.conf_state);
     let Some((change, expected)) = facts.configurations.change_at(index) else { return };
@@ -144,14 +144,14 @@ fn leaves(node: Node, snapshot: &raft::Snapshot, facts: &Facts, found: &mut Foun
     });
 }
 
-/// The entry that removed a member, for who has applied entries up to there. Who joined later than that
-/// is a stranger to it, but not removed.
+/// The entry that removed a member, as seen by a server with this applied index. A member that joined after that index
+/// is unknown to the server, but not removed.
 fn known_removal(configurations: &Configurations, member: u64, applied: u64) -> Option<u64> {
     let entry = configurations.removal_of(member);
     (1..=applied).contains(&entry).then_some(entry)
 }
 
-/// Whether every quorum of one has a member in every quorum of the other.
+/// Whether every quorum of one configuration overlaps every quorum of the other.
 fn intersect(one: &ConfState, other: &ConfState) -> bool {
     let halves = |conf: &ConfState| [conf.voters.clone(), conf.voters_outgoing.clone()];
     let majorities_meet = |one: &[u64], other: &[u64]| {

@@ -1,16 +1,15 @@
-//! What etcd's clusters are held to, looked at after every event.
+//! Checks etcd's invariants after every event.
 //!
 //! ```text
-//! world ─→ Facts    what is known of the cluster: logs, members, the committed log replayed
+//! world ─→ Facts    the shared cluster state: logs, members, the replayed committed log
 //!            ↓
-//!          Check    one file a group of promises; the table below has them all
+//!          Check    one file per group of invariants, listed in the table below
 //!            ↓
-//!          Found    violations, and how often each promise was looked at
+//!          Found    violations, and how often each invariant was exercised
 //! ```
 //!
-//! Facts are followed first and judged by nobody; then every check looks, with its own memory and
-//! never at another check. A new one is a file and a line of the table; what it promises has its
-//! rows in the table of `promise`.
+//! The facts are updated first. Then each check runs with its own state, and never reads another check. To add a check,
+//! add a file and a line in the table below, and list its invariants in the table in `promise`.
 
 #![allow(
     clippy::wildcard_enum_match_arm,
@@ -44,14 +43,14 @@ macro_rules! checks {
             $($file: $file::$check,)*
         }
 
-        /// The promises that some check reports on, in their order.
+        /// The invariants that these checks cover, in table order.
         fn promises() -> Vec<Promise> {
             const REPORTED: &[&[Promise]] = &[$(&[$(Promise::$promise,)*],)*];
             let is_one = |promise: &Promise| REPORTED.iter().any(|all| all.contains(promise));
             PROMISES.iter().copied().filter(is_one).collect()
         }
 
-        /// Each file, its text, and what it reports on.
+        /// Each check's file name, source text and invariants.
         #[cfg(test)]
         const FILES: &[(&str, &str, &[Promise])] = &[$((
             stringify!($file),

@@ -1,10 +1,10 @@
-//! Requests and replies as operations on numbered keys and values, for the search of an order.
+//! Converts requests and responses to operations on numbered keys and values, for the linearizability search.
 //!
-//! A compare of revisions becomes one of values, since each revision of a key has one value that
-//! some reply told of; one that nobody told of says nothing. A key on a lease may be deleted when
-//! that one ends: an operation of unknown outcome that sees exactly the value put with the lease.
+//! A revision comparison becomes a value comparison, using the value that some response returned for that revision of
+//! the key. If no response returned the revision, the comparison is ignored. A key with a lease may be deleted when the
+//! lease ends. That is modeled as an operation with unknown outcome that sees exactly the value put with the lease.
 //!
-//! If a key gets the same value twice, that value no longer identifies a revision, so a compare with it is left out.
+//! If a key gets the same value twice, that value no longer identifies a revision, so a comparison with it is left out.
 
 use ordered::{Map, Set};
 
@@ -39,7 +39,7 @@ impl Names {
         *self.values.get_or_insert_with(value.clone(), || next)
     }
 
-    /// Gives numbers to all that an operation names or shows.
+    /// Assigns numbers to all keys and values in a request and its response.
     pub(super) fn learn(&mut self, request: Option<&Request>, reply: Option<&Reply>) {
         match request {
             Some(Request::Put(put)) => {
@@ -105,7 +105,7 @@ impl Names {
         }
     }
 
-    /// The ways in which an operation can have gone; `None` for what the search leaves out.
+    /// The possible outcomes of an operation; `None` if the search excludes it.
     pub(super) fn branches(
         &mut self,
         request: &Request,
@@ -203,7 +203,7 @@ impl Names {
         Branch { sees, writes: self.writes(&txn.success, responses) }
     }
 
-    /// One of the compares did not hold; if nothing is known of one of them, nothing is seen.
+    /// The branches in which a comparison failed. If any comparison is unknown, the failure reveals nothing.
     fn failures(&mut self, txn: &Txn, responses: &[OperationReply]) -> Vec<Branch> {
         let writes = self.writes(&txn.failure, responses);
         let known: Set<Option<(u32, Value, bool)>> = txn
@@ -226,7 +226,7 @@ impl Names {
         known.into_iter().flatten().map(|one| branch(vec![opposite(one)])).collect()
     }
 
-    /// What a compare that holds says of its key, as far as values can say it.
+    /// The key value that a successful comparison implies, if it can be expressed as a value.
     fn compared(&self, compare: &Compare) -> Option<(Key, Sees)> {
         let key = *self.keys.get(&compare.key).filter(|_| compare.range_end.is_empty())?;
         let value = match &compare.target {

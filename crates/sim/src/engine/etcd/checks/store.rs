@@ -1,8 +1,7 @@
-//! Every server's store against the model: M1, M2, M4, M5, M6, M7; and its file: M8.
+//! Checks each server's store against the model (M1, M2, M4, M5, M6, M7), and checks its database file (M8).
 //!
-//! Revisions are compared entry by entry; whole stores when a server has finished a compaction and
-//! at the end of a run; pages whenever a file is taken up (what a crash has left of it, or what a
-//! leader sent), and at the end.
+//! Revisions are compared after each entry. Whole stores are compared after a compaction and at the end of a run. Pages
+//! are checked whenever a server loads a file, after a crash or from a leader's snapshot, and at the end.
 
 use bytes::Bytes;
 use etcd::bolt::File;
@@ -21,15 +20,15 @@ use crate::check::{Found, Promise};
 use crate::machine::Machine;
 use crate::scenario::Node;
 
-/// Least distance of the revisions at which hashes are compared.
+/// The minimum number of revisions between two hash comparisons.
 const HASH_EVERY: i64 = 64;
 
-/// What is remembered of stores.
+/// The state of the store checks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Stores {
-    /// Entries that each server's store had when it was taken up: they change nothing any more.
+    /// The consistent index of each server's store when it was loaded. Entries up to that index are not applied again.
     restored: Map<Node, u64>,
-    /// Where each server's hash is taken next.
+    /// The revision at which each server's hash is computed next.
     next_hash: Map<Node, i64>,
     /// By revision and compact revision.
     hashes: Map<(i64, i64), (u32, Node)>,
@@ -57,7 +56,7 @@ impl Check for Stores {
         self.hash(node, store, found);
     }
 
-    /// The process began anew: so do its revisions.
+    /// Revisions are tracked from scratch after a restart.
     fn stopped(&mut self, node: Node) {
         self.next_hash.remove(&node);
     }
@@ -72,7 +71,7 @@ impl Check for Stores {
 }
 
 impl Stores {
-    /// M2: the store that came back, or came from a leader, is that of the index which it says.
+    /// Checks M2: a store loaded from disk or from a leader's snapshot matches its consistent index.
     fn restored(
         &mut self,
         node: Node,
@@ -93,7 +92,7 @@ impl Stores {
         });
     }
 
-    /// M1.
+    /// Checks M1: each entry produces the expected revision.
     fn applied(
         &self,
         node: Node,
@@ -110,7 +109,7 @@ impl Stores {
         });
     }
 
-    /// M5.
+    /// Checks M5: equal revisions have equal hashes.
     fn hash(&mut self, node: Node, store: &Store<DiskBackend>, found: &mut Found) {
         let revision = store.revision();
         let next = self.next_hash.get_or_insert_with(node, || HASH_EVERY);
@@ -118,7 +117,7 @@ impl Stores {
             return;
         }
         let at = *next;
-        // Farther apart as history grows, so that the whole costs no more than the history.
+        // Hash less often as the history grows, so that the total cost stays linear in the history.
         *next = (at + at / 4 + HASH_EVERY).max(revision - revision % HASH_EVERY + HASH_EVERY);
         self.compare_hash(node, store, at, found);
     }
@@ -158,10 +157,10 @@ impl Stores {
     }
 }
 
-/// M4.
+/// Checks M4 after a compaction.
 fn compacted(node: Node, store: &Store<DiskBackend>, model: &Model, found: &mut Found) {
     let at = store.compact_revision();
-    // A read at revision 0 is one of now.
+    // A read at revision 0 means the current revision.
     if at > 0 {
         equals_model(Promise::M4, node, store, model, at, found);
     }
@@ -178,7 +177,7 @@ fn compacted(node: Node, store: &Store<DiskBackend>, model: &Model, found: &mut 
     }
 }
 
-/// Whether the store holds what the model does at a revision.
+/// Checks that the store matches the model at a revision.
 fn equals_model(
     promise: Promise,
     node: Node,
@@ -203,7 +202,7 @@ fn equals_model(
     });
 }
 
-/// M8.
+/// Checks M8: every page is either reachable or free.
 fn pages(node: Node, file: &File, found: &mut Found) {
     let check = file.check();
     let first = check.problems.first();
@@ -213,9 +212,9 @@ fn pages(node: Node, file: &File, found: &mut Found) {
     });
 }
 
-/// M7.
+/// Checks M7: an index rebuilt from the backend equals the live index.
 fn rebuilt(node: Node, store: &Store<DiskBackend>, found: &mut Found) {
-    // A store that is taken up goes on with its compaction, and writes.
+    // Restoring a store resumes its compaction, which writes to the backend.
     if store.compactions().next().is_some() || store.backend().busy().is_some() {
         return;
     }
@@ -233,7 +232,7 @@ fn rebuilt(node: Node, store: &Store<DiskBackend>, found: &mut Found) {
     });
 }
 
-/// Each key with all its revisions that can be asked for: what is compacted may differ.
+/// Each key with all its readable revisions. Compacted revisions may differ between stores.
 fn histories(store: &Store<DiskBackend>) -> impl Iterator<Item = (&Bytes, Vec<Revision>)> {
     let compact = store.compact_revision();
     store.index().iter().filter_map(move |(key, history)| {
@@ -264,7 +263,7 @@ mod tests {
         world
     }
 
-    /// Its backend.
+    /// The database file of the server from `busy`.
     fn backend() -> Vec<u8> {
         let world = busy();
         let disk = &world.machine(Node(1)).disk;
@@ -279,7 +278,7 @@ mod tests {
         found.violations().iter().map(|one| one.promise).collect()
     }
 
-    /// Where the root page of the database keeps the root of each bucket: an offset in the file.
+    /// The file offsets at which the root page stores each bucket's root.
     fn roots(bytes: &[u8], page: usize) -> Vec<usize> {
         let u32_at = |at: usize| {
             let word: [u8; 4] = bytes[at..at + 4].try_into().expect("four bytes");
@@ -304,7 +303,7 @@ mod tests {
         assert_eq!(broken(&bytes), [Promise::M8], "the page is reached twice");
     }
 
-    /// Seed 1896 of chaos ended there: a store cannot be taken up from a backend within a commit.
+    /// Chaos seed 1896 ended in this state. A store cannot be restored from a backend in the middle of a commit.
     #[test]
     fn no_store_is_built_anew_from_a_backend_within_a_commit() {
         let text = "cluster etcd nodes=1 seed=1\n0s load put rate=50/s\n5s end\n";

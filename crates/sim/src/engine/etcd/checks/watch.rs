@@ -1,10 +1,9 @@
-//! What watches are told, against the order in which entries were applied: ordered, unique,
-//! reliable, atomic, resumable, bookmarkable, exact.
+//! Checks watch responses against the order of applied entries. The invariants are: ordered, unique, reliable, atomic,
+//! resumable, bookmarkable and exact.
 //!
-//! Each watch has a mark: the revision up to which its client was told everything. What a response
-//! adds is compared with what the [`Model`] says happened between the mark and the last revision
-//! that the response speaks of; a difference is reported as the promise that it breaks. Where nothing
-//! disturbs the cluster, silence is one too.
+//! Each watch has a mark, the revision up to which its client has received everything. A response is compared with the
+//! [`Model`]'s changes between the mark and the response's last revision. A difference is reported as a violation of
+//! the matching invariant. In a fault-free period, a watch that stays silent about a change is also a violation.
 
 use std::sync::Arc;
 
@@ -20,36 +19,36 @@ use crate::check::{Found, Promise};
 use crate::engine::etcd::{Watch, watched};
 use crate::scenario::{Node, SECOND_NS};
 
-/// How long a watch may be silent about what its server has applied. Slow clients hear more often
-/// as long as anything is on its way to them.
+/// The maximum delay before a watch must deliver what its server has applied. Even slow clients receive responses more
+/// often while any are pending.
 const SILENCE_NS: u64 = 3 * SECOND_NS;
 
-/// A watch of a client.
+/// The state of one client watch.
 #[derive(Clone, Debug)]
 struct Told {
     watch: Arc<Watch>,
-    /// Its keys as etcd has them: the first, and the end of the range.
+    /// The watched keys as etcd represents them: key and range end.
     range: (Bytes, Bytes),
     node: Node,
-    /// Everything up to here was told; `None` before the watch was ever in place.
+    /// All events up to this revision were delivered; `None` until the watch is first established.
     up_to: Option<i64>,
-    /// The first revision that was asked for on this stream; 0 for the next one.
+    /// The start revision requested on this stream; 0 for the next revision.
     from_revision: i64,
-    /// It came back, and heard of nothing since.
+    /// Whether the client has reconnected and received no events since.
     is_resumed: bool,
-    /// Events of a revision that goes on in the next response.
+    /// The events of a revision that continues in the next response.
     begun: Vec<Event>,
-    /// It heard something, or connected, since the last look for silence.
+    /// Whether the client has received a response or connected since the last silence check.
     is_heard: bool,
 }
 
-/// All watches, by watcher, and who listens to a stream.
+/// The state of the watch checks: all watches, and the watcher on each stream.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Watches {
     told: SharedMap<u64, Told>,
     streams: SharedMap<u64, u64>,
-    /// The revision of each server of the quorum that is left alone, at that time, and what its clock
-    /// showed: one that was set back stands still, and its server with what it does now and then.
+    /// The revision and clock reading of each server in the fault-free quorum at the last silence check. A clock that
+    /// was set back stands still, and so do its server's periodic tasks.
     reached: Map<Node, (i64, u64)>,
     reached_ns: u64,
 }
@@ -107,7 +106,8 @@ impl Check for Watches {
 }
 
 impl Watches {
-    /// What a server had applied at the last look is told by now to those that heard nothing since.
+    /// Checks the watches that received nothing since the last check. They must have all events that their server had
+    /// applied by then.
     fn silent(&mut self, model: &Model, found: &mut Found) {
         let watchers: Vec<u64> = self.told.keys().copied().collect();
         for watcher in watchers {
@@ -145,7 +145,7 @@ impl Told {
         self.up_to.get_or_insert(begins);
     }
 
-    /// Why, if the history that it wanted is there.
+    /// Checks that a watch canceled as compacted really needed compacted history.
     fn canceled(&self, response: &WatchResponse, model: &Model, found: &mut Found) {
         let (Some(up_to), compacted) = (self.up_to, response.compact_revision) else { return };
         if compacted == 0 {
@@ -209,7 +209,7 @@ impl Told {
         self.is_resumed = false;
     }
 
-    /// Nothing is told twice, and nothing from before the start.
+    /// Checks that no event is delivered twice or from before the start revision.
     fn again(&self, old: Option<&Event>, up_to: i64, found: &mut Found) {
         let revision = old.map_or(0, |event| event.kv.mod_revision);
         let is_below = revision > 0 && revision < self.from_revision;
@@ -222,7 +222,7 @@ impl Told {
         });
     }
 
-    /// All that happened is told.
+    /// Checks that no event is missing.
     fn whole(&self, events: &[Event], up_to: i64, last: i64, model: &Model, found: &mut Found) {
         let mut has: Map<(i64, &Bytes), u32> = Map::new();
         for event in events {
@@ -262,7 +262,7 @@ impl Told {
         });
     }
 
-    /// Kind, value, revisions, and what was there before.
+    /// Checks an event's type, value, revisions and previous value.
     fn exact(&self, event: &Event, model: &Model, found: &mut Found) {
         if !model.remembers(event.kv.mod_revision - 1) {
             return;
@@ -312,13 +312,13 @@ impl Told {
         }
     }
 
-    /// Whether its filters leave a change in.
+    /// Whether a change passes the watch's filters.
     fn lets_through(&self, key: &Bytes, at: i64, model: &Model) -> bool {
         let Watch { no_put, no_delete, .. } = *self.watch;
         if model.value(key, at).is_some() { !no_put } else { !no_delete }
     }
 
-    /// Changes behind `after`, up to `to`, that it is to be told.
+    /// The changes that the watch must receive, after revision `after` and up to `to`.
     fn expected<'a>(
         &'a self,
         after: i64,
@@ -330,7 +330,7 @@ impl Told {
         changes.filter(|(at, key)| self.is_watched(key) && self.lets_through(key, *at, model))
     }
 
-    /// About what happened at a revision.
+    /// Records a check result for a revision.
     fn look(
         &self,
         promise: Promise,
@@ -358,7 +358,7 @@ fn last_changes(events: &[Event], model: &Model) -> Vec<Event> {
     last.map(|(_, event)| event.clone()).collect()
 }
 
-/// A change that a watch should have received, in words.
+/// Describes a change that a watch should have received.
 fn changed(change: Option<(i64, &Bytes)>, model: &Model) -> Phrase {
     let in_words =
         |(at, key): (i64, &Bytes)| describe::change(at, key, model.value(key, at).is_some());
@@ -409,7 +409,7 @@ mod tests {
         WatchResponse { header, events, ..WatchResponse::default() }
     }
 
-    /// What breaks if a watch from revision 2 on is told this.
+    /// Returns the invariants that these responses violate for a watch from revision 2.
     fn broken(model: &Model, responses: &[WatchResponse], breaks_off_after: usize) -> Vec<Promise> {
         let (mut checks, mut found) = (Watches::default(), Found::new());
         opened(&mut checks, 1, Node(1), 2);

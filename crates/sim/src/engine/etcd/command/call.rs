@@ -1,4 +1,4 @@
-//! Requests of programs, byte for byte: `call KV/Put CgFhEgEx`.
+//! The `call` command, which replays an external client's request byte for byte: `call KV/Put CgFhEgEx`.
 
 use std::fmt;
 
@@ -53,7 +53,7 @@ pub(super) fn print(call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     flag(f, "--hasleader", call.requires_leader())
 }
 
-/// The request, unless the message is one on a watch stream.
+/// The request, or `None` for a message on a watch stream.
 pub(crate) fn request(call: &Call) -> Option<&Request> {
     match call.asked() {
         Asked::Request(request) => Some(request),
@@ -92,7 +92,7 @@ pub(super) fn is_read(request: &Request) -> bool {
     }
 }
 
-/// Whether only the leader answers it, and others ask there.
+/// Whether followers forward the request to the leader.
 pub(super) fn is_passed_on(request: &Request) -> bool {
     matches!(
         request,
@@ -102,7 +102,7 @@ pub(super) fn is_passed_on(request: &Request) -> bool {
     )
 }
 
-/// Whether it changes or lists members.
+/// Whether the request changes or lists members.
 pub(super) fn is_about_members(request: &Request) -> bool {
     matches!(
         request,
@@ -114,7 +114,7 @@ pub(super) fn is_about_members(request: &Request) -> bool {
     )
 }
 
-/// Whether it is work on a server rather than a request to the cluster.
+/// Whether the request acts on one server instead of the cluster.
 pub(super) fn is_act(request: &Request) -> bool {
     matches!(
         request,

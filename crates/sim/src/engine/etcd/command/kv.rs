@@ -1,4 +1,4 @@
-//! Keys and values: `put`, `get`, `del`, `compact`.
+//! The key-value commands: `put`, `get`, `del` and `compact`.
 
 use std::fmt;
 
@@ -12,66 +12,66 @@ use crate::scenario::error::Problem;
 use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::Words;
 
-/// A write.
+/// The arguments of `put`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Put {
-    /// The key.
+    /// The key to write.
     pub key: String,
     /// The value; empty with `ignore_value`.
     pub value: String,
     /// The lease to attach to; 0 for none.
     pub lease: i64,
-    /// Tell what was there before.
+    /// Whether to return the previous key-value.
     pub prev_kv: bool,
-    /// Keep the value that is there.
+    /// Whether to keep the key's current value.
     pub ignore_value: bool,
-    /// Keep the lease that is there.
+    /// Whether to keep the key's current lease.
     pub ignore_lease: bool,
 }
 
-/// Which keys.
+/// A key or a key range.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Keys {
-    /// First key.
+    /// The key, or the first key of the range.
     pub key: String,
-    /// How far from there.
+    /// The end of the range.
     pub until: Until,
 }
 
-/// How far a range of keys goes.
+/// The end of a key range.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Until {
-    /// The key alone.
+    /// Only the key itself.
     #[default]
     One,
-    /// Up to this key, not included.
+    /// Up to this key, exclusive.
     End(String),
-    /// All keys that begin with the key.
+    /// All keys that have the key as a prefix.
     Prefix,
     /// All keys from the key on.
     FromKey,
 }
 
-/// A read.
+/// The arguments of `get`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Get {
-    /// The keys.
+    /// The keys that the command applies to.
     pub keys: Keys,
-    /// As of this revision; 0 for now.
+    /// The revision to read at; 0 for the current revision.
     pub revision: i64,
-    /// The server answers from what it has, without asking the others.
+    /// Whether the server reads its local state without contacting a quorum.
     pub serializable: bool,
-    /// At most this many; 0 for all.
+    /// The maximum number of keys; 0 for no limit.
     pub limit: i64,
-    /// In which order.
+    /// The sort direction.
     pub order: Order,
-    /// By what.
+    /// The field to sort by.
     pub sort_by: SortBy,
-    /// What to print of each.
+    /// The fields to print for each key.
     pub print: Print,
 }
 
-/// In which order a read answers.
+/// The sort direction of a read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Order {
     /// As stored.
@@ -83,19 +83,19 @@ pub enum Order {
     Descend,
 }
 
-/// What a read is ordered by.
+/// The field that a read is sorted by.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SortBy {
-    /// The key.
+    /// The key to write.
     #[default]
     Key,
     /// The revision that created the key.
     Create,
-    /// The revision of its last change.
+    /// The revision of the key's last change.
     Modify,
     /// The value.
     Value,
-    /// Its version.
+    /// The key's version.
     Version,
 }
 
@@ -105,20 +105,20 @@ pub enum Print {
     /// Key and value.
     #[default]
     Both,
-    /// Only the key; the server leaves the value out.
+    /// Only the key. The server omits the value.
     Keys,
     /// Only the value.
     Values,
-    /// Only how many there are.
+    /// Only the number of keys.
     Count,
 }
 
-/// A deletion.
+/// The arguments of `del`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delete {
-    /// The keys.
+    /// The keys that the command applies to.
     pub keys: Keys,
-    /// Tell what was there.
+    /// Whether to return the deleted key-values.
     pub prev_kv: bool,
 }
 
@@ -262,7 +262,7 @@ impl Keys {
         Keys { key: key.into(), until: Until::One }
     }
 
-    /// All keys that begin so.
+    /// All keys with this prefix.
     pub fn prefix(key: impl Into<String>) -> Keys {
         Keys { key: key.into(), until: Until::Prefix }
     }

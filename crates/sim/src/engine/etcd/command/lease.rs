@@ -1,4 +1,4 @@
-//! Leases: `lease grant`, `revoke`, `keep-alive`, `timetolive`, `list`.
+//! The lease commands: `lease grant`, `revoke`, `keep-alive`, `timetolive` and `list`.
 
 use std::fmt;
 
@@ -11,33 +11,33 @@ use crate::scenario::error::Problem;
 use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::{Word, Words};
 
-/// What is asked of a lease. Ids are hexadecimal, as etcdctl writes them.
+/// A lease command. IDs are written in hexadecimal, as in etcdctl.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LeaseCommand {
     /// `lease grant TTL`
     Grant {
         /// Time to live in seconds.
         ttl_s: i64,
-        /// The id to give it; 0 lets the server choose.
+        /// The lease ID; 0 lets the server choose.
         id: i64,
     },
     /// `lease revoke ID`
     Revoke {
-        /// Which.
+        /// The lease ID.
         id: i64,
     },
     /// `lease keep-alive ID`
     KeepAlive {
-        /// Which.
+        /// The lease ID.
         id: i64,
-        /// One renewal; else again at every third of its time, until it is gone.
+        /// Whether to renew only once. Otherwise the client renews every third of the TTL until the lease is gone.
         once: bool,
     },
     /// `lease timetolive ID`
     TimeToLive {
-        /// Which.
+        /// The lease ID.
         id: i64,
-        /// Tell the attached keys.
+        /// Whether to list the attached keys.
         keys: bool,
     },
     /// `lease list`
@@ -94,7 +94,7 @@ pub(super) fn lease_of(arguments: &Arguments, option: &str) -> Result<i64, Probl
     arguments.value(option).map_or(Ok(0), lease_id)
 }
 
-/// A lease's id: hexadecimal, as etcdctl writes it.
+/// Parses a lease ID, which is hexadecimal as in etcdctl.
 fn lease_id(word: &Word) -> Result<i64, Problem> {
     i64::from_str_radix(&word.text, 16).ok().filter(|id| *id > 0).ok_or_else(|| {
         word.problem(text!("invalid lease ID"), text!("a hexadecimal ID such as `1f2e`"))

@@ -1,7 +1,7 @@
-//! Looking after a server: `endpoint`, `alarm`, `defrag`, `snapshot`, `raft`.
+//! The maintenance commands: `endpoint`, `alarm`, `defrag`, `snapshot` and `raft`.
 //!
-//! `snapshot take` and `raft compact` are none of etcdctl's: they do at once what a server does by itself.
-//! Their server follows the verb, as after `crash`.
+//! `snapshot take` and `raft compact` do not exist in etcdctl. They trigger work that a server normally schedules
+//! itself. The server name follows the command, as with `crash`.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::Words;
 use crate::scenario::{Action, ClientAction, Context, Target};
 
-/// What is asked about one server.
+/// A maintenance command for one server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Maintenance {
     /// `endpoint status`
@@ -24,7 +24,7 @@ pub enum Maintenance {
     Health,
     /// `endpoint hashkv`
     HashKv {
-        /// Up to this revision; 0 for now.
+        /// The revision to hash up to; 0 for the current revision.
         revision: i64,
     },
     /// `alarm list`
@@ -39,7 +39,7 @@ pub enum Maintenance {
     SnapshotTake,
     /// `raft compact`
     LogCompact {
-        /// The last entry that goes.
+        /// The last entry to drop.
         index: u64,
     },
 }
@@ -123,7 +123,7 @@ fn log(words: &mut Words, context: Context) -> Result<Action, Problem> {
     Ok(on_server(on, Maintenance::LogCompact { index }))
 }
 
-/// The server that follows the verb; none where `on` has named it.
+/// Parses the server name after the command. Returns `None` if `on` already named the server.
 fn server(words: &mut Words, context: Context) -> Result<Option<Target>, Problem> {
     let is_named =
         words.peek().is_some_and(|word| !word.starts_with(|one: char| one.is_ascii_digit()));

@@ -1,4 +1,4 @@
-//! Members and leadership: `member list|add|remove|promote|update`, `move-leader`.
+//! The membership commands: `member list|add|remove|promote|update` and `move-leader`.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use crate::scenario::node::{Context, Node};
 use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::{Words, quoted};
 
-/// What is asked of the membership. Members go by the names of their machines.
+/// A membership command. Members are named after their machines.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MemberCommand {
     /// `member list`
@@ -21,7 +21,7 @@ pub enum MemberCommand {
     Add {
         /// The machine that joins.
         node: Node,
-        /// Without a vote until it is promoted.
+        /// Whether the member joins as a non-voting learner.
         learner: bool,
     },
     /// `member remove n2`
@@ -31,24 +31,24 @@ pub enum MemberCommand {
     },
     /// `member promote n4`
     Promote {
-        /// The learner that gets a vote.
+        /// The learner that becomes a voter.
         node: Node,
     },
     /// `member update n2 --peer-urls=http://n2:2390`
     Update {
-        /// Whose URLs change.
+        /// The member to update.
         member: MemberName,
-        /// The new ones with commas between them, as typed: servers take any.
+        /// The new URLs, comma-separated and exactly as typed. Servers accept any value.
         peer_urls: String,
     },
 }
 
-/// A member as a line names it.
+/// A reference to a member in a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MemberName {
-    /// By its machine.
+    /// The name of the member's machine.
     Node(Node),
-    /// By its id, which `member list` shows.
+    /// The member ID that `member list` shows.
     Id(u64),
 }
 

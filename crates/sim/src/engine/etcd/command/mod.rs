@@ -1,4 +1,4 @@
-//! What a client asks a server, written as for etcdctl; one file a family of commands.
+//! etcd's client commands, in etcdctl syntax. Each command family has its own file.
 
 mod call;
 mod kv;
@@ -27,7 +27,7 @@ use crate::scenario::verb::Verb;
 use crate::scenario::word::Words;
 use crate::scenario::{Action, ClientAction, Context, Node, arguments};
 
-/// What is asked.
+/// A client command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Command {
     /// `put KEY VALUE`
@@ -38,9 +38,9 @@ pub enum Command {
     Delete(Delete),
     /// `compact REVISION`
     Compact {
-        /// Everything that was overwritten before it goes.
+        /// Versions overwritten before this revision are discarded.
         revision: i64,
-        /// Answer only when the space is free.
+        /// Whether to wait until the old versions are physically removed.
         physical: bool,
     },
     /// `txn if … then … else …`
@@ -94,7 +94,7 @@ impl From<Command> for engine::Command {
 }
 
 impl Command {
-    /// The request of a program's message.
+    /// The API request in an external client's `call`.
     fn called(&self) -> Option<&ApiRequest> {
         if let Command::Call(call) = self { call::request(call) } else { None }
     }
@@ -139,7 +139,7 @@ impl Request for Command {
         Some(*id)
     }
 
-    /// Reads that waited while the leader changed: etcd's client repeats what changes nothing.
+    /// etcd's client retries a read that failed because the leader changed.
     fn repeats(&self, answer: &AnswerBody) -> bool {
         matches!(
             (self, answer),
@@ -176,7 +176,7 @@ impl Request for Command {
             )
     }
 
-    /// Leadership is given away by the leader alone.
+    /// A leadership transfer is not forwarded: it must be sent to the leader.
     fn is_passed_on(&self) -> bool {
         self.is_for_leader() && !matches!(self, Command::MoveLeader(_))
     }

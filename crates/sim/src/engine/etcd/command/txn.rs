@@ -1,10 +1,10 @@
-//! Transactions on one line, each comparison and request one quoted word.
+//! The `txn` command. A transaction is written on one line, with each comparison and request as one quoted word.
 //!
 //! ```text
 //! txn if 'mod("k") > "0"' 'value("k") = "a"' then 'put k b' 'get k' else 'put k a'
 //! ```
 //!
-//! Comparisons and requests are etcdctl's own; so is that requests do not nest.
+//! Comparisons and requests use etcdctl's syntax. As in etcdctl, transactions cannot be nested.
 
 use std::fmt;
 
@@ -22,44 +22,44 @@ use crate::scenario::error::Problem;
 use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::{Word, Words, quoted};
 
-/// If all comparisons hold the first requests, else the second, as one step.
+/// A transaction. It atomically runs `success` if all comparisons hold, and `failure` otherwise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Txn {
-    /// What must hold.
+    /// The comparisons, which must all hold for success.
     pub compares: Vec<Compare>,
-    /// What is done when it holds.
+    /// The requests to run if all comparisons hold.
     pub success: Vec<TxnRequest>,
-    /// What is done when it does not.
+    /// The requests to run otherwise.
     pub failure: Vec<TxnRequest>,
 }
 
 /// `mod("key") > "0"`
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compare {
-    /// What of the key.
+    /// The field to compare, and the operand.
     pub target: CompareTarget,
-    /// The key.
+    /// The key to compare.
     pub key: String,
-    /// How.
+    /// The comparison operator.
     pub result: CompareResult,
 }
 
-/// What of a key is compared, and with what.
+/// The field of a key to compare, with the operand.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CompareTarget {
-    /// Its version.
+    /// The key's version.
     Version(i64),
-    /// The revision that created it.
+    /// The key's create revision.
     Create(i64),
-    /// The revision of its last change.
+    /// The key's mod revision.
     Mod(i64),
-    /// Its value.
+    /// The key's value.
     Value(String),
-    /// Its lease.
+    /// The ID of the key's lease.
     Lease(i64),
 }
 
-/// How the two are compared.
+/// A comparison operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CompareResult {
     /// `=`

@@ -1,4 +1,4 @@
-//! Watches: `watch KEY`, until `unwatch`.
+//! The `watch` and `unwatch` commands.
 
 use std::fmt;
 
@@ -12,21 +12,21 @@ use crate::scenario::error::Problem;
 use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::Words;
 
-/// Every change of some keys, as it happens.
+/// The arguments of `watch`.
 #[allow(clippy::struct_excessive_bools, reason = "the flags of etcdctl's watch")]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Watch {
-    /// The keys.
+    /// The keys to watch.
     pub keys: Keys,
-    /// From this revision on; 0 from now on.
+    /// The start revision; 0 to start with the next change.
     pub revision: i64,
-    /// With what was there before.
+    /// Whether events include the previous key-value.
     pub prev_kv: bool,
-    /// Tell now and then how far it is when there is nothing to tell.
+    /// Whether an idle watch receives periodic progress notifications.
     pub progress_notify: bool,
-    /// Without puts.
+    /// Whether to filter out puts.
     pub no_put: bool,
-    /// Without deletions.
+    /// Whether to filter out deletions.
     pub no_delete: bool,
 }
 

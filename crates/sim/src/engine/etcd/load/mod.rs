@@ -1,4 +1,4 @@
-//! Clients of etcd that work on their own.
+//! etcd's workloads: simulated clients that generate their own requests.
 
 mod mix;
 mod operator;

@@ -1,22 +1,21 @@
-//! An operator: somebody who changes the cluster while it runs.
+//! The operator workload, which changes the membership of a running cluster.
 //!
 //! ```text
 //! load operator think=1s..5s for=30s
 //! ```
 //!
-//! Does one thing after the other, as a mixed load does: adds machines that are no members and
-//! starts them, as learners or with a vote, promotes learners, removes members, hands leadership
-//! over. The machine of a removed member gets an empty disk after a while and may join again.
+//! The operator runs one action at a time. It adds and starts spare machines as learners or voters, promotes learners,
+//! removes members and transfers leadership. A removed member's disk is wiped after a while, and the machine may join
+//! again.
 //!
-//! An operator takes the word of the cluster for a removal: a machine gets an empty disk only when
-//! its removal was acknowledged, or when its own server ended because of it; and only while somebody
-//! leads without it. Of two members the last one may have to ask the other once more: that it was
-//! removed is in the log, and that this is committed a power cut may have taken.
-//! A change without an answer is looked at again in the next turn.
+//! The operator wipes a disk only after the removal was acknowledged or the removed server exited because of it. It
+//! also waits until there is a leader without that member. In a two-member cluster, the remaining member may need the
+//! removed member's vote again: the removal is in its log, but a power loss may have erased the commit index. A change
+//! that got no response is checked again in the next turn.
 //!
-//! With `hurry=true` one step of two follows the one before within [`HURRY`], whether that was
-//! answered or not, and one change of members of two has a handover at its heels. With `defrag=true`
-//! the operator also defragments servers.
+//! With `hurry=true`, half of the actions follow the previous one within [`HURRY`], without waiting for its response.
+//! Half of the membership changes are also followed at once by a leadership transfer. With `defrag=true`, the operator
+//! also defragments servers.
 
 use std::fmt;
 
@@ -35,27 +34,27 @@ use crate::world::World;
 
 /// How long a removed server lingers before its machine is replaced.
 const LINGERS: Span = Span::milliseconds(1_000, 9_000);
-/// How often a machine that was added is started before the operator gives up on it.
+/// The number of times that the operator starts an added machine before giving up.
 const STARTS_MAX: u32 = 8;
 /// How long an operator waits for an answer.
 const TIMEOUT_NS: u64 = 7_000 * MILLISECOND_NS;
 
-/// The pause of an operator in a hurry: about as long as a leader takes to commit something.
+/// The pause between actions with `hurry=true`: about as long as a leader takes to commit an entry.
 const HURRY: Span = Span::milliseconds(0, 15);
 
-/// A turn in which there was nothing to ask is followed by a pause of at least this.
+/// The minimum pause after a turn without a request.
 const IDLE_NS: u64 = MILLISECOND_NS;
 
-/// See the module's head.
+/// The settings of an operator workload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Operator {
-    /// Time from an answer to the next change.
+    /// The delay between a response and the next change.
     pub think: Span,
-    /// Whether it often goes on without waiting. No part of fingerprints, like the next one: what
-    /// comes of it is.
+    /// Whether the operator often continues without waiting for a response. Fingerprints cover the effects of this
+    /// field and `defragments`, but not the fields themselves.
     #[serde(skip)]
     pub hurries: bool,
-    /// Whether it also defragments servers.
+    /// Whether the operator also defragments servers.
     #[serde(skip)]
     pub defragments: bool,
     /// When it ends.
@@ -113,9 +112,9 @@ impl fmt::Display for Operator {
     }
 }
 
-/// What an operator sees.
+/// The cluster state that the operator acts on.
 struct Scene {
-    /// Members as the best server knows them, and whether they have a vote.
+    /// The members according to the best-informed server, and whether each is a voter.
     members: Vec<(Node, bool)>,
     leader: Option<Node>,
     up: Vec<Node>,
@@ -123,13 +122,12 @@ struct Scene {
     empty: Vec<Node>,
     /// Machines whose server ended because it was removed.
     removed: Vec<Node>,
-    /// Machines of which a sync failed: their cache holds what is not on the disk, and counts as
-    /// clean.
+    /// Machines that had a failed fsync. Their page cache has data that is marked clean but is not on disk.
     failed: Vec<Node>,
 }
 
 impl Scene {
-    /// The members with a vote, or those without.
+    /// Returns the voters or the learners.
     fn of_kind(&self, voter: bool) -> Vec<Node> {
         let its = self.members.iter().filter(|(_, votes)| *votes == voter);
         its.map(|(node, _)| *node).collect()
@@ -155,16 +153,16 @@ impl Scene {
     }
 }
 
-/// What an operator knows.
+/// The state that the operator keeps between turns.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Memory {
     /// Servers that were removed, and when their machines are replaced.
     gone: Map<Node, u64>,
-    /// The machine that it added last, and how often it was started since.
+    /// The machine that was added last, and the number of times it has been started since.
     added: Option<(Node, u32)>,
 }
 
-/// An operator that runs.
+/// A running operator workload.
 #[derive(Clone, Debug)]
 pub(crate) struct RunningOperator {
     operator: Operator,
@@ -172,11 +170,11 @@ pub(crate) struct RunningOperator {
     quota: Quota,
     stream: Stream,
     memory: Memory,
-    /// When it acts next; `None` while it waits for an answer.
+    /// The time of the next turn; `None` while waiting for a response.
     next_ns: Option<u64>,
 }
 
-/// What of it goes into the head.
+/// The operator's state in the saved metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct OperatorHead {
     #[serde(with = "crate::scenario::as_line")]
@@ -234,7 +232,7 @@ impl Running for RunningOperator {
             let at_ns = world.now_ns() + self.stream.within(LINGERS);
             self.memory.gone.insert(*node, at_ns);
         }
-        // One in a hurry may have gone on without the answer.
+        // With `hurry=true`, the operator may already have continued without the response.
         if self.next_ns.is_none() {
             self.think(world);
         }
@@ -244,7 +242,7 @@ impl Running for RunningOperator {
         vec![&mut self.stream]
     }
 
-    /// One whose question nobody will answer thinks, and goes on.
+    /// Resumes an operator whose request will never get a response, after a think time.
     fn wake(&mut self, now_ns: u64) -> Vec<(u32, u64)> {
         let next_ns = match self.next_ns {
             Some(next_ns) => next_ns,
@@ -287,7 +285,7 @@ impl RunningOperator {
         next_ns
     }
 
-    /// Does not wait for the answer, every other time.
+    /// Continues without waiting for the response, half of the time.
     fn go_on(&mut self, world: &mut World, scene: &Scene, changed: Option<Node>) {
         let handover = changed.filter(|_| self.stream.below(2) == 0);
         if let Some((node, command)) = handover.and_then(|node| self.hand_over(scene, node)) {
@@ -300,7 +298,7 @@ impl RunningOperator {
         }
     }
 
-    /// The leader is asked, or without one this server.
+    /// Builds a leadership transfer. It is sent to the leader, or to `server` if there is no leader.
     fn hand_over(&mut self, scene: &Scene, server: Node) -> Option<(Node, Command)> {
         let target = self.one_of(&scene.of_kind(true))?;
         Some((scene.leader.unwrap_or(server), Command::MoveLeader(target)))
@@ -324,8 +322,8 @@ impl RunningOperator {
         due
     }
 
-    /// A machine that was added is started until it runs. One of which a sync failed is left to
-    /// whoever switches it off first.
+    /// Chooses an added machine to start, until it runs. A machine that had a failed fsync is skipped, since it must be
+    /// powered off first.
     fn start(&mut self, scene: &Scene) -> Option<Node> {
         let (node, starts) = self.memory.added?;
         if scene.up.contains(&node) || starts == STARTS_MAX {

@@ -1,4 +1,5 @@
-//! What lies in a data directory beside the log's segments: `.snap` files, the next segment, the database's pages.
+//! Builds the view of a data directory apart from the WAL segments: `.snap` files, the preallocated next segment and
+//! the database pages.
 
 use std::sync::Arc;
 
@@ -8,15 +9,15 @@ use etcd::bolt::File;
 use crate::engine::etcd::{DATA_DIR, LOG_DIR, layout};
 use crate::view::{DirectoryView, PageUse, PagesView, SnapshotMark};
 
-/// Cells of the picture; larger databases have several pages in one.
+/// The number of cells in the page map. In a larger database, a cell covers several pages.
 const CELLS: u64 = 168;
-/// The pages of a larger database are only counted by a server itself.
+/// The largest database whose pages the view walks. For a larger one, only the server's own counts are shown.
 const PAGES_MAX: u64 = 8_192;
 
-/// The pages of a database as they were looked at last.
+/// The cached page map of a database.
 #[derive(Clone, Debug)]
 pub(super) struct Pages {
-    /// File, transaction, and the disk's damage.
+    /// The cache key: file, transaction ID and the disk's corruption count.
     state: (FileId, u64, u32),
     view: Arc<PagesView>,
 }
@@ -37,7 +38,7 @@ pub(super) fn view(
     }
 }
 
-/// Walks the database again only after another transaction.
+/// Returns the page map. Walks the database again only after a new transaction.
 fn pages(last: &mut Option<Pages>, disk: &Disk, id: FileId) -> Option<Arc<PagesView>> {
     let file = File::open_mapped(disk.map(id).ok()?).ok()?;
     let state = (id, file.meta().transaction, disk.corruptions());
@@ -50,7 +51,7 @@ fn pages(last: &mut Option<Pages>, disk: &Disk, id: FileId) -> Option<Arc<PagesV
     Some(view)
 }
 
-/// What each page is for, and whether it continues no other one.
+/// Returns each page's use, and whether it is a first page rather than an overflow page.
 fn uses(disk: &Disk, id: FileId, file: &File, total: u64) -> Option<Vec<(PageUse, bool)>> {
     let mut uses =
         vec![(PageUse::Free, true); usize::try_from(total).ok().filter(|_| total <= PAGES_MAX)?];
@@ -63,7 +64,7 @@ fn uses(disk: &Disk, id: FileId, file: &File, total: u64) -> Option<Vec<(PageUse
     set(1, 1, PageUse::Meta);
     file.meta().freelist.into_iter().for_each(|page| set(page, 1, PageUse::Meta));
     for (page, owner) in &file.owners() {
-        // Behind the page's id: flags, number of elements, pages that continue it.
+        // The page ID is followed by the flags, the element count and the overflow count.
         let at = page * u64::from(file.meta().page_bytes) + 8;
         let header = disk.read_range(id, at..at + 8).ok()?;
         let [flags, _, _, _, more @ ..] = *header.first_chunk::<8>()?;
@@ -85,7 +86,7 @@ fn of_uses(uses: &[(PageUse, bool)]) -> PagesView {
         counts[*one as usize] += 1;
     }
     let pages = usize::try_from(per_cell).expect("few");
-    // A cell is what its first page in use is.
+    // A cell shows the kind of its first used page.
     let mut number = 0;
     let cell = |pages: &[(PageUse, bool)]| {
         let first = number;

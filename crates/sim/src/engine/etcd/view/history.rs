@@ -1,8 +1,8 @@
-//! Keys × revisions: what every shown key was changed by, and what a compaction leaves of it.
+//! Builds the grid of keys by revisions, which shows each key's changes and what a compaction keeps.
 //!
-//! A column is a revision that changed one of the shown keys, so that a picture of a few keys among many is not
-//! empty. What stays and what goes is asked of etcd's own index, by a compaction of a copy. A revision that a
-//! compaction has dropped from the index and not yet from the database's file is shown too, until it has.
+//! Only revisions that changed a displayed key get a column, so the grid is not empty when it shows a few keys out of
+//! many. To find what a compaction keeps, the view compacts a copy of etcd's own index. A revision that was dropped
+//! from the index is shown until it is also deleted from the database file.
 
 use std::ops::ControlFlow;
 
@@ -16,15 +16,15 @@ use crate::view::{
     StoreView,
 };
 
-/// Columns in one picture.
+/// The maximum number of columns.
 const COLUMNS: usize = 40;
-/// Revisions below a compaction's that are looked up in the file.
+/// The number of revisions below the compact revision that are looked up in the file.
 const DELETED_LOOKED_AT: i64 = 512;
 
-/// By key, revisions that only the database's file has.
+/// The revisions that remain only in the database file, by key.
 type Deleted = Map<Bytes, Vec<ChangeView>>;
 
-/// The history of the keys that a picture of a server has, and what a compaction does to the database.
+/// Builds the history of the keys in a server's view, and the effect of a compaction on the database.
 pub(super) fn history(
     store: &Store<DiskBackend>,
     quota_bytes: u64,
@@ -40,8 +40,8 @@ pub(super) fn history(
     }
 }
 
-/// The history of the keys that `keys` has, out of those in a range: up to a revision, and with what a compaction at
-/// another one would leave.
+/// Builds the history of the keys that `keys` selects from a range. The history ends at one revision, and previews a
+/// compaction at another.
 pub fn history_view<B: Backend>(
     store: &Store<B>,
     range: &KeyRange,
@@ -112,7 +112,7 @@ fn row<B: Backend>(store: &Store<B>, index: &KeyIndex, at: i64, until: i64) -> K
     }
 }
 
-/// By key, the last revisions that a compaction has dropped from the index, and that are in the file still.
+/// Finds the last revisions that a compaction has dropped from the index but not yet from the file, by key.
 fn deleted(store: &Store<DiskBackend>, floor: i64) -> Deleted {
     let mut deleted = Deleted::new();
     let is_walked =

@@ -1,4 +1,4 @@
-//! Pictures of an etcd server: its raft log, its write-ahead log, its keys.
+//! Builds the views of an etcd server: its raft log, WAL and keys.
 
 mod directory;
 mod history;
@@ -21,7 +21,7 @@ use crate::engine::Caches;
 use crate::machine::Machine;
 use crate::view::{EtcdView, Inside, Query, RaftView, StoreView, WalView};
 
-/// Shows a server as it is now; one that does not run has only the log on its disk.
+/// Builds a server's current view. A server that is not running has only the WAL on its disk.
 pub(super) fn inside(caches: &mut Caches, machine: &Machine, query: &Query) -> (WalView, Inside) {
     let etcd = machine.server().map(|server| server.etcd().server().view());
     let store = etcd.and_then(View::store);

@@ -1,4 +1,4 @@
-//! The outline of a raft log: from memory while the server runs, otherwise from its disk.
+//! Builds the outline of a raft log, from memory while the server runs and otherwise from its disk.
 
 use ::etcd::server::{DroppedBy, View};
 

@@ -1,4 +1,4 @@
-//! The raft log as the array that it is.
+//! Builds the view of a server's in-memory raft log.
 
 use ::etcd::mvcc::Store;
 use ::etcd::server::{Dropped, DroppedBy as By, View};
@@ -7,7 +7,7 @@ use phrase::say;
 use crate::engine::etcd::logged;
 use crate::view::{DroppedBy, DroppedView, EntryState, EntryView, Query, RaftView};
 
-/// The part that is asked for.
+/// Builds the part of the view that the query selects.
 pub(super) fn view(view: View<'_>, query: &Query) -> RaftView {
     let log = view.log();
     let shown = query.log.of((log.last_index + 1).saturating_sub(log.first_index));

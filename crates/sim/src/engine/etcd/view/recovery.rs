@@ -1,6 +1,7 @@
-//! The last start of a server, step by step, as its own boot tells it.
+//! Builds the step-by-step view of a server's last startup.
 //!
-//! The steps are found out when they are first looked at, by the boot of a copy, and kept until the next start.
+//! The steps are recorded by booting a copy of the server when the view is first requested. They are cached until the
+//! next startup.
 
 use std::sync::Arc;
 
@@ -18,20 +19,20 @@ use crate::view::{
     WalRow,
 };
 
-/// Entries that are shown of the log after a step.
+/// The number of log entries shown after each step.
 const ENTRIES: usize = 8;
 
-/// The start that was looked at last.
+/// The startup that was viewed last.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache(Option<Arc<Start>>);
 
-/// A start, once somebody has looked at it.
+/// A startup with its recorded steps.
 #[derive(Debug)]
 struct Start {
-    /// The server, and the disk that it found.
+    /// The server and its disk at startup.
     of: Arc<Started>,
     steps: Vec<BootStep>,
-    /// The log as it was then.
+    /// The WAL at startup.
     log: Log,
 }
 
@@ -49,7 +50,7 @@ impl Cache {
     }
 }
 
-/// The part that is asked for; nothing of a server whose start nobody kept.
+/// Builds the part of the view that the query selects. Returns `None` if the server's startup was not kept.
 pub(super) fn view(cache: &mut Cache, machine: &Machine, query: &Query) -> Option<RecoveryView> {
     let started = machine.started().filter(|_| query.steps.rows > 0)?;
     Some(cache.start(started).view(query))
@@ -142,7 +143,7 @@ impl Steps for Start {
 }
 
 impl Start {
-    /// A record, and the entries that it takes away.
+    /// Describes a record, and the entries that it overwrites.
     fn read(&self, number: usize, read: &RecordRead) -> (StepKind, Phrase) {
         let Some(row) = self.record(read.segment, read.offset) else {
             return (StepKind::Record, say!("a record"));
@@ -213,7 +214,7 @@ impl Start {
         }
     }
 
-    /// The last entries of the log. What a later record took the place of is passed over.
+    /// Returns the last entries of the log, skipping entries that a later record overwrote.
     fn entries(&self, steps: &[BootStep], recovered: &RebuiltLog) -> Vec<(u64, u64, EntryState)> {
         let read = self.read_before(steps.len());
         let mut wanted = read.and_then(|read| read.last_index).unwrap_or(0);
@@ -249,7 +250,7 @@ fn describe(row: &WalRow) -> Phrase {
     }
 }
 
-/// What the trace has too, with what follows from it.
+/// Describes a step that is also a trace event, and its consequences.
 #[expect(clippy::wildcard_enum_match_arm, reason = "a boot tells few of the events")]
 fn told(event: &ServerEvent) -> (StepKind, Phrase) {
     let says = match event {
@@ -270,7 +271,7 @@ fn told(event: &ServerEvent) -> (StepKind, Phrase) {
         ServerEvent::CompactionResumed { revision } => say!(
             "finds scheduledCompactRev {revision} above finishedCompactRev, and restarts that compaction"
         ),
-        // What is left are files that are put aside.
+        // The remaining events are about files that are renamed or removed.
         other => {
             let words = engine::Event::words(other).map(|(_, words)| words);
             return (StepKind::Gone, words.unwrap_or_default());

@@ -1,14 +1,14 @@
-//! Keys with their history.
+//! Builds the view of a store's keys and their history.
 
 use etcd::mvcc::key_index::KeyIndex;
 use etcd::mvcc::{Backend, KeyRange, RangeOptions, Store};
 
 use crate::view::{KeyRevision, KeyView, StoreView, Window, excerpt, whole};
 
-/// Earlier revisions of a key that are shown.
+/// The number of earlier revisions shown for a key.
 const EARLIER_SHOWN: usize = 16;
 
-/// Keys as they are now; the last ones when the window begins behind them, since some were deleted.
+/// Builds a window of the current keys. If deletions left the window past the end, shows the last keys.
 pub(super) fn keys<B: Backend>(store: &Store<B>, window: Window) -> StoreView {
     let view = store_view(store, 0, &KeyRange::all(), window);
     if u64::from(window.first) < view.total.max(1) {
@@ -18,8 +18,8 @@ pub(super) fn keys<B: Backend>(store: &Store<B>, window: Window) -> StoreView {
     store_view(store, 0, &KeyRange::all(), Window { first, ..window })
 }
 
-/// Keys of a range in key order, the part of them that a window asks for: as of a revision, or at 0
-/// as they are now, deleted ones with history included. The revision is one that can be read.
+/// Builds a window of the keys in a range, in key order, at a revision that must be readable. Revision 0 shows the
+/// current keys, including deleted keys that still have history.
 pub fn store_view<B: Backend>(
     store: &Store<B>,
     revision: i64,
@@ -44,7 +44,7 @@ pub fn store_view<B: Backend>(
     view
 }
 
-/// One of those keys, by its number from 0, with whole values.
+/// Returns the key at a zero-based position in that range, with untruncated values.
 pub fn key_with_values<B: Backend>(
     store: &Store<B>,
     revision: i64,

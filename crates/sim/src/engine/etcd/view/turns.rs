@@ -1,4 +1,4 @@
-//! The last turns of a server's loop, and the members, with machines in place of ids.
+//! Builds the view of a server loop's last iterations and of its members, with machine names instead of IDs.
 
 use std::ops::Range;
 

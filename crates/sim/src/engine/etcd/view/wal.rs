@@ -1,8 +1,7 @@
-//! Rows of the write-ahead log, read from the disk as it stands.
+//! Builds the WAL view from the current contents of the disk.
 //!
-//! Where records lie is found once and kept; only what was appended since the last picture is
-//! looked at. The rows that are shown are decoded anew for every picture, so a byte that was
-//! flipped shows at once.
+//! Record positions are cached, so only data appended since the last frame is scanned. The displayed rows are decoded
+//! again for every frame, so a flipped byte shows at once.
 
 use files::checksum::crc32c_append;
 use ordered::Map;
@@ -26,14 +25,14 @@ use crate::view::{
     DamageView, LogView, Query, SegmentView, SnapshotMark, TickKind, TickView, WalRow, WalView,
 };
 
-/// Records that are drawn of a segment, at most.
+/// The maximum number of records drawn per segment.
 const TICKS: u64 = 60;
 /// Longest part of a frame that a row shows.
 const ROW_BYTES_MAX: u64 = 4_096;
 /// Bytes that are shown of a frame whose length is unknown.
 const BROKEN_FRAME_BYTES: u64 = 64;
 
-/// Where records lie, by server.
+/// The record positions of each server.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
     logs: Map<Node, Log>,
@@ -45,7 +44,7 @@ pub(crate) struct Cache {
 pub(super) struct Log {
     segments: Vec<Found>,
     places: Vec<Place>,
-    /// The checksum chain after the last place.
+    /// The checksum chain after the last record.
     crc: u32,
     damage: Option<DamageView>,
     /// The number of the first record with a wrong checksum.
@@ -54,7 +53,7 @@ pub(super) struct Log {
     marks: Vec<(usize, SnapshotMark, u64)>,
     /// Entries and commit index of the records before the first damaged one.
     outline: LogView,
-    /// Of the disk, when it was read.
+    /// The disk's corruption count when the log was read.
     corruptions: u32,
 }
 
@@ -62,7 +61,7 @@ pub(super) struct Log {
 struct Found {
     name: SegmentName,
     file: FileId,
-    /// Where its next record would begin.
+    /// The offset of the segment's next record.
     end: u64,
 }
 
@@ -81,7 +80,8 @@ struct Place {
 }
 
 impl Cache {
-    /// Outlines the log that a start would read: the entries after the newest snapshot that is committed and has a file.
+    /// Outlines the log that a startup would read: the entries after the newest snapshot that is committed and has a
+    /// file.
     pub(super) fn outline(&mut self, node: Node, disk: &Disk) -> LogView {
         let log = self.logs.get_or_default(node);
         log.follow(disk);
@@ -98,7 +98,7 @@ impl Cache {
     }
 }
 
-/// The log of a server's disk.
+/// Builds the WAL view of a server's disk.
 pub(super) fn view(cache: &mut Cache, node: Node, disk: &Disk, query: &Query) -> WalView {
     let log = cache.logs.get_or_default(node);
     log.follow(disk);
@@ -128,8 +128,8 @@ pub(super) fn view(cache: &mut Cache, node: Node, disk: &Disk, query: &Query) ->
     }
 }
 
-/// Ticks for the records of a segment. Of those that would stand within the width of one, an entry is shown, or else the
-/// first.
+/// Builds the ticks for a segment's records. If several records share a tick, it shows an entry, or else the first
+/// record.
 pub fn ticks<T>(
     mut records: &[T],
     used_bytes: u64,
@@ -140,7 +140,7 @@ pub fn ticks<T>(
     while let Some(first) = records.first() {
         let end = offset(first) + (used_bytes / TICKS).max(1);
         let (here, next) = records.split_at(records.partition_point(|record| offset(record) < end));
-        // Other records come between entries: the first few tell.
+        // Entries alternate with other records, so the first few records are enough.
         let mut few = here.iter().take(4).map(&tick);
         ticks.push(few.find(|tick| tick.kind == TickKind::Entry).unwrap_or_else(|| tick(first)));
         records = next;
@@ -173,7 +173,7 @@ impl Found {
         }
     }
 
-    /// The bytes from `offset` on as a segment of their own; offsets stay multiples of 8.
+    /// Reads the bytes from `offset` on as a separate segment. Offsets stay multiples of 8.
     fn tail(&self, disk: &Disk, offset: u64) -> Segment {
         let end = disk.data_end(self.file).max(offset);
         let bytes = disk.read_range(self.file, offset..end).unwrap_or_default();
@@ -182,7 +182,7 @@ impl Found {
 }
 
 impl Log {
-    /// The record that begins at a place.
+    /// The record that starts at this segment and offset.
     pub(super) fn record_at(&self, disk: &Disk, (segment, offset): (u64, u64)) -> Option<WalRow> {
         let place = &self.places[self.number(Some((segment, offset)))?];
         let is_there =
@@ -207,7 +207,7 @@ impl Log {
         Some(row)
     }
 
-    /// Goes on where it stopped, or from the start when the disk does not hold that any more.
+    /// Continues scanning where it stopped, or starts over if the scanned data has changed.
     pub(super) fn follow(&mut self, disk: &Disk) {
         let found = segments(disk);
         if !self.is_still_there(disk, &found) {
@@ -224,8 +224,8 @@ impl Log {
         }
     }
 
-    /// Whether the segments are the same files and the last record known is where it was: its
-    /// checksum covers all before it.
+    /// Whether the segments are the same files and the last known record is unchanged. That record's checksum covers
+    /// all earlier records.
     fn is_still_there(&self, disk: &Disk, found: &[Found]) -> bool {
         let same = self.corruptions == disk.corruptions()
             && self.segments.len() <= found.len()
@@ -240,7 +240,7 @@ impl Log {
         })
     }
 
-    /// A segment, with some of its records if it is seen.
+    /// Builds a segment's view, with a sample of its records if `is_seen`.
     fn segment(&self, disk: &Disk, at: usize, is_seen: bool) -> SegmentView {
         let view = self.segments[at].view(disk);
         if !is_seen {
@@ -324,10 +324,10 @@ impl Log {
         damaged.or_else(|| self.places.iter().rposition(|place| place.index == index))
     }
 
-    /// The number of the record that has a byte of a segment, or of the newest one.
+    /// The number of the record that contains this segment offset, or of the newest record.
     fn number(&self, byte: Option<(u64, u64)>) -> Option<usize> {
         let begins = |place: &Place| (self.segments[place.segment].name.sequence, place.offset);
-        // The oldest one stands for a record that was purged.
+        // A purged record maps to the oldest remaining record.
         let up_to = |byte| self.places.partition_point(|place| begins(place) <= byte).max(1);
         byte.map_or(self.places.len(), up_to).min(self.places.len()).checked_sub(1)
     }
@@ -366,7 +366,7 @@ impl Log {
     }
 }
 
-/// Marks a damaged record. etcd cuts off a torn record, and exits at any other damage.
+/// Marks a damaged record. etcd truncates a torn record, and exits on any other damage.
 fn mark_damage(piece: &mut Piece, is_torn: bool, is_readable: bool) {
     let (kind, damage) = if is_torn {
         ("torn", say!("Torn record: a sector is all zeros, so the checksum fails."))
@@ -389,15 +389,15 @@ pub fn tick_kind(record: &walpb::Record) -> TickKind {
     }
 }
 
-/// The snapshot that a record names; not that of the log's beginning.
+/// The snapshot that a record refers to. The empty snapshot record at the start of the log is ignored.
 pub fn named_snapshot(record: &walpb::Record) -> Option<SnapName> {
     let is_mark = record.r#type == i64::from(RecordKind::Snapshot.number());
     let mark = walpb::Snapshot::decode(record.data.clone().filter(|_| is_mark)?).ok()?;
     (mark.index > 0).then_some(SnapName { term: mark.term, index: mark.index })
 }
 
-/// A record as a row, from the bytes of its frame. `chain` is the checksum over the records before
-/// it, 0 for the first. Any bytes make a row: what cannot be read says so.
+/// Builds a row from a record's frame. `chain` is the checksum of the preceding records, or 0 for the first record. Any
+/// bytes produce a row, and unreadable parts are marked.
 fn wal_row(segment: u64, offset: u64, frame: &Bytes, chain: u32) -> WalRow {
     let mut row = wal_row_without_fields(segment, offset, frame, chain);
     row.piece.fields = record_fields(&framed(offset, frame), Some(row.crc_ok));
@@ -409,7 +409,7 @@ fn framed(offset: u64, frame: &Bytes) -> Frame {
     Frame { offset, record: body.slice(..record_bytes(frame)), body }
 }
 
-/// The same for a caller that names the bytes itself.
+/// Like `wal_row`, for a caller that labels the bytes itself.
 pub fn wal_row_without_fields(segment: u64, offset: u64, frame: &Bytes, chain: u32) -> WalRow {
     let record = decode(frame);
     let said = record.as_ref().map_or_else(Said::unreadable, Said::of);
@@ -441,7 +441,7 @@ impl Place {
     }
 }
 
-/// The length that a frame's header tells, as far as the frame reaches.
+/// The record length in a frame's header, limited to the bytes available.
 fn record_bytes(frame: &[u8]) -> usize {
     let Some(header) = frame.first_chunk::<FRAME_HEADER>() else { return 0 };
     let told = u64::from_le_bytes(*header) & ((1 << 56) - 1);
@@ -468,7 +468,7 @@ fn damage(segment: &Segment, offset: u64, error: FrameError) -> DamageView {
     DamageView { file: segment.name.to_string(), offset, why }
 }
 
-/// What a record says.
+/// The description of a record.
 struct Said {
     kind: String,
     index: Option<u64>,

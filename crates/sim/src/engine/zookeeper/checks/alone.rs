@@ -1,7 +1,7 @@
-//! What a server alone is held to: W1, Z1, Z2, Z4.
+//! Checks the invariants of a standalone server: W1, Z1, Z2 and Z4.
 //!
-//! Its databases of the last transactions are remembered as they were when they were applied. When it starts again, its
-//! database is compared with the one of the same transaction, node by node.
+//! The check keeps a copy of the database after each recent transaction. After a restart, it compares the restored
+//! database with the copy for the same transaction, znode by znode.
 
 use std::collections::VecDeque;
 
@@ -18,23 +18,23 @@ use super::{REMEMBERED, Shared, Step, number};
 use crate::check::{Found, Promise};
 use crate::scenario::Node;
 
-/// Its `multi`s that are remembered.
+/// The number of `multi` transactions to remember.
 const MULTIS: usize = 200;
 
-/// What is known of it.
+/// The state of the standalone server checks.
 #[derive(Clone, Default)]
 pub(super) struct Alone {
-    /// The newest last.
+    /// The database after each recent transaction, oldest first.
     databases: VecDeque<Database>,
-    /// Each `multi` that became a transaction, the newest last.
+    /// The `multi` requests that became transactions, oldest first.
     multis: VecDeque<Multi>,
-    /// What each `multi` on its way to it changes if it succeeds.
+    /// The changes that each pending `multi` makes if it succeeds.
     pub(super) asked: Map<u64, Vec<Change>>,
-    /// Since when it has served without a fault.
+    /// The time since which the server has served without a fault.
     pub(super) calm_since_ns: Option<u64>,
-    /// The last write whose client has an answer.
+    /// The last write that was acknowledged to a client.
     answered: Zxid,
-    /// Where the last transactions were logged, the newest last.
+    /// The file and offset of each recent transaction, oldest first.
     records: VecDeque<(Zxid, String, u64)>,
 }
 
@@ -46,7 +46,7 @@ impl Alone {
         self.records.push_back((zxid, file.to_owned(), offset));
     }
 
-    /// A transaction, and where it was logged.
+    /// Formats a zxid with its file and offset.
     fn transaction(&self, zxid: Zxid) -> Phrase {
         let record = self.records.iter().rev().find(|(logged, ..)| *logged == zxid);
         let Some((_, file, offset)) = record else { return zxid.to_string().into() };
@@ -68,7 +68,7 @@ impl Alone {
         self.multis.push_back(multi);
     }
 
-    /// A client is answered that a `multi` has changed this, or nothing.
+    /// Checks a `multi` response that reports these changes, or none.
     pub(super) fn multi_answered(
         &mut self,
         node: Node,
@@ -93,7 +93,7 @@ impl Alone {
         }
     }
 
-    /// It has started again: from now on this is what happened.
+    /// Adopts the restored database as the history after a restart.
     fn go_on_from(&mut self, database: &Database) {
         let last = database.last_processed;
         self.databases.retain(|known| known.last_processed < last);
@@ -102,12 +102,12 @@ impl Alone {
         self.answered = self.answered.min(last);
     }
 
-    /// Its disk is empty. Requests are still on their way.
+    /// Handles a wiped disk. Pending requests are kept.
     pub(super) fn wiped(&mut self) {
         *self = Alone { asked: std::mem::take(&mut self.asked), ..Alone::default() };
     }
 
-    /// It has done a step.
+    /// Runs the checks after a server step.
     pub(super) fn stepped(&mut self, step: &Step<'_>, shared: &mut Shared) {
         let (node, Some(database)) = (step.node, step.view.database()) else { return };
         for (event, request) in step.events() {
@@ -147,7 +147,7 @@ impl Alone {
         look_at_ephemerals(node, database, found);
     }
 
-    /// It serves clients again.
+    /// Runs the checks when the server serves clients again after a restart.
     fn restored(&mut self, node: Node, database: &Database, shared: &mut Shared) {
         let faults = shared.faults.get_or_default(node);
         if faults.is_whole() && self.answered != Zxid::ZERO {
@@ -168,7 +168,8 @@ impl Alone {
         }
     }
 
-    /// The database that it had at the restored transaction, if that is remembered, and how the restored one differs.
+    /// Returns the remembered database for the restored transaction, if there is one, and how the restored database
+    /// differs.
     fn differs(
         &self,
         node: Node,
@@ -189,7 +190,7 @@ impl Alone {
         Some((live, detail))
     }
 
-    /// Compares what a start has restored with what it had before.
+    /// Compares the restored database with the database before the restart.
     fn compare(&self, node: Node, database: &Database, faults: &Faults, found: &mut Found) {
         let (last, answered) = (database.last_processed, self.answered);
         found.look(Promise::W1, answered <= last, &[node], number(answered), || {

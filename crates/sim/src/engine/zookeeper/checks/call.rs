@@ -1,6 +1,6 @@
-//! A frame of an external client as the zkCli command that sends the same request, so that the same checks apply.
+//! Converts an external client's frame to the equivalent zkCli command, so that the same checks apply.
 //!
-//! A request without such a command stays an [`Ask::Call`]: only the order and the zxid of its response are checked.
+//! A request without such a command stays an [`Ask::Call`]. Only the order and the zxid of its response are checked.
 
 use std::sync::Arc;
 

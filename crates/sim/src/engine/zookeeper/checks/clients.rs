@@ -1,4 +1,4 @@
-//! What clients send and hear in their sessions, on whichever server: Z3 and Z5.
+//! Checks Z3 and Z5 on the requests, responses and events in each client's session, across servers.
 
 use ::zookeeper::Acl;
 use ::zookeeper::tree::{Tree, ZOOKEEPER};
@@ -18,20 +18,20 @@ use crate::machine::Answer;
 /// Digits after the name of a sequential node.
 const NUMBER_DIGITS: usize = 10;
 
-/// All clients.
+/// The state of the session checks for all clients.
 #[derive(Clone, Default)]
 pub(super) struct Clients {
     talks: Map<Client, Talk>,
-    /// Paths of nodes that may have an access list of their own.
+    /// The paths of znodes that may have a non-default ACL.
     listed: Set<String>,
 }
 
-/// A client in its session.
+/// The state of one client session.
 #[derive(Clone, Default)]
 struct Talk {
-    /// The session's number in this world.
+    /// The simulator's number for the session.
     watcher: u64,
-    /// The connection that it has, or had last.
+    /// The session's current or last connection.
     stream: u64,
     order: Order,
     watching: Watching,
@@ -71,19 +71,19 @@ impl Clients {
         }
     }
 
-    /// Notes the nodes of a restored tree that have an access list of their own.
+    /// Records the znodes in a restored tree that have a non-default ACL.
     pub(super) fn note_lists_of(&mut self, tree: &Tree) {
         let is_open = |acl: &[Acl]| acl == [Acl::world(Acl::ALL)];
         let lists = tree.nodes().filter(|(_, one)| tree.acl(one).is_some_and(|acl| !is_open(acl)));
         self.listed.extend(lists.map(|(path, _)| path.to_owned()));
     }
 
-    /// What clients know may never have been.
+    /// Transactions were lost, so what clients saw may never have happened.
     pub(super) fn forget_watches(&mut self) {
         self.talks.values_mut().for_each(|client| client.watching.forget());
     }
 
-    /// Notes the nodes that get an access list of their own.
+    /// Records the znodes that a request gives a non-default ACL.
     pub(super) fn note_lists(&mut self, ask: &Ask) {
         if let Ask::Multi(all) = ask {
             for ask in all {
@@ -98,8 +98,8 @@ impl Clients {
         }
     }
 
-    /// Whether Z5 leaves a node out: the server changes its own nodes without events, and sends no events to a client that
-    /// an access list excludes. For a sequential node the name without its number counts.
+    /// Whether Z5 skips a znode. The server changes its own znodes without events, and sends no events to a client that
+    /// an ACL excludes. A sequential znode is matched by its name without the number.
     pub(super) fn is_exempt(&self, ask: &Ask) -> bool {
         let Some(path) = ask.path() else { return false };
         let numbered = path.len().checked_sub(NUMBER_DIGITS).and_then(|end| path.get(..end));
@@ -107,7 +107,7 @@ impl Clients {
             || [Some(path), numbered].into_iter().flatten().any(|path| self.listed.contains(path))
     }
 
-    /// A client has an answer of a server.
+    /// Checks a response that a client received.
     fn answered(&mut self, operation: &Operation, zxid: i64, reply: &Reply, found: &mut Found) {
         let own = operation.command.zookeeper();
         let Operation { client, request, node, .. } = *operation;

@@ -1,4 +1,4 @@
-//! Looking at databases: how two of them differ, and Z2.
+//! Compares two databases, and checks Z2.
 
 use ::zookeeper::database::Database;
 use ::zookeeper::tree::{CONFIG, Node as Znode, Tree};
@@ -10,7 +10,7 @@ use crate::check::{Found, Promise};
 use crate::scenario::Node;
 use crate::view::excerpt;
 
-/// No node outlives the session that it belongs to.
+/// Checks Z2: no ephemeral znode outlives its session.
 pub(super) fn look_at_ephemerals(node: Node, database: &Database, found: &mut Found) {
     let owners = database.tree.owners();
     let left = owners.iter().find(|owner| !database.sessions.contains_key(owner));
@@ -21,15 +21,15 @@ pub(super) fn look_at_ephemerals(node: Node, database: &Database, found: &mut Fo
     });
 }
 
-/// The first thing in which two databases of one transaction differ.
+/// The first difference between two databases at the same transaction.
 #[derive(Debug, Default)]
 pub(super) struct Difference {
     pub(super) what: Phrase,
-    /// The last transaction that changed it.
+    /// The last transaction that changed the differing item.
     pub(super) since: Zxid,
 }
 
-/// The session that only one of two databases has, or with another timeout.
+/// Finds a session that is in only one database, or has different timeouts in the two.
 fn other_session(live: &Database, restored: &Database) -> Option<Difference> {
     let differs = |id: &&i64| live.sessions.get(id) != restored.sessions.get(id);
     let session = live.sessions.keys().chain(restored.sessions.keys()).find(differs)?;
@@ -61,7 +61,7 @@ fn other_field(was: &Stat, is: &Stat) -> Option<Phrase> {
     Some(say!("{name} {is:#x}, expected {was:#x}"))
 }
 
-/// Compares two databases, but for the configuration, which a member of an ensemble sets without a transaction.
+/// Compares two databases. Ignores the config znode, which an ensemble member sets without a transaction.
 pub(super) fn difference(live: &Database, restored: &Database) -> Option<Difference> {
     if live.sessions != restored.sessions {
         return other_session(live, restored);

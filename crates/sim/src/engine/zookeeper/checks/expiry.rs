@@ -1,8 +1,8 @@
-//! Z9: a session ends once its client is gone. Z2 then covers its ephemeral nodes.
+//! Checks Z9: a session expires once its client is gone. Z2 then covers its ephemeral znodes.
 //!
-//! The check keeps its own time of the last contact between each client and any server. A new leader, or a standalone
-//! server that restarts, gives every session its full timeout again. So the timeout counts from the last contact or from
-//! the start of a fault-free period under one leader, whichever is later.
+//! The check tracks the last contact between each client and any server. A new leader, or a restarted standalone
+//! server, resets every session's timeout. So the timeout counts from the last contact or from the start of a
+//! fault-free period under one leader, whichever is later.
 
 use ::zookeeper::server::ServerConfig;
 use ordered::Map;
@@ -89,7 +89,8 @@ impl Expiry {
 mod tests {
     use super::*;
 
-    /// The second in which a server is reported that keeps a session with a timeout of 4 s. The grace period is 5 s.
+    /// Returns the second at which a server is reported for keeping a session with a 4 s timeout. The grace period is 5
+    /// s.
     fn reported_s(contact: (u64, i32), calm_s: u64) -> Option<u64> {
         let config = ServerConfig { tick_ms: 2_000, ..ServerConfig::default() };
         let (sessions, mut expiry) = (Map::from_iter([(7, 4_000)]), Expiry::default());

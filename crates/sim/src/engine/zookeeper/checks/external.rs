@@ -1,8 +1,9 @@
-//! The connections of external clients (`client N call …`): Z3, Z5, and the requests that the other checks compare.
+//! Tracks the connections of external clients (`client N call …`). Checks Z3 and Z5, and provides their requests to the
+//! other checks.
 //!
-//! The checks see the frames as the server does, since they cannot know what a program has read. A new connection
-//! therefore relies only on what the client sends: the last zxid that it has seen, and the watches that it sets again.
-//! Reports name a request by its xid.
+//! The checks see the frames as the server does, since they cannot know what an external client has read. A new
+//! connection therefore relies only on what the client sends: its last seen zxid and the watches that it sets again.
+//! Reports identify a request by its xid.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -24,7 +25,7 @@ use super::watch::Watching;
 use crate::check::Found;
 use crate::scenario::Node;
 
-/// Closed connections that are remembered, in case their sessions come back.
+/// The number of closed connections to remember, in case their sessions reconnect.
 const CLOSED_MAX: usize = 256;
 
 /// All connections of external clients.
@@ -54,7 +55,7 @@ struct Connection {
 /// A request that a server has received.
 #[derive(Clone)]
 pub(super) struct Pending {
-    /// Its xid.
+    /// The request's xid.
     pub(super) request: u64,
     pub(super) ask: Ask,
     /// What an ensemble had committed when the request arrived.

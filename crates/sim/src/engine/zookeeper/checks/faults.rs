@@ -1,4 +1,4 @@
-//! What has happened to a machine, and which deaths of its server that explains: `fatal`.
+//! Records a machine's faults and decides which server exits they explain, for the `fatal` invariant.
 
 use phrase::{Phrase, Say, say, text};
 
@@ -9,7 +9,7 @@ use crate::machine::{Blame, Excuse, Fatal};
 pub(super) struct Faults {
     excuses: Vec<Excuse>,
     pub(super) sync_failed: bool,
-    /// The power has gone since its server last got through a start.
+    /// Whether the machine has lost power since its server last completed a startup.
     pub(super) lost_power: bool,
 }
 
@@ -20,24 +20,24 @@ impl Faults {
         }
     }
 
-    /// Its disk works again. What was lost stays lost.
+    /// Notes that the disk works again. Lost data stays lost.
     pub(super) fn mended(&mut self) {
         self.excuses.retain(|excuse| *excuse == Excuse::Lost);
     }
 
-    /// Its server has read its files.
+    /// Notes that the server has read its files.
     pub(super) fn recovered(&mut self) {
         self.lost_power = false;
     }
 
-    /// Whether its disk works, and has lost nothing.
+    /// Whether the disk works and has lost nothing.
     pub(super) fn is_whole(&self) -> bool {
         self.excuses.is_empty()
     }
 
     pub(super) fn explain(&self, fatal: &Fatal) -> bool {
-        // A part of a batch may reach the disk without what comes before it: 3.8 and 3.9 treat that as damage, and do
-        // not start.
+        // A later part of a batch may reach the disk without the earlier part. ZooKeeper 3.8 and 3.9 treat that as
+        // corruption and do not start.
         let is_torn = matches!(fatal.blames, Blame::Checksum | Blame::Header);
         self.excuses.iter().any(|excuse| excuse.explains(fatal))
             || self.sync_failed && Excuse::Failing.explains(fatal)

@@ -1,15 +1,15 @@
-//! What ZooKeeper is held to: a server alone, or an ensemble.
+//! Checks ZooKeeper's invariants, for a standalone server or an ensemble.
 //!
-//! | file | promises |
+//! | file | invariants |
 //! |---|---|
-//! | `alone` | W1, Z1, Z2, Z4 of a server alone |
-//! | `ensemble` | those of an ensemble |
+//! | `alone` | W1, Z1, Z2 and Z4 on a standalone server |
+//! | `ensemble` | the ensemble invariants |
 //! | `faults` | `fatal` |
-//! | `database` | Z2; how two databases differ |
-//! | `clients`, `order`, `watch` | Z3: a client's requests keep their order. Z5: an event comes before the data |
-//! | `external`, `call` | the same for external clients |
-//! | `expiry` | Z9: a session ends once its client is gone |
-//! | `multi` | Z4: a `multi` is done or not done |
+//! | `database` | Z2; also compares databases |
+//! | `clients`, `order`, `watch` | Z3: a client's requests keep their order. Z5: a watch event precedes the data |
+//! | `external`, `call` | Z3 and Z5 for external clients |
+//! | `expiry` | Z9: a session expires once its client is gone |
+//! | `multi` | Z4: a `multi` is atomic |
 
 mod alone;
 mod call;
@@ -47,10 +47,10 @@ use crate::fault::{KINDS, Kind, Survival};
 use crate::machine::{Answer, Effects, Excuse, Fatal, Input, Machine, WatchSaid, Word};
 use crate::scenario::{Fault, FaultNames, Node};
 
-/// Transactions whose databases are remembered: more than can be on their way to a disk.
+/// The number of transactions whose databases are remembered. It exceeds the number that can be waiting for a disk.
 const REMEMBERED: usize = 2_000;
 
-/// The promises of a server alone, and those of an ensemble.
+/// The standalone invariants, then the ensemble invariants.
 pub(super) const PROMISES: [&[Promise]; 2] = {
     use Promise::{Fatal, Liveness, R7, Replay, W1, Z1, Z2, Z3, Z4, Z5, Z6, Z7, Z8, Z9};
     [
@@ -59,14 +59,14 @@ pub(super) const PROMISES: [&[Promise]; 2] = {
     ]
 };
 
-/// All checks of one world.
+/// All checks of one simulated cluster.
 #[derive(Clone)]
 pub struct Checks {
     shared: Shared,
     servers: Servers,
 }
 
-/// What does not depend on the number of servers.
+/// The state that the standalone and ensemble checks share.
 #[derive(Clone)]
 struct Shared {
     found: Found,
@@ -101,12 +101,12 @@ struct Step<'a> {
 }
 
 impl Step<'_> {
-    /// Whether the machine's clock was set back, so that none of the server's timers runs.
+    /// Whether the machine's clock was set back, which stops the server's timers.
     fn clock_stands(&self, now_ns: u64) -> bool {
         self.machine.shown_ns() > self.machine.clock_ns(now_ns)
     }
 
-    /// What the server has reported, each with the request that it is about.
+    /// The events that the server reported, each with its client request.
     fn events(&self) -> impl Iterator<Item = (&ServerEvent, Option<u64>)> {
         self.effects.trace.iter().map(engine::ServerEvent::zookeeper).filter_map(|event| {
             let What::Server(own) = &event.what else { return None };
@@ -114,7 +114,7 @@ impl Step<'_> {
         })
     }
 
-    /// What the server has sent on the streams of its clients.
+    /// The messages that the server sent on client streams.
     fn told(&self) -> impl Iterator<Item = (u64, &Told)> {
         self.effects.said.iter().filter_map(|word| {
             let Word::Watch(stream, answer) = word else { return None };
@@ -157,7 +157,7 @@ impl Checks {
         Checks { shared, servers }
     }
 
-    /// What has become of a transaction of an ensemble, if that is known.
+    /// The outcome of an ensemble's transaction, if it is known.
     pub(super) fn fate(&self, zxid: Zxid) -> Option<Fate> {
         if let Servers::Ensemble(ensemble) = &self.servers { ensemble.fate(zxid) } else { None }
     }
@@ -242,7 +242,7 @@ impl Checks {
         }
     }
 
-    /// Z9.
+    /// Checks Z9.
     fn look_at_sessions(&mut self, step: &Step<'_>) {
         let (Shared { found, external, expiry, .. }, view) = (&mut self.shared, step.view);
         if step.events().any(|(event, _)| matches!(event, ServerEvent::SessionExpired { .. })) {
@@ -260,7 +260,7 @@ impl Checks {
                 if view.phase() != Phase::Serving || step.clock_stands(found.now_ns) {
                     alone.calm_since_ns = None;
                 }
-                // The end of a session waits for a sync that began on a slow disk.
+                // Closing a session can be delayed by a sync that started while the disk was slow.
                 alone.calm_since_ns.filter(|_| !view.is_syncing())
             }
             Servers::Ensemble(ensemble) => ensemble.leads_undisturbed_since_ns(step.node),
@@ -440,7 +440,7 @@ impl Judge for Checks {
         self.shared.clients.heard(stream, answer);
     }
 
-    /// A zxid is never used again. It has the term 0, or the epoch that has begun without it.
+    /// A zxid is never reused. Its term is 0, or the epoch that began without it.
     fn term_of(&self, _: Node, index: u64) -> Option<u64> {
         let Some(Fate::Discarded(epoch) | Fate::Lost(epoch)) = self.fate(Zxid(index.cast_signed()))
         else {

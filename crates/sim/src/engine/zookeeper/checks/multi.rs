@@ -1,8 +1,8 @@
-//! Z4: all changes of a `multi` are in the tree, or none, also after a crash.
+//! Checks Z4: the tree has either all changes of a `multi` or none, even after a crash.
 //!
-//! A change is known by its node's path and by the transaction's number, which the node's stat has until a later
-//! transaction changes the node again. So after a restart those changes are looked for that the live database had at the
-//! same transaction.
+//! A change is identified by its znode's path and the transaction's zxid. The znode's stat has that zxid until a later
+//! transaction changes the znode. So after a restart, the check looks only for the changes that the live database had
+//! at the same transaction.
 
 use ::zookeeper::Zxid;
 use ::zookeeper::request::{OperationResult, Reply as Answer};
@@ -21,7 +21,7 @@ pub(super) struct Multi {
     pub(super) changes: Vec<Change>,
 }
 
-/// What it does to a node in the end.
+/// The net effect of a `multi` on one znode.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Change {
     path: String,
@@ -48,8 +48,8 @@ impl Part {
     }
 }
 
-/// What these operations change if they succeed. Nobody knows the number of a sequential node before it is answered,
-/// nor whether a node was there that is deleted.
+/// The changes that these operations make if they succeed. A sequential znode's number is unknown before the response,
+/// and so is whether a deleted znode existed.
 pub(super) fn asked(operations: &[Ask]) -> Vec<Change> {
     let is_named = |ask: &&Ask| !matches!(ask, Ask::Create(create) if create.is_sequential);
     let paths = operations.iter().filter(is_named).filter_map(|ask| Some((ask, ask.path()?)));
@@ -58,7 +58,7 @@ pub(super) fn asked(operations: &[Ask]) -> Vec<Change> {
     changes
 }
 
-/// What was changed by the answer; nothing if the client was told that it failed.
+/// The changes according to the response; none if the `multi` failed.
 pub(super) fn answered(operations: &[Ask], answer: &Answer) -> Vec<Change> {
     let Answer::Multi(results) = answer else { return Vec::new() };
     if results.iter().any(|result| matches!(result, OperationResult::Error(_))) {
@@ -77,7 +77,7 @@ pub(super) fn answered(operations: &[Ask], answer: &Answer) -> Vec<Change> {
     )
 }
 
-/// The last change of each node is the one that can be seen.
+/// Keeps only the last change to each znode, since only that one is visible.
 fn last_of_each<'a>(asks: impl Iterator<Item = (&'a Ask, &'a str)>) -> Vec<Change> {
     let mut changes: Vec<Change> = Vec::new();
     for (ask, path) in asks {
@@ -97,7 +97,7 @@ fn last_of_each<'a>(asks: impl Iterator<Item = (&'a Ask, &'a str)>) -> Vec<Chang
 }
 
 impl Multi {
-    /// Reports how much of it is there, if that is not right.
+    /// Records the result. A violation reports how many changes are present.
     pub(super) fn look(&self, is_right: bool, part: Part, node: Node, found: &mut Found) {
         if is_right {
             found.looked(Promise::Z4);
@@ -108,13 +108,13 @@ impl Multi {
         found.broken(Promise::Z4, &[node], zxid.0.cast_unsigned(), &[self.request], detail);
     }
 
-    /// How much of it is there.
+    /// Counts the changes that are present in a tree.
     pub(super) fn in_tree(&self, tree: &Tree) -> Part {
         let done = self.changes.iter().filter(|change| self.is_done(change, tree)).count();
         Part { done, of: self.changes.len() }
     }
 
-    /// The same of what another tree has of it.
+    /// Like `in_tree`, but considers only the changes that are present in `other`.
     pub(super) fn in_tree_as_in(&self, tree: &Tree, other: &Tree) -> Part {
         let there = self.changes.iter().filter(|change| self.is_done(change, other));
         let there: Vec<&Change> = there.collect();

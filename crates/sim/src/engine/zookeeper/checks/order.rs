@@ -1,8 +1,8 @@
-//! Z3: one client's requests take effect and are answered in the order in which it sent them, and the transaction
-//! number that it sees never goes back, not even when it comes back after a break.
+//! Checks Z3: a client's requests take effect and are answered in the order sent, and the zxid that it sees never
+//! decreases, even across reconnects.
 //!
-//! A command of zkCli can be several requests, and the later ones follow only when the first is answered. So another
-//! command may end before it. A command that is one request may not be overtaken by one that was sent later.
+//! A zkCli command can consist of several requests, each sent after the previous response. Another command may
+//! therefore finish before it. A command with a single request must not be overtaken by a later command.
 
 use phrase::say;
 
@@ -10,12 +10,12 @@ use super::super::command::Ask;
 use crate::check::{Found, Promise};
 use crate::scenario::Node;
 
-/// What a client in its session has sent and seen.
+/// The ordering state of one client session.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Order {
-    /// The last transaction that an answer included.
+    /// The highest zxid in any response.
     seen: i64,
-    /// What it has sent since it was connected and has no answer to, in order.
+    /// The unanswered requests on the current connection, in order.
     waiting: Vec<Sent>,
 }
 
@@ -25,13 +25,13 @@ struct Sent {
     is_one_request: bool,
 }
 
-/// An answer, as far as it matters here.
+/// The parts of a response that Z3 needs.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Answered<'a> {
     pub(super) node: Node,
     pub(super) request: u64,
     pub(super) ask: &'a Ask,
-    /// The last transaction that it includes.
+    /// The last transaction that the response includes.
     pub(super) zxid: i64,
 }
 
@@ -48,13 +48,13 @@ impl Order {
     }
 
     pub(super) fn sent(&mut self, request: u64, ask: &Ask) {
-        // That is answered at once, before whatever waits.
+        // `addauth` is answered at once, ahead of any queued request.
         if !matches!(ask, Ask::AddAuth { .. }) {
             self.waiting.push(Sent { request, is_one_request: is_one_request(ask) });
         }
     }
 
-    /// There will be no answer.
+    /// Drops a request that will get no response.
     pub(super) fn gave_up(&mut self, request: u64) {
         self.waiting.retain(|sent| sent.request != request);
     }
@@ -92,7 +92,7 @@ impl Order {
     }
 }
 
-/// Whether zkCli sends one request for it, whatever is answered.
+/// Whether zkCli always sends exactly one request for this command.
 fn is_one_request(ask: &Ask) -> bool {
     match ask {
         Ask::Set { creates, .. } => !creates,
@@ -143,7 +143,7 @@ mod tests {
         Ask::Delete { path: "/a".to_owned(), version: -1 }
     }
 
-    /// What is found when requests are sent at once and answered so: number, command, zxid.
+    /// Sends the requests (number, command) at once, delivers the responses (number, zxid), and returns the violations.
     fn found(order: &mut Order, sent: &[(u64, Ask)], answers: &[(u64, i64)]) -> Vec<String> {
         let mut found = Found::new();
         for (request, ask) in sent {

@@ -1,10 +1,10 @@
-//! Z5: a client hears the event of its watch before it sees the new data.
+//! Checks Z5: a client receives a watch event before it sees the new data.
 //!
-//! What a client reads with a watch is remembered until an event tells it of a change. If it reads something else
-//! before that, it has seen the change too early. After a break its library sets the watches again, and the server
-//! reports at once what has changed meanwhile, so the promise spans connections.
+//! The check remembers what a client read with a watch, until an event reports a change. If the client reads different
+//! data before that event, it has seen the change too early. After a reconnect, the client library sets its watches
+//! again and the server at once reports what has changed, so the invariant spans connections.
 //!
-//! A client is not notified of a node that it may not read. So nodes that ever had an access list of their own are left out.
+//! A client is not notified about a znode that it may not read. So znodes that ever had a non-default ACL are skipped.
 
 use ::zookeeper::request::{Reply as Answer, SetWatches};
 use ::zookeeper::server::{EventKind, WatchEvent};
@@ -17,7 +17,7 @@ use super::super::print::Reply;
 use super::order::Answered;
 use crate::check::{Found, Promise};
 
-/// What a client in its session watches.
+/// The watches of one client session.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Watching {
     paths: Map<String, Known>,
@@ -33,7 +33,7 @@ struct Known {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Data {
     Absent,
-    /// Created and set by these transactions.
+    /// The zxids that created and last modified the znode.
     Of(Zxid, Zxid),
 }
 
@@ -85,7 +85,7 @@ impl Watching {
         }
     }
 
-    /// An answer has arrived: whether the client had heard of what it shows. `None` if it watches nothing there.
+    /// Returns whether the client had been notified of the state in a response; `None` if it has no watch there.
     fn saw(&mut self, ask: &Ask, reply: &Reply) -> Option<bool> {
         let path = ask.path()?;
         // Up to 3.8 a persistent watch replaces a one-time watch on the same path.
@@ -103,7 +103,8 @@ impl Watching {
         looked
     }
 
-    /// What is read with a watch is what the next event is about. After a change that came too early nothing is known.
+    /// Records the state that was read with a watch, which the next event refers to. After a violation, the state is
+    /// unknown.
     fn note(&mut self, ask: &Ask, path: &str, shown: &Shown<'_>, is_broken: bool) {
         if is_broken {
             self.paths.remove(path);
@@ -133,7 +134,7 @@ impl Watching {
         }
     }
 
-    /// What the client saw is lost.
+    /// Forgets what the client saw, after a data loss.
     pub(super) fn forget(&mut self) {
         self.paths.clear();
     }

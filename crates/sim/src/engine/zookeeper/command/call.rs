@@ -1,4 +1,5 @@
-//! Frames of programs, byte for byte: `call getData AAAAAQAAAAQAAAACL2EA # /a`.
+//! The `call` command, which replays an external client's frame byte for byte:
+//! `call getData AAAAAQAAAAQAAAACL2EA # /a`.
 
 use std::fmt;
 use std::sync::Arc;

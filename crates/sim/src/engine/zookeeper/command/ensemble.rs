@@ -1,4 +1,4 @@
-//! The configuration of an ensemble: `config` and `reconfig`.
+//! The ensemble configuration commands: `config` and `reconfig`.
 
 use std::fmt;
 
@@ -48,16 +48,16 @@ pub struct Reconfig {
     members: Vec<Named>,
     /// The version that the configuration must have.
     version: Option<i64>,
-    /// Print the stat of its node.
+    /// Whether to print the config znode's stat.
     pub stat: bool,
 }
 
-/// A server in a list.
+/// A server in a `reconfig` argument.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Named {
     /// `n4` or `n4:observer`.
     Machine { node: Node, is_observer: bool },
-    /// As zkCli takes it. The server judges it.
+    /// A config line as zkCli accepts it. The server validates it.
     Text(String),
 }
 
@@ -158,7 +158,7 @@ fn joined(servers: &[Named], text: fn(&Named) -> String) -> String {
 impl Named {
     fn line(&self) -> String {
         let Named::Machine { node, is_observer } = *self else { return self.typed() };
-        // A leader refuses a server that joins without its port for clients.
+        // The leader rejects a joining server that has no client port.
         format!("server.{}={};{CLIENT_PORT}", node.0, member(node, is_observer))
     }
 

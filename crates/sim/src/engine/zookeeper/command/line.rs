@@ -1,4 +1,4 @@
-//! Commands as the lines that they are read from.
+//! Formats commands as the scenario lines that they are parsed from.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use super::{Ask, Command, Create, Look, call, others};
 use crate::scenario::arguments::{arguments, flag};
 use crate::scenario::word::quoted;
 
-/// Traces and heads have the line.
+/// Traces and saved metadata store a command as its scenario line.
 impl Serialize for Command {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
@@ -95,7 +95,7 @@ impl fmt::Display for Create {
             write!(f, " -t {}", self.ttl_ms)?;
         }
         let acl = (!self.acl.is_empty()).then(|| others::print_acl(&self.acl));
-        // The list comes third, so there must be data before it.
+        // The ACL is the third argument, so it needs a data argument before it.
         let data = self.data.as_deref().or(acl.as_ref().map(|_| ""));
         print_words(f, [Some(self.path.as_str()), data, acl.as_deref()].into_iter().flatten())
     }

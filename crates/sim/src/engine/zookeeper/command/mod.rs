@@ -1,7 +1,7 @@
-//! What a client asks a ZooKeeper server, written as for zkCli.
+//! ZooKeeper's client commands, in zkCli syntax.
 //!
-//! Each client has a session. That of the console begins with its first command; `as NAME …` is another client with
-//! one of its own.
+//! Each client has a session. The console's first command opens its session. `as NAME …` runs a command as another
+//! client with a separate session.
 
 mod call;
 mod ensemble;
@@ -28,16 +28,16 @@ use crate::scenario::verb::Verb;
 use crate::scenario::word::{Word, Words};
 use crate::scenario::{Action, ClientAction, Node};
 
-/// A command and whose it is.
+/// A command and the client that runs it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
-    /// The client; without a name the console, or the client of a load.
+    /// The client's name; `None` for the console or a workload's client.
     pub client: Option<String>,
-    /// What is asked.
+    /// The operation that a client requests.
     pub ask: Ask,
 }
 
-/// What is asked.
+/// The operation that a client requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ask {
     /// `create PATH`
@@ -52,31 +52,31 @@ pub enum Ask {
     Stat(Look),
     /// `set PATH DATA`
     Set {
-        /// The node.
+        /// The znode's path.
         path: String,
-        /// Its new data.
+        /// The new data.
         data: String,
-        /// The version that it must have; -1 for any.
+        /// The expected version; -1 for any.
         version: i32,
-        /// Print its stat.
+        /// Whether to print the znode's stat.
         stat: bool,
-        /// Create the node, and those above it, if there is none.
+        /// Whether to create the znode and its ancestors if they are missing.
         creates: bool,
     },
     /// `delete PATH`
     Delete {
-        /// The node.
+        /// The znode's path.
         path: String,
-        /// The version that it must have; -1 for any.
+        /// The expected version; -1 for any.
         version: i32,
     },
     /// `deleteall PATH`
     DeleteAll(String),
     /// `check PATH VERSION`, in a `multi`.
     Check {
-        /// The node.
+        /// The znode's path.
         path: String,
-        /// The version that it must have.
+        /// The expected version.
         version: i32,
     },
     /// `multi 'REQUEST'…`
@@ -85,13 +85,13 @@ pub enum Ask {
     GetAcl(Look),
     /// `setAcl PATH ACL`
     SetAcl {
-        /// The node.
+        /// The znode's path.
         path: String,
-        /// Its new list.
+        /// The new ACL.
         acl: Vec<Acl>,
-        /// The version that its list must have; -1 for any.
+        /// The expected ACL version; -1 for any.
         version: i32,
-        /// Print its stat.
+        /// Whether to print the znode's stat.
         stat: bool,
     },
     /// `addauth SCHEME CREDENTIALS`
@@ -107,9 +107,9 @@ pub enum Ask {
     Sync(String),
     /// `addWatch PATH`
     AddWatch {
-        /// The node, whether it exists or not.
+        /// The znode's path. The znode need not exist.
         path: String,
-        /// Whether everything below it is watched too.
+        /// Whether the znode's descendants are watched too.
         is_recursive: bool,
     },
     /// `removewatches PATH`
@@ -120,11 +120,11 @@ pub enum Ask {
     Count(String),
     /// `setquota -n N PATH`
     SetQuota {
-        /// The node.
+        /// The znode's path.
         path: String,
-        /// What may not become more.
+        /// The quantity to limit.
         limit: Limit,
-        /// Than this.
+        /// The maximum value.
         most: i64,
     },
     /// `listquota PATH`
@@ -153,33 +153,33 @@ pub enum Ask {
     Call(Arc<Call>),
 }
 
-/// A node that is to be created.
+/// The arguments of `create`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Create {
-    /// Its path, without the number of a sequential one.
+    /// The path, without the sequence number.
     pub path: String,
-    /// Its data.
+    /// The initial data, if any.
     pub data: Option<String>,
-    /// Its access list; everything for everybody if there is none.
+    /// The ACL. If it is empty, everyone has all permissions.
     pub acl: Vec<Acl>,
-    /// Its name gets the next number of its parent.
+    /// Whether the parent's next sequence number is appended to the name.
     pub is_sequential: bool,
-    /// It ends with the session.
+    /// Whether the znode is deleted when the session ends.
     pub is_ephemeral: bool,
-    /// It is a container: the server deletes it after its last child.
+    /// Whether the znode is a container, which the server deletes after its last child.
     pub is_container: bool,
-    /// The server deletes it after so many milliseconds without a change or a child; 0 for never.
+    /// The server deletes the znode after this many milliseconds without a change or a child; 0 for never.
     pub ttl_ms: i64,
 }
 
-/// A read of one node.
+/// The arguments of a read of one znode.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Look {
-    /// The node.
+    /// The znode's path.
     pub path: String,
-    /// Print its stat too.
+    /// Whether to print the znode's stat too.
     pub stat: bool,
-    /// Tell of its next change, once.
+    /// Whether to set a one-time watch.
     pub watch: bool,
 }
 
@@ -194,7 +194,7 @@ fn client(words: &mut Words, parse: Parse) -> Result<Action, Problem> {
     Ok(Action::Client(ClientAction { on: None, command: command.into() }))
 }
 
-/// A path that a server accepts.
+/// Parses a path that a server accepts.
 fn path(word: &Word) -> Result<String, Problem> {
     if ::zookeeper::request::is_valid_path(&word.text) {
         Ok(word.text.clone())
@@ -203,13 +203,13 @@ fn path(word: &Word) -> Result<String, Problem> {
     }
 }
 
-/// The first plain word, which is the only one.
+/// Parses the path, which must be the only positional argument.
 fn only_path(arguments: &Arguments) -> Result<String, Problem> {
     arguments.at_most(1)?;
     path(arguments.required(0, text!("expected" => "a path"))?)
 }
 
-/// `-v N`; -1 without it.
+/// Parses `-v N`; -1 if it is absent.
 fn version(arguments: &Arguments) -> Result<i32, Problem> {
     arguments.value("-v").map_or(Ok(-1), version_of)
 }
@@ -226,7 +226,7 @@ impl From<Command> for engine::Command {
     }
 }
 
-/// What a load writes: its keys are paths, whose nodes may be new.
+/// Builds a workload's write. Keys are paths, and the znode may not exist yet.
 pub(super) fn write(key: String, data: String, session: Option<Node>) -> engine::Command {
     let path = if key.starts_with('/') { key } else { format!("/{key}") };
     let ask = Ask::Set { path, data, version: -1, stat: false, creates: true };
@@ -234,7 +234,7 @@ pub(super) fn write(key: String, data: String, session: Option<Node>) -> engine:
 }
 
 impl Command {
-    /// The session of who asks, as it is before any server has heard of it.
+    /// The client's session in its initial state, before it has connected.
     pub(super) fn own_session(&self) -> Session {
         let session = if let Ask::Connect(session) = &self.ask {
             session.clone()
@@ -318,7 +318,7 @@ impl Ask {
         matches!(self, Ask::Monitor | Ask::Dump | Ask::Summary | Ask::Settings)
     }
 
-    /// Whether another client could see what it does.
+    /// Whether another client could see the command's effect.
     pub(super) fn is_write(&self) -> bool {
         match self {
             Ask::Get(_)
@@ -356,7 +356,7 @@ impl Ask {
         }
     }
 
-    /// The node that it is about.
+    /// The path that the command applies to.
     pub(super) fn path(&self) -> Option<&str> {
         match self {
             Ask::Create(create) => Some(&create.path),

@@ -1,4 +1,4 @@
-//! Nodes: `create`, `get`, `set`, `ls`, `stat`, `delete`, `deleteall`, `multi`.
+//! The znode commands: `create`, `get`, `set`, `ls`, `stat`, `delete`, `deleteall` and `multi`.
 
 use phrase::{Text, say, text};
 
@@ -9,7 +9,7 @@ use crate::scenario::error::Problem;
 use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::{Word, Words};
 
-/// Requests of one `multi`.
+/// The maximum number of requests in a `multi`.
 const REQUESTS_MAX: usize = 128;
 
 pub(super) const VERBS: &[Verb] = &[
@@ -92,7 +92,7 @@ pub(super) fn look(words: &mut Words) -> Result<Look, Problem> {
 fn list(words: &mut Words) -> Result<Ask, Problem> {
     let arguments = Arguments::read(words, &["-s", "-w", "-R"], &[])?;
     let (path, stat, watch) = (only_path(&arguments)?, arguments.has("-s"), arguments.has("-w"));
-    // zkCli prints no stat for nodes below a node.
+    // zkCli prints no stat for a recursive listing.
     let (is_all, stat) = (arguments.has("-R"), stat && !arguments.has("-R"));
     let look = Look { path, stat, watch };
     Ok(if is_all { Ask::ListAll(look) } else { Ask::List(look) })
@@ -103,7 +103,7 @@ fn create(words: &mut Words) -> Result<Ask, Problem> {
     arguments.at_most(3)?;
     let has = |name| arguments.has(name);
     let word = arguments.required(0, text!("expected" => "a path"))?;
-    // A numbered node may have no name but its number.
+    // A sequential znode's name may consist of only its number.
     let is_nameless = has("-s") && word.text.len() > 1 && word.text.ends_with('/');
     let path = if is_nameless {
         path(&word.part(&word.text[..word.text.len() - 1], 0))?;
@@ -118,7 +118,7 @@ fn create(words: &mut Words) -> Result<Ask, Problem> {
         }
         None => 0,
     };
-    // As zkCli says it.
+    // The error messages are zkCli's.
     if has("-c") && (has("-s") || has("-e")) {
         let what = text!("-c cannot be combined with -s or -e");
         return Err(Problem::new(1, what, text!("-c without -s and -e")));

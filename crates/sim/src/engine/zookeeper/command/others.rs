@@ -1,4 +1,4 @@
-//! Access lists, watches and what a server tells of itself.
+//! The commands for ACLs, watches and server status.
 
 use ::zookeeper::Acl;
 use phrase::{Text, text};

@@ -1,4 +1,4 @@
-//! Quotas: `setquota`, `listquota`, `delquota`.
+//! The quota commands: `setquota`, `listquota` and `delquota`.
 
 use phrase::text;
 
@@ -12,13 +12,13 @@ use crate::scenario::word::Words;
 /// What a quota limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Limit {
-    /// Nodes, with a warning in the server's log.
+    /// A soft limit on znodes. Exceeding it logs a warning.
     Count,
-    /// Bytes of data, with a warning in the server's log.
+    /// A soft limit on data bytes. Exceeding it logs a warning.
     Bytes,
-    /// Nodes: a server that enforces quotas refuses more.
+    /// A hard limit on znodes, if the server enforces quotas.
     CountHard,
-    /// Bytes of data: the same.
+    /// A hard limit on data bytes, if the server enforces quotas.
     BytesHard,
 }
 
@@ -34,7 +34,7 @@ impl Limit {
         }
     }
 
-    /// Its name in the node that stores the limits.
+    /// The limit's name in the znode that stores the limits.
     fn name(self) -> &'static str {
         match self {
             Limit::Count => "count",
@@ -44,7 +44,7 @@ impl Limit {
         }
     }
 
-    /// These limits, as that node has them, with this one set.
+    /// Returns the stored limits string with this limit set to `most`.
     pub(in crate::engine::zookeeper) fn set_in(self, limits: &str, most: i64) -> String {
         let [count, bytes, count_hard, bytes_hard] =
             Limit::ALL.map(|limit| if limit == self { most } else { limit.of(limits) });
@@ -53,7 +53,7 @@ impl Limit {
         )
     }
 
-    /// Its value there, -1 for none.
+    /// Reads this limit from the stored limits string; -1 if it is not set.
     fn of(self, limits: &str) -> i64 {
         let mut pairs = limits.split([',', ';']).filter_map(|pair| pair.split_once('='));
         let found = pairs.find(|(name, _)| *name == self.name());

@@ -1,4 +1,4 @@
-//! Sessions: `connect`, `close`, `vanish`, and `as` for further clients.
+//! The session commands: `connect`, `close`, `vanish`, and `as` for additional clients.
 
 use phrase::text;
 

@@ -1,5 +1,5 @@
-//! The tables of an ensemble: how far each server has come, what the leader waits for, and the configuration. The
-//! election has [its own file](super::votes), and so have the [logs](super::tails).
+//! Builds the ensemble tables: each server's progress, the leader's outstanding proposals, and the configuration. The
+//! [election](super::votes) and the [logs](super::tails) have their own modules.
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::quorum::{
@@ -16,7 +16,7 @@ use crate::scenario::Node;
 use crate::view::{Remark, Sheet, SheetKind, excerpt};
 use crate::world::World;
 
-/// Outstanding proposals that are shown: the oldest.
+/// The number of outstanding proposals shown, oldest first.
 const PROPOSALS_SHOWN: usize = 5;
 
 /// A cell of a table.
@@ -102,7 +102,7 @@ fn phase_cell(world: &World, machine: &Machine, peer: PeerView<'_>, phase: ZabSt
         }
         ZabState::Discovery => peer.accepted_epoch().to_string(),
         ZabState::Synchronization if peer.state() == PeerState::Leading => "NEWLEADER".to_owned(),
-        // Until it is done, only the leader knows how.
+        // Until the synchronization ends, only the leader knows its mode.
         ZabState::Synchronization if is_open => {
             let own =
                 learners_with(world, peer).into_iter().find(|one| one.id == id(machine.node()));
@@ -114,7 +114,8 @@ fn phase_cell(world: &World, machine: &Machine, peer: PeerView<'_>, phase: ZabSt
     (if is_open { Tone::Undecided } else { Tone::Agreed }, text.into())
 }
 
-/// Says what a server waits for, and why it was synchronised as it was; of a leader, why its learners were.
+/// Explains what a server is waiting for, and why its sync mode was chosen. For a leader, explains its learners' sync
+/// modes.
 fn remarks_on(world: &World, node: Node, peer: PeerView<'_>) -> Vec<(Remark, Vec<Phrase>)> {
     let name = value(&node);
     let mut remarks = match peer.zab_state() {

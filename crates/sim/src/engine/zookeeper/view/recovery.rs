@@ -1,4 +1,5 @@
-//! The last start of a server, step by step, from the boot of a copy; kept until the next start.
+//! Builds the step-by-step view of a server's last startup by booting a copy. The steps are cached until the next
+//! startup.
 
 use std::sync::Arc;
 
@@ -15,10 +16,10 @@ use crate::view::{
     Query, Rebuilt, RebuiltTree, Recovered, RecoveryView, StepKind, StepView, Steps, WalRow,
 };
 
-/// The start that was looked at last.
+/// The startup that was viewed last.
 pub(super) type Cache = Option<Start>;
 
-/// A start, with the log as it was then.
+/// A startup's steps, and the log at that time.
 #[derive(Clone, Debug)]
 pub(super) struct Start {
     of: Arc<Started>,
@@ -33,7 +34,7 @@ enum Step {
     Stop(usize),
 }
 
-/// Shows the part that is asked for; nothing of a server whose start was not kept.
+/// Builds the part of the view that the query selects. Returns `None` if the server's startup was not kept.
 pub(super) fn view(cache: &mut Cache, machine: &Machine, query: &Query) -> Option<RecoveryView> {
     let of = Arc::clone(machine.started().filter(|_| query.steps.rows > 0)?);
     cache.take_if(|known| !Arc::ptr_eq(&known.of, &of));
@@ -161,7 +162,7 @@ impl Steps for Start {
     }
 }
 
-/// Adds the place to the server's message, which has none.
+/// Adds the file and offset, which the server's own message lacks.
 fn refusal(Fatal { reason, cause }: &Fatal) -> Phrase {
     let Cause::Files(RestoreError::Log { file, end }) = cause else {
         return say!("exits: {reason}");

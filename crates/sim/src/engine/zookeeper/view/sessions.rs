@@ -1,5 +1,5 @@
-//! The sessions of a cluster. Each is put together from several servers: the one that counts its time, which is the leader
-//! of an ensemble, and the one that its client is connected to.
+//! Builds the view of a cluster's sessions. A session's data comes from the server that tracks its timeout, which is
+//! the leader in an ensemble, and from the server that its client is connected to.
 
 use ::zookeeper::server::quorum::ServerId;
 use ::zookeeper::server::{ConnectionId, Phase, View};
@@ -11,15 +11,15 @@ use crate::scenario::{MILLISECOND_NS, Node};
 use crate::view::{SessionView, SessionsView};
 use crate::world::World;
 
-/// Sessions that are shown.
+/// The maximum number of sessions shown.
 const SESSIONS_SHOWN: usize = 64;
-/// Nodes and watches of each that are shown.
+/// The maximum number of znodes and watches shown per session.
 const PATHS_SHOWN: usize = 32;
 
 /// Where a client is connected.
 type Connected<'a> = (Node, View<'a>, ConnectionId);
 
-/// Shows the sessions as the server has them that counts their time; while none does, the one that has applied most.
+/// Shows the sessions of the server that tracks timeouts. If there is none, uses the server that has applied the most.
 pub(super) fn view(world: &World) -> SessionsView {
     let running = || world.machines().iter().filter_map(|one| Some((one, server_of(one)?)));
     let counts = |(machine, view): &(&Machine, View<'_>)| {
@@ -76,7 +76,7 @@ fn connections<'a>(world: &'a World, witness: View<'_>) -> Map<i64, Connected<'a
     found
 }
 
-/// Describes a session but for its time.
+/// Describes a session, except for its remaining time.
 fn session(world: &World, witness: View<'_>, id: i64, at: Option<Connected<'_>>) -> SessionView {
     let ephemerals = || witness.database().into_iter().flat_map(move |it| it.tree.ephemerals(id));
     let watches = || at.into_iter().flat_map(|(_, view, connection)| view.watches(connection));

@@ -1,4 +1,4 @@
-//! Keys of an ensemble's events and packets in the table of ZooKeeper's functions (`www/sources.txt`).
+//! Maps an ensemble's events and packets to their keys in `www/sources.txt`, the table of upstream functions.
 
 use ::zookeeper::server::quorum::{Body, Packet, QuorumEvent};
 
@@ -26,7 +26,7 @@ pub(in crate::engine::zookeeper) fn of_event(event: &QuorumEvent) -> &'static st
     }
 }
 
-/// Returns the key of what is sent; an empty one for what TCP does.
+/// Returns the key of a message; an empty key for TCP-level segments.
 pub(in crate::engine::zookeeper) fn of_body(body: &Body) -> &'static str {
     let packet = match body {
         Body::Hello => return "@hello",

@@ -1,4 +1,4 @@
-//! What the stage shows of an ensemble: the state of each member, and what a packet has written on it while it flies.
+//! Builds the ensemble's part of the cluster view: each member's state, and the labels of packets in flight.
 
 use ::zookeeper::server::quorum::{Body, Packet, PeerState, Segment, Vote, ZabState};
 use phrase::{Phrase, say};
@@ -13,7 +13,7 @@ use crate::world::World;
 /// Steps of the ring that shows how long a leader has been silent. Its deadline does not fall on a tick.
 const RING_STEPS: u32 = 50;
 
-/// Shows a member by its own state. To the world a server leads only once it serves.
+/// Shows a member by its own state. The simulator counts a server as leader only once it serves.
 pub(in crate::engine::zookeeper) fn member(world: &World, machine: &Machine, node: &mut NodeView) {
     let Some(peer) = peer(machine) else { return };
     node.role = match peer.state() {
@@ -39,8 +39,8 @@ pub(in crate::engine::zookeeper) fn member(world: &World, machine: &Machine, nod
     node.election = Timer { elapsed, timeout: RING_STEPS };
 }
 
-/// Returns its letter, and its name with as much of its contents as can be read in passing. What comes all the time has no
-/// caption, and what only begins or ends a connection has neither.
+/// Returns a packet's letter and a short caption. Frequent packets have no caption. Segments that only open or close a
+/// connection have neither.
 pub(in crate::engine::zookeeper) fn sign(segment: &Segment) -> Option<(char, Phrase)> {
     let packet = match &segment.body {
         Body::Notification(one) if one.vote.leader == Vote::NOBODY => return None,

@@ -1,4 +1,4 @@
-//! What a server has in memory: its nodes and snapshots.
+//! Builds the views of a server's data tree and snapshots.
 
 use ::zookeeper::FileKind;
 use ::zookeeper::server::View;
@@ -10,12 +10,12 @@ use phrase::say;
 use super::{LOG_DIR, number};
 use crate::view::{Query, SnapshotView, SnapshotsView, TreeView, ZnodeView, excerpt};
 
-/// Shows the nodes that are asked for, as in a drawn tree.
+/// Builds the requested znodes in tree order.
 pub(super) fn tree(view: View<'_>, query: &Query) -> TreeView {
     let Some(database) = view.database() else { return TreeView::default() };
     let total = database.tree.len() as u64;
     let (first, rows) = (u64::from(query.keys.first), u64::from(query.keys.rows));
-    // The last ones when the window begins after them, since some were deleted.
+    // If deletions left the window past the end, show the last znodes.
     let first = if first < total { first } else { total.saturating_sub(rows) };
     let skipped = usize::try_from(first).unwrap_or(usize::MAX);
     let shown = usize::try_from(rows).unwrap_or(usize::MAX);
@@ -48,7 +48,7 @@ fn znode(path: &str, node: &Znode) -> ZnodeView {
     }
 }
 
-/// Shows the snapshots on the disk, and the one that is being written: its file gets its name at the end.
+/// Lists the snapshots on disk and the snapshot being written, whose file gets its name only at the end.
 pub(super) fn snapshots(disk: &Disk, view: View<'_>) -> SnapshotsView {
     let under_way = view.snapshot();
     let is_under_way = |zxid: Zxid| under_way.is_some_and(|one| one.zxid == zxid);

@@ -1,4 +1,4 @@
-//! The tails of all logs of an ensemble, side by side, as they are on the disks.
+//! Builds the table that compares the tails of all on-disk logs in an ensemble.
 
 use ::zookeeper::Zxid;
 use ordered::Set;
@@ -11,7 +11,7 @@ use crate::machine::Machine;
 use crate::view::{Remark, Sheet, SheetKind};
 use crate::world::World;
 
-/// Transactions that are shown, unless more logs than these end at different ones.
+/// The number of transactions shown. More are shown if the logs end at more distinct transactions.
 const COLUMNS: usize = 8;
 
 /// Shows the last transaction of every log, and the newest of all.

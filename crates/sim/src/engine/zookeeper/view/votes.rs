@@ -1,8 +1,9 @@
-//! The election table: the votes that elected the leader, or the votes for the next election while there is no leader.
+//! Builds the election table: the votes that elected the leader or, while there is no leader, the votes for the next
+//! election.
 //!
-//! Votes are compared by epoch, then zxid, then id. For the next election, each running voter has the vote with which it
-//! would begin. In a partition only the side with most voters is compared, since no other side can have a quorum. That is a
-//! forecast: the first quorum decides an election, and a better server can miss it.
+//! Votes are compared by epoch, then zxid, then ID. For the next election, the table shows each running voter's initial
+//! vote. In a partition, only the side with the most voters is compared, since no other side can have a quorum. The
+//! result is a forecast: the first quorum decides an election, and a better candidate can miss it.
 
 use ::zookeeper::server::quorum::{PeerView, Vote};
 use phrase::Phrase;

@@ -1,4 +1,4 @@
-//! The members, as each server knows them, and from each index of the log on.
+//! Tracks the cluster configuration on each server and at each log index.
 
 use etcd::server::View;
 use ordered::Map;
@@ -8,22 +8,22 @@ use super::shadow::{Shadow, Shadows, view};
 use crate::machine::Machine;
 use crate::scenario::Node;
 
-/// See the module's head.
+/// The configuration history, and each server's current configuration.
 #[derive(Clone, Debug, Default)]
 pub(in crate::engine::etcd::checks) struct Configurations {
-    /// What was in force from each index on.
+    /// The configuration in effect from each index on.
     in_force: Map<u64, ConfState>,
-    /// What each server has in force, up to which applied index, in which life.
+    /// Each server's boot count, applied index and configuration.
     of: Map<Node, (u32, u64, ConfState)>,
 }
 
 impl Configurations {
-    /// What a server has in force; nothing before it has applied who its members are.
+    /// A server's configuration; `None` until the server has applied one.
     pub(in crate::engine::etcd::checks) fn of(&self, node: Node) -> Option<&ConfState> {
         self.of.get(&node).map(|(.., conf)| conf).filter(|conf| !conf.voters.is_empty())
     }
 
-    /// As if these had come into force, each at an index.
+    /// Builds a history from configurations and the indexes at which they took effect.
     #[cfg(test)]
     pub(in crate::engine::etcd::checks) fn of_history(
         history: impl IntoIterator<Item = (u64, ConfState)>,
@@ -31,12 +31,12 @@ impl Configurations {
         Self { in_force: history.into_iter().collect(), ..Self::default() }
     }
 
-    /// What is in force at an index.
+    /// The configuration in effect at an index.
     pub(in crate::engine::etcd::checks) fn at(&self, index: u64) -> Option<&ConfState> {
         self.change_at(index).map(|(_, conf)| conf)
     }
 
-    /// What is in force at an index, with the entry that put it in force.
+    /// The configuration in effect at an index, and the entry that introduced it.
     pub(in crate::engine::etcd::checks) fn change_at(
         &self,
         index: u64,
@@ -44,21 +44,22 @@ impl Configurations {
         self.in_force.range(..=index).next_back().map(|(entry, conf)| (*entry, conf))
     }
 
-    /// The last entry that made a server a member no more; 0 if none did.
+    /// The last entry that removed this member; 0 if there is none.
     pub(in crate::engine::etcd::checks) fn removal_of(&self, id: u64) -> u64 {
         let had_it = |before: u64| self.at(before).is_some_and(|conf| is_member(conf, id));
         let without = self.in_force.iter().rev().filter(|(_, conf)| !is_member(conf, id));
         without.map(|(index, _)| *index).find(|index| had_it(index - 1)).unwrap_or(0)
     }
 
-    /// Whether a server is a member, with or without a vote, by the newest configuration.
+    /// Whether the newest configuration has this voter or learner.
     pub(in crate::engine::etcd::checks) fn has_member(&self, id: u64) -> bool {
         self.in_force.values().next_back().is_some_and(|conf| is_member(conf, id))
     }
 
-    /// Whether those for which it is true are a quorum that could commit an entry: of what was in
-    /// force before the last change up to there, after it, or later. Of changes there is one at a
-    /// time on its way. `None` while nobody knows the members.
+    /// Whether the servers that match `is` form a quorum that could commit the entry at `index`.
+    ///
+    /// Only one membership change is pending at a time. So the quorum can come from the configuration at `index`, the
+    /// one before it, or a later one. Returns `None` while no configuration is known.
     pub(in crate::engine::etcd::checks) fn quorum_could(
         &self,
         shadows: &Shadows,
@@ -70,10 +71,10 @@ impl Configurations {
         confs.map(|(_, conf)| has_quorum(shadows, conf, &is)).reduce(|one, other| one || other)
     }
 
-    /// Takes up what a server has in force after a step. Gives the entry that put it in force, if
-    /// this is the first server to have applied that.
+    /// Records a server's configuration after a step. If this server is the first to apply the configuration, returns
+    /// the entry that introduced it.
     ///
-    /// In a world that was resumed, what is in force behind the snapshots is so since.
+    /// In a resumed run, the configuration in the snapshots counts as in effect from the snapshot index on.
     pub(super) fn follow(
         &mut self,
         shadow: &Shadow,
@@ -105,13 +106,13 @@ impl Configurations {
     }
 }
 
-/// Whether a configuration has a member, with or without a vote.
+/// Whether a configuration has this voter or learner.
 pub(in crate::engine::etcd::checks) fn is_member(conf: &ConfState, id: u64) -> bool {
     let lists = [&conf.voters, &conf.voters_outgoing, &conf.learners, &conf.learners_next];
     lists.iter().any(|ids| ids.contains(&id))
 }
 
-/// Whether those for which it is true are a quorum of both halves of the configuration.
+/// Whether the servers that match `is` are a quorum in both halves of a joint configuration.
 pub(in crate::engine::etcd::checks) fn has_quorum(
     shadows: &Shadows,
     conf: &ConfState,

@@ -1,4 +1,4 @@
-//! A server's log as its disk has it, never as the server says.
+//! Reads a server's WAL directly from its disk, without relying on the server.
 
 use std::collections::VecDeque;
 
@@ -12,7 +12,7 @@ use raft::HardState;
 
 use crate::engine::etcd::{LOG_DIR, SNAP_DIR};
 
-/// Where a record stands.
+/// A record's position in the WAL.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::engine::etcd::checks) struct Place {
     pub(in crate::engine::etcd::checks) segment: SegmentName,
@@ -20,7 +20,7 @@ pub(in crate::engine::etcd::checks) struct Place {
     pub(in crate::engine::etcd::checks) length: u64,
 }
 
-/// The hard state that a power cut now would leave: the last one in the last segment.
+/// The hard state that would survive a power loss now: the last one in the last segment.
 pub(in crate::engine::etcd::checks) fn hard_state(disk: &Disk) -> Option<(HardState, Place)> {
     let mut disk = disk.clone();
     disk.crash(&mut |_| false);
@@ -39,14 +39,14 @@ pub(in crate::engine::etcd::checks) fn hard_state(disk: &Disk) -> Option<(HardSt
     found
 }
 
-/// The entry up to which its newest snapshot reaches, if it has one.
+/// The index of the newest snapshot on the disk, if any.
 pub(super) fn newest_snapshot(disk: &Disk) -> Option<u64> {
     let entries = disk.list(SNAP_DIR).unwrap_or_default();
     entries.iter().filter_map(|entry| SnapName::parse(&entry.name)).map(|name| name.index).max()
 }
 
-/// The segments that are there now, durable or not, in order. A sector that cannot be read keeps its
-/// bytes until the disk is mended: here they count.
+/// Returns all current segments in order, whether durable or not. Unreadable sectors are included, since they keep
+/// their bytes until the disk is repaired.
 pub(in crate::engine::etcd::checks) fn segments(disk: &Disk) -> VecDeque<Segment> {
     let mut disk = disk.clone();
     disk.mend();

@@ -1,15 +1,15 @@
-//! What is known of a cluster, for all checks alike: followed step by step, never judged.
+//! Tracks the cluster state that all checks share. This module reports no violations.
 //!
 //! ```text
-//! shadow          each server's log, durable log and standing; the committed log
+//! shadow          each server's log, durable log and raft state; the committed log
 //!   ↓
-//! configurations  who the members are: on each server, and from each index on
+//! configurations  the members, on each server and at each index
 //!   ↓
-//! replay          the committed log applied once, to the model: what each entry did
+//! replay          the committed log applied once to the model: each entry's effect
 //! ```
 //!
-//! A step is followed as a whole before any check looks at it. What is new in it stands in its
-//! [`News`] and, of its server, in its [`Shadow`](shadow::Shadow).
+//! The facts are updated for a whole step before any check runs. The step's changes are in its [`News`] and in the
+//! server's [`Shadow`](shadow::Shadow).
 
 pub(super) mod configurations;
 pub(super) mod durable;
@@ -27,7 +27,7 @@ use super::Step;
 use crate::check::Past;
 use crate::machine::Machine;
 
-/// See the module's head.
+/// The cluster state that all checks share.
 #[derive(Clone, Debug)]
 pub(super) struct Facts {
     /// [`ENTRIES_KEPT`], or fewer in tests.
@@ -38,22 +38,22 @@ pub(super) struct Facts {
     pub(super) past: Past,
 }
 
-/// Committed entries of which everything is remembered, at least. Those before them, which every server
-/// has and agrees on, are forgotten from time to time, so that a world can run for days.
+/// The minimum number of committed entries to remember. Older entries are dropped periodically once all servers have
+/// them and agree on them, so that a simulation can run for days.
 const ENTRIES_KEPT: u64 = 50_000;
 
-/// What nobody knew before a step.
+/// The facts that a step added.
 #[derive(Debug, Default)]
 pub(super) struct News {
-    /// The entries that were known to be committed before it.
+    /// The highest known commit index before the step.
     pub(super) committed_before: u64,
-    /// The entry whose configuration came into force, for the first time anywhere.
+    /// The entry whose configuration took effect for the first time on any server.
     pub(super) entered: Option<u64>,
-    /// Committed entries.
+    /// The newly committed entries.
     pub(super) replayed: Vec<Replayed>,
-    /// Why nothing is replayed from now on.
+    /// The reason why the replay stopped, if it did.
     pub(super) lost: Option<Text>,
-    /// What is known of requests before this one is forgotten.
+    /// Requests before this one have been forgotten.
     pub(super) forgotten: Option<u64>,
 }
 
@@ -68,14 +68,14 @@ impl Facts {
         }
     }
 
-    /// The store was empty after this entry. What follows is replayed, unless newer snapshots are all that is left.
+    /// Starts the replay from an empty store after this entry. The replay is impossible if only newer snapshots remain.
     pub(super) fn begin_after(&mut self, index: u64) {
         if self.shadows.unseen == index {
             self.replay.begin_after(index);
         }
     }
 
-    /// Follows one server through one step; `None` while it takes no part in consensus.
+    /// Updates the facts for one server step. Returns `None` if the server is not taking part in consensus.
     pub(super) fn follow(&mut self, step: &Step<'_>) -> Option<News> {
         self.shadows.follow(step.machine, &step.effects.trace);
         let shadow = self.shadows.of(step.node);
@@ -93,7 +93,7 @@ impl Facts {
         Some(news)
     }
 
-    /// Forgets entries once there are many; gives the first request that is still remembered.
+    /// Drops old entries once there are many. Returns the first request that is still remembered.
     fn forget(&mut self) -> Option<u64> {
         let Shadows { unseen, committed, .. } = &self.shadows;
         let is_much = committed.last_index() > unseen + 2 * self.entries_kept;

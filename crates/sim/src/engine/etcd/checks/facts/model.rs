@@ -1,13 +1,11 @@
-//! The store as it should be: etcd's semantics in the plainest form, with its whole history.
+//! A reference model of etcd's store: the simplest form of its semantics, with the full history.
 //!
-//! Entries are applied once, in the order of the committed log; every server's answers and every
-//! server's store are compared with what comes out. It shares no code with the servers' stores.
-//! History is not compacted here as soon as it is in the log, since a server that lags may still read
-//! below: see [`Model::forget_before`].
+//! Entries are applied once, in the order of the committed log. Every server's responses and store are compared with
+//! the result. The model shares no code with the servers' stores. It keeps history after a compaction is committed,
+//! since a lagging server may still read older revisions: see [`Model::forget_before`].
 //!
-//! After a request that it does not know (authentication, an alarm for want of room) it says so and
-//! knows nothing.
-//! Source: etcd release-3.4, `etcdserver/apply.go`, `mvcc/kvstore_txn.go`.
+//! After an unsupported request (authentication, a NOSPACE alarm), the model reports that it has lost track of the
+//! state. Source: etcd release-3.4, `etcdserver/apply.go`, `mvcc/kvstore_txn.go`.
 
 use std::cmp::Ordering;
 use std::ops::RangeInclusive;
@@ -26,26 +24,26 @@ use phrase::{Text, text};
 
 use super::told::{self, Told};
 
-/// The longest lease, seconds.
+/// The maximum lease TTL in seconds.
 const TTL_MAX: i64 = 9_000_000_000;
 
-/// A key's state from one revision on; without a value it was deleted.
+/// A key's state from one revision on. A version without a value is a deletion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Version {
     at: i64,
     value: Option<KeyValue>,
-    /// Whether its transaction had changed the key before.
+    /// Whether the same transaction had already changed the key.
     is_repeated: bool,
 }
 
-/// What checkpoints said of the time that a lease has left, in seconds; 0 for all of it.
+/// A summary of a lease's checkpoints. Times are the remaining TTL in seconds; 0 means the full TTL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::engine::etcd::checks) struct Checkpoints {
-    /// How many there were.
+    /// The number of checkpoints.
     pub(in crate::engine::etcd::checks) count: u64,
-    /// The last one.
+    /// The remaining TTL in the last checkpoint.
     pub(in crate::engine::etcd::checks) last_s: i64,
-    /// The least of them.
+    /// The lowest remaining TTL in any checkpoint.
     pub(in crate::engine::etcd::checks) least_s: i64,
 }
 
@@ -57,28 +55,28 @@ impl Checkpoints {
     }
 }
 
-/// What an entry did.
+/// The effect of applying an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Effect {
-    /// The id of the proposal that it came from.
+    /// The entry's proposal ID.
     pub(crate) proposal: u64,
-    /// The revision after it.
+    /// The revision after the entry.
     pub(crate) revision: i64,
-    /// Whether it made that revision.
+    /// Whether the entry created that revision.
     pub(crate) modified: bool,
-    /// Keys deleted, by a deletion that is no part of a transaction.
+    /// The number of keys deleted, for a deletion outside a transaction.
     pub(crate) deleted: i64,
     /// Whether a transaction's compares held.
     pub(crate) succeeded: Option<bool>,
-    /// What its answer tells of keys.
+    /// The key-values that the response must return.
     pub(in crate::engine::etcd::checks) told: Told,
-    /// A lease that was made, and its seconds.
+    /// The ID and TTL in seconds of the lease that the entry granted.
     pub(crate) granted: Option<(i64, i64)>,
-    /// A lease that was ended.
+    /// The lease that the entry revoked.
     pub(crate) revoked: Option<i64>,
 }
 
-/// See the module's head.
+/// The expected state of the store, with its history.
 #[derive(Clone, Debug)]
 pub(crate) struct Model {
     keys: SharedMap<Bytes, SharedList<Version>>,
@@ -86,14 +84,14 @@ pub(crate) struct Model {
     /// The revision of the last change, which may still be under way.
     last_written: i64,
     compact_revision: i64,
-    /// History up to here is forgotten, but for the last version of each key.
+    /// History up to this revision is dropped, except for each key's last version.
     forgotten: i64,
     /// Keys by the revisions that changed them.
     changes: SharedSet<(i64, Bytes)>,
-    /// Leases that are there.
+    /// The leases that currently exist.
     leases: SharedSet<i64>,
     checkpoints: SharedMap<i64, Checkpoints>,
-    /// Members that raised the alarm of corrupt data: as long as it stands, nothing is changed.
+    /// Members with an active CORRUPT alarm. Writes are rejected while there is one.
     pub(crate) corrupt: Set<u64>,
     lost: Option<Text>,
 }
@@ -122,12 +120,12 @@ impl Model {
         self.compact_revision
     }
 
-    /// Why it knows nothing any more.
+    /// The reason why the model lost track of the state, if it did.
     pub(super) fn lost(&self) -> Option<Text> {
         self.lost
     }
 
-    /// Applies a normal entry's data; `None` for one that is no request of the v3 API.
+    /// Applies a normal entry's data. Returns `None` if it is not a v3 API request.
     pub(crate) fn apply(&mut self, data: &Bytes) -> Option<Effect> {
         let Ok(LoggedRequest::V3(request)) = LoggedRequest::decode(data) else { return None };
         if request.v2.is_some() {
@@ -144,7 +142,7 @@ impl Model {
         if let Some(alarm) = request.alarm {
             self.alarm(&alarm);
         } else if !self.corrupt.is_empty() && request.lease_checkpoint.is_none() {
-            // Every server refuses it.
+            // Every server rejects the request.
         } else if let Some(put) = request.put {
             if self.may_put(&put) {
                 self.write(|model, at| model.put(&put, at, &mut told));
@@ -190,7 +188,7 @@ impl Model {
         }
     }
 
-    /// One revision for all that is done in it, if anything is.
+    /// Runs `change` under one new revision. The revision advances only if something changed.
     fn write(&mut self, change: impl FnOnce(&mut Model, i64)) {
         let at = self.revision + 1;
         change(self, at);
@@ -228,7 +226,7 @@ impl Model {
         self.set(put.key.clone(), at, Some(value));
     }
 
-    /// Forgets what nobody reads any more, since every server has compacted up to this revision.
+    /// Drops history that can no longer be read, since every server has compacted up to this revision.
     pub(super) fn forget_before(&mut self, revision: i64) {
         let kept = |(key, history): (&Bytes, &SharedList<Version>)| {
             let before = history.iter().take_while(|version| version.at <= revision).count();
@@ -243,7 +241,7 @@ impl Model {
         self.forgotten = revision;
     }
 
-    /// Whether the state at a revision is known: who is late may still tell of an older one.
+    /// Whether the state at a revision is still known. A delayed response may refer to an older revision.
     pub(in crate::engine::etcd::checks) fn remembers(&self, revision: i64) -> bool {
         revision >= self.forgotten
     }
@@ -360,12 +358,12 @@ impl Model {
         value_at(self.keys.get(key)?, at)
     }
 
-    /// Leases that are there.
+    /// The leases that currently exist.
     pub(in crate::engine::etcd::checks) fn leases(&self) -> &SharedSet<i64> {
         &self.leases
     }
 
-    /// What checkpoints said, by lease, also of those that ended.
+    /// The checkpoints of each lease, including revoked leases.
     pub(in crate::engine::etcd::checks) fn checkpoints(&self) -> &SharedMap<i64, Checkpoints> {
         &self.checkpoints
     }

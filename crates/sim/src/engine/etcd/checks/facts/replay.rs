@@ -1,5 +1,5 @@
-//! The committed log, applied once and in order to the [`Model`]: what each entry did, and which
-//! request of a client it came from.
+//! Applies the committed log to the [`Model`], once and in order. Records each entry's effect and the client request
+//! that it came from.
 
 use bytes::Bytes;
 use etcd::server::ServerEvent as EtcdEvent;
@@ -12,43 +12,43 @@ use super::shadow::view;
 use crate::engine::ServerEvent;
 use crate::machine::Machine;
 
-/// An entry's effect and where it is in the log.
+/// An entry's index and effect.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::engine::etcd::checks) struct Placed {
     pub(in crate::engine::etcd::checks) index: u64,
     pub(in crate::engine::etcd::checks) effect: Effect,
 }
 
-/// A request of the v3 API that is committed.
+/// A committed v3 API request.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::engine::etcd::checks) struct Replayed {
     pub(in crate::engine::etcd::checks) placed: Placed,
     pub(in crate::engine::etcd::checks) term: u64,
-    /// The client's request that was proposed so.
+    /// The client request that was proposed as this entry.
     pub(in crate::engine::etcd::checks) request: Option<u64>,
-    /// The entry before it that is the same proposal.
+    /// An earlier entry with the same proposal, if any.
     pub(in crate::engine::etcd::checks) twin: Option<u64>,
 }
 
-/// See the module's head.
+/// The model, and the links between entries, proposals and client requests.
 #[derive(Clone, Debug)]
 pub(in crate::engine::etcd::checks) struct Replay {
     pub(in crate::engine::etcd::checks) model: Model,
-    /// Number of entries at the beginning that are forgotten …
+    /// The number of leading entries that have been dropped.
     forgotten: u64,
-    /// … and this is the revision after each of the others.
+    /// The revision after each remaining entry.
     revisions: SharedList<i64>,
-    /// Requests by the proposals that they became.
+    /// Maps proposal IDs to client requests.
     proposals: SharedMap<u64, u64>,
     by_proposal: SharedMap<u64, u64>,
     effects: SharedMap<u64, Placed>,
-    /// Requests by the entries that they are.
+    /// Maps entry indexes to client requests.
     requests: SharedMap<u64, u64>,
-    /// The compact revision when entries were forgotten last: nobody but who lags far has older history.
+    /// The compact revision when entries were last dropped. Only a server that lags far behind has older history.
     compacted: i64,
     /// The first request that is still known.
     first_request: u64,
-    /// It has ended: nothing here is right any more.
+    /// Whether the replay has stopped, which makes the other fields invalid.
     is_lost: bool,
 }
 
@@ -84,7 +84,7 @@ impl Replay {
         self.revisions.get(usize::try_from(place).ok()?).copied()
     }
 
-    /// The entry that made a revision.
+    /// The entry that created a revision.
     pub(in crate::engine::etcd::checks) fn entry_of(&self, revision: i64) -> Option<u64> {
         let (mut before, mut made) = (self.forgotten, self.last_index() + 1);
         while made - before > 1 {
@@ -99,12 +99,12 @@ impl Replay {
         (revision > 1 && is_known && made <= self.last_index()).then_some(made)
     }
 
-    /// The request that an entry is.
+    /// The client request in an entry.
     pub(in crate::engine::etcd::checks) fn request_of(&self, index: u64) -> Option<u64> {
         self.requests.get(&index).copied()
     }
 
-    /// Whether the request's effect would be known.
+    /// Whether the request is recent enough for its effect to be remembered.
     pub(in crate::engine::etcd::checks) fn remembers(&self, request: u64) -> bool {
         request >= self.first_request
     }
@@ -114,8 +114,7 @@ impl Replay {
         self.effects.get(self.proposals.get(&request)?).copied()
     }
 
-    /// Forgets entries before this one, with their requests; gives the first request that is still
-    /// known.
+    /// Drops the entries before `index` and their requests. Returns the first request that is still known.
     pub(super) fn forget_before(&mut self, index: u64) -> u64 {
         let gone = index.min(self.last_index() + 1) - 1 - self.forgotten;
         let gone = usize::try_from(gone).expect("entries are counted in memory");
@@ -123,7 +122,7 @@ impl Replay {
         self.forgotten += gone as u64;
         self.model.forget_before(self.compacted);
         self.compacted = self.model.compact_revision();
-        // Requests do not become entries in their order.
+        // Requests are not logged in the order of their numbers.
         let last_gone = self.requests.range(..index).map(|(_, request)| *request).max();
         let first = last_gone.map_or(0, |last| last + 1).max(self.first_request);
         self.first_request = first;
@@ -134,7 +133,7 @@ impl Replay {
         first
     }
 
-    /// A server proposes what clients asked for.
+    /// Records which client requests a server proposed.
     pub(super) fn proposed(&mut self, told: &[ServerEvent]) {
         for event in told.iter().map(ServerEvent::etcd) {
             if let EtcdEvent::Proposed { proposal_id, request: Some(request), .. } = event {
@@ -148,7 +147,7 @@ impl Replay {
         self.by_proposal.insert(proposal, request);
     }
 
-    /// Replays what is committed now, from the log of the server that was the first to know.
+    /// Replays newly committed entries from the log of the first server to learn of the commit.
     pub(super) fn follow(&mut self, committed: u64, machine: &Machine, news: &mut News) {
         if self.is_lost || self.last_index() == committed {
             return;
@@ -167,8 +166,8 @@ impl Replay {
         self.is_lost = news.lost.is_some();
     }
 
-    /// The next committed entry, with its data if it is no change of members; gives what it did, if
-    /// it is a request of the v3 API.
+    /// Applies the next committed entry. A membership change has no data. Returns the effect if the entry is a v3 API
+    /// request.
     pub(in crate::engine::etcd::checks) fn next(
         &mut self,
         term: u64,
@@ -188,7 +187,7 @@ impl Replay {
     }
 }
 
-/// The pairs for which it is true.
+/// Returns the map's entries that match `is`.
 fn only<V: Copy>(map: &SharedMap<u64, V>, is: impl Fn(u64, &V) -> bool) -> SharedMap<u64, V> {
     map.iter().filter(|(key, value)| is(**key, value)).map(|(key, value)| (*key, *value)).collect()
 }

@@ -1,9 +1,8 @@
-//! What checks remember of each server: where it stood, its log, and what of it is durable.
+//! Keeps the checks' own copy of each server's raft state, log and durable log.
 //!
-//! A log is kept as one small record an entry; its `chain` is a hash over the entry and everything
-//! before it, so that two logs agree up to an index exactly when their chains agree there. A log
-//! goes on from life to life: what a server had when it lost power is what recovery is compared
-//! with. What is durable is asked of the disk, never of the server.
+//! A log has one small record per entry. The record's `chain` hashes the entry and all earlier entries, so two logs
+//! agree up to an index exactly when their chains match there. The copy survives restarts, so a recovered log can be
+//! compared with the log before the power loss. Durability is read from the disk, never from the server.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,25 +19,25 @@ use crate::engine::etcd::LOG_DIR;
 use crate::machine::{Excuse, Machine, Role};
 use crate::scenario::Node;
 
-/// An entry as far as checks need it.
+/// The parts of an entry that the checks need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Written {
     pub(crate) term: u64,
     /// Hash of this entry and all before it.
     pub(crate) chain: u64,
-    /// It changes the configuration.
+    /// Whether the entry is a configuration change.
     pub(crate) is_change: bool,
 }
 
 impl Written {
-    /// An entry that nobody could look at; no real one has term 0.
+    /// A placeholder for an entry that the checks have not seen. No real entry has term 0.
     const UNSEEN: Written = Written { term: 0, chain: 0, is_change: false };
 }
 
 /// A log from index 1 on.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {
-    /// Number of entries at its beginning that are [`Written::UNSEEN`].
+    /// The number of leading entries that are [`Written::UNSEEN`].
     unseen: u64,
     seen: SharedList<Written>,
 }
@@ -55,7 +54,7 @@ impl Log {
         }
     }
 
-    /// 0 for an entry that is not there, or unseen.
+    /// Returns 0 for a missing or unseen entry.
     pub(crate) fn term(&self, index: u64) -> u64 {
         self.get(index).map_or(0, |written| written.term)
     }
@@ -69,9 +68,8 @@ impl Log {
         index == 0 || self.get(index).is_some_and(|written| other.get(index) == Some(written))
     }
 
-    /// Whether both logs differ at or below this index because this one was written over the
-    /// other: where they part it has an entry of a later term. A power cut in the middle of a step
-    /// may leave what the step wrote, before anybody was told of it.
+    /// Whether this log overwrote the other at or below `index`: where they diverge, this log has a later term. A power
+    /// loss during a step can leave writes that the server never reported.
     pub(crate) fn overwrites(&self, other: &Log, index: u64) -> bool {
         let (mut agreed, mut differs) = (0, index + 1);
         while differs - agreed > 1 {
@@ -107,20 +105,20 @@ impl Log {
         }
     }
 
-    /// Entries before this one, which is there, are unseen from now on.
+    /// Marks the entries before `index` as unseen. The entry at `index` must exist.
     fn forget_before(&mut self, index: u64) {
         let gone = usize::try_from(index - 1 - self.unseen).expect("entries are counted in memory");
         self.seen = self.seen.iter().skip(gone).copied().collect();
         self.unseen = index - 1;
     }
 
-    /// Takes over the other log up to an index, as far as that reaches.
+    /// Copies the other log up to `last_index`, or up to its end if it is shorter.
     pub(crate) fn take_prefix(&mut self, other: &Log, last_index: u64) {
         *self = other.clone();
         self.truncate(last_index);
     }
 
-    /// Entries behind `after` up to `to` from the other log.
+    /// Appends the other log's entries up to `to`.
     pub(crate) fn extend_from(&mut self, other: &Log, to: u64) {
         for index in self.last_index() + 1..=to {
             let Some(written) = other.get(index) else { return };
@@ -129,18 +127,18 @@ impl Log {
     }
 }
 
-/// Where a server stands in consensus.
+/// A server's raft state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stand {
     pub(crate) role: Role,
     pub(crate) term: u64,
-    /// Member id of its leader; 0 for none.
+    /// The leader's member ID; 0 for none.
     pub(crate) lead: u64,
     pub(crate) last_index: u64,
     pub(crate) last_term: u64,
     pub(crate) commit: u64,
     pub(crate) applied: u64,
-    /// The entry before the first one that its log still has.
+    /// The index just before the first entry that is still in the log.
     pub(crate) sentinel: u64,
 }
 
@@ -150,11 +148,11 @@ impl Stand {
     }
 }
 
-/// Records of the log that may not be durable yet.
+/// WAL records that may not be durable yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Batch {
     pub(crate) path: Arc<str>,
-    /// What has that name.
+    /// The file that the path referred to.
     file: FileId,
     offset: u64,
     length: u64,
@@ -173,7 +171,7 @@ impl Batch {
     }
 }
 
-/// Records of the log that were written at once.
+/// WAL records that were written together.
 #[derive(Clone, Debug)]
 pub(in crate::engine::etcd::checks) struct Append {
     pub(in crate::engine::etcd::checks) path: Arc<str>,
@@ -183,58 +181,59 @@ pub(in crate::engine::etcd::checks) struct Append {
     last_index: u64,
 }
 
-/// How a server came up.
+/// The result of a server's recovery.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Recovered {
-    /// The last entry that it had synced.
+    /// The last entry that the server had synced before it stopped.
     pub(crate) synced: u64,
-    /// Whether it came up with all that, or wrote over it.
+    /// Whether the server recovered all synced entries, or had overwritten them.
     pub(crate) holds: bool,
-    /// Power or process had gone while it read its disk before.
+    /// Whether an earlier startup was interrupted by a crash or a power loss.
     pub(crate) died_booting: bool,
 }
 
-/// One server.
+/// The checks' copy of one server's state.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub(crate) struct Shadow {
     pub(crate) node: Node,
     pub(crate) member_id: u64,
-    /// It takes part in consensus.
+    /// Whether the server is taking part in consensus.
     pub(crate) is_up: bool,
-    /// It reads its disk.
+    /// Whether the server is still reading its disk.
     is_booting: bool,
-    /// It ran before this world was resumed, and did not come up since: it may hold anything.
+    /// Whether the server ran before the run was resumed and has not started since. Its log is then unknown.
     pub(crate) is_unknown: bool,
-    /// How often it was started.
+    /// The number of times that the server was started.
     pub(crate) boots: u32,
-    /// What its clock last showed to it.
+    /// The server's last clock reading.
     pub(crate) clock_ns: u64,
-    /// In this step it began to take part, for the first time in this life.
+    /// Set in the step in which the server first takes part in consensus after a startup.
     pub(crate) recovered: Option<Recovered>,
-    /// Before this step, of the same life.
+    /// The state before this step, since the same startup.
     pub(crate) before: Stand,
     pub(crate) now: Stand,
-    /// Its log; of a server that is down, what it had last.
+    /// The server's log, or its last known log if the server is down.
     pub(crate) log: Log,
-    /// In this step its log was cut to this index, before anything was appended.
+    /// The index at which this step truncated the log, before appending anything.
     pub(crate) cut_to: Option<u64>,
-    /// What a power cut would leave of its log.
+    /// The part of the log that would survive a power loss.
     pub(crate) durable: Log,
     pub(crate) batches: VecDeque<Batch>,
-    /// All that this member ever wrote.
+    /// All appends that this member ever made.
     appends: SharedList<Append>,
-    /// For each time in this step that it took its log for durable: what of it was not.
+    /// One element for each time in this step that the server treated its log as durable: the batch that was not
+    /// durable, if any.
     pub(crate) claimed: Vec<Option<Batch>>,
-    /// In this life its torn log was repaired.
+    /// Whether the last startup repaired a torn WAL.
     pub(crate) repaired: bool,
-    /// In this life an fsync failed.
+    /// Whether an fsync has failed since the last startup.
     pub(crate) sync_failed: bool,
-    /// Since it was last up it had no power.
+    /// Whether the machine lost power since the server was last up.
     lost_power: bool,
-    /// Since it was last up, power or process went while it read its disk.
+    /// Whether a crash or a power loss interrupted a startup since the server was last up.
     died_booting: bool,
-    /// Why it may die.
+    /// The faults that would explain an exit.
     pub(crate) excuses: Vec<Excuse>,
 }
 
@@ -265,23 +264,23 @@ impl Shadow {
         }
     }
 
-    /// The log that it can still come up with: its own while it is up, else what is durable.
+    /// The log that the server can still provide: its live log while it is up, otherwise its durable log.
     pub(crate) fn holds(&self) -> &Log {
         if self.is_up { &self.log } else { &self.durable }
     }
 
-    /// Whether its log is durable up to this index and agrees there.
+    /// Whether the server's durable log reaches `index` and agrees with `log` there.
     pub(crate) fn is_durable(&self, log: &Log, index: u64) -> bool {
         self.durable.agrees(log, index)
     }
 
-    /// Where it last wrote an entry.
+    /// The last append that wrote this entry.
     pub(in crate::engine::etcd::checks) fn append_of(&self, index: u64) -> Option<&Append> {
         let has_it = |one: &&Append| (one.first_index..=one.last_index).contains(&index);
         self.appends.iter().rev().find(has_it)
     }
 
-    /// Compares what it came up with with what it had synced; from now on it is what it has.
+    /// Compares the recovered log with the log that the server had synced, then adopts the recovered log.
     fn recover(&mut self, machine: &Machine) -> Recovered {
         let synced = self.durable.last_index();
         let holds =
@@ -304,8 +303,8 @@ impl Shadow {
         Recovered { synced, holds, died_booting }
     }
 
-    /// A process that dies in the step in which it writes entries tells nobody of them. They are in
-    /// the log that it comes up with, and durable once all of that is.
+    /// Records entries that a process wrote in its last step and never reported. They are in the recovered log, and are
+    /// durable once that whole log is.
     fn take_up_untold(&mut self, machine: &Machine) {
         let known = self.batches.back().map_or(self.durable.last_index(), Batch::last_index);
         let mut untold = known + 1..=self.log.last_index();
@@ -325,7 +324,7 @@ impl Shadow {
         });
     }
 
-    /// What became durable since the last look.
+    /// Records the batches that have become durable since the last call.
     pub(crate) fn settle(&mut self, disk: &Disk) {
         while self.batches.front().is_some_and(|batch| batch.is_durable(disk)) {
             let batch = self.batches.pop_front().expect("there is a front");
@@ -336,7 +335,7 @@ impl Shadow {
         }
     }
 
-    /// The process is gone; without power also what was not durable.
+    /// Handles a process exit. A power loss also discards what was not durable.
     pub(crate) fn stopped(&mut self, has_power: bool) {
         self.died_booting |= self.is_booting;
         (self.is_up, self.is_booting) = (false, false);
@@ -347,7 +346,7 @@ impl Shadow {
         }
     }
 
-    /// A machine that joins anew is another member, which knows nothing yet.
+    /// Handles a startup. A machine that rejoins under a new member ID starts with empty state.
     pub(crate) fn booted(&mut self, boots: u32, member_id: u64) {
         if self.member_id != member_id {
             *self = Shadow::new(self.node, member_id);
@@ -372,7 +371,7 @@ impl Shadow {
             (Arc::clone(&last.path), last.file)
         } else {
             let path = format!("{LOG_DIR}/{segment}");
-            // Somebody may have deleted it: then nothing that is written there survives.
+            // The file may have been deleted. Nothing written to it survives in that case.
             let Ok(file) = disk.open(&path) else { return };
             (path.into(), file)
         };
@@ -394,19 +393,18 @@ impl Shadow {
     }
 }
 
-/// All servers, and what is committed.
+/// The copies of all servers, and the committed log.
 #[derive(Clone, Debug)]
 pub(crate) struct Shadows {
     all: Vec<Shadow>,
-    /// Entries up to here lie behind the snapshots with which this world was resumed, or were forgotten
-    /// since. They are committed, and nobody can compare them.
+    /// Entries up to this index are committed but cannot be compared. They precede the snapshots that the run was
+    /// resumed from, or have been dropped since.
     pub(crate) unseen: u64,
-    /// The first entry that was not forgotten: a log that is read anew goes on from it.
+    /// The first entry that was not dropped. A log that is reread continues its hash chain from here.
     first_kept: Option<Written>,
-    /// The log as far as anybody knows it to be committed.
+    /// The log up to the highest commit index on any server.
     pub(crate) committed: Log,
-    /// Indexes up to which the log was known to be committed, with the highest term in which
-    /// somebody knew.
+    /// Commit indexes, each with the highest term in which a server knew of it.
     pub(crate) marks: SharedList<(u64, u64)>,
 }
 
@@ -423,22 +421,21 @@ impl Shadows {
         Shadows { all, unseen, first_kept: None, committed, marks: SharedList::new() }
     }
 
-    /// The last entry that every server has which ever ran, and that is so far from the last committed
-    /// one.
+    /// The last index that is at least `far` below the commit index, and is durable on every server that ever ran.
     pub(super) fn everywhere(&self, far: u64) -> u64 {
         let has = |shadow: &Shadow| shadow.log.last_index().min(shadow.durable.last_index());
         let ran = self.all.iter().filter(|shadow| shadow.boots > 0);
         ran.map(has).chain([self.committed.last_index().saturating_sub(far)]).min().unwrap_or(0)
     }
 
-    /// Whether every server which ever ran has the committed entry there.
+    /// Whether every server that ever ran has the committed entry at `index`.
     pub(super) fn agree_at(&self, index: u64) -> bool {
         let has = |log: &Log| log.agrees(&self.committed, index);
         let mut ran = self.all.iter().filter(|shadow| shadow.boots > 0);
         ran.all(|shadow| has(&shadow.log) && has(&shadow.durable))
     }
 
-    /// Forgets entries before one that every server has which ever ran.
+    /// Drops the entries before `index`. Every server that ever ran must have the entry at `index`.
     pub(super) fn forget_before(&mut self, index: u64) {
         for shadow in self.all.iter_mut().filter(|shadow| shadow.boots > 0) {
             shadow.log.forget_before(index);
@@ -467,7 +464,7 @@ impl Shadows {
         self.all.iter().find(|shadow| shadow.member_id == id)
     }
 
-    /// Follows one server through one step, with what it told.
+    /// Updates a server's copy after a step, using the events that it reported.
     pub(crate) fn follow(&mut self, machine: &Machine, told: &[ServerEvent]) {
         let Some(view) = view(machine) else { return };
         let is_running = !matches!(view.phase(), Phase::Off | Phase::Booting);
@@ -497,7 +494,7 @@ impl Shadows {
         shadow.recovered = recovers.then(|| shadow.recover(machine));
     }
 
-    /// Takes up what this server is the first to know to be committed.
+    /// Extends the committed log if this server has the highest commit index so far.
     pub(super) fn commit(&mut self, node: Node) {
         let Shadows { all, committed, marks, .. } = self;
         let Shadow { before, now, log, .. } = &all[node.index()];
@@ -512,7 +509,7 @@ impl Shadows {
 }
 
 impl Shadow {
-    /// `unseen` and `first_kept` are those of [`Shadows`].
+    /// `unseen` and `first_kept` are the fields of [`Shadows`].
     fn follow_log(
         &mut self,
         view: View<'_>,
@@ -548,7 +545,7 @@ impl Shadow {
             keep -= 1;
         }
         if recovers {
-            // Recovery may bring back anything: every entry is read anew.
+            // Recovery can change any entry, so reread them all.
             keep = log.sentinel.index;
         }
         if keep < self.log.last_index() {
@@ -564,7 +561,7 @@ impl Shadow {
         }
     }
 
-    /// What lies before the log's first entry came in a snapshot: it is what was committed.
+    /// Entries before the log's first entry came from a snapshot, so they are copied from the committed log.
     fn follow_snapshot(&mut self, sentinel: raft::EntryId, committed: &Log, unseen: u64) {
         let index = sentinel.index;
         if index == 0 {
@@ -576,7 +573,7 @@ impl Shadow {
         }
     }
 
-    /// A snapshot that was installed is durable, and with it what was committed up to there.
+    /// An installed snapshot is durable, so the committed entries that it covers are too.
     fn follow_stored(&mut self, index: u64, committed: &Log) {
         if self.durable.last_index() < index {
             self.durable.take_prefix(committed, index);
@@ -589,7 +586,7 @@ pub(crate) fn view(machine: &Machine) -> Option<View<'_>> {
     machine.server().map(|server| server.etcd().server().view())
 }
 
-/// The servers for which it is true, in words.
+/// Lists the names of the servers that match `is`.
 pub(in crate::engine::etcd::checks) fn list(
     shadows: &Shadows,
     is: impl Fn(&Shadow) -> bool,
@@ -634,7 +631,7 @@ mod tests {
         assert_eq!(shadow.durable.last_index(), last, "nothing is under way");
         shadow.durable.truncate(last - 1);
         assert!(shadow.recover(machine).holds);
-        // The last commit index is in the machine's cache alone.
+        // The last commit index is only in the machine's page cache.
         let mut disk = machine.disk.clone();
         shadow.settle(&disk);
         assert_eq!(shadow.durable.last_index(), last - 1);

@@ -1,21 +1,20 @@
-//! What the answer to a write tells of keys: what was there before, and what a transaction read.
+//! Digests the key-values in a write's response: previous values and a transaction's reads.
 
 use etcd::proto::rpc::RangeRequest;
 use etcd::request::{KeyValue, OperationReply, Reply};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// A digest over all key-values that an answer tells, in their order; nothing once something was
-/// asked for that is not compared.
+/// A digest of a response's key-values, in order. `None` if the request asks for something that is not compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::engine::etcd::checks) struct Told(Option<u64>);
 
 impl Told {
-    /// Nothing is told.
+    /// The digest of a response without key-values.
     pub(super) fn nothing() -> Told {
         Told(Some(0))
     }
 
-    /// The answer's own.
+    /// Computes the digest of an actual response.
     pub(in crate::engine::etcd::checks) fn of(reply: &Reply) -> Told {
         let mut told = Told::nothing();
         match reply {
@@ -43,12 +42,12 @@ impl Told {
         kvs.into_iter().for_each(|kv| self.see(kv));
     }
 
-    /// The answer tells something that is not compared.
+    /// Marks the response as not comparable.
     pub(super) fn give_up(&mut self) {
         self.0 = None;
     }
 
-    /// Whether an answer tells what it should.
+    /// Whether a response's digest matches the expected digest.
     pub(in crate::engine::etcd::checks) fn fits(self, expected: Told) -> bool {
         expected.0.is_none() || self == expected
     }
@@ -65,7 +64,7 @@ impl Told {
     }
 }
 
-/// Whether a range gives all its keys as they are now, in their order.
+/// Whether a range returns all its keys at the current revision, in key order.
 pub(super) fn is_plain(range: &RangeRequest) -> bool {
     let plain = RangeRequest {
         key: range.key.clone(),

@@ -1,13 +1,13 @@
-//! Mixed load: clients that each do one thing after the other, as users do.
+//! The mixed workload: clients that each run one operation at a time, of several kinds.
 //!
 //! ```text
 //! load mix clients=4 key=k/{0..9} keys=zipf value=16B think=5ms..50ms put=4 get=4 del=1 txn=1 for=30s
 //! ```
 //!
-//! Every client sends its next operation when the one before has ended and it has thought for a
-//! while (a closed loop), or with `rate=200/s` when its turn comes (an open one). The numbers after
-//! `put`, `get` and the others are weights: what is not named is not done, and without any of them
-//! all but `replace` are 1.
+//! By default a client sends its next operation after the previous one has ended and a think time has passed (closed
+//! loop). With `rate=200/s`, clients take turns on a fixed schedule (open loop). The numbers after `put`, `get` and the
+//! other operations are weights. An operation that is not listed has weight 0. If none is listed, all except `replace`
+//! have weight 1.
 
 mod pace;
 mod running;
@@ -30,92 +30,92 @@ use crate::world::World;
 pub use pace::Pace;
 use running::RunningMix;
 
-/// Most clients of one load.
+/// The maximum number of clients in one workload.
 pub const CLIENTS_MAX: u32 = 64;
-/// Most tries after the first, clientv3's.
+/// The maximum number of retries, as in clientv3.
 const RETRIES_MAX: u32 = 100;
-/// Longest time that an operation may take.
+/// The maximum operation timeout.
 const TIMEOUT_MAX_NS: u64 = 60 * SECOND_NS;
-/// Every so often a load with a silence is silent.
+/// The period at which a workload with `silence=` pauses.
 const CYCLE_NS: u64 = 10 * SECOND_NS;
-/// Most keys that an uneven distribution is drawn from.
+/// The maximum number of keys for the Zipf distribution.
 pub const ZIPF_KEYS_MAX: u64 = 100_000;
 
-/// What a mixed load does.
+/// The settings of a mixed workload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mix {
-    /// Clients, from 1 to [`CLIENTS_MAX`].
+    /// The number of clients, from 1 to [`CLIENTS_MAX`].
     pub clients: u32,
-    /// Where keys are drawn from.
+    /// The pattern that keys are drawn from.
     pub key: KeyPattern,
-    /// How evenly.
+    /// The distribution of the drawn keys.
     pub distribution: Distribution,
-    /// Length of each value; it begins with client and number and so is unique, if it is long
+    /// The length of each value. A value starts with its client and sequence number, so it is unique if it is long
     /// enough.
     pub value_bytes: u32,
     /// When the next operation begins.
     pub pace: Pace,
-    /// How long an operation may take, with all its tries.
+    /// The timeout for an operation, including all retries.
     pub timeout_ns: u64,
-    /// How often an operation that surely did nothing, or a read, is tried again.
+    /// The number of retries for a read, or for a write that definitely had no effect.
     pub retries: u32,
-    /// What is done, and how often.
+    /// The relative frequency of each operation.
     pub weights: Weights,
-    /// Watches that follow all keys of the pattern.
+    /// The number of watches on all keys of the pattern.
     pub watches: u32,
-    /// Further ones whose clients are slow to listen.
+    /// The number of additional watches with slow clients.
     pub slow_watches: u32,
-    /// Further ones, each from a revision that does not exist yet. No part of fingerprints: what comes
-    /// of them is.
+    /// The number of additional watches that start at a future revision. Fingerprints cover their effects, but not this
+    /// field.
     #[serde(skip)]
     pub future_watches: u32,
-    /// The last part of every `CYCLE_NS`, in which no operation begins: a write that only the next one would set free
-    /// hangs then. No part of fingerprints either.
+    /// The pause at the end of every `CYCLE_NS`, in which no operation starts. It exposes a write that hangs until the
+    /// next write arrives. Fingerprints do not cover this field.
     #[serde(skip)]
     pub silence_ns: u64,
-    /// When it ends.
+    /// When the workload ends.
     pub until: LoadEnd,
 }
 
-/// How evenly keys are drawn.
+/// The distribution that keys are drawn from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Distribution {
-    /// Each as often as the others.
+    /// All keys are equally likely.
     #[default]
     Even,
-    /// The n-th key with a weight of 1/n: a few are hot.
+    /// The n-th key has weight 1/n, so a few keys are hot.
     Zipf,
 }
 
-/// How often each kind of operation is done.
+/// The relative frequency of each operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Weights {
     /// Writes one key.
     pub put: u32,
     /// Reads one key, linearizably.
     pub get: u32,
-    /// Reads one key from one server's own state.
+    /// Reads one key from a server's local state (a serializable read).
     pub stale: u32,
-    /// Reads one key as of a revision that the client saw, or one a little before.
+    /// Reads one key at or shortly before a revision that the client has seen.
     pub old: u32,
-    /// Reads some neighbouring keys in one request.
+    /// Reads a few adjacent keys in one request.
     pub range: u32,
     /// Deletes one key.
     pub del: u32,
-    /// Compares what the client saw last of a key, and writes if nobody else did.
+    /// Writes a key if it is unchanged since the client last saw it.
     pub txn: u32,
     /// Grants a lease, attaches a key, keeps it alive for a while, revokes it or lets it expire.
     pub lease: u32,
     /// Compacts at a revision that the client saw.
     pub compact: u32,
-    /// Deletes all keys from one on and puts some of them, in one transaction. Done only if it is named.
-    /// Not hashed, so that older runs keep their fingerprints.
+    /// Deletes all keys from some key on and puts some of them, in one transaction. Runs only if it is listed. Not
+    /// hashed, so that older runs keep their fingerprints.
     #[serde(skip)]
     pub replace: u32,
 }
 
 impl Weights {
-    /// Names as they are written, in order.
+    /// The operation names in the scenario language, in order.
     pub const NAMES: [&'static str; 10] =
         ["put", "get", "stale", "old", "range", "del", "txn", "lease", "compact", "replace"];
 
@@ -257,7 +257,7 @@ impl Mix {
         Ok(())
     }
 
-    /// When an operation that is due then begins: not before the end of a silence.
+    /// Delays a start time to the end of the pause, if it falls into one.
     pub(super) fn after_silence(&self, at_ns: u64) -> u64 {
         let ends_ns = (at_ns / CYCLE_NS + 1) * CYCLE_NS;
         if at_ns + self.silence_ns >= ends_ns { ends_ns } else { at_ns }

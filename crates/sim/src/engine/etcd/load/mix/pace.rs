@@ -1,18 +1,18 @@
-//! When the clients of a mixed load act.
+//! Schedules the operations of a mixed workload's clients.
 
 use serde::{Deserialize, Serialize};
 
 use crate::rng::Stream;
 use crate::scenario::{SECOND_NS, Span};
 
-/// What decides when the next operation begins.
+/// The rule for when the next operation starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "Span", into = "Span")]
 pub enum Pace {
-    /// The last answer: so long after it (a closed loop).
+    /// A think time after the last response (closed loop).
     Think(Span),
-    /// The clock: from 1 to [`RATE_MAX`](crate::workload::RATE_MAX) operations a second by the clients
-    /// in turn, whatever comes back (an open loop). Who still waits for an answer misses a turn.
+    /// A fixed rate, from 1 to [`RATE_MAX`](crate::workload::RATE_MAX) operations per second, regardless of responses
+    /// (open loop). Clients take turns, and a client that is still waiting for a response misses its turn.
     Rate(u32),
 }
 
@@ -25,7 +25,7 @@ impl Pace {
         }
     }
 
-    /// When a client acts whose last operation just ended.
+    /// The start of a client's next operation, after its last one has just ended.
     pub(super) fn next_ns(
         self,
         now_ns: u64,
@@ -40,7 +40,7 @@ impl Pace {
     }
 }
 
-/// A client's next turn: each has one in a round.
+/// A client's next turn. Each client has one turn per round.
 fn turn_ns(rate: u32, now_ns: u64, client: u32, clients: u32) -> u64 {
     let interval_ns = SECOND_NS / u64::from(rate);
     let round_ns = interval_ns * u64::from(clients);
@@ -48,8 +48,8 @@ fn turn_ns(rate: u32, now_ns: u64, client: u32, clients: u32) -> u64 {
     now_ns + round_ns - (now_ns + round_ns - first_ns) % round_ns
 }
 
-/// Fingerprints, which links carry, take in the time to think as it was before there were rates: a
-/// rate is a span that ends before it begins.
+/// Fingerprints, which links contain, hash the pace as a span of think time. A rate is encoded as a span that ends
+/// before it starts.
 impl From<Pace> for Span {
     fn from(pace: Pace) -> Span {
         match pace {

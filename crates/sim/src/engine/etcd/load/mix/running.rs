@@ -1,4 +1,4 @@
-//! Mixed loads that run: their sessions, and when each acts.
+//! Runs a mixed workload: holds its sessions and schedules their turns.
 
 use std::sync::Arc;
 
@@ -14,10 +14,10 @@ use crate::scenario::Node;
 use crate::workload::{LoadCommand, Quota, Running, Stored};
 use crate::world::{Asking, World};
 
-/// A watch of the future begins so many revisions ahead, at most.
+/// The maximum number of revisions that a future watch starts ahead.
 const FUTURE: u64 = 1_000;
 
-/// A mixed load that runs.
+/// A running mixed workload.
 #[derive(Clone, Debug)]
 pub(crate) struct RunningMix {
     mix: Arc<Mix>,
@@ -28,7 +28,7 @@ pub(crate) struct RunningMix {
     sessions: Vec<Session>,
 }
 
-/// What of it goes into the head.
+/// The workload's state in the saved metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct MixHead {
     #[serde(with = "crate::scenario::as_line")]
@@ -60,8 +60,8 @@ impl RunningMix {
         running
     }
 
-    /// Each at another server that the cluster began with. Of four, one is told of no puts, and one of
-    /// no deletions.
+    /// Spreads the watches over the cluster's initial members. One watch in four filters out puts, and one in four
+    /// filters out deletions.
     fn start_watches(&self, world: &mut World) {
         let Mix { watches, slow_watches, future_watches, .. } = *self.mix;
         let punctual = watches + slow_watches;
@@ -94,7 +94,7 @@ impl RunningMix {
     }
 }
 
-/// One that a busy cluster reaches within seconds or minutes.
+/// Draws a revision that a busy cluster reaches within seconds or minutes.
 fn future_revision(world: &mut World) -> i64 {
     let now = world.witness().and_then(|node| world.status(node)).map_or(1, |one| one.revision);
     let ahead = 1 + world.clients_mut().stream().below(FUTURE);
@@ -145,7 +145,7 @@ impl Running for RunningMix {
         self.sessions.iter_mut().map(Session::stream).collect()
     }
 
-    /// Sessions whose operation nobody will answer think, and go on.
+    /// Resumes the sessions whose pending operation will never get a response, after a think time.
     fn wake(&mut self, now_ns: u64) -> Vec<(u32, u64)> {
         let idle = self.sessions.iter_mut().filter(|session| session.next_ns.is_none());
         idle.for_each(|session| session.abandon(now_ns, &self.mix));

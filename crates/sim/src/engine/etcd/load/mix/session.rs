@@ -1,16 +1,16 @@
-//! One client of a mixed load: what it does next, from what it saw before.
+//! One client of a mixed workload. It chooses its next operation from the responses that it has seen.
 //!
-//! A session does one operation at a time and stays with its server until one fails it; then it
-//! asks the next. It remembers the last state that it saw of a few keys, so that its transactions
-//! compare with something, and holds at most one lease.
+//! A session runs one operation at a time. It stays with one server until an operation fails, then moves to the next
+//! server. It remembers the last state of a few keys for its transactions to compare against, and holds at most one
+//! lease.
 //!
-//! Some revisions change several keys: transactions, what ends with a lease, deletions of a range.
-//! These keys are neighbours, [`NEIGHBOURS`] at most, so that the search for an order, which must take
-//! keys together that an operation joins, keeps its parts small. Only `replace` joins all keys.
+//! Transactions, lease revocations and range deletions change several keys in one revision. Those keys come from one
+//! group of at most [`NEIGHBOURS`] adjacent keys. This keeps the linearizability search small, since it must check all
+//! keys that an operation connects together. Only `replace` connects all keys.
 //!
-//! What no server did is tried again within the operation's time, as etcd's client does
-//! (`clientv3/retry_interceptor.go`): a read whatever became of it, anything else only if it surely
-//! did nothing. Each try is a request of its own, which names the operation's first one.
+//! Failed operations are retried until their timeout, as in etcd's client (`clientv3/retry_interceptor.go`). A read is
+//! retried whatever its outcome, and any other operation only if it definitely had no effect. Each attempt is a
+//! separate request that refers to the operation's first request.
 
 use std::sync::Arc;
 
@@ -30,23 +30,22 @@ use crate::machine::{Answer, Certainty};
 use crate::rng::{Consumer, Stream};
 use crate::scenario::{KeyPattern, MILLISECOND_NS, Node, Span};
 
-/// Keys whose last state a session remembers.
+/// The maximum number of keys whose last state a session remembers.
 const SEEN_MAX: usize = 64;
-/// Seconds to live of a session's leases: short, so that some expire within a run.
+/// The TTL range of a session's leases. TTLs are short, so that some leases expire during a run.
 const LEASE_TTL_S: (u64, u64) = (2, 8);
-/// A compaction or a read of the past is up to so many revisions below the newest that the session
-/// saw.
+/// The maximum distance of a compaction or historical read below the newest revision that the session has seen.
 const BEHIND: u64 = 100;
-/// The first so many keys of a pattern are neighbours, then the next ones.
+/// The size of the groups of adjacent keys into which a pattern is divided.
 const NEIGHBOURS: u64 = 2;
-/// One deletion in this many is of a range.
+/// One deletion in this many deletes a range.
 const RANGES_ONE_IN: u64 = 6;
-/// One deletion in this many is followed by a compaction at its revision, which is that of a tombstone.
+/// One deletion in this many is followed by a compaction at its tombstone's revision.
 const COMPACTED_ONE_IN: u64 = 4;
-/// Between two tries: clientv3's 25 ms, a tenth more or less.
+/// The delay between attempts: clientv3's 25 ms, plus or minus 10%.
 const BACKOFF: Span = Span { low_ns: 22 * MILLISECOND_NS, high_ns: 28 * MILLISECOND_NS };
 
-/// What of a session goes into the head.
+/// A session's state in the saved metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SessionHead {
     position: u128,
@@ -54,13 +53,13 @@ pub(crate) struct SessionHead {
     pub(crate) next_ns: Option<u64>,
 }
 
-/// What a session knows.
+/// The state that a session has learned from responses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Memory {
     server: Node,
     begun: u64,
     revision: i64,
-    /// The revision of the deletion that it did just now; 0 after anything else.
+    /// The revision of the session's last operation if that was a deletion, otherwise 0.
     deleted: i64,
     seen: Map<String, i64>,
     lease: Option<Held>,
@@ -72,19 +71,19 @@ struct Memory {
 struct Trying {
     #[serde(with = "crate::scenario::as_line")]
     command: Arc<engine::Command>,
-    /// The tries before, once one has come back.
+    /// The earlier attempts, once one has ended.
     tried: Option<Tried>,
     deadline_ns: u64,
-    /// How often it may be tried again.
+    /// The number of retries left.
     left: u32,
 }
 
-/// What there was of an operation that is tried again.
+/// The earlier attempts of an operation that is being retried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Tried {
     /// The first request.
     pub(crate) first: u64,
-    /// How the operation would have ended with the last one.
+    /// The outcome of the last attempt.
     pub(crate) outcome: Outcome,
 }
 
@@ -92,27 +91,27 @@ pub(crate) struct Tried {
 pub(super) struct SessionTurn {
     pub(super) node: Node,
     pub(super) command: Arc<engine::Command>,
-    /// If it tries again.
+    /// Set if this turn is a retry.
     pub(super) tried: Option<Tried>,
     pub(super) patience_ns: u64,
 }
 
-/// A lease that a session was granted, or asked for.
+/// A lease that a session has requested or been granted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Held {
     id: i64,
     attached: bool,
-    /// No client keeps it alive any more; its own still asks how long it has.
+    /// Whether the session has stopped renewing the lease. It still queries the remaining TTL.
     is_left: bool,
 }
 
-/// See the module's head.
+/// One client of a mixed workload.
 #[derive(Clone, Debug)]
 pub(crate) struct Session {
     client: u32,
     stream: Stream,
     memory: Memory,
-    /// When it acts next; `None` while an operation is under way.
+    /// The time of the session's next turn; `None` while an operation is in progress.
     pub(crate) next_ns: Option<u64>,
 }
 
@@ -144,7 +143,7 @@ impl Session {
         Session { client, stream, memory: head.memory, next_ns: head.next_ns }
     }
 
-    /// What it does in its turn: it tries the same again, or begins the next operation.
+    /// Retries the current operation or starts the next one.
     pub(super) fn turn(&mut self, now_ns: u64, mix: &Mix, zipf: &Zipf) -> SessionTurn {
         self.next_ns = None;
         let again = self.memory.trying.take();
@@ -160,7 +159,7 @@ impl Session {
         SessionTurn { node: self.memory.server, command, tried, patience_ns }
     }
 
-    /// Its next operation.
+    /// Chooses the next operation.
     fn next(&mut self, mix: &Mix, zipf: &Zipf) -> Command {
         self.memory.begun += 1;
         let deleted = std::mem::take(&mut self.memory.deleted);
@@ -197,7 +196,7 @@ impl Session {
         }
     }
 
-    /// A place in [`Weights::NAMES`]. Before anything was seen there is no past.
+    /// Draws an index into [`Weights::NAMES`]. Operations on past revisions need a revision that the session has seen.
     fn pick(&mut self, weights: Weights) -> usize {
         let all = weights.all();
         let total: u64 = all.iter().map(|weight| u64::from(*weight)).sum();
@@ -216,7 +215,7 @@ impl Session {
         key_at(mix, zipf.draw(&mut self.stream, mix.keys()))
     }
 
-    /// A key, and by chance some of its neighbours, all different.
+    /// Draws a key and a random subset of its neighbors, without duplicates.
     fn neighbours(&mut self, mix: &Mix, zipf: &Zipf) -> Vec<String> {
         let place = zipf.draw(&mut self.stream, mix.keys());
         let first = place / NEIGHBOURS * NEIGHBOURS;
@@ -225,7 +224,7 @@ impl Session {
         (0..wanted).map(|next| key_at(mix, first + (place - first + next) % all)).collect()
     }
 
-    /// From one key to one of its neighbours. `!` comes before whatever a longer key goes on with.
+    /// Draws a range from a key to one of its neighbors. `!` sorts before any character that could extend a key.
     fn key_range(&mut self, mix: &Mix, zipf: &Zipf) -> Keys {
         let mut keys = self.neighbours(mix, zipf);
         ordered::sort_by(&mut keys, Ord::cmp);
@@ -240,7 +239,7 @@ impl Session {
         Put { key: self.key(mix, zipf), value: self.value(mix), ..Put::default() }
     }
 
-    /// `c2-17`, filled with dots; unique as long as the client's number and its own fit.
+    /// Builds a value such as `c2-17`, padded with dots. It is unique if the client and sequence numbers fit.
     fn value(&self, mix: &Mix) -> String {
         let mut value = format!("c{}-{}", self.client, self.memory.begun);
         let bytes = mix.value_bytes as usize;
@@ -250,7 +249,8 @@ impl Session {
         value
     }
 
-    /// Writes a key, and by chance its neighbours, if nobody else did since the session saw it.
+    /// Builds a transaction that writes a key, and possibly its neighbors, if the key is unchanged since the session
+    /// saw it.
     fn compare_and_write(&mut self, mix: &Mix, zipf: &Zipf) -> Txn {
         let keys = self.neighbours(mix, zipf);
         let first = keys[0].clone();
@@ -282,7 +282,7 @@ impl Session {
         keys.into_iter().map(|key| TxnRequest::Put(put(key))).collect()
     }
 
-    /// The next step in the life of its lease.
+    /// Chooses the next operation on the session's lease.
     fn lease(&mut self, mix: &Mix, zipf: &Zipf) -> Command {
         let Some(held) = self.memory.lease else {
             let (low, high) = LEASE_TTL_S;
@@ -317,7 +317,7 @@ impl Session {
         }
     }
 
-    /// The newest revision that it saw, or one before.
+    /// Draws the newest revision that the session has seen, or an earlier one.
     fn before_now(&mut self) -> i64 {
         let behind = match self.stream.below(4) {
             0 => 0,
@@ -327,8 +327,8 @@ impl Session {
         (self.memory.revision - behind.cast_signed()).max(1)
     }
 
-    /// A request came back: the operation is tried again after a moment, or the session learns from
-    /// the answer and thinks. Who is `careless` also sends again what may have taken effect.
+    /// Handles the end of a request. The session either retries after a backoff, or records the response and waits for
+    /// its next turn. A `careless` session also retries writes that may have taken effect.
     pub(super) fn came_back(
         &mut self,
         now_ns: u64,
@@ -362,7 +362,7 @@ impl Session {
         self.think(now_ns, mix);
     }
 
-    /// Gives up the request that will never be answered.
+    /// Abandons a request that will never get a response.
     pub(super) fn abandon(&mut self, now_ns: u64, mix: &Mix) {
         if let Some(trying) = self.memory.trying.take() {
             self.forget(trying.command.etcd());
@@ -370,7 +370,7 @@ impl Session {
         self.think(now_ns, mix);
     }
 
-    /// It has nothing under way and acts again at its pace.
+    /// Schedules the session's next operation according to the pace.
     fn think(&mut self, now_ns: u64, mix: &Mix) {
         let next_ns = mix.pace.next_ns(now_ns, self.client, mix.clients, &mut self.stream);
         let next_ns = mix.after_silence(next_ns);
@@ -390,7 +390,8 @@ impl Session {
         }
     }
 
-    /// A lease that was refused is not held. Transactions without a condition attach keys to it.
+    /// Forgets a lease after a request that used it was rejected. Transactions without a condition attach keys to the
+    /// lease.
     fn forget(&mut self, command: &Command) {
         let is_about_lease = matches!(command, Command::Lease(_))
             || matches!(command, Command::Txn(txn) if txn.compares.is_empty() && !deletes(command));

@@ -1,21 +1,21 @@
-//! Uneven draws without floats: the n-th of some things with a weight of 1/n.
+//! Samples a Zipf distribution without floats: the n-th item has weight 1/n.
 
 use std::sync::Arc;
 
 use super::{Distribution, ZIPF_KEYS_MAX};
 use crate::rng::Stream;
 
-/// The weight of the first thing.
+/// The first item's weight.
 const WHOLE: u64 = 1 << 32;
 
-/// Sums of the weights, or nothing for an even distribution.
+/// The cumulative weights; empty for a uniform distribution.
 #[derive(Clone, Debug)]
 pub(crate) struct Zipf {
     sums: Option<Arc<[u64]>>,
 }
 
 impl Zipf {
-    /// Prepares draws from a number of things; only the first [`ZIPF_KEYS_MAX`] are ever drawn.
+    /// Prepares a distribution over `things` items. Only the first [`ZIPF_KEYS_MAX`] are ever drawn.
     pub(crate) fn new(distribution: Distribution, things: u64) -> Zipf {
         if distribution == Distribution::Even {
             return Zipf { sums: None };
@@ -29,7 +29,7 @@ impl Zipf {
         Zipf { sums: Some(sums.collect()) }
     }
 
-    /// The place of one of `things`, from 0.
+    /// Draws a zero-based index below `things`.
     pub(crate) fn draw(&self, stream: &mut Stream, things: u64) -> u64 {
         let Some(sums) = &self.sums else { return stream.below(things) };
         let total = sums.last().copied().expect("there is something to draw from");

@@ -1,9 +1,12 @@
-//! `replay` and Z4: the order of transactions explains every answer.
+//! Checks `replay` and Z4: every response must be consistent with the transaction order.
 //!
-//! An answer names the last transaction that it includes. A read has to show the database of that transaction, however
-//! old. A write has to be that transaction, and to come after all that was committed when it was asked for: so writes
-//! are linearizable. A `sync` has to include what the leader of its server had committed by then; if another leader has
-//! replaced that one, nothing is promised.
+//! A response carries the zxid of the last transaction that it includes.
+//!
+//! - A read must show the database at that transaction, however old it is.
+//! - A write must be that transaction, and must follow everything that was committed when it was sent. This makes
+//!   writes linearizable.
+//! - A `sync` must include everything that its server's leader had committed when it was sent. If that leader has been
+//!   replaced, there is no guarantee.
 
 use ::zookeeper::database::Database;
 use ::zookeeper::request::Reply as Answer;
@@ -26,15 +29,15 @@ pub(in super::super) struct Answered<'a> {
     pub(in super::super) request: u64,
     pub(in super::super) ask: &'a Ask,
     pub(in super::super) reply: &'a Reply,
-    /// The last transaction that it includes.
+    /// The last transaction that the response includes.
     pub(in super::super) zxid: Zxid,
 }
 
-/// What an answer is compared with.
+/// The state that a response is compared with.
 #[derive(Clone, Copy)]
 pub(super) struct Known<'a> {
     pub(super) history: &'a History,
-    /// What was committed when the client asked.
+    /// The last committed transaction when the request was sent.
     pub(super) committed_before: Zxid,
     /// Whether a leader is established in a later epoch than the one in which the server serves.
     pub(super) is_superseded: bool,
@@ -75,7 +78,7 @@ impl Answered<'_> {
         }
     }
 
-    /// Whether the last request of its command has become a transaction, or an error that is logged as one.
+    /// Whether the command's last request became a transaction, including an error transaction.
     pub(super) fn is_transaction(&self) -> bool {
         let is_write = matches!(
             self.ask,
@@ -95,7 +98,7 @@ impl Answered<'_> {
         is_write && is_decided
     }
 
-    /// The first path that the request has changed, if it is a write that has succeeded.
+    /// The first path that the request changed, if it is a successful write.
     pub(in super::super) fn written_path(&self) -> Option<&str> {
         let has_succeeded = match self.reply {
             Reply::Answer(answer) => !has_failed(answer),
@@ -107,7 +110,7 @@ impl Answered<'_> {
         asks.iter().find(|ask| has_succeeded && ask.is_write())?.path()
     }
 
-    /// Whether the trees after and before its transaction explain it; `None` for what is not compared.
+    /// Whether the response matches the trees before and after its transaction; `None` if it is not compared.
     fn fits(&self, tree: &Tree, before: Option<&Tree>) -> Option<bool> {
         let path = self.ask.path().filter(|path| !path.starts_with(ZOOKEEPER))?;
         let node = tree.node(path);
@@ -191,7 +194,7 @@ mod tests {
         history
     }
 
-    /// What is found in an answer to a request that was sent after transaction 2 was committed.
+    /// Returns the problem found in a response to a request that was sent after transaction 2 was committed.
     fn found(ask: &Ask, reply: &Reply, zxid: i64) -> Option<String> {
         let (history, found) = (&history(), &mut Found::new());
         let answered = Answered { node: Node(1), request: 7, ask, reply, zxid: Zxid(zxid) };

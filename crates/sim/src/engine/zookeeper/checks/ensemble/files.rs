@@ -1,4 +1,4 @@
-//! What a member has on its disk, by the disk's own account; and Z8: none of it goes back.
+//! Tracks what is durable on a member's disk, and checks Z8: epochs and zxids on disk never decrease.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -12,23 +12,23 @@ use super::super::number;
 use crate::check::{Found, Promise};
 use crate::scenario::Node;
 
-/// More digits than an epoch has.
+/// The read limit for an epoch file, longer than any epoch.
 const EPOCH_BYTES_MAX: u64 = 32;
 
 /// The files of one member.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Files {
-    /// Its history would survive a power cut up to here.
+    /// The last transaction that would survive a power loss.
     pub(super) durable: Zxid,
-    /// The end of its history.
+    /// The last transaction in the member's history.
     last: Zxid,
-    /// What it has written beyond `durable`, oldest first.
+    /// The records written after `durable`, oldest first.
     pending: VecDeque<Record>,
-    /// The last committed transaction that was durable when it stopped.
+    /// The last committed transaction that was durable when the member stopped.
     owed: Zxid,
     /// The target of a `TRUNC` that is not complete. The server may already have removed the transactions after it.
     pub(super) truncating_to: Option<Zxid>,
-    /// `acceptedEpoch` and `currentEpoch`, as they were durable.
+    /// The last durable values of `acceptedEpoch` and `currentEpoch`.
     epochs: [i64; 2],
 }
 
@@ -46,7 +46,7 @@ impl Record {
     }
 }
 
-/// The number in an epoch's file, and whether it is durable.
+/// Reads an epoch file. Returns the epoch and whether it is durable.
 fn epoch(disk: &Disk, name: &str) -> Option<(i64, bool)> {
     let path = format!("{LOG_DIR}/{name}");
     let file = disk.open(&path).ok()?;
@@ -84,7 +84,7 @@ impl Files {
         }
     }
 
-    /// Its leader has cut its history after this transaction, or replaced it.
+    /// Notes that the leader truncated the member's history after this transaction, or replaced it.
     pub(super) fn cut(&mut self, last: Zxid) {
         self.pending.retain(|record| record.zxid <= last);
         (self.last, self.durable) = (last, self.durable.min(last));
@@ -96,12 +96,13 @@ impl Files {
         self.truncating_to.map_or(self.durable, |target| target.min(self.durable))
     }
 
-    /// Its process has ended, while this much of what is durable is committed.
+    /// Handles a process exit. `committed` is the last durable transaction that is committed.
     pub(super) fn stopped(&mut self, committed: Zxid) {
         self.owed = self.owed.max(committed);
     }
 
-    /// It has read its files. That it makes them durable before it relies on them shows at the next power cut.
+    /// Checks what a restart has restored. If the server relies on files without syncing them, the next power loss
+    /// reveals that.
     pub(super) fn restored(&mut self, node: Node, last: Zxid, is_excused: bool, found: &mut Found) {
         let owed = std::mem::take(&mut self.owed);
         if owed != Zxid::ZERO && !is_excused {
@@ -113,12 +114,12 @@ impl Files {
         (self.last, self.durable, self.truncating_to) = (last, last, None);
     }
 
-    /// Reads the two epochs' files.
+    /// Checks the two epoch files.
     pub(super) fn look_at_epochs(&mut self, node: Node, disk: &Disk, found: &mut Found) {
         const NAMES: [&str; 2] = ["acceptedEpoch", "currentEpoch"];
         let read = NAMES.map(|name| epoch(disk, name));
         for ((name, read), had) in NAMES.into_iter().zip(read).zip(&mut self.epochs) {
-            // Before the first start there is no file; one that cannot be read shows nothing.
+            // The file does not exist before the first startup. An unreadable file is skipped.
             let is_gone = *had > 0 && !disk.exists(&format!("{LOG_DIR}/{name}"));
             let Some((epoch, is_durable)) = read.or(is_gone.then_some((0, true))) else { continue };
             found.look(Promise::Z8, epoch >= *had, &[node], 0, || {

@@ -1,7 +1,7 @@
-//! The one order of transactions, as the checks keep it: what is committed, then what the newest leader has proposed.
+//! Keeps the global transaction order: the committed transactions, followed by the newest leader's proposals.
 //!
-//! Each transaction is applied once to a database of the checks' own, with which servers and answers are compared. When
-//! a leader is established, what its history lacks is gone for good.
+//! Each transaction is applied once to a reference database, which servers and responses are compared with. When a
+//! leader is established, the transactions missing from its history are discarded for good.
 
 use std::sync::Arc;
 
@@ -13,10 +13,11 @@ use ordered::{Map, SharedMap};
 use super::super::REMEMBERED;
 use super::EPOCHS;
 
-/// See the module's head. It is empty until a leader is established.
+/// The global transaction order. It is empty until a leader is established.
 #[derive(Clone, Default)]
 pub(super) struct History {
-    /// The database after each transaction; nothing from a transaction on whose content the checks have not seen.
+    /// The database after each transaction. It is `None` from the first transaction whose content the checks did not
+    /// see.
     states: SharedMap<Zxid, Option<Arc<Database>>>,
     /// The last transaction that is committed.
     pub(super) committed: Zxid,
@@ -24,14 +25,14 @@ pub(super) struct History {
     epoch_ends: Map<i64, Zxid>,
 }
 
-/// Where a server's number is in the order.
+/// The position of a server's zxid in the order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Place {
-    /// At this transaction. The number with which an epoch begins stands for the last one before it.
+    /// At this transaction. An epoch's first zxid stands for the last transaction before it.
     At(Zxid),
-    /// Before all that is remembered.
+    /// Before the oldest remembered transaction.
     Forgotten,
-    /// Nowhere: it was dropped, or never proposed.
+    /// Not in the order: the transaction was discarded or never proposed.
     Outside,
 }
 
@@ -74,7 +75,7 @@ impl History {
         self.push(zxid, state);
     }
 
-    /// A leader is established whose history ends here. Its database is used if the checks have none of their own.
+    /// Records a new leader whose history ends at `last`. The leader's database is used if the checks have none.
     pub(super) fn establish(&mut self, last: Zxid, database: Option<&Database>) {
         while let Some(dropped) = self.last().filter(|known| *known > last) {
             self.states.remove(&dropped);
@@ -99,7 +100,7 @@ impl History {
 
     fn push(&mut self, zxid: Zxid, state: Option<Arc<Database>>) {
         self.states.insert(zxid, state);
-        // The last committed one stays, however many are proposed after it.
+        // Keep the last committed transaction, however many proposals follow it.
         while self.states.len() > REMEMBERED {
             let first = self.states.first_key_value().map(|(first, _)| *first);
             let Some(first) = first.filter(|first| *first < self.committed) else { return };

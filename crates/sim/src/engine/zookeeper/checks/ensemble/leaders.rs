@@ -1,4 +1,4 @@
-//! What leaders do to the order: Z6, Z7, R7 and W1.
+//! Checks what leaders establish, propose and commit: Z6, Z7, R7 and W1.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use super::{EPOCHS, Ensemble, id};
 use crate::check::{Found, Promise};
 use crate::scenario::Node;
 
-/// What a server does with a transaction that must be committed.
+/// A server action that requires a transaction to be committed.
 #[derive(Clone, Copy)]
 pub(super) enum Act {
     IsEstablished,
@@ -23,14 +23,14 @@ pub(super) enum Act {
     Serves,
 }
 
-/// A leader at the moment at which it is established.
+/// A leader's state when it is established.
 #[derive(Clone, Copy)]
 pub(super) struct Established<'a> {
     pub(super) node: Node,
     pub(super) epoch: i64,
-    /// The end of its history.
+    /// The last transaction in the leader's history.
     pub(super) last: Zxid,
-    /// Its database, if that is still the one of `last`.
+    /// The leader's database, if it is still at `last`.
     pub(super) database: Option<&'a Database>,
     pub(super) members: &'a Members,
 }
@@ -66,7 +66,7 @@ impl Ensemble {
             self.leaders.pop_first();
         }
         self.note_removed(members);
-        // Acknowledgements may be so long on their way that there is a later leader already.
+        // Acknowledgements may be delayed for so long that a later leader already exists.
         if !is_newest {
             return self.look_at_committed(node, leader.last, Act::IsEstablished, found);
         }
@@ -77,8 +77,8 @@ impl Ensemble {
         self.look_at_disks(node, last, found);
     }
 
-    /// Whether a new leader's history is all that is committed, and beyond that only what the last leader proposed.
-    /// Gives its last transaction.
+    /// Checks that a new leader's history has all committed transactions, and beyond those only the previous leader's
+    /// proposals. Returns its last transaction.
     fn look_at_history(&mut self, leader: Established<'_>, found: &mut Found) -> Zxid {
         let Established { node, epoch, last, .. } = leader;
         let Some(proposed) = self.history.last() else { return last };
@@ -87,7 +87,7 @@ impl Ensemble {
         let last = match self.history.place(last) {
             Place::At(last) => last,
             Place::Forgotten => last,
-            // A step that a power cut ended has reported nothing, and may have written something.
+            // A step interrupted by a power loss may have written transactions without reporting them.
             Place::Outside if last > proposed && self.may_be_unreported(last, epoch) => last,
             Place::Outside => {
                 let detail = say!("{begins}, which an earlier leader discarded");
@@ -117,7 +117,7 @@ impl Ensemble {
         before.is_none_or(|(before, _)| *before <= zxid.epoch())
     }
 
-    /// A server has given a transaction its number.
+    /// Records that a server has assigned a zxid to a transaction.
     pub(super) fn proposed(
         &mut self,
         node: Node,
@@ -146,7 +146,7 @@ impl Ensemble {
         }
     }
 
-    /// Whether a server that proposes in an epoch, or is followed in it, is the one that was established there.
+    /// Checks that a server that proposes or is followed in an epoch is that epoch's established leader.
     pub(super) fn look_at_leader(&mut self, node: Node, epoch: i64, found: &mut Found) -> bool {
         let is_forgotten = self.leaders.first_key_value().is_some_and(|(first, _)| epoch < *first);
         let is_leader = self.leaders.get(&epoch) == Some(&node);
@@ -178,7 +178,7 @@ impl Ensemble {
         }
     }
 
-    /// What a server treats as committed has to be in the order, and committed there.
+    /// Checks that a transaction that a server treats as committed is committed in the global order.
     pub(super) fn look_at_committed(
         &mut self,
         node: Node,
@@ -200,7 +200,7 @@ impl Ensemble {
         self.broken(Promise::Z7, &[node], zxid, detail, found);
     }
 
-    /// R7: a quorum of the configuration has a transaction on its disks.
+    /// Checks R7: a transaction is durable on a quorum of the configuration.
     fn look_at_disks(&mut self, node: Node, zxid: Zxid, found: &mut Found) {
         if self.skips_syncs {
             return found.undecided(Promise::R7, say!("servers do not fsync with forceSync=false"));

@@ -1,9 +1,9 @@
-//! `liveness`: servers that are a quorum and are left alone all serve, with one leader, and keep up with it.
+//! Checks `liveness`: all servers of a fault-free quorum serve under one leader, and keep up with it.
 //!
-//! They have time for what the protocol waits for: an election that has gone on for long repeats its votes rarely, a
-//! dial may have to time out, and so may a few attempts with a leader that has no quorum.
+//! The deadline allows for the protocol's own waits. A long-running election resends its votes rarely, a connection
+//! attempt may have to time out, and so may a few attempts to follow a leader that has no quorum.
 //!
-//! A server may be unable to join the leader, as a real one is: see [`Liveness::is_locked_out`].
+//! Like a real server, a server may be unable to join the leader: see [`Liveness::is_locked_out`].
 
 use ::zookeeper::Zxid;
 use ::zookeeper::server::ServerConfig;
@@ -15,21 +15,21 @@ use crate::scenario::{MILLISECOND_NS, Node, SECOND_NS, print_time};
 
 /// `fastleader.maxNotificationInterval`.
 const BACK_OFF_NS_MAX: u64 = 60 * SECOND_NS;
-/// Roles that may run into their limits, one after the other.
+/// The number of consecutive attempts to lead or follow that may time out.
 const ATTEMPTS: u64 = 3;
-/// An election that nothing disturbs.
+/// The duration of an undisturbed election.
 const ELECTION_NS: u64 = SECOND_NS;
 
-/// See the module's head.
+/// The state of the liveness check.
 #[derive(Clone, Debug, Default)]
 pub(in super::super) struct Liveness {
-    /// The servers that are left alone; none if there is no such quorum.
+    /// The servers of the fault-free quorum; empty if there is none.
     quorum: Vec<Node>,
     since_ns: u64,
     due_ns: u64,
-    /// What had been proposed when they were left alone.
+    /// The last proposal when the fault-free period began.
     proposed: Zxid,
-    /// Since when all of them serve.
+    /// The time since which all servers of the quorum have been serving.
     serving_since_ns: Option<u64>,
     /// `initLimit` and `syncLimit` together, and `cnxTimeout`.
     limits_ns: u64,
@@ -50,14 +50,14 @@ impl Liveness {
         self.serving_since_ns = None;
     }
 
-    /// A server outside of the quorum can win an election in it, and then be out of reach.
+    /// A server outside the quorum can win an election with the quorum's votes and then become unreachable.
     pub(in super::super) fn received(&mut self, from: Node, to: Node) {
         if self.quorum.contains(&to) && !self.quorum.contains(&from) {
             self.disturbed();
         }
     }
 
-    /// These servers are a quorum and left alone now. `last` is the newest proposal of the newest leader.
+    /// Reports the current fault-free quorum. `last` is the newest leader's last proposal.
     pub(super) fn left_alone(
         &mut self,
         quorum: Vec<Node>,
@@ -115,7 +115,7 @@ impl Liveness {
     }
 
     fn begin(&mut self, all: &[Member], last: Zxid, now_ns: u64) {
-        // The pause doubles, so it is about as long as the election has been.
+        // The backoff doubles, so it is about as long as the election has lasted.
         let looking = self.quorum.iter().filter_map(|node| all[node.index()].looking_since_ns);
         let back_off_ns = looking.min().map_or(0, |since_ns| 2 * (now_ns - since_ns));
         let attempts_ns = self.limits_ns.saturating_add(ELECTION_NS).saturating_mul(ATTEMPTS);
@@ -124,7 +124,7 @@ impl Liveness {
         self.due_ns = (now_ns + back_off_ns.min(BACK_OFF_NS_MAX)).saturating_add(waits_ns);
     }
 
-    /// Who has not applied what was proposed long ago.
+    /// Describes a server that has not applied an old proposal, if there is one.
     fn behind(&self, all: &[Member], last: Zxid) -> Option<Phrase> {
         // A later leader may have dropped it.
         let wanted = Some(self.proposed).filter(|zxid| zxid.epoch() == last.epoch())?.min(last);
@@ -132,7 +132,7 @@ impl Liveness {
         Some(say!("{behind} has not applied transaction {wanted}"))
     }
 
-    /// A client has waited in vain for an answer of this server.
+    /// Checks a request to this server that has timed out.
     pub(super) fn timed_out(&self, node: Node, request: u64, started_ns: u64, found: &mut Found) {
         let is_settled = self.serving_since_ns.is_some_and(|since_ns| since_ns <= started_ns);
         if is_settled && self.quorum.contains(&node) {
@@ -160,7 +160,7 @@ impl Liveness {
 mod tests {
     use super::*;
 
-    /// What is found in two minutes with two servers, of which the second one is so.
+    /// Runs two servers for two minutes, the second in the given state, and returns the violations.
     fn found(second: Member) -> Vec<(u64, String)> {
         let first = Member {
             serves_in: Some(1),

@@ -1,21 +1,21 @@
-//! What an ensemble is held to.
+//! Checks the invariants of a ZooKeeper ensemble.
 //!
-//! The checks keep the one order of transactions themselves. Leaders add to it; disks, trees and answers are compared
-//! with it. A server that serves nobody may have anything in its tree.
+//! The checks keep their own global transaction order. Leaders extend it, and disks, trees and responses are compared
+//! with it. A server's tree is not checked while the server is not serving.
 //!
-//! | file | promises |
+//! | file | invariants |
 //! |---|---|
-//! | here | Z1, Z7: a server that serves has the tree of a committed transaction |
-//! | `history` | none: the order |
-//! | `elections` | none: the votes that decided an election |
-//! | `leaders` | Z6, Z7, R7, W1: what is established, proposed and committed |
-//! | `files` | Z8: epochs and transactions on a disk |
+//! | this file | Z1, Z7: a serving server has the tree of a committed transaction |
+//! | `history` | none; keeps the order |
+//! | `elections` | none; keeps the votes that decided an election |
+//! | `leaders` | Z6, Z7, R7, W1: what leaders establish, propose and commit |
+//! | `files` | Z8: epochs and transactions on disk |
 //! | `answers` | `replay`, Z4 |
 //! | `liveness` | `liveness` |
-//! | `moves` | Z3 across the connections of a session |
+//! | `moves` | Z3 across a session's connections |
 //!
-//! A disk that has lost data can take committed transactions from the whole ensemble. If something breaks after such a
-//! loss, the promises about the order are unknown from then on.
+//! Data loss on one disk can make the whole ensemble lose committed transactions. If a check fails after such a loss,
+//! the ordering invariants are inconclusive from then on.
 
 mod answers;
 mod elections;
@@ -52,23 +52,23 @@ use crate::client::{Operation, PATIENCE_NS};
 use crate::machine::{Answer, Blame, Fatal, Machine};
 use crate::scenario::Node;
 
-/// Epochs that are remembered.
+/// The number of epochs to remember.
 const EPOCHS: usize = 64;
 
-/// What is known of an ensemble.
+/// The state of the ensemble checks.
 #[derive(Clone, Default)]
 pub(super) struct Ensemble {
     all: Vec<Member>,
     history: History,
-    /// Who was established in each of the last epochs.
+    /// The established leader of each recent epoch.
     leaders: Map<i64, Node>,
     /// The configuration after the last committed transaction.
     members: Arc<Members>,
-    /// The one that a transaction after that proposes.
+    /// The configuration that a later, uncommitted transaction proposes.
     next_members: Option<(Zxid, Arc<Members>)>,
-    /// The last transaction that an answer has included.
+    /// The last transaction that any response has included.
     acknowledged: Zxid,
-    /// For each request under way, what was committed when it was sent.
+    /// The last committed transaction when each pending request was sent.
     asked: Map<u64, Zxid>,
     pub(super) liveness: Liveness,
     /// `forceSync=false`.
@@ -77,44 +77,44 @@ pub(super) struct Ensemble {
     pub(super) elections: Elections,
 }
 
-/// What is known of one of its servers.
+/// The tracked state of one server.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they do not depend on each other")]
 struct Member {
     files: Files,
-    /// The epoch in which it serves clients.
+    /// The epoch in which the server serves clients.
     serves_in: Option<i64>,
-    /// Its tree's last transaction while it serves.
+    /// The last transaction in the server's tree while it serves.
     applied: Zxid,
     accepted_epoch: i64,
     looking_since_ns: Option<u64>,
-    /// The last acknowledged transaction when its last election ended.
+    /// The last acknowledged transaction when the server's last election ended.
     acknowledged_before_election: Zxid,
-    /// It is LEADING or FOLLOWING, so a server that looks for the leader counts its vote.
+    /// Whether the server is LEADING or FOLLOWING, so that a LOOKING server counts its vote.
     backs_leader: bool,
-    /// Its configuration, and the one that was proposed to it.
+    /// The server's current and proposed configurations.
     configurations: Vec<Members>,
-    /// Its tree comes from its own files, and has not been compared since.
+    /// Whether the server's tree was restored from its own files and has not been compared since.
     is_restored: bool,
     has_lost_data: bool,
-    /// Some configuration has lacked it.
+    /// Whether any configuration has omitted the server.
     may_be_removed: bool,
-    /// A synchronisation may have written transactions of a later epoch, and has not come as far as `currentEpoch`.
+    /// Whether a synchronization may have written transactions of a later epoch without updating `currentEpoch` yet.
     owes_epoch: bool,
-    /// Its clock was set back, so none of its timers runs.
+    /// Whether the server's clock was set back, which stops its timers.
     clock_stands: bool,
 }
 
-/// What has become of a transaction that a log has.
+/// The outcome of a logged transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::engine::zookeeper) enum Fate {
     /// It is committed.
     Committed,
-    /// It may still be.
+    /// It may still be committed.
     Open,
-    /// It never will be, since this epoch has begun without it.
+    /// It will never be committed, since this epoch began without it.
     Discarded(i64),
-    /// It was committed, but this epoch has begun without it. That takes a loss of data or an injected bug.
+    /// It was committed, but this epoch began without it. Only data loss or an injected bug can cause that.
     Lost(i64),
 }
 
@@ -127,7 +127,7 @@ impl Ensemble {
         Ensemble { all: vec![Member::default(); servers], ..Ensemble::default() }
     }
 
-    /// Nothing is known of what is older than all that the history remembers.
+    /// Returns `None` for a transaction older than the remembered history.
     pub(super) fn fate(&self, zxid: Zxid) -> Option<Fate> {
         let (newest, _) = self.leaders.last_key_value()?;
         Some(match self.history.place(zxid) {
@@ -143,7 +143,7 @@ impl Ensemble {
         &mut self.all[node.index()]
     }
 
-    /// Reports a broken promise about the order, unless a loss of data may be the reason.
+    /// Reports a violation of an ordering invariant, unless data loss may explain it.
     #[cold]
     fn broken(
         &self,
@@ -153,7 +153,7 @@ impl Ensemble {
         detail: Phrase,
         found: &mut Found,
     ) {
-        // As with a server alone, `forceSync=false` is a choice against W1.
+        // As on a standalone server, `forceSync=false` deliberately gives up W1.
         let loss = found.loss_cause().filter(|_| promise != Promise::W1 || !self.skips_syncs);
         let Some(loss) = loss else {
             return found.broken(promise, nodes, number(zxid), &[], detail);
@@ -192,7 +192,7 @@ impl Ensemble {
         }
     }
 
-    /// Its process is gone.
+    /// Handles a process exit.
     pub(super) fn stopped(&mut self, node: Node) {
         let kept = self.all[node.index()].files.retained().min(self.history.committed);
         let kept = self.history.up_to(kept).filter(|kept| kept.counter() > 0).unwrap_or_default();
@@ -345,7 +345,7 @@ impl Ensemble {
         }
     }
 
-    /// A server serves clients from this database. When it begins, that is compared node by node; later by its digest.
+    /// Checks the database that a server serves from: znode by znode when it starts serving, and by digest afterwards.
     fn serves(&mut self, node: Node, epoch: i64, database: &Database, found: &mut Found) {
         let (member, last) = (self.member(node), database.last_processed);
         let begins = member.serves_in.replace(epoch) != Some(epoch);
@@ -383,7 +383,7 @@ impl Ensemble {
         self.history.committed
     }
 
-    /// What was committed when a request of a simulated client was sent.
+    /// The last committed transaction when a simulated client's request was sent.
     pub(super) fn committed_before(&self, request: u64) -> Option<Zxid> {
         self.asked.get(&request).copied()
     }
@@ -419,8 +419,8 @@ impl Ensemble {
         self.liveness.serving_since_ns(node, epoch, &self.all)
     }
 
-    /// Progress is demanded of servers with sound disks and clocks that all hear each other, and are a quorum of every
-    /// configuration that one of them knows.
+    /// Selects the servers that must make progress. They have working disks and clocks, are fully connected, and are a
+    /// quorum of every configuration that any of them knows.
     pub(super) fn left_alone(&mut self, alone: LeftAlone, shared: &mut Shared) {
         let mut quorum = alone.quorum;
         let is_sound = |node: &Node| {

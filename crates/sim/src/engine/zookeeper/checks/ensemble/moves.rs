@@ -1,13 +1,13 @@
-//! Z3 across connections: a write from an old connection never takes effect after a write that was acknowledged on a
-//! newer connection of the same session.
+//! Checks Z3 across connections. A write from an old connection must never take effect after a write that was
+//! acknowledged on a newer connection of the same session.
 //!
-//! A client fails its open requests when a connection breaks, but a server may still forward them. The leader knows at
-//! which server a session was last validated, and rejects writes from any other with `SessionMoved`. It does not check
-//! `closeSession`. Connections are ordered by when a server accepted the session on them.
+//! A client fails its pending requests when a connection breaks, but a server may still forward them. The leader tracks
+//! the server at which a session was last validated, and rejects writes from any other server with `SessionMoved`. It
+//! does not check `closeSession`. Connections are ordered by when a server accepted the session on them.
 //!
-//! A transaction names its request by session and xid only, and some clients (kazoo) start their xids again on each
-//! connection. A proposal is therefore a violation only if every request that it could stand for is too old.
-//! Source: release-3.8, `SessionTrackerImpl.checkSession`; Programmer's Guide, `SessionMovedException`.
+//! A transaction identifies its request only by session and xid, and some clients (kazoo) restart their xids on each
+//! connection. A proposal is therefore a violation only if every request that it could stand for is too old. Source:
+//! release-3.8, `SessionTrackerImpl.checkSession`; Programmer's Guide, `SessionMovedException`.
 
 use std::collections::VecDeque;
 
@@ -15,7 +15,7 @@ use ::zookeeper::Zxid;
 use ::zookeeper::txn::{Logged, Txn};
 use ordered::Map;
 
-/// Connections, and writes without a response, that are remembered for each session.
+/// The number of connections, and of unanswered writes, to remember per session.
 const REMEMBERED: usize = 1_024;
 
 /// The open sessions.
@@ -24,9 +24,9 @@ pub(super) struct Moves(Map<i64, Session>);
 
 #[derive(Clone, Debug, Default)]
 struct Session {
-    /// Its connections, oldest first.
+    /// The session's connections, oldest first.
     streams: VecDeque<u64>,
-    /// Writes that a server has passed on and not answered.
+    /// Writes that a server has forwarded and not answered.
     open: VecDeque<Write>,
     /// The newest connection with an acknowledged write, and that write.
     acknowledged: Option<(u64, Zxid)>,
@@ -36,7 +36,7 @@ struct Session {
 struct Write {
     stream: u64,
     xid: i32,
-    /// The leader has proposed a transaction with this xid that is no error.
+    /// Whether the leader has proposed a non-error transaction with this xid.
     has_succeeded: bool,
 }
 
@@ -60,7 +60,7 @@ impl Moves {
         push(&mut self.0.get_or_default(session).streams, stream);
     }
 
-    /// A server passes a write on to the leader.
+    /// A server forwards a write to the leader.
     pub(super) fn submitted(&mut self, session: i64, stream: u64, xid: i32) {
         if let Some(session) = self.0.get_mut(&session) {
             push(&mut session.open, Write { stream, xid, has_succeeded: false });
