@@ -363,7 +363,7 @@ fn expectations_name_how_a_server_was_synchronised() {
     for (line, found) in [
         ("expect epoch 1", "the epoch is 2"),
         ("expect synced n3 snap", "n3 was synchronized by TRUNC"),
-        ("expect synced n2 diff", "n2 leads"),
+        ("expect synced n2 diff", "n2 is leader"),
     ] {
         assert_eq!(told(world, line), format!("{line}: it does not hold, {found}"));
     }
@@ -431,7 +431,7 @@ fn what_an_ensemble_does_not_have_is_refused_with_its_place() {
         ("zookeeper nodes=3\n1s restart n1 force-new-cluster", 2, 15, "one word too many"),
         ("zookeeper nodes=3\n1s reconfig", 2, 12, "no change"),
         ("zookeeper nodes=3\n1s reconfig -add n1,n4", 2, 21, "from n1 to n3"),
-        ("zookeeper nodes=3\n1s reconfig -add n1 -members n2", 2, 13, "two kinds"),
+        ("zookeeper nodes=3\n1s reconfig -add n1 -members n2", 2, 13, "conflicting options"),
         ("zookeeper nodes=3\n1s on n1 as a on n2 ls /", 2, 10, "named twice"),
         ("zookeeper nodes=3\n1s expect synced n1 fast", 2, 21, "diff, trunc, snap"),
         ("zookeeper\n1s expect epoch 1", 2, 11, "only an ensemble"),

@@ -140,13 +140,13 @@ fn a_start_that_cuts_a_torn_write_opens_at_the_torn_record() {
         run_to(&mut timeline, 4);
         let view = recovery(&timeline, None);
         let (number, shown) = view.shown.expect("a step");
-        let Some(cut) = view.steps.iter().find(|step| step.says.starts_with("cuts")) else {
+        let Some(cut) = view.steps.iter().find(|step| step.says.starts_with("truncates")) else {
             assert_eq!(number + 1, view.total, "seed {seed}: the last step");
             continue;
         };
         let record = shown.record.expect("the torn record");
         assert_eq!((&shown.says, record.crc_ok), (&cut.says, false), "seed {seed}");
-        assert!(cut.says.contains(&format!("at offset {},", record.piece.offset)), "{record:?}");
+        assert!(cut.says.contains(&format!("at offset {} ", record.piece.offset)), "{record:?}");
         torn += 1;
     }
     assert_eq!(torn, 2, "seeds 3 and 7 tear a record");

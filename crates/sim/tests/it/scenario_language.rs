@@ -106,7 +106,7 @@ fn every_kind_of_mistake_is_named_where_it_stands() {
         ("load put colour=red", 10, "unknown setting"),
         ("load put rate=5/s rate=6/s", 19, "given twice"),
         ("load mix put=1 put=2", 16, "given twice"),
-        ("load mix put=0 get=0", 10, "nothing to do"),
+        ("load mix put=0 get=0", 10, "all weights are 0"),
         ("load mix timeout=30m", 18, "from 1ms to 60s"),
         ("load mix think=1s rate=9/s", 19, "either `think=` or `rate=`"),
         ("loss 101%", 6, "percentage"),

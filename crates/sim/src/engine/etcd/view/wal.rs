@@ -373,7 +373,7 @@ fn mark_damage(piece: &mut Piece, is_torn: bool, is_readable: bool) {
     } else if is_readable {
         ("damaged", say!("Damaged record: its checksum is wrong."))
     } else {
-        ("damaged", say!("Damaged record: cannot be decoded."))
+        ("damaged", say!("Damaged record: not readable."))
     };
     (piece.kind, piece.damage) = (kind.to_owned(), Some(damage));
 }

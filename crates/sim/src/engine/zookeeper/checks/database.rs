@@ -123,7 +123,7 @@ mod tests {
         assert_eq!(found.what, "session 0x7: found a timeout of 4000 ms, expected no such session");
         let was = Stat { mzxid: Zxid(6), ..Stat::default() };
         let is = Stat { mzxid: Zxid(5), ..was };
-        assert_eq!(other_field(&was, &is).as_deref(), Some("mZxid 0x5, and had 0x6"));
+        assert_eq!(other_field(&was, &is).as_deref(), Some("mZxid 0x5, expected 0x6"));
         assert_eq!(other_field(&was, &was), None);
     }
 
