@@ -1,5 +1,4 @@
-//! The scenario language: what is read, what is refused and how it says so, and that printing
-//! reads back.
+//! Tests the scenario language: parsing, error messages, and that a printed scenario parses back.
 
 use crate::support::client_words;
 use ::etcd::server::{Retention, Version};
@@ -107,7 +106,7 @@ fn every_kind_of_mistake_is_named_where_it_stands() {
         ("load put colour=red", 10, "unknown setting"),
         ("load put rate=5/s rate=6/s", 19, "given twice"),
         ("load mix put=1 put=2", 16, "given twice"),
-        ("load mix put=0 get=0", 10, "nothing to do"),
+        ("load mix put=0 get=0", 10, "all weights are 0"),
         ("load mix timeout=30m", 18, "from 1ms to 60s"),
         ("load mix think=1s rate=9/s", 19, "either `think=` or `rate=`"),
         ("loss 101%", 6, "percentage"),
@@ -119,7 +118,7 @@ fn every_kind_of_mistake_is_named_where_it_stands() {
         ("expect watch putt a 1", 14, "did you mean `put`"),
         ("expect watch put a", 19, "a value"),
         ("expect watch compacted no", 24, "a revision from 0"),
-        ("member update", 14, "a server such as `n2`, or a member's id"),
+        ("member update", 14, "a server such as `n2`, or an ID"),
         ("member update me --peer-urls=a", 15, "no such member"),
         ("member update n4 --peer-urls=a", 15, "from n1 to n3"),
         ("member update n2", 17, "`--peer-urls=http://n2:2380`"),

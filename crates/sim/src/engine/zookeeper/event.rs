@@ -1,4 +1,4 @@
-//! What a server tells about itself: where it is in its work, and in words.
+//! Maps ZooKeeper's server events to milestones, log steps and descriptions.
 
 use ::zookeeper::request::LENGTH_MAX;
 use ::zookeeper::server::quorum::QuorumEvent;
@@ -13,7 +13,7 @@ use crate::engine::{self, LogStep, RecordPlace, Tone, Warning};
 use crate::machine::Milestone;
 use crate::trace::MarkKind;
 
-/// An event of a server, which knows nothing of the world's requests.
+/// A server event, with the simulator's request number, which the server does not have.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Event {
     /// What happened.
@@ -29,18 +29,18 @@ pub struct Event {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum What {
-    /// What the server itself tells.
+    /// An event that the server itself reports.
     Server(ServerEvent),
-    /// Transactions are agreed on: with one server, as soon as they are durable.
+    /// Transactions were committed. A standalone server commits them as soon as they are durable.
     Committed {
-        /// The last of them.
+        /// The last committed transaction.
         committed: Zxid,
     },
 }
 
 impl Event {
-    /// On a server alone a request is known by its transaction, which is committed when it is durable. In an ensemble
-    /// it is known by its session and number, before it has one.
+    /// A standalone server identifies a request by its transaction, which is committed once it is durable. An ensemble
+    /// identifies a request by session and xid, before it has a zxid.
     pub(super) fn all(
         event: ServerEvent,
         is_alone: bool,
@@ -62,7 +62,7 @@ impl Event {
     }
 }
 
-/// One number for the two by which an ensemble knows a request.
+/// Combines a session ID and an xid into one proposal ID.
 pub(super) fn proposal_of(session: i64, xid: i32) -> u64 {
     xxh3_64_with_seed(&xid.to_be_bytes(), session.cast_unsigned())
 }
@@ -154,7 +154,7 @@ impl engine::Event for Event {
     }
 }
 
-/// Its kind, and its line as the log of a real server has it.
+/// Returns a warning's kind, and its line as a real server logs it.
 fn warning(event: &ServerEvent) -> Option<(&'static str, Phrase)> {
     if let ServerEvent::SlowSync { took_ms, written_bytes, file_bytes } = event {
         let text = say!(
@@ -202,10 +202,10 @@ pub(super) fn words(event: &ServerEvent) -> Option<(Tone, Phrase)> {
             (Tone::Agreed, say!("removes {file}, which has no header"))
         }
         ServerEvent::SnapshotUnreadable { file, reason } => {
-            (Tone::Broken, say!("cannot read {file} and goes on with an older one: {reason}"))
+            (Tone::Broken, say!("cannot read {file} and tries an older snapshot: {reason}"))
         }
         ServerEvent::DigestMismatch { zxid } => {
-            (Tone::Broken, say!("has another tree than was logged after transaction {zxid}"))
+            (Tone::Broken, say!("finds a digest mismatch after transaction {zxid}"))
         }
         ServerEvent::Restored { snapshot: None, .. } => {
             (Tone::Plain, say!("finds an empty data directory"))
@@ -213,27 +213,25 @@ pub(super) fn words(event: &ServerEvent) -> Option<(Tone, Phrase)> {
         ServerEvent::Restored { snapshot: Some(snapshot), replayed, last } => {
             let file = format!("snapshot.{:x}", snapshot.0);
             let text = match replayed {
-                0 => say!("reads {file}, and no transaction of the log follows it"),
-                1 => say!("reads {file}, and replays 1 transaction, {last}"),
-                _ => say!("reads {file}, and replays {replayed} transactions, up to {last}"),
+                0 => say!("reads {file}; the log has no later transactions"),
+                1 => say!("reads {file} and replays 1 transaction, {last}"),
+                _ => say!("reads {file} and replays {replayed} transactions, up to {last}"),
             };
             (Tone::Agreed, text)
         }
         ServerEvent::Ready => (Tone::Agreed, say!("serves clients")),
-        ServerEvent::LogRolled => (Tone::Plain, say!("begins a new file of the log")),
+        ServerEvent::LogRolled => (Tone::Plain, say!("starts a new log file")),
         ServerEvent::SnapshotBegun { zxid } => {
-            (Tone::Plain, say!("begins a snapshot at transaction {zxid}"))
+            (Tone::Plain, say!("starts a snapshot at transaction {zxid}"))
         }
-        ServerEvent::SnapshotTaken { file, .. } => (Tone::Agreed, say!("has written {file}")),
+        ServerEvent::SnapshotTaken { file, .. } => (Tone::Agreed, say!("wrote {file}")),
         ServerEvent::SnapshotSkipped => {
             (Tone::Plain, say!("skips a snapshot: the last one is still being written"))
         }
         ServerEvent::SessionExpired { session } => {
             (Tone::Broken, say!("expires session {session:#x}"))
         }
-        ServerEvent::ContainerExpired { path } => {
-            (Tone::Plain, say!("deletes {path}: its time is over"))
-        }
+        ServerEvent::ContainerExpired { path } => (Tone::Plain, say!("deletes expired {path}")),
         ServerEvent::SlowSync { .. } | ServerEvent::RequestTooLong { .. } => {
             let (_, text) = warning(event)?;
             (Tone::Broken, say!("warns: {text}"))

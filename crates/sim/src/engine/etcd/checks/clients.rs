@@ -1,9 +1,8 @@
-//! What clients are told, against the order in which entries were applied: `replay`,
-//! `serializable`, `at-most-once`, M3 and M6.
+//! Checks client responses against the order of applied entries: `replay`, `serializable`, `at-most-once`, M3 and M6.
 //!
-//! The committed log is replayed once ([`Replay`]). An answer names the revision that it
-//! belongs to, so the state that it should show is known; and since it also must not be older than
-//! anything that its client could know of when it asked, that order is a linearization.
+//! The committed log is replayed once ([`Replay`]). Each response carries a revision, which determines the state that
+//! it must show. That revision must also be at least as new as anything the client could have known when it sent the
+//! request. Together, these checks make the log order a linearization.
 
 use etcd::request::{
     KeyValue, Operation, OperationReply, Range, RangeReply, Reply, Request, RequestError, Txn,
@@ -21,7 +20,7 @@ use crate::engine::AnswerBody;
 use crate::machine::Certainty;
 use crate::scenario::Node;
 
-/// What a client could know when it asked.
+/// The newest state that a client could have known when it sent a request.
 #[derive(Clone, Copy, Debug)]
 struct Floor {
     revision: i64,
@@ -34,17 +33,17 @@ impl Default for Floor {
     }
 }
 
-/// What is remembered of operations.
+/// The state of the client checks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Clients {
-    /// The most that any client knows.
+    /// The newest state that any client has seen.
     known: Floor,
     floors: SharedMap<u64, Floor>,
-    /// Requests of which the client was told that they did not happen.
+    /// Requests that were reported to the client as failed.
     denied: SharedSet<u64>,
-    /// The operation of requests that ask again for the same.
+    /// Maps each retry to its operation.
     retries: SharedMap<u64, u64>,
-    /// Operations that took effect, with the request that did.
+    /// Maps each operation that took effect to the request that did it.
     operations: SharedMap<u64, u64>,
 }
 
@@ -109,7 +108,7 @@ impl Check for Clients {
 }
 
 impl Clients {
-    /// The first request of the operation that a request is for.
+    /// Returns the first request of the operation that `request` belongs to.
     fn operation_of(&self, request: u64) -> u64 {
         self.retries.get(&request).copied().unwrap_or(request)
     }
@@ -124,7 +123,7 @@ impl Clients {
     fn took_effect(&mut self, node: Node, replayed: &Replayed, found: &mut Found) {
         let Replayed { placed: Placed { index, effect }, request, twin, .. } = *replayed;
         if let Some(before) = twin.filter(|_| effect.modified) {
-            let detail = say!("entries {before} and {index} are one proposal");
+            let detail = say!("entries {before} and {index} hold the same proposal");
             found.broken(Promise::AtMostOnce, &[node], index, request.as_slice(), detail);
         }
         let Some(request) = request.filter(|_| effect.modified) else { return };
@@ -135,17 +134,17 @@ impl Clients {
         }
         found.look(Promise::AtMostOnce, first.is_none(), &[node], index, || {
             say!(
-                "request {request} asks again for what request {} did; both took effect",
+                "request {request} is a retry of request {}, and both took effect",
                 first.unwrap_or(operation)
             )
         });
         self.is_denied(node, index, request, found);
     }
 
-    /// A client was told that it did not happen.
+    /// Reports a violation if a request took effect after it was reported as failed.
     fn is_denied(&self, node: Node, index: u64, request: u64, found: &mut Found) {
         if self.denied.contains(&request) {
-            let detail = say!("request {request} failed, and took effect in entry {index}");
+            let detail = say!("request {request} failed but took effect in entry {index}");
             found.broken(Promise::Replay, &[node], index, &[request], detail);
         }
     }
@@ -162,7 +161,7 @@ fn passes_filters(range: &Range, kv: &KeyValue) -> bool {
         && is_within(kv.create_revision, range.min_create_revision, range.max_create_revision)
 }
 
-/// One answer under the eye.
+/// The response being checked.
 struct Look<'a> {
     replay: &'a Replay,
     floor: Floor,
@@ -190,7 +189,7 @@ impl Look<'_> {
         let operations = if succeeds { &txn.success } else { &txn.failure };
         let holds = reply.succeeded == succeeds && reply.responses.len() == operations.len();
         self.report(read_promise(is_serializable), holds, found, || {
-            say!("{} takes the wrong branch of a transaction at revision {revision}", self.node)
+            say!("{} took the wrong transaction branch at revision {revision}", self.node)
         });
         for pair in operations.iter().zip(&reply.responses).filter(|_| holds) {
             if let (Operation::Range(range), OperationReply::Range(reply)) = pair {
@@ -205,8 +204,7 @@ impl Look<'_> {
         let is_fresh = is_serializable || revision >= floor.revision;
         self.report(promise, is_fresh, found, || {
             say!(
-                "{} answers a linearizable read at revision {revision}; revision {} was known to a \
-                 client before it was asked",
+                "{} served a linearizable read at revision {revision}, but a client had already seen revision {}",
                 self.node,
                 floor.revision
             )
@@ -227,7 +225,7 @@ impl Look<'_> {
         if is_past && !is_serializable && floor.compact_revision > 0 {
             let holds = at >= floor.compact_revision;
             self.report(Promise::M3, holds, found, || {
-                say!("{} reads at {at}, below the compact revision", self.node)
+                say!("{} served a read at compacted revision {at}", self.node)
             });
         }
         let promise = if is_past { Promise::M3 } else { read_promise(is_serializable) };
@@ -269,7 +267,7 @@ impl Look<'_> {
             let answered: Vec<String> = reply.kvs.iter().take(4).map(shown).collect();
             let right: Vec<String> = expected.iter().take(4).map(|kv| shown(kv)).collect();
             say!(
-                "{} answers [{}] as of revision {at}; the log says [{}]",
+                "{} returned [{}] at revision {at}; expected [{}]",
                 self.node,
                 answered.join(" "),
                 right.join(" ")
@@ -283,18 +281,21 @@ impl Look<'_> {
                 let (answered, right) = wrong.map_or_else(Default::default, |(one, other)| {
                     (describe::pair(one), describe::pair(other))
                 });
-                say!("{} answers {answered} as of revision {at}; the log says {right}", self.node)
+                say!("{} returned {answered} at revision {at}; expected {right}", self.node)
             });
         }
     }
 
-    /// A read that says compacted below which nothing was compacted.
+    /// Checks that a read rejected as compacted was really below the compact revision.
     fn refused(&self, range: &Range, message: &str, found: &mut Found) {
         if range.revision > 0 && message == RequestError::Compacted.to_string() {
             let compact = self.replay.model.compact_revision();
             self.report(Promise::M3, range.revision < compact, found, || {
                 let at = range.revision;
-                say!("{} calls {at} compacted; the compact revision is {compact}", self.node)
+                say!(
+                    "{} rejected revision {at} as compacted, but the compact revision is {compact}",
+                    self.node
+                )
             });
         }
     }
@@ -305,7 +306,7 @@ impl Look<'_> {
         let Some(revision) = reply.revision().filter(|_| is_write) else { return };
         let floor = self.floor;
         let Some(Placed { index, effect }) = self.replay.placed(self.request) else {
-            let detail = say!("{} acknowledges a write that is not committed", self.node);
+            let detail = say!("{} acknowledged an uncommitted write", self.node);
             found.broken(Promise::Replay, &[self.node], 0, &[self.request], detail);
             return;
         };
@@ -324,8 +325,8 @@ impl Look<'_> {
             && succeeded == effect.succeeded;
         self.report(Promise::Replay, holds, found, || {
             say!(
-                "{} answers revision {revision}, {deleted} deleted; entry {index} makes revision \
-                 {}, {} deleted, and revision {} was known before",
+                "{} returned revision {revision}, {deleted} deleted; entry {index} gives revision {}, {} deleted, \
+                 and clients had seen revision {}",
                 self.node,
                 effect.revision,
                 effect.deleted,
@@ -333,7 +334,7 @@ impl Look<'_> {
             )
         });
         self.report(Promise::Replay, Told::of(reply).fits(effect.told), found, || {
-            say!("{} tells other keys than those that entry {index} finds", self.node)
+            say!("{} returned the wrong keys for entry {index}", self.node)
         });
     }
 }
@@ -352,7 +353,7 @@ mod tests {
 
     use crate::machine::Answer;
 
-    /// What is found when this request, logged after a put of `v` at `k`, is answered with this.
+    /// Logs a put of `k` = `v` and then this request, and returns the invariants that this response violates.
     fn after(logged: InternalRaftRequest, asked: &Request, said: Reply) -> Vec<Promise> {
         let (mut facts, mut clients, mut found) =
             (Facts::new(&[]), Clients::default(), Found::new());
@@ -371,7 +372,7 @@ mod tests {
         found.violations().iter().map(|one| one.promise).collect()
     }
 
-    /// `k` as it was, with another value, and not there.
+    /// Three results for `k`: the correct value, a wrong value, and no value.
     fn tellings() -> [(Option<KeyValue>, &'static [Promise]); 3] {
         let was = KeyValue {
             key: "k".into(),

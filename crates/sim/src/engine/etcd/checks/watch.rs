@@ -1,10 +1,9 @@
-//! What watches are told, against the order in which entries were applied: ordered, unique,
-//! reliable, atomic, resumable, bookmarkable, exact.
+//! Checks watch responses against the order of applied entries. The invariants are: ordered, unique, reliable, atomic,
+//! resumable, bookmarkable and exact.
 //!
-//! Each watch has a mark: the revision up to which its client was told everything. What a response
-//! adds is compared with what the [`Model`] says happened between the mark and the last revision
-//! that the response speaks of; a difference is reported as the promise that it breaks. Where nothing
-//! disturbs the cluster, silence is one too.
+//! Each watch has a mark, the revision up to which its client has received everything. A response is compared with the
+//! [`Model`]'s changes between the mark and the response's last revision. A difference is reported as a violation of
+//! the matching invariant. In a fault-free period, a watch that stays silent about a change is also a violation.
 
 use std::sync::Arc;
 
@@ -20,36 +19,36 @@ use crate::check::{Found, Promise};
 use crate::engine::etcd::{Watch, watched};
 use crate::scenario::{Node, SECOND_NS};
 
-/// How long a watch may be silent about what its server has applied. Slow clients hear more often
-/// as long as anything is on its way to them.
+/// The maximum delay before a watch must deliver what its server has applied. Even slow clients receive responses more
+/// often while any are pending.
 const SILENCE_NS: u64 = 3 * SECOND_NS;
 
-/// A watch of a client.
+/// The state of one client watch.
 #[derive(Clone, Debug)]
 struct Told {
     watch: Arc<Watch>,
-    /// Its keys as etcd has them: the first, and the end of the range.
+    /// The watched keys as etcd represents them: key and range end.
     range: (Bytes, Bytes),
     node: Node,
-    /// Everything up to here was told; `None` before the watch was ever in place.
+    /// All events up to this revision were delivered; `None` until the watch is first established.
     up_to: Option<i64>,
-    /// The first revision that was asked for on this stream; 0 for the next one.
+    /// The start revision requested on this stream; 0 for the next revision.
     from_revision: i64,
-    /// It came back, and heard of nothing since.
+    /// Whether the client has reconnected and received no events since.
     is_resumed: bool,
-    /// Events of a revision that goes on in the next response.
+    /// The events of a revision that continues in the next response.
     begun: Vec<Event>,
-    /// It heard something, or connected, since the last look for silence.
+    /// Whether the client has received a response or connected since the last silence check.
     is_heard: bool,
 }
 
-/// All watches, by watcher, and who listens to a stream.
+/// The state of the watch checks: all watches, and the watcher on each stream.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Watches {
     told: SharedMap<u64, Told>,
     streams: SharedMap<u64, u64>,
-    /// The revision of each server of the quorum that is left alone, at that time, and what its clock
-    /// showed: one that was set back stands still, and its server with what it does now and then.
+    /// The revision and clock reading of each server in the fault-free quorum at the last silence check. A clock that
+    /// was set back stands still, and so do its server's periodic tasks.
     reached: Map<Node, (i64, u64)>,
     reached_ns: u64,
 }
@@ -107,7 +106,8 @@ impl Check for Watches {
 }
 
 impl Watches {
-    /// What a server had applied at the last look is told by now to those that heard nothing since.
+    /// Checks the watches that received nothing since the last check. They must have all events that their server had
+    /// applied by then.
     fn silent(&mut self, model: &Model, found: &mut Found) {
         let watchers: Vec<u64> = self.told.keys().copied().collect();
         for watcher in watchers {
@@ -145,7 +145,7 @@ impl Told {
         self.up_to.get_or_insert(begins);
     }
 
-    /// Why, if the history that it wanted is there.
+    /// Checks that a watch canceled as compacted really needed compacted history.
     fn canceled(&self, response: &WatchResponse, model: &Model, found: &mut Found) {
         let (Some(up_to), compacted) = (self.up_to, response.compact_revision) else { return };
         if compacted == 0 {
@@ -154,8 +154,8 @@ impl Told {
         let holds = up_to < compacted && compacted <= model.compact_revision();
         self.look(Promise::WatchReliable, holds, compacted, found, || {
             say!(
-                "is cancelled because revision {compacted} is compacted; it had received everything up to \
-                 {up_to}, and the compact revision is {}",
+                "was canceled as compacted at revision {compacted}; it had received events up to {up_to}, and the \
+                 compact revision is {}",
                 model.compact_revision()
             )
         });
@@ -166,7 +166,7 @@ impl Told {
         let missing = self.expected(up_to, revision, model).next();
         let at = missing.map_or(revision, |(at, _)| at);
         self.look(Promise::WatchReliable, missing.is_none(), at, found, || {
-            say!("receives nothing for seconds; {} is missing", changed(missing, model))
+            say!("received nothing for seconds and is missing {}", changed(missing, model))
         });
     }
 
@@ -176,7 +176,7 @@ impl Told {
         let at = missing.map_or(revision, |(at, _)| at);
         self.look(Promise::WatchBookmarkable, missing.is_none(), at, found, || {
             let missing = changed(missing, model);
-            say!("is notified of progress up to revision {revision} without {missing}")
+            say!("received a progress notification for revision {revision} before {missing}")
         });
         self.up_to = Some(revision);
     }
@@ -195,7 +195,7 @@ impl Told {
             self.look(Promise::WatchOrdered, events.is_sorted_by_key(at), last, found, || {
                 let revisions: Vec<String> =
                     events.iter().map(|event| at(event).to_string()).collect();
-                say!("receives revisions in the order {}", Phrase::list(revisions))
+                say!("received revisions in the order {}", Phrase::list(revisions))
             });
         }
         let old = events.iter().find(|event| at(event) <= up_to);
@@ -209,21 +209,20 @@ impl Told {
         self.is_resumed = false;
     }
 
-    /// Nothing is told twice, and nothing from before the start.
+    /// Checks that no event is delivered twice or from before the start revision.
     fn again(&self, old: Option<&Event>, up_to: i64, found: &mut Found) {
         let revision = old.map_or(0, |event| event.kv.mod_revision);
         let is_below = revision > 0 && revision < self.from_revision;
         let promise = if is_below { Promise::WatchExact } else { Promise::WatchUnique };
         self.look(promise, old.is_none(), revision, found, || {
             say!(
-                "receives revision {revision}; it asked for events from {} on, and had received \
-                 everything up to {up_to}",
+                "received revision {revision}, but started at {} and already had events up to {up_to}",
                 self.from_revision
             )
         });
     }
 
-    /// All that happened is told.
+    /// Checks that no event is missing.
     fn whole(&self, events: &[Event], up_to: i64, last: i64, model: &Model, found: &mut Found) {
         let mut has: Map<(i64, &Bytes), u32> = Map::new();
         for event in events {
@@ -233,7 +232,7 @@ impl Told {
         if let Some((revision, key)) = twice {
             self.look(Promise::WatchUnique, false, revision, found, || {
                 let key = String::from_utf8_lossy(key);
-                say!("receives the change of {key} at revision {revision} twice")
+                say!("received the event for {key} at revision {revision} twice")
             });
         }
         let missing = self.expected(up_to, last, model).find(|change| !has.contains_key(change));
@@ -246,21 +245,24 @@ impl Told {
         let has_several = has.keys().zip(has.keys().skip(1)).any(|(one, next)| one.0 == next.0);
         if is_torn || has_several {
             self.look(Promise::WatchAtomic, !is_torn, at, found, || {
-                say!("receives events after revision {up_to} up to {last}, one of them in part, without {}", without())
+                say!("advanced from revision {up_to} to {last} with an incomplete revision: it missed {}", without())
             });
         }
         let skipped = missing.as_ref().is_some_and(|missing| !is_part(missing));
         if self.is_resumed {
             self.look(Promise::WatchResumable, !skipped, at, found, || {
-                say!("receives events after revision {up_to} up to {last}, when it has reconnected, without {}", without())
+                say!(
+                    "reconnected and advanced from revision {up_to} to {last}, but missed {}",
+                    without()
+                )
             });
         }
         self.look(Promise::WatchReliable, !skipped, at, found, || {
-            say!("receives events after revision {up_to} up to {last} without {}", without())
+            say!("advanced from revision {up_to} to {last} but missed {}", without())
         });
     }
 
-    /// Kind, value, revisions, and what was there before.
+    /// Checks an event's type, value, revisions and previous value.
     fn exact(&self, event: &Event, model: &Model, found: &mut Found) {
         if !model.remembers(event.kv.mod_revision - 1) {
             return;
@@ -289,13 +291,13 @@ impl Told {
             let (now, before) = (describe::value(now), describe::value(before));
             if event.kind == EventKind::Put {
                 say!(
-                    "receives at revision {at} a put, {told}, with the previous value \
-                     {previous}; by the log the key changed from {before} to {now}"
+                    "received a put of {told} at revision {at} with previous value {previous}; the log has a \
+                     change from {before} to {now}"
                 )
             } else {
                 say!(
-                    "receives at revision {at} a deletion, {told}, with the previous value \
-                     {previous}; by the log the key changed from {before} to {now}"
+                    "received a deletion of {told} at revision {at} with previous value {previous}; the log has a \
+                     change from {before} to {now}"
                 )
             }
         });
@@ -310,13 +312,13 @@ impl Told {
         }
     }
 
-    /// Whether its filters leave a change in.
+    /// Whether a change passes the watch's filters.
     fn lets_through(&self, key: &Bytes, at: i64, model: &Model) -> bool {
         let Watch { no_put, no_delete, .. } = *self.watch;
         if model.value(key, at).is_some() { !no_put } else { !no_delete }
     }
 
-    /// Changes behind `after`, up to `to`, that it is to be told.
+    /// The changes that the watch must receive, after revision `after` and up to `to`.
     fn expected<'a>(
         &'a self,
         after: i64,
@@ -328,7 +330,7 @@ impl Told {
         changes.filter(|(at, key)| self.is_watched(key) && self.lets_through(key, *at, model))
     }
 
-    /// About what happened at a revision.
+    /// Records a check result for a revision.
     fn look(
         &self,
         promise: Promise,
@@ -338,7 +340,7 @@ impl Told {
         say: impl FnOnce() -> Phrase,
     ) {
         found.look_at_revision(promise, holds, &[self.node], revision, || {
-            say!("`{watch}` at {node} {does}", watch = self.watch, node = self.node, does = say())
+            say!("`{watch}` on {node} {does}", watch = self.watch, node = self.node, does = say())
         });
     }
 }
@@ -356,7 +358,7 @@ fn last_changes(events: &[Event], model: &Model) -> Vec<Event> {
     last.map(|(_, event)| event.clone()).collect()
 }
 
-/// A change that a watch should have received, in words.
+/// Describes a change that a watch should have received.
 fn changed(change: Option<(i64, &Bytes)>, model: &Model) -> Phrase {
     let in_words =
         |(at, key): (i64, &Bytes)| describe::change(at, key, model.value(key, at).is_some());
@@ -407,7 +409,7 @@ mod tests {
         WatchResponse { header, events, ..WatchResponse::default() }
     }
 
-    /// What breaks if a watch from revision 2 on is told this.
+    /// Returns the invariants that these responses violate for a watch from revision 2.
     fn broken(model: &Model, responses: &[WatchResponse], breaks_off_after: usize) -> Vec<Promise> {
         let (mut checks, mut found) = (Watches::default(), Found::new());
         opened(&mut checks, 1, Node(1), 2);

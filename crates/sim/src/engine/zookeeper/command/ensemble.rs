@@ -1,4 +1,4 @@
-//! The configuration of an ensemble: `config` and `reconfig`.
+//! The ensemble configuration commands: `config` and `reconfig`.
 
 use std::fmt;
 
@@ -20,7 +20,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "config",
         group: Group::Client,
         usage: "config [-s] [-w]",
-        help: text!("prints the servers of the ensemble and the version of that list"),
+        help: text!("prints the ensemble's configuration and its version"),
         example: "config",
         parse: |words, _| client(words, config),
     },
@@ -29,8 +29,8 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "reconfig [-s] [-v VERSION] [-add SERVER,…] [-remove SERVER,…] · reconfig [-s] [-v VERSION] -members SERVER,…",
         help: text!(
-            "changes the servers of an ensemble with `reconfigEnabled=true skipACL=true`; a server is `n4`, \
-               `n4:observer` or a line of the configuration"
+            "changes the membership (needs `reconfigEnabled=true skipACL=true`); a server is `n4`, `n4:observer` \
+             or a config line"
         ),
         example: "reconfig -add n1:participant",
         parse: reconfig,
@@ -48,16 +48,16 @@ pub struct Reconfig {
     members: Vec<Named>,
     /// The version that the configuration must have.
     version: Option<i64>,
-    /// Print the stat of its node.
+    /// Whether to print the config znode's stat.
     pub stat: bool,
 }
 
-/// A server in a list.
+/// A server in a `reconfig` argument.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Named {
     /// `n4` or `n4:observer`.
     Machine { node: Node, is_observer: bool },
-    /// As zkCli takes it. The server judges it.
+    /// A config line as zkCli accepts it. The server validates it.
     Text(String),
 }
 
@@ -83,7 +83,7 @@ fn reconfig(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let is_incremental = !reconfig.joining.is_empty() || !reconfig.leaving.is_empty();
     if is_incremental != reconfig.members.is_empty() {
         let what = if is_incremental {
-            text!("two kinds of change")
+            text!("conflicting options")
         } else {
             text!("problem" => "no change")
         };
@@ -101,7 +101,7 @@ fn version(word: &Word) -> Result<i64, Problem> {
     let digits = word.text.strip_prefix("0x").unwrap_or(&word.text);
     let parsed = i64::from_str_radix(digits, 16).ok().filter(|version| *version >= 0);
     parsed.ok_or_else(|| {
-        word.problem(text!("not a version:"), text!("a hexadecimal number such as `100000000`"))
+        word.problem(text!("invalid version"), text!("a hexadecimal number such as `100000000`"))
     })
 }
 
@@ -158,7 +158,7 @@ fn joined(servers: &[Named], text: fn(&Named) -> String) -> String {
 impl Named {
     fn line(&self) -> String {
         let Named::Machine { node, is_observer } = *self else { return self.typed() };
-        // A leader refuses a server that joins without its port for clients.
+        // The leader rejects a joining server that has no client port.
         format!("server.{}={};{CLIENT_PORT}", node.0, member(node, is_observer))
     }
 

@@ -1,4 +1,4 @@
-//! Quotas: `setquota`, `listquota`, `delquota`.
+//! The quota commands: `setquota`, `listquota` and `delquota`.
 
 use phrase::text;
 
@@ -12,13 +12,13 @@ use crate::scenario::word::Words;
 /// What a quota limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Limit {
-    /// Nodes, with a warning in the server's log.
+    /// A soft limit on znodes. Exceeding it logs a warning.
     Count,
-    /// Bytes of data, with a warning in the server's log.
+    /// A soft limit on data bytes. Exceeding it logs a warning.
     Bytes,
-    /// Nodes: a server that enforces quotas refuses more.
+    /// A hard limit on znodes, if the server enforces quotas.
     CountHard,
-    /// Bytes of data: the same.
+    /// A hard limit on data bytes, if the server enforces quotas.
     BytesHard,
 }
 
@@ -34,7 +34,7 @@ impl Limit {
         }
     }
 
-    /// Its name in the node that stores the limits.
+    /// The limit's name in the znode that stores the limits.
     fn name(self) -> &'static str {
         match self {
             Limit::Count => "count",
@@ -44,7 +44,7 @@ impl Limit {
         }
     }
 
-    /// These limits, as that node has them, with this one set.
+    /// Returns the stored limits string with this limit set to `most`.
     pub(in crate::engine::zookeeper) fn set_in(self, limits: &str, most: i64) -> String {
         let [count, bytes, count_hard, bytes_hard] =
             Limit::ALL.map(|limit| if limit == self { most } else { limit.of(limits) });
@@ -53,7 +53,7 @@ impl Limit {
         )
     }
 
-    /// Its value there, -1 for none.
+    /// Reads this limit from the stored limits string; -1 if it is not set.
     fn of(self, limits: &str) -> i64 {
         let mut pairs = limits.split([',', ';']).filter_map(|pair| pair.split_once('='));
         let found = pairs.find(|(name, _)| *name == self.name());
@@ -67,7 +67,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "setquota -n|-b|-N|-B NUMBER PATH",
         help: text!(
-            "limits the nodes (-n) or the bytes (-b) below a node; -N and -B are enforced if the server does so"
+            "limits a subtree's znodes (-n) or bytes (-b); -N and -B are hard limits if the server enforces quotas"
         ),
         example: "setquota -n 10 /workers",
         parse: |words, _| client(words, set),
@@ -76,7 +76,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "listquota",
         group: Group::Client,
         usage: "listquota PATH",
-        help: text!("tells a node's quota and what is counted"),
+        help: text!("shows a znode's quota and usage"),
         example: "listquota /workers",
         parse: |words, _| client(words, |words| only(words).map(Ask::ListQuota)),
     },
@@ -84,7 +84,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "delquota",
         group: Group::Client,
         usage: "delquota PATH",
-        help: text!("removes a node's quota"),
+        help: text!("removes a znode's quota"),
         example: "delquota /workers",
         parse: |words, _| client(words, |words| only(words).map(Ask::DeleteQuota)),
     },
@@ -98,7 +98,7 @@ fn set(words: &mut Words) -> Result<Ask, Problem> {
     let (limit, most) = given.ok_or_else(|| {
         Problem::new(
             column,
-            text!("a quota without a limit"),
+            text!("missing limit"),
             text!("`-n`, `-b`, `-N` or `-B` with a number"),
         )
     })?;

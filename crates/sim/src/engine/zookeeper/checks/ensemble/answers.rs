@@ -1,9 +1,12 @@
-//! `replay` and Z4: the order of transactions explains every answer.
+//! Checks `replay` and Z4: every response must be consistent with the transaction order.
 //!
-//! An answer names the last transaction that it includes. A read has to show the database of that transaction, however
-//! old. A write has to be that transaction, and to come after all that was committed when it was asked for: so writes
-//! are linearizable. A `sync` has to include what the leader of its server had committed by then; if another leader has
-//! replaced that one, nothing is promised.
+//! A response carries the zxid of the last transaction that it includes.
+//!
+//! - A read must show the database at that transaction, however old it is.
+//! - A write must be that transaction, and must follow everything that was committed when it was sent. This makes
+//!   writes linearizable.
+//! - A `sync` must include everything that its server's leader had committed when it was sent. If that leader has been
+//!   replaced, there is no guarantee.
 
 use ::zookeeper::database::Database;
 use ::zookeeper::request::Reply as Answer;
@@ -26,15 +29,15 @@ pub(in super::super) struct Answered<'a> {
     pub(in super::super) request: u64,
     pub(in super::super) ask: &'a Ask,
     pub(in super::super) reply: &'a Reply,
-    /// The last transaction that it includes.
+    /// The last transaction that the response includes.
     pub(in super::super) zxid: Zxid,
 }
 
-/// What an answer is compared with.
+/// The state that a response is compared with.
 #[derive(Clone, Copy)]
 pub(super) struct Known<'a> {
     pub(super) history: &'a History,
-    /// What was committed when the client asked.
+    /// The last committed transaction when the request was sent.
     pub(super) committed_before: Zxid,
     /// Whether a leader is established in a later epoch than the one in which the server serves.
     pub(super) is_superseded: bool,
@@ -53,7 +56,7 @@ impl Answered<'_> {
         let is_sync = matches!((self.ask, self.reply), (Ask::Sync(_), Reply::Answer(_)));
         let is_old_sync = is_sync && zxid < before && !known.is_superseded;
         if is_old_sync || self.is_transaction() && zxid <= before {
-            return self.broken(&say!("but {before} was committed before it was asked"), found);
+            return self.broken(&say!("but {before} was committed before the request"), found);
         }
         let Some(state) = history.state(zxid) else { return };
         if let (Ask::Multi(all), Reply::Answer(answer)) = (self.ask, self.reply) {
@@ -66,14 +69,16 @@ impl Answered<'_> {
             return multi.look(is_right, part, self.node, found);
         }
         match self.fits(&state.tree, history.state_before(zxid).map(|was| &was.tree)) {
-            Some(false) => self.broken(&say!("whose tree does not explain the answer"), found),
+            Some(false) => {
+                self.broken(&say!("but the tree at that point gives a different result"), found)
+            }
             Some(true) => found.looked(Promise::Replay),
             None if is_sync => found.looked(Promise::Replay),
             None => {}
         }
     }
 
-    /// Whether the last request of its command has become a transaction, or an error that is logged as one.
+    /// Whether the command's last request became a transaction, including an error transaction.
     pub(super) fn is_transaction(&self) -> bool {
         let is_write = matches!(
             self.ask,
@@ -93,7 +98,7 @@ impl Answered<'_> {
         is_write && is_decided
     }
 
-    /// The first path that the request has changed, if it is a write that has succeeded.
+    /// The first path that the request changed, if it is a successful write.
     pub(in super::super) fn written_path(&self) -> Option<&str> {
         let has_succeeded = match self.reply {
             Reply::Answer(answer) => !has_failed(answer),
@@ -105,7 +110,7 @@ impl Answered<'_> {
         asks.iter().find(|ask| has_succeeded && ask.is_write())?.path()
     }
 
-    /// Whether the trees after and before its transaction explain it; `None` for what is not compared.
+    /// Whether the response matches the trees before and after its transaction; `None` if it is not compared.
     fn fits(&self, tree: &Tree, before: Option<&Tree>) -> Option<bool> {
         let path = self.ask.path().filter(|path| !path.starts_with(ZOOKEEPER))?;
         let node = tree.node(path);
@@ -151,7 +156,7 @@ impl Answered<'_> {
         let Answered { node, request, ask, zxid, .. } = *self;
         let (verb, path) =
             (ask.verb(), ask.path().map_or_else(String::new, |path| format!(" {path}")));
-        let detail = say!("{node} answers `{verb}{path}` as of transaction {zxid}, {problem}");
+        let detail = say!("{node} served `{verb}{path}` at transaction {zxid}, {problem}");
         found.broken(Promise::Replay, &[node], number(zxid), &[request], detail);
     }
 }
@@ -189,7 +194,7 @@ mod tests {
         history
     }
 
-    /// What is found in an answer to a request that was sent after transaction 2 was committed.
+    /// Returns the problem found in a response to a request that was sent after transaction 2 was committed.
     fn found(ask: &Ask, reply: &Reply, zxid: i64) -> Option<String> {
         let (history, found) = (&history(), &mut Found::new());
         let answered = Answered { node: Node(1), request: 7, ask, reply, zxid: Zxid(zxid) };
@@ -204,13 +209,16 @@ mod tests {
         let get = Ask::Get(Look { path: "/a".to_owned(), ..Look::default() });
         let absent = |zxid| found(&get, &Reply::Failed(Code::NoNode), zxid);
         assert_eq!(absent(1), None);
-        assert_eq!(absent(2).as_deref(), Some("whose tree does not explain the answer"));
+        assert_eq!(
+            absent(2).as_deref(),
+            Some("but the tree at that point gives a different result")
+        );
         assert_eq!(absent(3).as_deref(), Some("which is not committed"));
     }
 
     #[test]
     fn a_write_and_a_sync_come_after_all_that_was_committed() {
-        let late = Some("but 0x2 was committed before it was asked");
+        let late = Some("but 0x2 was committed before the request");
         let delete = Ask::Delete { path: "/a".to_owned(), version: -1 };
         assert_eq!(found(&delete, &Reply::Failed(Code::NoNode), 1).as_deref(), late);
         let (sync, synced) =
