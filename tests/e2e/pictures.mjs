@@ -128,7 +128,7 @@ export const pictures = [
         check(error.includes("compacted"), `the floor is there again: ${error}`);
 
         await visitor.call("pause");
-        await find(visitor, "starts again");
+        await find(visitor, "restarts");
         await page.getByText("The server is starting and has not loaded its data yet").waitFor();
         await visitor.show("Recovery");
         await page.locator(".step > p", { hasText: "finds scheduledCompactRev 11" }).waitFor();

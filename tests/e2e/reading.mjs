@@ -426,7 +426,7 @@ export const reading = [
         };
         try {
           await open("latin.scn", Buffer.from("# caf\u00e9\ncluster etcd nodes=5\n", "latin1"));
-          await page.getByText("not UTF-8").waitFor();
+          await page.getByText("not valid UTF-8").waitFor();
           await open("endless.scn", Buffer.alloc(34_000_000, "#"));
           await page.getByText("the file has 34000000 bytes").waitFor();
           await open("mine.scn", Buffer.from(text, "utf16le"));

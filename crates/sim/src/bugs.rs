@@ -1,9 +1,8 @@
-//! Known bugs as toggles: those of clients, and what all of them have in common.
+//! The registry of injected bugs, and the one bug that belongs to clients.
 //!
-//! Each was in a real system, or is a classic mistake, and breaks one promise that is named here.
-//! A toggle is off unless a scenario (`bug ID`) or the command line (`--bug ID`) switches it on; it
-//! holds for every server from its next start, and for clients at once. An engine has a table of its
-//! servers' own; numbers and ids are used once in all of them.
+//! Each bug occurred in a real system or is a classic mistake, and violates one named invariant. A bug is off unless a
+//! scenario (`bug ID`) or the CLI (`--bug ID`) enables it. It then applies to clients immediately and to each server
+//! from its next startup. Each engine has its own table of server bugs. Numbers and IDs are unique across all tables.
 
 use ordered::Set;
 use phrase::{Text, text};
@@ -12,52 +11,52 @@ use serde::{Deserialize, Serialize};
 use crate::check::Promise;
 use crate::engine::ENGINES;
 
-/// A toggle, by its stable number.
+/// An injected bug, identified by its stable number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Toggle(u16);
 
-/// A row of a table.
+/// The description of an injected bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ToggleInfo {
-    /// As scenarios name it: `vote-not-persisted`.
+    /// The name used in scenarios, such as `vote-not-persisted`.
     pub id: &'static str,
-    /// Its stable number.
+    /// A number that never changes between releases.
     pub number: u16,
-    /// What goes wrong.
+    /// A one-line description of the faulty behavior.
     pub title: Text,
-    /// The promise that catches it.
+    /// The invariant that detects the bug.
     pub promise: Promise,
 }
 
-/// A client that got no answer sends its write again, as if it had not happened.
+/// A client that got no response resends its write, without deduplication.
 const RETRIES: ToggleInfo = ToggleInfo {
     id: "retry-without-deduplication",
     number: 36,
-    title: text!("a client that got no answer sends its write again"),
+    title: text!("a client resends a write that got no response"),
     promise: Promise::AtMostOnce,
 };
 
-/// All toggles: of each engine's servers, then of clients.
+/// Returns all injected bugs: each engine's server bugs, then the client bugs.
 pub fn toggles() -> impl Iterator<Item = &'static ToggleInfo> {
     ENGINES.iter().flat_map(|engine| engine.toggles).chain([&RETRIES])
 }
 
 impl ToggleInfo {
-    /// The toggle of this row.
+    /// Returns the identifier of this bug.
     pub fn toggle(&self) -> Toggle {
         Toggle(self.number)
     }
 }
 
 impl Toggle {
-    /// The toggle of that id, or of that number.
+    /// Looks up a bug by ID or number.
     pub fn find(word: &str) -> Option<Toggle> {
         let is = |row: &&ToggleInfo| row.id == word || row.number.to_string() == word;
         toggles().find(is).map(ToggleInfo::toggle)
     }
 
-    /// Its row; `None` for a number of another version.
+    /// Returns the bug's description, or `None` if this version does not know the number.
     pub fn info(self) -> Option<&'static ToggleInfo> {
         toggles().find(|row| row.number == self.0)
     }
@@ -72,7 +71,7 @@ impl std::fmt::Display for Toggle {
     }
 }
 
-/// Whether clients ask again for what they got no answer to.
+/// Whether clients resend requests that got no response.
 pub(crate) fn retries(on: &Set<Toggle>) -> bool {
     on.contains(&RETRIES.toggle())
 }

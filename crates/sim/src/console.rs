@@ -1,11 +1,10 @@
-//! The console: a typed line becomes an action, its outcome becomes text.
+//! The console: parses a typed command into an action and formats its result.
 //!
-//! Client commands answer as etcdctl prints them, once the cluster has answered; everything else
-//! is done when it is recorded. `help` never reaches the world.
+//! A client command prints its response as etcdctl would, once the cluster has responded. Any other command is complete
+//! as soon as it is recorded. `help` never reaches the world.
 //!
-//! A client command that names no server goes to one that can answer, and is recorded with its name. A
-//! scenario's line without a server keeps its own rule (the first server that is up), since links rest
-//! on it.
+//! A client command without a server goes to a server that can respond, and is recorded with that server's name. A
+//! scenario line without a server goes to the first running server instead, because existing links depend on that rule.
 
 use phrase::{Phrase, say};
 
@@ -17,29 +16,29 @@ use crate::scenario::{
 };
 use crate::world::{Fate, Performed, World};
 
-/// What a line led to.
+/// The result of entering a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Entered {
-    /// There is nothing to wait for.
+    /// The command needed no action, such as `help`.
     Answered(Answer),
-    /// An action that is done as soon as it runs; this is what to say of it.
+    /// An action that completes immediately, with its output.
     Acted(Performed, Answer),
-    /// A client command: [`answer`] knows when there is one.
+    /// A client command. Poll [`answer`] for its response.
     Asked(Performed),
 }
 
 /// What the console prints.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answer {
-    /// Whether it was done.
+    /// Whether the command succeeded.
     pub ok: bool,
-    /// What to print; may have several lines.
+    /// The output, which may have several lines.
     pub output: Phrase,
-    /// Why it was not done.
+    /// The error message, if the command failed.
     pub error: Option<Phrase>,
-    /// The server that was asked.
+    /// The server that received the request.
     pub node: Option<Node>,
-    /// Virtual time from the line to its answer.
+    /// The virtual time from the command to its response.
     pub took_ns: u64,
 }
 
@@ -49,7 +48,7 @@ impl Answer {
     }
 }
 
-/// Takes up one line.
+/// Parses and executes one command.
 pub fn enter(world: &mut World, line: &str) -> Result<Entered, ParseError> {
     let line = line.trim();
     if line.is_empty() || line.starts_with('#') {
@@ -74,20 +73,20 @@ pub fn enter(world: &mut World, line: &str) -> Result<Entered, ParseError> {
     Ok(if is_request { Entered::Asked(performed) } else { Entered::Acted(performed, said) })
 }
 
-/// The answer to a client command, once there is one.
+/// Returns the response to a client command, or `None` while it is pending.
 pub fn answer(world: &World, performed: Performed) -> Option<Answer> {
     let ended = match world.fate(performed) {
         Fate::Waiting => return None,
         Fate::Ended(ended) => ended,
         Fate::Gone => {
-            let error = say!("Error: the servers were reloaded before they answered");
+            let error = say!("Error: the servers were reloaded before they responded");
             return Some(Answer { error: Some(error), ..Answer::default() });
         }
     };
     Some(answer_of(&ended))
 }
 
-/// The answer to an operation, as its client prints it.
+/// Formats an operation's response as the engine's real client would.
 pub fn answer_of(ended: &Ended) -> Answer {
     let operation = &ended.operation;
     let (node, took_ns) = (Some(operation.node), ended.at_ns - operation.started_ns);
@@ -105,21 +104,21 @@ pub fn answer_of(ended: &Ended) -> Answer {
     }
 }
 
-/// What to say of an action that needs no answer.
+/// Returns the output for an action that gets no server response.
 fn said(action: &Action, world: &World) -> Answer {
     match action {
         Action::Fault(fault) if fault.targets().contains(&Target::Leader) => match world.leader() {
             Some(leader) => Answer::of(format!("{action} ({leader})")),
-            None => Answer::of(say!("{action}: no leader, nothing done")),
+            None => Answer::of(say!("{action}: skipped, no leader")),
         },
         Action::Client(ClientAction { command, .. }) if command.watch().is_some() => {
-            Answer::of(say!("{command}: changes are shown as they come, until `unwatch`"))
+            Answer::of(say!("{command}: showing changes until `unwatch`"))
         }
         Action::Expect(expectation) if expectation.within_ns == 0 => {
             match world.find(&expectation.what) {
-                Ok(()) => Answer::of(say!("{action}: it holds")),
+                Ok(()) => Answer::of(say!("{action}: passed")),
                 Err(found) => {
-                    let error = Some(say!("{action}: it does not hold, {found}"));
+                    let error = Some(say!("{action}: failed, {found}"));
                     Answer { error, ..Answer::default() }
                 }
             }
@@ -145,7 +144,7 @@ fn help(spec: &ClusterSpec, topic: &str) -> Answer {
         ("", _) => Answer::of(overview(spec)),
         (_, Some(verb)) => Answer::of(about(verb)),
         (_, None) => Answer {
-            error: Some(say!("there is no command `{topic}`; `help` lists them all")),
+            error: Some(say!("unknown command `{topic}`; type `help` for a list")),
             ..Answer::default()
         },
     }
@@ -163,11 +162,11 @@ fn overview(spec: &ClusterSpec) -> Phrase {
     ];
     let is_alone = spec.nodes == 1;
     let mut all = if is_alone {
-        say!("Server n1. `help COMMAND` says more.")
+        say!("Server n1. Type `help COMMAND` for details.")
     } else {
-        say!("Servers n1 to n{}. `help COMMAND` says more.", spec.nodes)
+        say!("Servers n1 to n{}. Type `help COMMAND` for details.", spec.nodes)
     };
-    // One server has no network to cut.
+    // A single server has no network to break.
     for group in groups.into_iter().filter(|group| !is_alone || *group != Group::Network) {
         all.push(&say!("\n\n{}", group.title()));
         for verb in verbs(spec.engine.engine()).filter(|verb| verb.group == group) {

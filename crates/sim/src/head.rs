@@ -1,13 +1,12 @@
-//! What of a world must survive a reload of the page, beside the disks.
+//! The saved metadata of a world (its "head"): everything except the disks that must survive a page reload.
 //!
-//! A head is taken at rest: no event is left at the current nanosecond ([`World::settle`] gets
-//! there). [`World::resume`] makes a world without power of it; the `reload` action that follows
-//! at the next nanosecond then does exactly what it does in a world that never stopped, because
-//! everything that it does depends on nothing but the head and the disks.
+//! A head is taken when no event is left at the current nanosecond, which [`World::settle`] ensures. [`World::resume`]
+//! turns it into a world whose machines are off. The `reload` action at the next nanosecond depends only on the head
+//! and the disks, so it has exactly the same effect as in a world that never stopped.
 //!
-//! Every format begins with the same [`Outline`]. A head of an earlier release whose format is not
-//! this one is taken over by that: cluster and time go on, the servers boot from their disks, and
-//! everything else (faults, loads, watches, clocks, lines that waited for their time) ends.
+//! Every format starts with the same [`Outline`]. A head in an older format is migrated from its outline: the cluster
+//! and the time are kept, and the servers boot from their disks. Faults, workloads, watches, clock changes and
+//! scheduled commands are dropped.
 //!
 //! [`World::settle`]: crate::world::World::settle
 //! [`World::resume`]: crate::world::World::resume
@@ -28,29 +27,29 @@ use crate::network::{Network, NetworkHead};
 use crate::queue::Scheduled;
 use crate::scenario::{ClusterSpec, FaultNames, Node};
 
-/// Format of the head. Whatever changes the encoding of anything in it raises this number.
+/// The format version. Increase it whenever the encoding of anything in a head changes.
 pub const FORMAT: u32 = 8;
-/// Largest head that is read.
+/// The maximum size of an encoded head.
 pub const BYTES_MAX: usize = 4 << 20;
 
-/// What the heads of all formats begin with: this never changes.
+/// The prefix shared by all formats. Its encoding must never change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outline {
     pub(crate) format: u32,
-    /// The cluster, as its line of the scenario language.
+    /// The cluster, serialized as its `cluster` line.
     pub spec: ClusterSpec,
-    /// The last event.
+    /// The number of the last event.
     pub event: u64,
-    /// Its virtual time.
+    /// The virtual time of the last event.
     pub now_ns: u64,
-    /// The fingerprint up to it.
+    /// The fingerprint up to the last event.
     pub fingerprint: u64,
-    /// Actions that have run.
+    /// The number of actions that have run.
     pub recorded: u64,
     pub(crate) next_action: u64,
 }
 
-/// See the module's head.
+/// The saved metadata of a world. Together with the disks, it is enough to resume the world.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
     /// The same in every format.
@@ -59,45 +58,46 @@ pub struct Head {
     pub(crate) clients: ClientsHead,
     pub(crate) machines: Vec<MachineHead>,
     pub(crate) judgements: Vec<Judgement>,
-    /// Faults that came into play …
+    /// The faults that were injected.
     pub(crate) drawn: FaultNames,
-    /// … and those of them that did something, outside network and machines.
+    /// The faults that took effect, except those tracked by the network and the machines.
     pub(crate) fired: FaultNames,
-    /// Actions that wait for their time.
+    /// Scheduled actions that have not run yet.
     pub(crate) waiting: Vec<(u64, Scheduled)>,
-    /// Known bugs that are switched on.
+    /// The enabled injected bugs.
     pub(crate) bugs: Set<Toggle>,
 }
 
-/// Why a stored head is of no use.
+/// Why saved metadata cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Say)]
 pub enum HeadError {
-    /// It is larger than any head.
-    #[say("the head has {0} bytes, at most {BYTES_MAX} are read")]
+    /// The data exceeds the size limit.
+    #[say("the saved metadata has {0} bytes; the limit is {BYTES_MAX}")]
     TooLong(usize),
-    /// It does not decode.
-    #[say("the head does not decode")]
+    /// The data cannot be decoded or is invalid.
+    #[say("the saved metadata is corrupt")]
     Malformed,
-    /// A later release wrote it.
-    #[say("a newer version of Quorarium stored it (format {0}, this version reads {FORMAT})")]
+    /// A newer release wrote the data.
+    #[say("saved by a newer version of Quorarium (format {0}; this version reads {FORMAT})")]
     Newer(u32),
-    /// Its servers run an engine that this program was built without.
-    #[say("the servers of the head are not part of this program")]
+    /// This build does not include the cluster's engine.
+    #[say("this build lacks the saved cluster's engine")]
     LeftOut,
-    /// It does not fit itself, or the disks do not fit it.
-    #[say("the head tells of {told} servers, there are {found} {what}")]
+    /// The number of machines, links or disks does not match the cluster.
+    #[say("the saved metadata lists {told} servers but {found} {what}")]
     Nodes {
-        /// In the cluster.
+        /// The number of servers in the cluster.
         told: u32,
-        /// Counted.
+        /// The number actually found.
         found: usize,
         /// What was counted.
         what: Text,
     },
 }
 
-/// The head of a world of which only the disks are known, for a cluster of this line: an outline of no format. It
-/// can be made without the simulator.
+/// Creates a head for a world of which only the `cluster` line and the disks are known.
+///
+/// The result is a bare outline, so it can be created without the simulator.
 pub fn head_of_disks(cluster: &str) -> Vec<u8> {
     let (format, event, now_ns, fingerprint) = (0_u32, 0_u64, 0_u64, 0_u64);
     let (recorded, next_action) = (1_u64, 1_u64);
@@ -106,19 +106,19 @@ pub fn head_of_disks(cluster: &str) -> Vec<u8> {
 }
 
 impl Head {
-    /// The bytes to keep.
+    /// Serializes the head for storage.
     pub fn encode(&self) -> Vec<u8> {
         postcard::to_allocvec(self).expect("a head is plain data")
     }
 
-    /// Reads what [`Head::encode`] gave.
+    /// Deserializes the output of [`Head::encode`].
     pub fn decode(bytes: &[u8]) -> Result<Head, HeadError> {
         if bytes.len() > BYTES_MAX {
             return Err(HeadError::TooLong(bytes.len()));
         }
         let (format, rest) =
             postcard::take_from_bytes::<u32>(bytes).map_err(|_| HeadError::Malformed)?;
-        // Every outline goes on with the cluster's line.
+        // In every format, the `cluster` line comes next.
         let cluster = postcard::take_from_bytes::<String>(rest);
         if format <= FORMAT && cluster.is_ok_and(|(line, _)| is_left_out(&line)) {
             return Err(HeadError::LeftOut);
@@ -133,13 +133,13 @@ impl Head {
         Ok(head)
     }
 
-    /// Whether more than the servers' power was lost, since another format stored it.
+    /// Whether the head was migrated from an older format, which loses more state than a power cut.
     pub fn is_taken_over(&self) -> bool {
         self.outline.format != FORMAT
     }
 
     fn taken_over(mut outline: Outline) -> Head {
-        // Its actions lead to another world than this one, also when there were none.
+        // Replaying the recorded actions would give a different world, even if there were none.
         outline.recorded = outline.recorded.max(1);
         let spec = &outline.spec;
         Head {
@@ -149,7 +149,7 @@ impl Head {
                 .map(|index| Machine::new(spec, Node::at(index)).head())
                 .collect(),
             judgements: Vec::new(),
-            // Any of them may have struck.
+            // Any fault may have been injected.
             drawn: FaultNames::all(),
             fired: FaultNames::default(),
             waiting: Vec::new(),
@@ -158,7 +158,7 @@ impl Head {
         }
     }
 
-    /// The head fits itself, so that resuming from it cannot go wrong.
+    /// Checks that the head is consistent, so that resuming from it cannot fail.
     fn check(&self) -> Result<(), HeadError> {
         let told = self.outline.spec.nodes;
         let fits = |found: usize, what| {

@@ -1,21 +1,21 @@
-//! Expectations: polled after every event until they are true or their time is over.
+//! Evaluates expectations. Each expectation is polled after every event until it is true or its deadline passes.
 
 use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::{Expectation, Expected, print_time};
 
-/// An expectation and what came of it.
+/// An expectation and its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Judgement {
-    /// Its line in the scenario, from 1; 0 when it was typed.
+    /// The scenario line number, from 1, or 0 for a console command.
     pub line: u32,
-    /// What should be true.
+    /// The condition and its time limit.
     #[serde(with = "crate::scenario::as_line")]
     pub expectation: Expectation,
-    /// When it began to be polled.
+    /// When polling began.
     pub since_ns: u64,
-    /// Whether it was true in time; `None` while it may still become true.
+    /// Whether the condition became true in time. `None` while it is pending.
     pub ok: Option<bool>,
     /// When it became true, or what was found instead.
     pub detail: Phrase,
@@ -26,8 +26,8 @@ impl Judgement {
         Judgement { line, expectation, since_ns: now_ns, ok: None, detail: Phrase::new() }
     }
 
-    /// Whether what comes of it is a part of the run. What checks found and watches received is none:
-    /// neither changes the run, and a world that was resumed knows less of it.
+    /// Whether the result enters the run's trace. Results that depend on the checker or on received watch events do
+    /// not: they never affect the run, and a resumed world has less of that information.
     pub(crate) fn is_of_run(&self) -> bool {
         !matches!(
             self.expectation.what,
@@ -40,18 +40,18 @@ impl Judgement {
         )
     }
 
-    /// The last time at which it may become true.
+    /// Returns the latest time at which the condition may become true.
     pub(crate) fn deadline_ns(&self) -> u64 {
         self.since_ns + self.expectation.within_ns
     }
 
-    /// Settles it as true, or, at its deadline, as false. Gives whether it was settled now.
+    /// Marks the expectation as passed, or as failed at its deadline. Returns whether this call settled it.
     pub(crate) fn look(&mut self, found: Result<(), Phrase>, now_ns: u64, is_over: bool) -> bool {
         match found {
             Ok(()) => {
                 self.ok = Some(true);
                 self.detail = match now_ns - self.since_ns {
-                    0 => say!("expectation" => "at once"),
+                    0 => say!("expectation" => "immediately"),
                     waited_ns => say!("expectation" => "after {}", print_time(waited_ns)),
                 };
             }

@@ -1,32 +1,32 @@
-//! One deterministic world: machines, clock, network, clients, faults, scenarios.
+//! A deterministic simulator for a cluster: machines, clocks, network, clients, faults and scenarios.
 //!
 //! ```text
-//! scenario   the one language: text ⇄ actions at virtual times
+//! scenario   the scenario language: text ⇄ actions at virtual times
 //!    ↓
-//! world      the next event happens; what it causes becomes later events
-//!    ├ queue     what will happen, in one total order
-//!    ├ machine   power, a disk, a server process on it (`Process`; one adapter an engine)
-//!    ├ network   streams between servers with latency, rules and cuts
-//!    ├ fault     what breaks and mends, one file a kind; plans that draw them
-//!    ├ client    requests on their way; acknowledged, failed or unknown
-//!    ├ workload  clients that work on their own, one file a kind
-//!    ├ judge     what was expected
-//!    ├ check     what the cluster promises, looked at after every event
-//!    └ trace     what happened, and the fingerprint over it
+//! world      runs the next event, and schedules its effects as later events
+//!    ├ queue     pending events, in a total order
+//!    ├ machine   power, a disk and a server process (`Process`, with one adapter per engine)
+//!    ├ network   streams between servers, with latency, rules and cuts
+//!    ├ fault     fault injection, one file per kind, and random fault plans
+//!    ├ client    requests and their outcomes: acknowledged, failed or unknown
+//!    ├ workload  generated client traffic, one file per kind
+//!    ├ judge     evaluates expectations
+//!    ├ check     checks invariants after every event
+//!    └ trace     the record of all events, and its fingerprint
 //!    ↓
-//! hunt       one seed of a search for broken promises; `bugs`, the toggles to search for
-//! shrink     a smaller scenario that breaks the same promise
-//! timeline   any moment of a run, and runs that go on otherwise from there
-//! view       the world as plain data for panels and tests
+//! hunt       runs one seed of a seed search; `bugs` lists the injected bugs
+//! shrink     finds a smaller scenario that violates the same invariant
+//! timeline   seeks to any point in a run, and branches from there
+//! view       the world as plain data, for panels and tests
 //! transcript a run as text
 //! ```
 //!
-//! The contract: a [`World`] is a function of its scenario. There is no wall clock, no thread, no
-//! float, no iteration over a hash map; randomness comes in streams from the seed, one a consumer
-//! ([`rng`]). Equal runs have equal fingerprints on every machine and in every browser.
+//! A [`World`] is a pure function of its scenario. The crate uses no wall clock, threads, floats or hash map iteration.
+//! All randomness derives from the seed, with one stream per consumer ([`rng`]). Equal runs have equal fingerprints on
+//! every machine and in every browser.
 //!
-//! A world survives its host: a [`Head`] and the disks are enough to go on, because the `reload`
-//! that follows (power cut of all, restart of all) depends on nothing else.
+//! A world can be saved and resumed. A [`Head`] and the disks are enough, because the `reload` that follows, which
+//! power-cycles all servers, depends on nothing else.
 //!
 //! ```
 //! use sim::{Scenario, World};

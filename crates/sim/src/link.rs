@@ -1,14 +1,15 @@
-//! Links: a scenario, a moment and what to look at, in the part of an address after `#`.
+//! Encodes a scenario, a point in time and a view as a URL fragment.
 //!
 //! ```text
 //! #s1= base64url( deflate( postcard( version=1 engine scenario moment fingerprint view ) ) crc )
 //! ```
 //!
-//! `crc` is the CRC-32C of the deflated bytes, four bytes little-endian. The scenario travels as
-//! canonical text, so every bound and every check of the language holds for links too. A link is
-//! untrusted: at most [`ENCODED_BYTES_MAX`] characters, at most [`INFLATED_BYTES_MAX`] bytes behind
-//! them; what is wrong is a [`LinkError`] that names it. One decoder a format version, and golden
-//! links in the tests: a link that worked once works forever.
+//! `crc` is the CRC-32C of the deflated bytes, as four little-endian bytes. The scenario is stored as canonical text,
+//! so all limits and checks of the language also apply to links.
+//!
+//! A link is untrusted input. It may have at most [`ENCODED_BYTES_MAX`] characters and inflate to at most
+//! [`INFLATED_BYTES_MAX`] bytes, and every problem is reported as a [`LinkError`]. Links must work forever, so each
+//! format version keeps its decoder and has golden links in the tests.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -22,29 +23,29 @@ use thiserror::Error;
 use crate::engine::is_left_out;
 use crate::scenario::{ParseError, Scenario};
 
-/// What a link begins with.
+/// The prefix of every link.
 pub const PREFIX: &str = "#s1=";
-/// Longest link.
+/// The maximum length of a link.
 pub const ENCODED_BYTES_MAX: usize = 64 << 10;
-/// Most bytes that a link may inflate to.
+/// The maximum size of a link's decompressed content.
 pub const INFLATED_BYTES_MAX: usize = 1 << 20;
-/// The engine that made a link; when another one opens it, the run may differ.
+/// The simulator version that is written into links. A run may differ under another version.
 pub const ENGINE: &str = concat!("quorarium/", env!("CARGO_PKG_VERSION"));
 
 const CHECKSUM_BYTES: usize = 4;
 
-/// What a link carries.
+/// The content of a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
-    /// The engine that made it.
+    /// The simulator version that created the link.
     pub engine: String,
-    /// The run.
+    /// The scenario to replay.
     pub scenario: Scenario,
-    /// The moment: an event number.
+    /// The event number to seek to.
     pub moment: u64,
-    /// The run's fingerprint at that moment, as the sharer saw it.
+    /// The fingerprint of the sender's run at that event.
     pub fingerprint: Option<u64>,
-    /// What the sharer looked at; the page's own words.
+    /// The sender's view, in a format that the web app defines.
     pub view: String,
 }
 
@@ -59,54 +60,54 @@ struct Version1 {
     view: String,
 }
 
-/// Why a link does not open.
+/// Why a link cannot be opened.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Say)]
 pub enum LinkError {
-    /// It is no link of ours.
-    #[say("a link begins with `{PREFIX}`")]
+    /// The text is not a Quorarium link.
+    #[say("a link must start with `{PREFIX}`")]
     NotALink,
-    /// It is one of a later version.
-    #[say("the link is of format `{0}`, this version reads `s1`")]
+    /// The link has a newer format.
+    #[say("the link has format `{0}`; this version reads `s1`")]
     UnknownFormat(String),
-    /// It is too long.
-    #[say("the link has {bytes} characters, at most {ENCODED_BYTES_MAX} are read")]
+    /// The link exceeds the length limit.
+    #[say("the link has {bytes} characters; the limit is {ENCODED_BYTES_MAX}")]
     TooLong {
-        /// Its length.
+        /// The length of the link.
         bytes: usize,
     },
-    /// It is not base64.
+    /// The link contains a character that is not base64url.
     #[say("character {position} of the link is not base64url")]
     NotBase64 {
-        /// Counted from its first character, from 1.
+        /// The character's position in the link, from 1.
         position: usize,
     },
-    /// It was cut or changed on its way.
-    #[say("the link is incomplete or was changed (its checksum does not fit): copy it again")]
+    /// The link was truncated or modified.
+    #[say("the link is incomplete or was changed (checksum mismatch); copy it again")]
     Checksum,
-    /// It holds more than it may.
-    #[say("the link inflates to more than {INFLATED_BYTES_MAX} bytes")]
+    /// The decompressed content exceeds the size limit.
+    #[say("the link decompresses to more than {INFLATED_BYTES_MAX} bytes")]
     TooLarge,
-    /// What it holds is not deflated.
-    #[say("the link's content cannot be inflated")]
+    /// The content is not valid deflate data.
+    #[say("the link cannot be decompressed")]
     NotDeflated,
-    /// What it holds is not of this format.
-    #[say("the link's content is not of format version 1")]
+    /// The content does not match the format.
+    #[say("the link's content is not in format version 1")]
     Malformed,
-    /// Its servers run an engine that this program was built without.
-    #[say("the link's servers are not part of this program")]
+    /// This build does not include the scenario's engine.
+    #[say("this build lacks the link's engine")]
     LeftOut,
-    /// The scenario that it holds is refused.
-    #[say("the link's scenario, {0}")]
+    /// The scenario is invalid.
+    #[say("invalid scenario in the link: {0}")]
     Scenario(#[from] ParseError),
 }
 
 impl Link {
-    /// The link to a moment of a run.
+    /// Creates a link to a point in a run.
     pub fn new(scenario: Scenario, moment: u64, fingerprint: Option<u64>, view: String) -> Link {
         Link { engine: ENGINE.to_owned(), scenario, moment, fingerprint, view }
     }
 
-    /// Makes the link; a run whose link nobody could open has none.
+    /// Encodes the link. Fails if the result would be too large to open.
     pub fn encode(&self) -> Result<String, LinkError> {
         let scenario = self.scenario.to_string();
         Scenario::parse(&scenario)?;
@@ -131,9 +132,9 @@ impl Link {
         Ok(link)
     }
 
-    /// Reads a link; what stands before its `#` (an address) is left aside.
+    /// Decodes a link, ignoring any URL before the `#`.
     pub fn decode(text: &str) -> Result<Link, LinkError> {
-        // A mail breaks long lines.
+        // Email clients wrap long lines.
         let text: String = text.split_whitespace().collect();
         let encoded = payload(&text)?;
         let bytes = URL_SAFE_NO_PAD.decode(encoded).map_err(|error| not_base64(&error))?;
@@ -169,7 +170,7 @@ fn payload(text: &str) -> Result<&str, LinkError> {
     Ok(payload)
 }
 
-/// A foreign character is named; an end in the middle of a byte is a cut link.
+/// Reports an invalid character by position. An incomplete last byte means that the link was truncated.
 fn not_base64(error: &base64::DecodeError) -> LinkError {
     match error {
         base64::DecodeError::InvalidByte(place, _) => {

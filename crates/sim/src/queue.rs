@@ -1,8 +1,7 @@
-//! What will happen next, in one total order: time, then class (actions before everything else),
-//! then the order in which it was scheduled within the class.
+//! The event queue. Events are totally ordered by time, then class (actions first), then scheduling order.
 //!
-//! Classes count their sequence apart, so an action that was recorded and is scheduled up front in
-//! a replay stands exactly where it stood when it was typed.
+//! Each class has its own sequence counter. A recorded action that a replay schedules up front therefore runs at
+//! exactly the position at which it was typed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,22 +12,22 @@ use crate::engine::WatchAnswer;
 use crate::machine::{Start, WatchSaid};
 use crate::scenario::{Action, Node};
 
-/// What is due.
+/// A scheduled event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Due {
-    /// A visitor's or a scenario's action.
+    /// An action from the user or the scenario.
     Action(Box<Scheduled>),
     /// A server starts.
     Boot { node: Node, start: Start },
     /// A server's clock ticks.
     Tick(Node),
-    /// Between two ticks a server looks at its other timers.
+    /// A server checks its timers between two ticks.
     Timers(Node),
-    /// A sync completes; it was issued in this boot.
+    /// An fsync completes. `boot` identifies the startup that issued it.
     Synced { node: Node, ticket: Ticket, boot: u32 },
     /// A message arrives at a server.
     Arrival { flight: u64 },
-    /// A server's transport notices that a peer does not answer.
+    /// A server's transport detects that a peer is unreachable.
     Unreachable { node: Node, peer: Node },
     /// A client's request arrives at its server.
     RequestArrival { request: u64 },
@@ -36,28 +35,28 @@ pub(crate) enum Due {
     ReplyArrival { request: u64 },
     /// A client stops waiting.
     RequestTimeout { request: u64 },
-    /// A client of a workload does something.
+    /// A workload client takes its next step.
     Turn { client: u32 },
-    /// A client renews what it keeps alive.
+    /// A client sends a keep-alive.
     KeepAlive { kept: i64 },
     /// A watcher connects to its server.
     WatchConnect { watcher: u64 },
-    /// What a client says on a watch stream arrives at the server.
+    /// A client's message on a watch stream arrives at the server.
     WatchArrival { stream: u64, node: Node, said: WatchSaid },
-    /// What a server says on a watch stream arrives at the client.
+    /// A server's message on a watch stream arrives at the client.
     WatchResponse { stream: u64, answer: Arc<WatchAnswer> },
-    /// A client looks whether it has to ping, or to give its server up.
+    /// A client checks whether to send a ping or abandon its server.
     SessionTimer { watcher: u64 },
-    /// An expectation's time is over.
+    /// An expectation's deadline passes.
     Deadline { expectation: usize },
 }
 
-/// An action that waits for its time.
+/// A scheduled action.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Scheduled {
-    /// Counts the actions of a run, from 1.
+    /// The action's sequence number in the run, from 1.
     pub(crate) id: u64,
-    /// Its line in the scenario, from 1; 0 when it was typed.
+    /// The scenario line number, from 1, or 0 for a console command.
     pub(crate) line: u32,
     #[serde(with = "crate::scenario::as_line")]
     pub(crate) action: Action,
@@ -73,7 +72,7 @@ pub(crate) struct Key {
 const ACTION: u8 = 0;
 const REST: u8 = 1;
 
-/// See the module's head.
+/// All pending events, in execution order.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Queue {
     due: BTreeMap<Key, Due>,
@@ -114,13 +113,13 @@ impl Queue {
         self.due.first_key_value().map(|(key, _)| key.at_ns)
     }
 
-    /// Forgets everything that a power cut of one machine makes moot.
+    /// Removes the events that a power cut on one machine cancels.
     pub(crate) fn forget_machine(&mut self, machine: Node) {
         self.forget_process(machine);
         self.due.retain(|_, due| !matches!(due, Due::Synced { node, .. } if *node == machine));
     }
 
-    /// Forgets what a stopped process wanted to do; syncs that it issued go on.
+    /// Removes the events of a process that has exited. Its pending fsyncs still complete.
     pub(crate) fn forget_process(&mut self, process: Node) {
         self.due.retain(|_, due| match due {
             Due::Boot { node, .. }
@@ -143,12 +142,12 @@ impl Queue {
         });
     }
 
-    /// Forgets everything but actions.
+    /// Removes all events except actions.
     pub(crate) fn keep_actions(&mut self) {
         self.due.retain(|_, due| matches!(due, Due::Action(_)));
     }
 
-    /// Actions that wait, in their order.
+    /// Returns the scheduled actions, in order.
     pub(crate) fn actions(&self) -> impl Iterator<Item = (u64, &Scheduled)> {
         self.due.iter().filter_map(|(key, due)| {
             if let Due::Action(scheduled) = due { Some((key.at_ns, &**scheduled)) } else { None }

@@ -1,9 +1,9 @@
-//! Randomness in streams. Every consumer has one of its own, all come from the cluster's seed, so
-//! a draw in one place never moves the draws of another.
+//! Deterministic random streams. Each consumer has its own stream, derived from the cluster's seed, so a draw in one
+//! place never changes the draws in another.
 //!
-//! A stream is `ChaCha8` with the seed as key and the consumer as nonce. Its position is a number of
-//! 32-bit words and goes into the head; [`Stream::at`] goes on from there. The bounded sampler is
-//! our own because it is part of every fingerprint: it must never change with a crate's version.
+//! A stream is `ChaCha8` with the seed as key and the consumer as nonce. Its position, counted in 32-bit words, is part
+//! of the saved metadata, and [`Stream::at`] continues from it. The bounded sampler is implemented here because every
+//! fingerprint depends on it, so it must not change with a dependency's version.
 
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng, SeedableRng};
@@ -11,28 +11,28 @@ use serde::{Deserialize, Serialize};
 
 use crate::scenario::{Node, Span};
 
-/// A consumer of chance, with a stream of its own.
+/// A consumer of randomness, which has its own stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Consumer {
     /// Latency of messages between servers.
     Network,
     /// Which messages get lost.
     Loss,
-    /// Latency of clients, keys of loads.
+    /// Client latency and workload keys.
     Clients,
-    /// A server: its phase, and the seed of its own randomness.
+    /// A server's tick phase and the seed for its own randomness.
     Node(Node),
-    /// A disk: latency of syncs, what a power cut leaves.
+    /// A disk's fsync latency and the writes that survive a power cut.
     Disk(Node),
-    /// A client of a mixed load, by its number.
+    /// A client in a mixed workload, by number.
     Session(u32),
-    /// Delays, doubles and disorder of messages.
+    /// Message delays, duplicates and reordering.
     LinkFaults,
-    /// A plan's choices for one fault, by the checksum of its name.
+    /// A plan's choices for one fault, keyed by the checksum of its name.
     Plan(u32),
-    /// How many servers a cluster begins with.
+    /// The initial number of members.
     Founders,
-    /// Whether its servers ask before they campaign.
+    /// Whether the servers use pre-vote.
     PreVote,
 }
 
@@ -53,23 +53,23 @@ impl Consumer {
     }
 }
 
-/// A stream consists of stretches of 2³⁶ words. A run draws from the first ones, until `reseed` moves all
-/// streams to others: so a position says which stretch it is in, and a head needs nothing else.
+/// A stream is divided into stretches of 2³⁶ words. A run draws from the first stretch until `reseed` moves all streams
+/// to another. The position identifies the stretch, so the saved metadata needs no separate seed.
 const STRETCH_BITS: u32 = 36;
 
-/// Where a stretch of a stream begins.
+/// Returns the position at which a stretch starts.
 pub(crate) fn stretch(number: u32) -> u128 {
     u128::from(number) << STRETCH_BITS
 }
 
-/// One consumer's randomness.
+/// One consumer's random stream.
 #[derive(Clone, Debug)]
 pub struct Stream {
     rng: ChaCha8Rng,
 }
 
 impl Stream {
-    /// The consumer's stream from its beginning.
+    /// Creates the consumer's stream at position 0.
     pub fn new(seed: u64, consumer: Consumer) -> Stream {
         let mut key = [0; 32];
         key[..8].copy_from_slice(&seed.to_le_bytes());
@@ -79,35 +79,35 @@ impl Stream {
         Stream { rng }
     }
 
-    /// The consumer's stream from a position that [`Stream::position`] gave.
+    /// Creates the consumer's stream at a position returned by [`Stream::position`].
     pub fn at(seed: u64, consumer: Consumer, position: u128) -> Stream {
         let mut stream = Stream::new(seed, consumer);
         stream.rng.set_word_pos(position);
         stream
     }
 
-    /// How many words were drawn.
+    /// Returns the position, in 32-bit words.
     pub fn position(&self) -> u128 {
         self.rng.get_word_pos()
     }
 
-    /// Goes on with another stretch.
+    /// Moves to another stretch.
     pub(crate) fn move_to(&mut self, number: u32) {
         self.rng.set_word_pos(stretch(number));
     }
 
-    /// Where the stretch begins that it is in.
+    /// Returns the start of the current stretch.
     pub(crate) fn stretch(&self) -> u128 {
         self.position() >> STRETCH_BITS << STRETCH_BITS
     }
 
-    /// Any number.
+    /// Draws a uniform `u64`.
     pub fn draw(&mut self) -> u64 {
         self.rng.next_u64()
     }
 
-    /// A number below `bound`, each equally likely: the high half of a 128-bit product, drawn
-    /// again while the low half falls into the short remainder.
+    /// Draws a uniform number below `bound`. Takes the high half of a 128-bit product, and redraws while the low half
+    /// falls into the biased remainder.
     pub fn below(&mut self, bound: u64) -> u64 {
         assert!(bound > 0, "nothing is below 0");
         let remainder = bound.wrapping_neg() % bound;
@@ -119,7 +119,7 @@ impl Stream {
         }
     }
 
-    /// A time within the span, both ends included. A span of one time draws nothing.
+    /// Draws a time from the inclusive span. A span with equal bounds consumes no randomness.
     pub fn within(&mut self, span: Span) -> u64 {
         if span.low_ns == span.high_ns {
             return span.low_ns;
@@ -127,13 +127,13 @@ impl Stream {
         span.low_ns + self.below(span.high_ns - span.low_ns + 1)
     }
 
-    /// True for this share of the draws.
+    /// Returns true with this probability, in parts per million.
     pub fn chance_ppm(&mut self, ppm: u32) -> bool {
         ppm > 0 && self.below(1_000_000) < u64::from(ppm)
     }
 }
 
-/// High and low half.
+/// Splits a product into its high and low halves.
 fn split(product: u128) -> (u64, u64) {
     let high = u64::try_from(product >> 64).expect("64 bits are left");
     let low = u64::try_from(product & u128::from(u64::MAX)).expect("masked to 64 bits");
@@ -188,6 +188,6 @@ mod tests {
         assert_eq!(draws, GOLDEN);
     }
 
-    /// Frozen on the first day; every fingerprint rests on them.
+    /// These values must never change, because every fingerprint depends on them.
     const GOLDEN: [u64; 6] = [352_577, 969_976, 233_874, 344_111, 770_696, 288_581];
 }

@@ -1,12 +1,12 @@
-//! The causal chains of console requests, put together from the trace while it grows.
+//! Request traces: the causal chain of each console request, built incrementally from the trace.
 //!
-//! The chains of the last sixteen requests are kept. One is followed until it is known what became of
-//! the request, and for a few thousand records more; one that never became an entry, for a while.
-//! Trails are for showing alone: nothing in the world depends on them, and a reload forgets them.
+//! The last 16 requests are kept. A request is followed until its outcome is known, and then for a few thousand more
+//! records. A request that never became a log entry is followed for a limited time. Request traces are for display
+//! only: nothing in the world depends on them, and a reload discards them.
 //!
-//! An entry is an index and a term: a leader that lost its office may have written another one at
-//! the same index. The events of a server name indices alone, so its log is asked which entry it has.
-//! In an ensemble a zxid is never used again, and has the term 0 for as long as it can be committed.
+//! An entry is identified by index and term, because a deposed leader may have written another entry at the same index.
+//! Server events contain only indexes, so the term is looked up in the server's log. An ensemble never reuses a zxid,
+//! which has term 0 for as long as it can still be committed.
 
 use ordered::Map;
 use std::collections::VecDeque;
@@ -21,33 +21,33 @@ use crate::trace::{Record, TraceEvent};
 use crate::view::{Ending, Trail, TrailKind, TrailStep};
 
 const TRAILS_KEPT: usize = 16;
-/// Records looked at once it is known what became of the request.
+/// The number of records examined after the request's outcome is known.
 const AFTERWARDS_RECORDS: u32 = 4_000;
-/// Records looked at for a proposal that was lost on its way: it may still arrive.
+/// The number of records examined for a proposal that seems lost but may still arrive.
 const LOST_RECORDS: u32 = 100_000;
 
-/// The term of the entry that a server's log has at an index, if it has one there.
+/// Looks up the term of a server's log entry at an index.
 pub(crate) type TermOf<'a> = &'a dyn Fn(Node, u64) -> Option<u64>;
-/// How far the compactions of a server have come.
+/// Looks up a server's compaction progress.
 pub(crate) type CompactionsOf<'a> = &'a dyn Fn(Node) -> Compactions;
 
-/// See the module's head.
+/// The traces of recent console requests.
 #[derive(Clone, Debug, Default)]
 pub struct Trails {
     trails: VecDeque<Arc<Growing>>,
 }
 
-/// A chain and what is needed to make it longer.
+/// A request trace, with the state needed to extend it.
 #[derive(Clone, Debug)]
 struct Growing {
     trail: Trail,
-    /// The id that travels in the entry.
+    /// The proposal ID stored in the entry.
     proposal: Option<u64>,
-    /// Answers of peers under way that acknowledge the entry.
+    /// In-flight peer responses that acknowledge the entry.
     acknowledging: Map<u64, Node>,
-    /// Of an ensemble, the servers whose disks do not count; `None` of other clusters.
+    /// An ensemble's observers, which do not count toward a quorum. `None` for other clusters.
     observers: Option<Vec<Node>>,
-    /// Records that are still looked at, once the client waits no longer.
+    /// The number of records left to examine after the client has stopped waiting.
     left: u32,
 }
 
@@ -83,12 +83,12 @@ impl Trails {
         }));
     }
 
-    /// Whether no request came from the console yet.
+    /// Whether the console has sent no request yet.
     pub(crate) fn is_empty(&self) -> bool {
         self.trails.is_empty()
     }
 
-    /// The entries that a server wrote, while there are proposals whose place in the log is unknown.
+    /// Returns the entries that a server wrote, if any proposal's log index is still unknown.
     pub(crate) fn to_look_at(&self, event: &ServerEvent) -> Option<Range<u64>> {
         let is_unplaced = |one: &Arc<Growing>| {
             one.left > 0 && one.proposal.is_some() && one.trail.index.is_none()
@@ -106,7 +106,7 @@ impl Trails {
         }
     }
 
-    /// Proposals became entries of a log.
+    /// Records the log entries that proposals became.
     pub(crate) fn place(&mut self, found: &[Proposed]) {
         for growing in self.trails.iter_mut().filter(|growing| growing.trail.index.is_none()) {
             let is_its = |one: &&Proposed| growing.proposal == Some(one.proposal);
@@ -130,17 +130,17 @@ impl Trails {
         }
     }
 
-    /// The chain of a request.
+    /// Returns the trace of a request.
     pub fn of(&self, request: u64) -> Option<&Trail> {
         self.trails.iter().map(|growing| &growing.trail).find(|trail| trail.request == request)
     }
 
-    /// All that are kept, the oldest first.
+    /// Returns all stored traces, oldest first.
     pub fn all(&self) -> impl Iterator<Item = &Trail> {
         self.trails.iter().map(|growing| &growing.trail)
     }
 
-    /// The chain of the last request.
+    /// Returns the trace of the latest request.
     pub fn last(&self) -> Option<&Trail> {
         self.trails.back().map(|growing| &growing.trail)
     }
@@ -226,7 +226,7 @@ impl Growing {
             LogStep::Committed(index) if *index >= mine => {
                 self.add_once(record, node, TrailKind::Committed, None);
             }
-            // A member of an ensemble that leaves its role applies its whole log, which proves nothing.
+            // An ensemble member applies its whole log when it leaves its role, so this does not imply a commit.
             LogStep::Applied { .. } if self.observers.is_some() && !self.trail.is_committed() => {}
             LogStep::Applied { index, revision } if *index == mine => {
                 self.trail.revision = Some(*revision);
@@ -270,14 +270,14 @@ impl Growing {
         self.trail.index.zip(self.trail.term)
     }
 
-    /// The server whose compaction is followed, the first that applied it, and the revision.
+    /// Returns the first server that applied the compaction, which the trace follows, and the revision.
     fn compacting(&self) -> Option<(Node, i64)> {
         let revision = self.trail.compacts?;
         let applied = self.trail.steps.iter().find(|step| step.kind == TrailKind::Applied)?;
         Some((applied.node?, revision))
     }
 
-    /// No event tells of what a compaction does between its batches, so the server is asked.
+    /// Polls the server, because a compaction produces no events between its batches.
     fn look_at_compaction(&mut self, record: &Record, compactions_of: CompactionsOf<'_>) {
         let Some((node, revision)) = self.compacting() else { return };
         if self.has(node, TrailKind::Finished, None) {
@@ -294,7 +294,7 @@ impl Growing {
         }
     }
 
-    /// An entry is followed without end until it is committed or overwritten.
+    /// Counts down the remaining records. An entry is followed indefinitely until it is committed or overwritten.
     fn count_down(&mut self) {
         let Some(ending) = self.trail.ending() else { return };
         if ending != Ending::Unknown || self.trail.kind != RequestKind::Write {

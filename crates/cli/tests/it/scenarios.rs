@@ -124,7 +124,11 @@ fn a_run_whose_expectation_fails_ends_with_1_and_says_what_was_found() {
     let path = scenario("fails.scn", "2s put a 1\n3s expect value a 2");
     let output = quorarium(&["run", &path]);
     assert_eq!(code(&output), 1);
-    assert!(out(&output).contains("✗ line 3: expect value a 2: it is \"1\""), "{}", out(&output));
+    assert!(
+        out(&output).contains("✗ line 3: expect value a 2: the value is \"1\""),
+        "{}",
+        out(&output)
+    );
 }
 
 #[test]

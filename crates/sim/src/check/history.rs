@@ -1,7 +1,7 @@
-//! What clients did and saw, for the search of an order that explains it all.
+//! Records the history of client operations for the linearizability check.
 //!
-//! An engine's checks tell it what is asked and how that ended, and translate commands and answers into what
-//! the [search](super::linearizability) takes.
+//! An engine's checker reports each request and its outcome. It also translates commands and responses into the input
+//! of the [search](super::linearizability).
 
 use std::sync::Arc;
 
@@ -14,34 +14,34 @@ use crate::engine::Command;
 use crate::machine::{Answer, Certainty};
 use crate::scenario::Node;
 
-/// Operations that are remembered; a longer history is not searched.
+/// The maximum number of recorded operations. A longer history is not searched.
 const OPERATIONS_MAX: usize = 50_000;
 
-/// What a search at the end of a run may use: well below a second.
+/// Limits for the search at the end of a run. They keep it well below one second.
 const BOUNDS: Bounds = Bounds { bytes: 16 << 20, steps: 300_000 };
 
-/// What a client did.
+/// A recorded client operation.
 #[derive(Clone, Debug)]
 pub(crate) struct Did {
     pub(crate) request: u64,
     pub(crate) command: Arc<Command>,
-    /// When it was invoked, by a clock that only orders.
+    /// The invocation time, on a logical clock.
     pub(crate) invoked: u64,
     end: End,
 }
 
 impl Did {
-    /// What its client was answered.
+    /// Returns the response that the client received.
     pub(crate) fn answer(&self) -> Option<&Answer> {
         if let End::Returned { answer, .. } = &self.end { Some(answer) } else { None }
     }
 
-    /// Whether it may have happened.
+    /// Whether the operation may have taken effect.
     pub(crate) fn may_have_happened(&self) -> bool {
         !matches!(self.end, End::NotDone)
     }
 
-    /// When it returned, by the same clock.
+    /// Returns the completion time, on the logical clock.
     pub(crate) fn returned(&self) -> Option<u64> {
         match self.end {
             End::NotDone | End::Open => None,
@@ -52,37 +52,37 @@ impl Did {
 
 #[derive(Clone, Debug)]
 enum End {
-    /// Not yet, or nobody knows.
+    /// Still in flight, or the outcome is unknown.
     Open,
-    /// It did not happen.
+    /// The operation did not take effect.
     NotDone,
-    /// It returned this.
+    /// The operation completed with this response.
     Returned { at: u64, answer: Answer, moment: Moment },
 }
 
-/// When a client had its answer, and of whom.
+/// When a client received its response, and from which server.
 #[derive(Clone, Copy, Debug)]
 struct Moment {
-    /// The event and its time.
+    /// The event number and its virtual time.
     at: (u64, u64),
     node: Node,
 }
 
-/// See the module's head.
+/// The client operations of a run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
     operations: SharedList<Did>,
-    /// Places of operations by their requests.
+    /// Maps request IDs to operation indexes.
     places: SharedMap<u64, usize>,
-    /// Orders invocations and returns.
+    /// The logical clock that orders invocations and returns.
     clock: u64,
     left_out: u64,
-    /// There was a history before this one.
+    /// Whether this history continues an earlier, unrecorded history.
     goes_on: bool,
 }
 
 impl History {
-    /// A client asks; the engine knows what can be searched.
+    /// Records a request if `is_searched` accepts its command.
     pub(crate) fn asked(&mut self, asked: &Asked<'_>, is_searched: fn(&Command) -> bool) {
         self.clock += 1;
         if let Some(place) = asked.retry_of.and_then(|first| self.places.get(&first).copied()) {
@@ -96,7 +96,7 @@ impl History {
             return;
         }
         if self.left_out > 0 || self.operations.len() == OPERATIONS_MAX {
-            // A part of it shows nothing.
+            // A partial history proves nothing.
             (self.operations, self.places) = (SharedList::new(), SharedMap::new());
             self.left_out += 1;
             return;
@@ -110,7 +110,7 @@ impl History {
         });
     }
 
-    /// A request of a client ended.
+    /// Records the outcome of a request.
     pub(crate) fn ended(&mut self, node: Node, request: u64, answer: &Answer, found: &Found) {
         self.clock += 1;
         let moment = Moment { at: (found.event, found.now_ns), node };
@@ -125,12 +125,12 @@ impl History {
         };
     }
 
-    /// What is there at the beginning may be anything.
+    /// Marks the initial state as unknown.
     pub(crate) fn goes_on(&mut self) {
         self.goes_on = true;
     }
 
-    /// Searches an order, with what was done as the engine translates it.
+    /// Searches for a linearization, using the engine's translation of each operation.
     pub(crate) fn decide(
         &self,
         found: &mut Found,
@@ -151,14 +151,14 @@ impl History {
             Verdict::Unknown(why) => found.undecided(promise, why),
             Verdict::Broken(_) if self.goes_on => {
                 let why = say!(
-                    "no order explains all answers; a lease of before this world was resumed may"
+                    "no operation order explains all responses, possibly because of a lease from before the resume"
                 );
                 found.undecided(promise, why);
             }
             Verdict::Broken(window) => {
                 let detail = say!(
-                    "no order of operations explains what request {} got; the shortest part of \
-                     the history without one has {} operations",
+                    "no operation order explains the response to request {}; the shortest failing part of the \
+                     history has {} operations",
                     window.last,
                     window.operations.len()
                 );
@@ -166,7 +166,7 @@ impl History {
                 let nodes: Set<Node> =
                     window.operations.iter().filter_map(moment).map(|one| one.node).collect();
                 let nodes: Vec<Node> = nodes.iter().copied().collect();
-                // It was broken when the last of them returned.
+                // Report the violation at the time when the last operation returned.
                 let at = moment(&window.last).map_or((found.event, found.now_ns), |last| last.at);
                 found.broken_at(at, promise, &nodes, 0, &window.operations, detail);
             }

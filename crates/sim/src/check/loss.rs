@@ -1,7 +1,7 @@
-//! Acknowledged writes that a fault has destroyed.
+//! Tracks acknowledged writes that a fault has destroyed.
 //!
-//! Real clusters do not survive some faults, such as a wiped disk. A write that is lost after one is reported with that
-//! fault as its cause, and W1 is inconclusive from then on. A write that is lost without such a fault violates W1.
+//! Real clusters do not survive some faults, such as a wiped disk. A write that is lost after such a fault is reported
+//! with the fault as its cause, and W1 is inconclusive from then on. Any other lost write violates W1.
 
 use bytes::Bytes;
 use ordered::SharedList;
@@ -13,21 +13,21 @@ use crate::view::excerpt;
 
 /// At least this many of the latest acknowledged writes are remembered.
 const REMEMBERED: usize = 2_000;
-/// Writes that a report names.
+/// The maximum number of writes listed in a report.
 const NAMED: usize = 3;
-/// The latest faults that a cause names.
+/// The maximum number of recent faults listed as the cause.
 const CAUSES: usize = 3;
-/// Reports that are kept.
+/// The maximum number of stored reports.
 const LOSSES_MAX: usize = 16;
 
 /// Acknowledged writes that were found to be lost at one event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Loss {
-    /// The event.
+    /// The event number.
     pub event: u64,
-    /// Its virtual time.
+    /// The virtual time of the event.
     pub virtual_ns: u64,
-    /// The server that leads without the writes.
+    /// The server that became leader without the writes.
     pub node: Node,
     /// The faults that explain the loss.
     pub cause: Phrase,
@@ -35,17 +35,17 @@ pub struct Loss {
     pub count: usize,
     /// The first few writes, such as `create /a`.
     pub writes: Vec<String>,
-    /// All of this as one sentence.
+    /// A one-sentence summary.
     pub detail: Phrase,
 }
 
-/// A write whose client was told that it succeeded.
+/// A write that was acknowledged to its client.
 #[derive(Clone, Debug)]
 pub(crate) struct Acknowledged {
-    /// Its log index or zxid.
+    /// The log index or zxid.
     pub(crate) index: u64,
     pub(crate) verb: &'static str,
-    /// Its first key or path; empty if it has none.
+    /// The first key or path, or empty if there is none.
     pub(crate) key: Bytes,
 }
 
@@ -73,7 +73,7 @@ impl Found {
         acknowledged.push_back(write);
     }
 
-    /// Notes a fault that may destroy acknowledged writes.
+    /// Records a fault that may destroy acknowledged writes.
     pub(crate) fn may_lose_writes(&mut self, cause: Phrase) {
         let causes = &mut self.losses.causes;
         causes.retain(|known| *known != cause);
@@ -97,7 +97,8 @@ impl Found {
         (!causes.is_empty()).then(|| Phrase::list(causes.iter().cloned()))
     }
 
-    /// `node` leads without the entries for which `is_lost` is true. Reports the acknowledged ones if a fault explains it.
+    /// Called when `node` is leader without the entries that match `is_lost`. Reports the acknowledged writes among
+    /// them if a fault explains the loss.
     #[cold]
     pub(crate) fn entries_lost(&mut self, node: Node, is_lost: &dyn Fn(u64) -> bool) {
         let Some(cause) = self.loss_cause() else { return };
@@ -116,7 +117,9 @@ impl Found {
             }
             _ => say!("{named} and {more} more"),
         };
-        let detail = say!("{cause}, and then {node} leads without acknowledged writes: {list}");
+        let detail = say!(
+            "{cause}, and then {node} became leader without these acknowledged writes: {list}"
+        );
         self.losses.acknowledged = all.iter().filter(|one| !is_lost(one.index)).cloned().collect();
         self.set_undecided(Promise::W1, detail.clone());
         if self.losses.reported.len() < LOSSES_MAX {
@@ -168,7 +171,7 @@ mod tests {
         let [loss] = found.losses() else { panic!("{:?}", found.losses()) };
         assert_eq!(
             loss.detail,
-            "the disk of n2 was wiped, and then n1 leads without acknowledged writes: `put k5`, `put k6`, \
+            "the disk of n2 was wiped, and then n1 became leader without these acknowledged writes: `put k5`, `put k6`, \
              `put k7` and 2 more"
         );
     }

@@ -1,20 +1,20 @@
-//! The cluster's promises, looked at after every event.
+//! Invariant checking, shared by all engines. Invariants are checked after every event.
 //!
 //! ```text
-//! world ─→ Judge    an engine's own checks: they see everything that the world does (steps of servers,
-//!            ↓      syncs, power cuts, what clients asked and got), and never change the run
-//!          Found    violations, and how often each promise was looked at
+//! world ─→ Judge    an engine's checker: observes server steps, syncs, power cuts, requests and responses,
+//!            ↓      and never changes the run
+//!          Found    violations, and how often each invariant was exercised
 //! ```
 //!
-//! What every engine's checks can use is here: the table of [promises](PROMISES), what was [found](Found), the
-//! search for an order that explains [what clients saw](linearizability).
+//! This module has the table of [invariants](PROMISES), the [results](Found), and the [linearizability
+//! checker](linearizability).
 //!
-//! A check that saw nothing does not hold: its promise is *unknown*. What a check needs beyond its
-//! bounds (a history that is too long to search) makes it unknown too, with the reason.
+//! An invariant that was never exercised is *unknown*; it does not hold. An invariant is also unknown, with a reason,
+//! if its check exceeds a bound, as with a history that is too long to search.
 //!
-//! A world that was resumed begins with empty checks: what happened before is not looked at again, and
-//! what cannot be judged without it is unknown from then on. The world that was never away knows
-//! more; so no verdict is a part of the run, and none enters its fingerprint.
+//! A resumed world starts with an empty checker. Earlier events are not checked again, and invariants that depend on
+//! them are unknown from then on. Results can therefore differ from those of an uninterrupted world, so they are not
+//! part of the run and never enter its fingerprint.
 
 mod history;
 pub mod linearizability;
@@ -39,32 +39,31 @@ use crate::engine::{Command, Message, WatchAnswer};
 use crate::machine::{Answer, Effects, Excuse, Fatal, Input, Machine};
 use crate::scenario::{Fault, FaultNames, Node};
 
-/// Election timeouts after which a quorum must have made progress. An election that fails is held
-/// again after at most two of them.
+/// The number of election timeouts within which a quorum must make progress. A failed election is retried after at most
+/// two timeouts.
 pub(crate) const PATIENCE_ELECTIONS: u64 = 12;
 
-/// An engine's checks, as the world sees them. It tells them of one kind of thing each time; what they do not
-/// care for they leave out.
+/// An engine's invariant checker. The world calls one hook per kind of event, and the default hooks do nothing.
 pub trait Judge {
-    /// What was found so far.
+    /// Returns the results so far.
     fn found(&self) -> &Found;
 
-    /// The same, to report to.
+    /// Returns the results, for reporting to them.
     fn found_mut(&mut self) -> &mut Found;
 
-    /// The promises that they hold a cluster to, in the order of the table.
+    /// Returns the invariants that this checker covers, in table order.
     fn promises(&self) -> Vec<Promise>;
 
-    /// The world was away, with these faults in play before.
+    /// The world was resumed. `_drawn` lists the faults injected before that.
     fn resumed(&mut self, _drawn: &FaultNames) {}
 
     /// The cluster began with an empty store and [given logs](crate::scenario::GivenLog).
     fn begun_with_logs(&mut self) {}
 
-    /// Remember fewer entries than usual.
+    /// Limits the number of remembered log entries.
     fn remember_entries(&mut self, _entries: u64) {}
 
-    /// Everything from now on belongs to this event.
+    /// Attributes all following reports to this event.
     fn begin_event(&mut self, event: u64, now_ns: u64) {
         let found = self.found_mut();
         (found.event, found.now_ns) = (event, now_ns);
@@ -72,93 +71,91 @@ pub trait Judge {
 
     // ---- machines ----
 
-    /// A process starts.
+    /// A server process started.
     fn booted(&mut self, _: &Machine) {}
 
-    /// A disk made something durable, or failed to.
+    /// An fsync succeeded or failed.
     fn synced(&mut self, _: &Machine, _succeeded: bool) {}
 
-    /// The process ended by itself.
+    /// A server process exited on its own.
     fn died(&mut self, _: &Machine, _: &Fatal) {}
 
-    /// It did not come as far as its disk.
+    /// A server refused to start before it accessed its disk.
     fn refused(&mut self, _: &Machine, _: &Fatal) {}
 
-    /// The power went.
+    /// A machine lost power.
     fn power_cut(&mut self, _: Node) {}
 
-    /// Something was done to a disk that its server need not survive.
+    /// A disk fault was injected that the server is not required to survive.
     fn excuse(&mut self, _: Node, _: Excuse) {}
 
-    /// Its disk works again.
+    /// A server's disk was repaired.
     fn mended(&mut self, _: Node) {}
 
-    /// Its disk was replaced by an empty one.
+    /// A server's disk was replaced by an empty disk.
     fn wiped(&mut self, _: Node) {}
 
-    /// A fault strikes or ends while this server leads.
+    /// A fault was injected or cleared while `_leader` was the leader.
     fn struck(&mut self, _: &Fault, _leader: Option<Node>) {}
 
     /// A server is about to process an input. It may exit or lose power before the step ends.
     fn before_step(&mut self, _: Node, _: &Input) {}
 
-    /// A server did what an input made it do.
+    /// A server processed an input.
     fn after_step(&mut self, _: &Machine, _: &Effects) {}
 
-    /// A message arrived and its receiver has taken it.
+    /// A message was delivered and its receiver has processed it.
     fn received(&mut self, _from: Node, _to: Node, _: &Message) {}
 
-    /// The servers that are left alone; whether they are a quorum is for the checks to find out.
+    /// Reports the servers that no fault currently affects. The checker decides whether they form a quorum.
     fn look_at_quorum(&mut self, _: LeftAlone) {}
 
     // ---- clients ----
 
-    /// A client asks.
+    /// A client sent a request.
     fn asked(&mut self, _: &Asked<'_>) {}
 
-    /// A server answers a request that its client still waits for.
+    /// A server responded to a request that its client is still waiting for.
     fn answered(&mut self, _: Node, _request: u64, _: &Command, _: &Answer) {}
 
-    /// The client has its answer, or gave up.
+    /// A client received its response or gave up.
     fn ended(&mut self, _: &Operation, _: &Answer) {}
 
-    /// A client opens a watch stream.
+    /// A client opened a watch stream.
     fn watch_opened(&mut self, _: WatchOpened<'_>) {}
 
-    /// It closes one.
+    /// A client closed a watch stream.
     fn watch_closed(&mut self, _stream: u64) {}
 
-    /// It hears something on one.
+    /// A client received a response on a watch stream.
     fn watch_heard(&mut self, _stream: u64, _: &WatchAnswer) {}
 
-    /// The run is at its end; it may be told so again.
+    /// The run has ended. May be called more than once.
     fn finish(&mut self, _: &[Machine]) {}
 
-    // ---- what a world asks ----
+    // ---- queries from the world ----
 
-    /// Whether an order explains what clients saw so far.
+    /// Checks that the client history so far is linearizable.
     fn linearizable(&self) -> Result<(), Phrase> {
-        Err(say!("nobody looks at this"))
+        Err(say!("not checked"))
     }
 
-    /// The term of the entry that a server's log has at an index; of one that is down, had last.
+    /// Returns the term of a server's log entry at an index. Uses the last known log if the server is down.
     fn term_of(&self, _: Node, _index: u64) -> Option<u64> {
         None
     }
 
-    /// Whether what a client asked for is committed and changed a key.
+    /// Whether a request was committed and changed a key.
     fn took_effect(&self, _request: u64) -> bool {
         false
     }
 
-    /// Whether it is up to these servers alone who leads. Some of them (`hasty`) campaign without asking
-    /// first.
+    /// Whether only these servers determine the leader. The servers in `_hasty` campaign without pre-vote.
     fn is_on_its_own(&self, _quorum: &[Node], _hasty: &[Node]) -> bool {
         true
     }
 
-    /// Whether there can be no leader any more, since all that run would need the vote of a member that was
-    /// removed.
+    /// Whether no leader can be elected because every running server would need the vote of a removed member.
     fn needs_removed_member(&self) -> bool {
         false
     }

@@ -1,4 +1,4 @@
-//! Recent faults and starts of servers, for reports of their deaths.
+//! Records recent faults and server startups, for reports about unexpected exits.
 
 use std::collections::VecDeque;
 
@@ -6,18 +6,18 @@ use phrase::{Phrase, say};
 
 use crate::scenario::{Node, Target, print_time};
 
-/// Faults and starts that are remembered.
+/// The maximum number of remembered events.
 const KEPT: usize = 64;
-/// The most that a report has of one server.
+/// The maximum number of events in a report about one server.
 const REPORTED: usize = 5;
 
-/// One of them.
+/// A fault or a startup.
 #[derive(Clone, Debug)]
 struct Event {
     at_ns: u64,
     /// The scenario line of a fault, or `start 2 of n1`.
     what: Phrase,
-    /// The servers that it names.
+    /// The servers that the event targets.
     targets: Vec<Target>,
     /// The leader at that time.
     leader: Option<Node>,
@@ -33,7 +33,7 @@ impl Event {
     }
 }
 
-/// See the module's head; the oldest first.
+/// Recent events, oldest first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Past(VecDeque<Event>);
 
@@ -51,7 +51,7 @@ impl Past {
         self.0.push_back(Event { at_ns, what, targets, leader });
     }
 
-    /// The last events that concern a server: `crash n2 torn at 3s, start 2 of n2 at 4s`.
+    /// Lists the latest events for a server: `crash n2 torn at 3s, start 2 of n2 at 4s`.
     pub(crate) fn of(&self, node: Node) -> Phrase {
         let its = self.0.iter().rev().filter(|event| event.concerns(node)).take(REPORTED);
         let mut texts: Vec<Phrase> =

@@ -1,47 +1,47 @@
-//! What checks are told of clients and quorums.
+//! The data about clients and quorums that the world passes to a checker.
 
 use std::sync::Arc;
 
 use crate::engine::{Command, Watch};
 use crate::scenario::Node;
 
-/// The servers of the quorum that is left alone, if there is one.
+/// The servers that no fault currently affects, which may form a quorum.
 pub struct LeftAlone {
-    /// They.
+    /// The unaffected servers.
     pub quorum: Vec<Node>,
-    /// Whether each of them hears each other one, and not only the leader.
+    /// Whether all of these servers can reach each other, not just the leader.
     pub is_clique: bool,
-    /// Whether no server, also outside of it, can depose a leader that it hears.
+    /// Whether no server, inside or outside the quorum, can depose a leader that it can reach.
     pub keeps_leader: bool,
-    /// How long it may take to make progress.
+    /// The time within which the quorum must make progress.
     pub patience_ns: u64,
 }
 
-/// A request on its way.
+/// A request that a client has just sent.
 pub struct Asked<'a> {
-    /// Its id.
+    /// The request ID.
     pub request: u64,
-    /// Whose it is.
+    /// The client number.
     pub client: u32,
-    /// The first request of the operation, if this one asks again.
+    /// The operation's first request, if this request is a retry.
     pub retry_of: Option<u64>,
-    /// What is asked.
+    /// The command in the request.
     pub command: &'a Arc<Command>,
 }
 
-/// A watch that is opened.
+/// A watch stream that a client has just opened.
 #[derive(Clone, Copy)]
 pub struct WatchOpened<'a> {
-    /// The watch.
+    /// The watcher number.
     pub watcher: u64,
-    /// Whose it is.
+    /// The client number.
     pub client: u32,
-    /// The new stream.
+    /// The number of the new stream.
     pub stream: u64,
-    /// The server.
+    /// The server that the stream connects to.
     pub node: Node,
-    /// What the client wants to hear of.
+    /// The watch request.
     pub watch: &'a Watch,
-    /// The first revision that it wants; 0 for whatever comes next.
+    /// The start revision, or 0 to start at the next change.
     pub from_revision: i64,
 }

@@ -1,4 +1,4 @@
-//! What was found: broken promises, and which promises were looked at.
+//! The results of invariant checking: violations, and how often each invariant was exercised.
 
 use phrase::{Phrase, say};
 use serde::{Deserialize, Serialize};
@@ -7,63 +7,63 @@ use super::loss::Losses;
 use super::promise::{PROMISES, Promise};
 use crate::scenario::Node;
 
-/// Violations of one promise that are kept; later ones are only counted.
+/// The number of violations stored per invariant. Later violations are only counted.
 const KEPT_A_PROMISE: u64 = 4;
 
-/// A broken promise.
+/// A violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
-    /// Which one.
+    /// The violated invariant.
     pub promise: Promise,
-    /// The event that broke it.
+    /// The number of the event that caused the violation.
     pub event: u64,
-    /// Its virtual time.
+    /// The virtual time of that event.
     pub virtual_ns: u64,
     /// The servers involved.
     pub nodes: Vec<Node>,
-    /// Client requests involved, by id.
+    /// The IDs of the client requests involved.
     pub requests: Vec<u64>,
-    /// The entry of the log involved; 0 for none.
+    /// The index of the log entry involved, or 0.
     pub index: u64,
-    /// Its term, in the log of the first of the servers that has it; 0 if none does.
+    /// The entry's term on the first involved server that has it, or 0 if none does.
     pub term: u64,
-    /// The revision involved; 0 for none.
+    /// The revision involved, or 0.
     pub revision: i64,
-    /// Where the servers involved wrote that entry, as far as they did, or the term and vote.
+    /// Where the involved servers wrote that entry, or the term and vote, to disk.
     pub records: Vec<RecordPlace>,
-    /// What was found, in words.
+    /// A description of the violation.
     pub detail: Phrase,
 }
 
-/// Where a server wrote an entry: bytes of a file of its log, which may have other records too.
+/// The byte range of a log file to which a server wrote an entry. The range may contain other records too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordPlace {
-    /// Which server.
+    /// The server that wrote the bytes.
     pub node: Node,
-    /// The file, absolute on its disk.
+    /// The absolute path on the server's disk.
     pub file: String,
-    /// The first byte.
+    /// The offset of the first byte.
     pub offset: u64,
-    /// Bytes that were written at once.
+    /// The length of the write, in bytes.
     pub length: u64,
 }
 
-/// How a promise stands.
+/// The status of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
-    /// It was looked at so often and never broken.
+    /// The invariant was exercised and never violated.
     Holds {
-        /// Times that there was something to look at.
+        /// How many times it was exercised.
         looked: u64,
     },
-    /// It was broken so often.
+    /// The invariant was violated.
     Broken {
-        /// Times.
+        /// The number of violations.
         times: u64,
     },
-    /// It is not known whether it was kept.
+    /// The invariant was not exercised, or the check was inconclusive.
     Unknown {
-        /// Why.
+        /// The reason, for display.
         why: Phrase,
     },
 }
@@ -75,11 +75,11 @@ struct Tally {
     undecided: Option<Phrase>,
 }
 
-/// Everything that checks found so far.
+/// All results of a checker so far.
 #[derive(Clone, Debug)]
 pub struct Found {
     violations: Vec<Violation>,
-    /// Violations of which it was found out what they involve.
+    /// The number of violations whose details `explain` has filled in.
     explained: usize,
     tallies: Vec<Tally>,
     pub(super) losses: Losses,
@@ -94,13 +94,13 @@ impl Found {
         Found { violations: Vec::new(), explained: 0, tallies, losses, event: 0, now_ns: 0 }
     }
 
-    /// There was something to look at, and the promise held.
+    /// Records that the invariant was exercised and held.
     pub(crate) fn looked(&mut self, promise: Promise) {
         let tally = &mut self.tallies[promise.place()];
         tally.looked += u64::from(tally.undecided.is_none());
     }
 
-    /// The promise was looked at: it held, or the detail says what was the case instead.
+    /// Records that the invariant was exercised. If it does not hold, records a violation with `detail`.
     pub(crate) fn look(
         &mut self,
         promise: Promise,
@@ -116,7 +116,7 @@ impl Found {
         }
     }
 
-    /// Cold, so that the words for it lie apart from what runs after every event.
+    /// Records a violation. Cold, to keep message formatting out of the code that runs after every event.
     #[cold]
     pub(crate) fn broken(
         &mut self,
@@ -129,7 +129,7 @@ impl Found {
         self.broken_at((self.event, self.now_ns), promise, nodes, index, requests, detail);
     }
 
-    /// The promise was broken at an earlier event, at its time.
+    /// Records a violation that occurred at an earlier event.
     #[cold]
     pub(crate) fn broken_at(
         &mut self,
@@ -162,7 +162,7 @@ impl Found {
         });
     }
 
-    /// As `look`, for what happened at a revision.
+    /// Like `look`, and attaches a revision to the violation.
     pub(crate) fn look_at_revision(
         &mut self,
         promise: Promise,
@@ -178,7 +178,7 @@ impl Found {
         }
     }
 
-    /// As `look`, for what stands in a record that is no entry.
+    /// Like `look`, and attaches a WAL record that is not a log entry.
     pub(crate) fn look_at_record(
         &mut self,
         promise: Promise,
@@ -198,8 +198,8 @@ impl Found {
         self.explained < self.violations.len()
     }
 
-    /// Completes what new violations involve: the entry of a revision or of a request, the request
-    /// of an entry, and where the entry was written.
+    /// Fills in the details of new violations: the entry for a revision or request, the request for an entry, and the
+    /// entry's location on disk.
     #[cold]
     pub(crate) fn explain(&mut self, explain: &dyn Fn(&mut Violation)) {
         for violation in &mut self.violations[self.explained..] {
@@ -208,27 +208,27 @@ impl Found {
         self.explained = self.violations.len();
     }
 
-    /// Marks a promise as unknown for the rest of the run, whatever is found later.
+    /// Marks an invariant as inconclusive for the rest of the run. Later results are ignored.
     pub(crate) fn undecided(&mut self, promise: Promise, why: Phrase) {
         self.tallies[promise.place()].undecided.get_or_insert(why);
     }
 
-    /// As `undecided`, but replaces an earlier reason.
+    /// Like `undecided`, but replaces an earlier reason.
     pub(super) fn set_undecided(&mut self, promise: Promise, why: Phrase) {
         self.tallies[promise.place()].undecided = Some(why);
     }
 
-    /// Broken promises in the order in which they were found; of each promise the first few.
+    /// Returns the first few violations of each invariant, in the order in which they were found.
     pub fn violations(&self) -> &[Violation] {
         &self.violations
     }
 
-    /// Whether the promise was broken.
+    /// Whether the invariant was violated.
     pub fn is_broken(&self, promise: Promise) -> bool {
         self.tallies[promise.place()].broken > 0
     }
 
-    /// How a promise stands.
+    /// The status of an invariant.
     pub fn state(&self, promise: Promise) -> State {
         let Tally { looked, broken, undecided } = &self.tallies[promise.place()];
         match (broken, undecided, looked) {
@@ -239,7 +239,7 @@ impl Found {
         }
     }
 
-    /// Promises that there was something to look at for, kept or broken.
+    /// Returns the invariants that were exercised, whether or not they held.
     pub fn looked_at(&self) -> impl Iterator<Item = Promise> {
         let is_looked = |promise: &Promise| {
             let Tally { looked, broken, .. } = &self.tallies[promise.place()];
@@ -248,7 +248,7 @@ impl Found {
         PROMISES.iter().copied().filter(is_looked)
     }
 
-    /// Promises of which somebody should know that they were not decided, with the reason.
+    /// Returns the inconclusive invariants, each with the reason.
     pub fn undecided_ones(&self) -> impl Iterator<Item = (Promise, &Phrase)> {
         let reason = |promise: &Promise| {
             let tally = &self.tallies[promise.place()];

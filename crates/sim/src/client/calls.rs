@@ -1,7 +1,7 @@
-//! Counts the operations that external clients send on their streams, as ZooKeeper's clients do.
+//! Counts the operations that external clients send on their streams, as ZooKeeper clients do.
 //!
-//! These have no request id and no events of their own, so counting them changes no fingerprint. An operation without a
-//! response ends with its stream: a read has failed, and the outcome of a write is unknown.
+//! These operations have no request ID and no events of their own, so counting them changes no fingerprint. An
+//! operation without a response ends with its stream: a read has failed, and the outcome of a write is unknown.
 
 use ordered::Map;
 
@@ -26,7 +26,7 @@ impl Clients {
         self.operations.count(if has_succeeded { Outcome::Acknowledged } else { Outcome::Failed });
     }
 
-    /// The stream of a client has ended.
+    /// Ends a client's open operations when its stream ends.
     pub(super) fn end_calls(&mut self, client: u32) {
         if let Some(open) = self.calls.remove(&client) {
             self.operations.add(open);

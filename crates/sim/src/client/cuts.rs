@@ -1,25 +1,26 @@
-//! Which clients are cut off from which servers.
+//! Tracks which clients are isolated from which servers.
 //!
-//! The world enforces a cut for its own clients that have a name. For programs, whoever connects them does: their lines
-//! are what got through. The console and loads are never cut off. A reload ends all cuts, so no head has them.
+//! The world enforces isolation for named simulated clients. For external clients, the code that owns the connection
+//! enforces it, so a recording contains only the requests that got through. The console and workloads are never
+//! isolated. A reload ends all isolation, so it is not part of the saved metadata.
 
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::Node;
 
-/// The clients that a line means.
+/// The clients that a command selects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Who {
-    /// Every program, and every client with a name.
+    /// All external clients and all named clients.
     All,
-    /// One connection of a program.
+    /// One connection of an external client.
     Number(u32),
-    /// The client or program of this name.
+    /// The simulated or external client with this name.
     Name(String),
 }
 
 impl Who {
-    /// What a word means.
+    /// Parses a client selector.
     pub fn of(word: &str) -> Who {
         match word.parse() {
             Ok(number) => Who::Number(number),
@@ -29,7 +30,7 @@ impl Who {
     }
 }
 
-/// See the module's head.
+/// The client-server pairs that are disconnected.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientCuts(Vec<(Who, Node)>);
 

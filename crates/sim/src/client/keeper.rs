@@ -1,4 +1,4 @@
-//! What a client keeps alive by asking for it again and again, until it is gone: a lease of etcd's.
+//! Clients that periodically renew a resource until it is gone, such as etcd lease keep-alives.
 
 use ordered::Map;
 
@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use super::{Clients, Ended, Outcome};
 use crate::scenario::{MILLISECOND_NS, SECOND_NS};
 
-/// After a renewal that failed; etcd's client waits as long.
+/// The delay after a failed renewal, as in etcd's client.
 const RETRY_NS: u64 = 500 * MILLISECOND_NS;
 
-/// All that clients keep alive: by its number, who does it and when next.
+/// The resources being kept alive, by ID, each with its client and next renewal time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Keepers {
     kept: Map<i64, Keeper>,
@@ -23,14 +23,14 @@ struct Keeper {
 }
 
 impl Keepers {
-    /// When each is renewed next.
+    /// Returns each resource's next renewal time.
     pub(crate) fn turns(&self) -> impl Iterator<Item = (i64, u64)> {
         self.kept.iter().map(|(kept, keeper)| (*kept, keeper.next_ns))
     }
 }
 
 impl Clients {
-    /// Somebody keeps this alive from now on; gives the client's number.
+    /// Starts keeping a resource alive, and returns the client number.
     pub(crate) fn keep(&mut self, now_ns: u64, kept: i64) -> u32 {
         let client = self.take_numbers(1);
         let keeper = Keeper { client, next_ns: now_ns + RETRY_NS };
@@ -38,12 +38,12 @@ impl Clients {
         client
     }
 
-    /// Finds the client that still keeps it alive.
+    /// Returns the client that keeps the resource alive.
     pub(crate) fn keeper(&self, kept: i64) -> Option<u32> {
         self.keepers.kept.get(&kept).map(|keeper| keeper.client)
     }
 
-    /// A request ended; if it was a renewal, gives what of, and when that is renewed again.
+    /// Handles the end of a request. For a renewal, returns the resource and its next renewal time.
     pub(crate) fn keeper_ended(&mut self, now_ns: u64, ended: &Ended) -> Option<(i64, u64)> {
         let id = ended.operation.command.keeps_alive()?;
         let left_s = ended.answer.body.renewed_s();

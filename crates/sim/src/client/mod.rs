@@ -1,9 +1,8 @@
-//! Clients: the console and workloads. Every operation ends as acknowledged, failed or unknown.
+//! Simulated clients: the console and workloads. Every operation ends as acknowledged, failed or unknown.
 //!
-//! A request travels to its server and its reply back with the cluster's latency. A server that is
-//! not there refuses (failed); one that goes away with the request in hand leaves it unknown, as
-//! does a client's patience of [`PATIENCE_NS`]. Reads that did not come back are failed: they
-//! change nothing either way.
+//! Requests and responses travel with the cluster's latency. A request to a server that is down fails. The outcome is
+//! unknown if the server goes down while it holds the request, or if the client times out after [`PATIENCE_NS`]. A read
+//! without a response counts as failed, because it changes nothing either way.
 
 mod calls;
 mod cuts;
@@ -39,101 +38,101 @@ use crate::workload::{Shown, WorkloadHead, Workloads};
 pub const PATIENCE_NS: u64 = 5 * SECOND_NS;
 /// How long etcd's client waits before it repeats a request.
 const RETRY_NS: u64 = 25 * MILLISECOND_NS;
-/// The console's client number; loads count from 1.
+/// The console's client number. Workload clients are numbered from 1.
 pub const CONSOLE: u32 = 0;
-/// Ended operations that are kept: this many of all clients, and as many of the console.
+/// How many completed operations are kept, both for all clients together and for the console.
 const ENDED_KEPT: usize = 64;
 
-/// An operation.
+/// A client operation.
 #[derive(Clone, Debug)]
 pub struct Operation {
-    /// Request id, unique in a run.
+    /// The request ID, unique within a run.
     pub request: u64,
-    /// Whose.
+    /// The client number.
     pub client: u32,
-    /// The action that it came from; 0 for loads.
+    /// The action that started the operation, or 0 for a workload.
     pub action: u64,
-    /// The server that it goes to.
+    /// The destination server.
     pub node: Node,
-    /// What is asked.
+    /// The command to execute.
     pub command: Arc<Command>,
-    /// When it left the client.
+    /// When the client sent the request.
     pub started_ns: u64,
-    /// Where it is.
+    /// How far the operation has progressed.
     pub stage: Stage,
     pub(crate) timeout: Option<Key>,
-    /// The watcher that is its session, if that can move.
+    /// The watcher that represents the operation's session, if the session can move between servers.
     pub(crate) session: Option<u64>,
 }
 
-/// How far an operation has come.
+/// The progress of an operation.
 #[derive(Clone, Debug)]
 pub enum Stage {
-    /// In its client, until its session has a connection.
+    /// Queued in the client until its session has a connection.
     Waiting {
-        /// Whether that must be one to its own server.
+        /// Whether the connection must be to the operation's own server.
         is_named: bool,
     },
-    /// On its way to the server.
+    /// The request is in flight.
     Asking {
-        /// When it arrives.
+        /// The arrival time.
         arrives_ns: u64,
     },
-    /// The server has it.
+    /// The server is processing the request.
     AtServer,
-    /// The answer is on its way.
+    /// The response is in flight.
     Answering {
         /// When the server replied.
         sent_ns: u64,
-        /// When it arrives.
+        /// The arrival time.
         arrives_ns: u64,
-        /// What it says.
+        /// The server's response.
         answer: Arc<Answer>,
     },
 }
 
-/// An operation that ended.
+/// A completed operation.
 #[derive(Clone, Debug)]
 pub struct Ended {
-    /// The operation.
+    /// The operation as it was when it ended.
     pub operation: Operation,
-    /// When.
+    /// The virtual time at which it ended.
     pub at_ns: u64,
-    /// How.
+    /// Whether it took effect, as far as the client can tell.
     pub outcome: Outcome,
-    /// The server's answer, or what the client makes of having none.
+    /// The server's response, or the client's own error if there was none.
     pub answer: Arc<Answer>,
 }
 
 /// How an operation ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// It happened, and the client knows.
+    /// The client received a success response.
     Acknowledged,
-    /// It did not happen, and the client knows.
+    /// The operation definitely had no effect.
     Failed,
-    /// The client does not know.
+    /// The operation may or may not have taken effect.
     Unknown,
 }
 
-/// How operations ended so far.
+/// Counts of completed operations, by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Operations {
-    /// They happened.
+    /// Operations that succeeded.
     pub acknowledged: u64,
-    /// They did not.
+    /// Operations that had no effect.
     pub failed: u64,
-    /// Their outcome is unknown.
+    /// Operations with an unknown outcome.
     pub unknown: u64,
 }
 
-/// What goes into the head.
+/// The client state in the saved metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ClientsHead {
     position: u128,
     next_request: u64,
     next_client: u32,
-    /// Requests without an answer: id, and whether they are reads.
+    /// Requests without a response: the ID, and whether the request is a read.
     pending: Vec<(u64, bool)>,
     workloads: Vec<WorkloadHead>,
     operations: Operations,
@@ -144,7 +143,7 @@ pub(crate) struct ClientsHead {
     keepers: Keepers,
 }
 
-/// All clients.
+/// The state of all clients.
 #[derive(Clone, Debug)]
 pub struct Clients {
     nodes: u32,
@@ -153,10 +152,10 @@ pub struct Clients {
     next_request: u64,
     next_client: u32,
     pending: Map<u64, Operation>,
-    /// Requests of before a reload, which nobody will ever answer.
+    /// Requests from before a reload, which will never get a response.
     orphans: Vec<(u64, bool)>,
     ended: VecDeque<Arc<Ended>>,
-    /// Those of the console alone, so that loads do not push its answers out.
+    /// The console's completed operations, kept separately so that workloads do not evict them.
     console_ended: VecDeque<Arc<Ended>>,
     pub(crate) workloads: Workloads,
     operations: Operations,
@@ -166,15 +165,15 @@ pub struct Clients {
     streams: Streams,
     calls: Calls,
     pub(crate) cuts: ClientCuts,
-    /// Servers that asked another one in the place of a program, by request.
+    /// For each forwarded request, the server that forwarded it on behalf of an external client.
     homes: Map<u64, Node>,
-    /// What the console's watches received lately, oldest first: the revision and a digest of each change.
+    /// The changes that the console's watches received recently, oldest first, as revision and digest.
     received: VecDeque<(i64, u64)>,
     next_watcher: u64,
     next_stream: u64,
     /// When the last response on each watch stream arrives.
     stream_free_ns: Map<u64, u64>,
-    /// When the last request on each connection arrives: connections keep their order.
+    /// When the last request on each connection arrives. Connections preserve order.
     connection_free_ns: Map<(u32, Node), u64>,
 }
 
@@ -243,7 +242,7 @@ impl Clients {
         }
     }
 
-    /// Begins an operation; it arrives at its server at the stage's time.
+    /// Starts an operation. Its stage holds the time at which it reaches the server.
     pub(crate) fn begin(
         &mut self,
         now_ns: u64,
@@ -280,7 +279,7 @@ impl Clients {
         self.pending.get_or_insert_with(request, || operation)
     }
 
-    /// When what a client sends now reaches a server.
+    /// Returns when a request that a client sends now reaches the server.
     fn connection_arrival(&mut self, now_ns: u64, client: u32, node: Node) -> u64 {
         let travel_ns = self.travel_ns();
         let free_ns = self.connection_free_ns.get_or_default((client, node));
@@ -295,30 +294,30 @@ impl Clients {
         first
     }
 
-    /// All chance is that of another stretch from now on.
+    /// Switches all random streams to another stretch.
     pub(crate) fn reseed(&mut self, stretch: u32) {
         self.stream.move_to(stretch);
         self.workloads.reseed(stretch);
     }
 
-    /// What clients that share one draw from.
+    /// Returns the random stream that clients share.
     pub(crate) fn stream(&mut self) -> &mut Stream {
         &mut self.stream
     }
 
-    /// The next of these servers in turn.
+    /// Picks the next server, round robin.
     pub(crate) fn next_of(&mut self, up: &[Node]) -> Option<Node> {
         let place = self.turn.checked_rem(up.len() as u64)?;
         self.turn += 1;
         up.get(usize::try_from(place).ok()?).copied()
     }
 
-    /// How many operations of a client have no answer yet.
+    /// Returns the number of a client's operations that have no response yet.
     pub(crate) fn under_way(&self, client: u32) -> usize {
         self.pending.values().filter(|one| one.client == client).count()
     }
 
-    /// An operation that had ended so is tried again.
+    /// Records that an operation which ended with this outcome is being retried.
     pub(crate) fn goes_on(&mut self, ended: Outcome) {
         self.operations.goes_on(ended);
     }
@@ -327,16 +326,16 @@ impl Clients {
         self.stream.within(self.latency).max(1)
     }
 
-    /// The server has the request now.
+    /// Marks the request as received by its server.
     pub(crate) fn arrived(&mut self, request: u64) -> Option<&Operation> {
         let operation = self.pending.get_mut(&request)?;
         operation.stage = Stage::AtServer;
         Some(operation)
     }
 
-    /// The server answered; gives when the answer arrives, if anybody still waits for it.
+    /// Records the server's response. Returns its arrival time if the client is still waiting.
     pub(crate) fn answered(&mut self, now_ns: u64, request: u64, answer: Answer) -> Option<u64> {
-        // In a session it comes after all that was said there before.
+        // Within a session, the response follows all earlier messages.
         let stream = self.pending.get(&request).and_then(|one| self.stream_of(one));
         let arrives_ns = match stream {
             Some(stream) => self.stream_arrival(now_ns, stream),
@@ -348,8 +347,8 @@ impl Clients {
         Some(arrives_ns)
     }
 
-    /// An answer has arrived after which the console asks again, as its engine's own client does; gives when that
-    /// request arrives.
+    /// Retries a console request if the engine's real client would retry after this response. Returns the arrival time
+    /// of the retry.
     pub(crate) fn ask_again(&mut self, now_ns: u64, request: u64) -> Option<u64> {
         let operation = self.pending.get(&request)?;
         let Stage::Answering { answer, .. } = &operation.stage else { return None };
@@ -361,7 +360,7 @@ impl Clients {
         Some(arrives_ns)
     }
 
-    /// The answer has arrived.
+    /// Completes an operation whose response has arrived.
     pub(crate) fn take_answer(&mut self, now_ns: u64, request: u64) -> Option<Arc<Ended>> {
         let operation = self.pending.get(&request)?;
         let Stage::Answering { answer, .. } = &operation.stage else { return None };
@@ -370,7 +369,7 @@ impl Clients {
         Some(self.end(now_ns, request, outcome, answer))
     }
 
-    /// There will be no answer.
+    /// Completes an operation that will get no response.
     pub(crate) fn give_up(
         &mut self,
         now_ns: u64,
@@ -404,15 +403,15 @@ impl Clients {
         ended
     }
 
-    /// The server that has a request and has not answered it.
+    /// Returns the server that holds a request and has not responded yet.
     pub(crate) fn server_of(&self, request: u64) -> Option<Node> {
         let operation = self.pending.get(&request);
         let at_server = |operation: &&Operation| matches!(operation.stage, Stage::AtServer);
         operation.filter(at_server).map(|operation| operation.node)
     }
 
-    /// Requests that a server holds, in their order. In a session an answer on its way is lost with the connection,
-    /// as the events before it are.
+    /// Returns the requests that a server holds, in order. In a session, an in-flight response is lost with the
+    /// connection, like the events before it.
     pub(crate) fn held_by(&self, node: Node) -> Vec<u64> {
         let held = |operation: &&Operation| {
             operation.node == node
@@ -425,7 +424,7 @@ impl Clients {
         self.pending.values().filter(held).map(|operation| operation.request).collect()
     }
 
-    /// Everything under way is orphaned; gives each request with how it ended.
+    /// Abandons all pending operations, and returns each request with its outcome.
     pub(crate) fn orphan_all(&mut self) -> Vec<(u64, Outcome)> {
         self.cuts.clear();
         self.connection_free_ns.clear();
@@ -448,32 +447,32 @@ impl Clients {
         ended
     }
 
-    /// Who is cut off from which servers.
+    /// Returns which clients are isolated from which servers.
     pub fn cuts(&self) -> &ClientCuts {
         &self.cuts
     }
 
-    /// An operation without an answer.
+    /// Looks up a pending operation by request ID.
     pub fn pending(&self, request: u64) -> Option<&Operation> {
         self.pending.get(&request)
     }
 
-    /// All operations without an answer, oldest first.
+    /// Returns all pending operations, oldest first.
     pub fn all_pending(&self) -> impl ExactSizeIterator<Item = &Operation> {
         self.pending.values()
     }
 
-    /// Operations that ended lately, newest last.
+    /// Returns recently completed operations, newest last.
     pub fn ended(&self) -> impl DoubleEndedIterator<Item = &Arc<Ended>> {
         self.ended.iter()
     }
 
-    /// Operations of the console that ended lately, newest last.
+    /// Returns the console's recently completed operations, newest last.
     pub fn console_ended(&self) -> impl DoubleEndedIterator<Item = &Arc<Ended>> {
         self.console_ended.iter()
     }
 
-    /// As [`operations`](Self::operations) would be if nothing under way were answered any more.
+    /// Like [`operations`](Self::operations), but assumes that no pending operation gets a response.
     pub fn operations_at_end(&self) -> Operations {
         let mut operations = self.operations_with_calls();
         let pending = self.pending.values().map(|one| one.command.is_read());
@@ -483,18 +482,18 @@ impl Clients {
         operations
     }
 
-    /// Workloads that run.
+    /// Returns the running workloads.
     pub fn workloads(&self) -> impl Iterator<Item = Shown> {
         self.workloads.shown()
     }
 
-    /// The client that stands for this one in pictures: the first of its workload, the console for
-    /// whoever renews its leases.
+    /// Returns the client that represents this client in views: the first client of its workload, or the console for
+    /// the console's lease keep-alives.
     pub fn shown_as(&self, client: u32) -> u32 {
         self.workloads.first_of(client).unwrap_or(CONSOLE)
     }
 
-    /// The connections on which a program has sent something, each as client and server; and whether it is a stream.
+    /// Returns the connections that external clients have used: the client, the server, and whether it is a stream.
     pub(crate) fn programs(&self) -> impl Iterator<Item = (u32, Node, bool)> {
         let connections = self
             .connection_free_ns
@@ -503,7 +502,7 @@ impl Clients {
         connections.map(|(client, node)| (*client, *node, self.streams.contains_key(client)))
     }
 
-    /// How all operations so far ended.
+    /// Counts the completed operations by outcome.
     pub fn operations(&self) -> Operations {
         self.operations
     }
@@ -528,7 +527,7 @@ impl Operations {
         }
     }
 
-    /// An operation that had ended so far is tried again.
+    /// Stops counting an outcome, because the operation is being retried.
     fn goes_on(&mut self, ended: Outcome) {
         match ended {
             Outcome::Acknowledged => self.acknowledged -= 1,

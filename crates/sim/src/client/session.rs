@@ -1,4 +1,4 @@
-//! Sessions that move between the servers of an ensemble: the timers of a connection, and the requests that wait for one.
+//! Client state for sessions that move between the servers of an ensemble: connection timers and queued requests.
 //!
 //! The rules are in `world/session.rs`.
 
@@ -8,22 +8,22 @@ use super::{Clients, Operation, Stage, Watcher};
 use crate::engine::{Command, Watch, WatchAnswer};
 use crate::scenario::{Node, SECOND_NS};
 
-/// A server has at least this long to accept a session, however many there are.
+/// The minimum time that a server gets to accept a session, regardless of the number of servers.
 const CONNECT_NS_MIN: u64 = SECOND_NS;
 
-/// What a client knows of the time on its connection.
+/// A client's timers for its connection.
 #[derive(Clone, Copy, Debug, Default)]
 #[expect(clippy::struct_field_names, reason = "each name ends with its unit")]
 pub(crate) struct Timing {
-    /// The timeout of the session, once the server has accepted it.
+    /// The session timeout, once the server has accepted the session.
     pub(super) timeout_ns: Option<u64>,
     pub(super) sent_ns: u64,
     pub(super) heard_ns: u64,
-    /// When it looks at the time next.
+    /// When the client next checks its timers.
     pub(super) looks_ns: u64,
 }
 
-/// What a client does when it has looked at the time.
+/// What a client does after checking its timers.
 pub(crate) enum Duty {
     Nothing,
     Ping,
@@ -31,20 +31,20 @@ pub(crate) enum Duty {
 }
 
 impl Timing {
-    /// A connection begins.
+    /// Starts the timers for a new connection.
     pub(super) fn new(now_ns: u64) -> Timing {
         Timing { sent_ns: now_ns, heard_ns: now_ns, ..Timing::default() }
     }
 }
 
 impl Watcher {
-    /// Whether a server has accepted its session, and the connection is still there.
+    /// Whether a server has accepted the session and the connection is still open.
     pub fn is_connected(&self) -> bool {
         self.stream.is_some() && self.timing.timeout_ns.is_some()
     }
 
-    /// When the server has been silent for too long. As in ZooKeeper's Java client, the time of a session is shared
-    /// among the servers that may have to be tried.
+    /// Returns when the client gives up on a silent server. As in ZooKeeper's Java client, the session timeout is
+    /// divided among the servers that it may have to try.
     fn gives_up_ns(&self, servers: u32) -> u64 {
         let connect_ns = || (self.watch.timeout_ns() / u64::from(servers)).max(CONNECT_NS_MIN);
         let read_ns = self.timing.timeout_ns.map(|timeout_ns| timeout_ns * 2 / 3);
@@ -58,12 +58,12 @@ impl Watcher {
 }
 
 impl Clients {
-    /// The watcher that is a client's session.
+    /// Returns the watcher that represents a client's session.
     pub(crate) fn session_of(&self, client: u32, session: &Watch) -> Option<&Watcher> {
         self.watchers.values().rev().find(|one| one.is_in(client, Some(session)))
     }
 
-    /// Begins an operation that waits in its client.
+    /// Starts an operation that is queued in its client.
     pub(crate) fn begin_in_session(
         &mut self,
         now_ns: u64,
@@ -83,7 +83,7 @@ impl Clients {
         self.pending.values().filter(move |one| one.session == Some(watcher))
     }
 
-    /// These operations of a session are no part of it any more; gives their requests.
+    /// Detaches these operations from their session, and returns their request IDs.
     pub(crate) fn take_from_session(
         &mut self,
         watcher: u64,
@@ -97,7 +97,7 @@ impl Clients {
         own.filter(|one| is_one(one)).map(take).collect()
     }
 
-    /// An operation leaves on the connection of its session.
+    /// Sends an operation on its session's connection.
     pub(crate) fn send_in_session(
         &mut self,
         now_ns: u64,
@@ -110,7 +110,7 @@ impl Clients {
         operation
     }
 
-    /// Gives the server of a session, and when what its client sends now arrives there.
+    /// Returns a session's server, and the arrival time of a message sent now.
     fn send_on_connection(&mut self, now_ns: u64, watcher: u64) -> (Node, u64) {
         let one = self.watchers.get_mut(&watcher).expect("watchers are never removed");
         one.timing.sent_ns = now_ns;
@@ -118,7 +118,7 @@ impl Clients {
         (node, self.connection_arrival(now_ns, client, node))
     }
 
-    /// Something has arrived on a connection. Gives whether the server has accepted the session with it.
+    /// Handles a message on a connection. Returns whether the message accepted the session.
     pub(crate) fn heard_in_session(
         &mut self,
         now_ns: u64,
@@ -132,7 +132,7 @@ impl Clients {
         timeout_ns.is_some()
     }
 
-    /// A client's library takes a note for its next connection.
+    /// Stores state that the client library needs for its next connection.
     pub(crate) fn note(&mut self, stream: u64, note: &WatchAnswer) {
         if let Some(one) = self.listening_mut(stream)
             && let Some(watch) = one.watch.after(note)
@@ -141,14 +141,14 @@ impl Clients {
         }
     }
 
-    /// Decides when a client looks at the time next, if it has a connection.
+    /// Schedules the client's next timer check, if it has a connection.
     pub(crate) fn plan_look(&mut self, now_ns: u64, watcher: u64) -> Option<u64> {
         let one = self.watchers.get_mut(&watcher).filter(|one| one.stream.is_some())?;
         one.timing.looks_ns = one.gives_up_ns(self.nodes).min(one.pings_ns()).max(now_ns + 1);
         Some(one.timing.looks_ns)
     }
 
-    /// A client looks at the time; `None` if it has planned another look since.
+    /// Checks the client's timers. Returns `None` if the check was rescheduled.
     pub(crate) fn look(&mut self, now_ns: u64, watcher: u64) -> Option<Duty> {
         let is_due = |one: &&Watcher| one.stream.is_some() && one.timing.looks_ns == now_ns;
         let one = self.watchers.get(&watcher).filter(is_due)?;
@@ -162,7 +162,7 @@ impl Clients {
         })
     }
 
-    /// A session has no connection any more, and tries this server next.
+    /// Marks a session as disconnected, and sets the server to try next.
     pub(crate) fn turn_to(&mut self, watcher: u64, node: Node) {
         let Some(one) = self.watchers.get_mut(&watcher) else { return };
         one.node = node;
@@ -171,19 +171,19 @@ impl Clients {
         }
     }
 
-    /// The server after this one in every client's list.
+    /// Returns the next server in the list that all clients use.
     pub(crate) fn server_after(&self, node: Node) -> Node {
         Node(node.0 % self.nodes + 1)
     }
 }
 
 impl Operation {
-    /// Whether it has not left its client yet.
+    /// Whether the operation is still queued in its client.
     pub fn is_waiting(&self) -> bool {
         matches!(self.stage, Stage::Waiting { .. })
     }
 
-    /// The server for which it waits, if its line names one.
+    /// Returns the server that the operation waits for, if its command names one.
     pub(crate) fn waits_for(&self) -> Option<Node> {
         matches!(self.stage, Stage::Waiting { is_named: true }).then_some(self.node)
     }

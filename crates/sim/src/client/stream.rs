@@ -1,16 +1,17 @@
-//! Programs that speak the protocol themselves: their watch streams, one a client for as long as its server runs, and
-//! their requests that a server passes on to the leader.
+//! The streams of external clients, and their requests that a server forwards to the leader.
+//!
+//! Each client has at most one stream, which lasts as long as its server runs.
 
 use ordered::Map;
 
 use super::{Clients, Stage};
 use crate::scenario::Node;
 
-/// The stream of each client, and its server.
+/// Maps each client to its stream and server.
 pub(super) type Streams = Map<u32, (u64, Node)>;
 
 impl Clients {
-    /// The stream of a client, which begins with its first message, and when this one arrives.
+    /// Sends a message on a client's stream, opening the stream if needed. Returns the stream and the arrival time.
     pub(crate) fn say_on_stream(&mut self, now_ns: u64, client: u32, node: Node) -> (u64, u64) {
         let arrives_ns = self.connection_arrival(now_ns, client, node);
         if let Some((stream, _)) = self.streams.get(&client).filter(|(_, on)| *on == node) {
@@ -22,18 +23,18 @@ impl Clients {
         (stream, arrives_ns)
     }
 
-    /// When the last thing that a client has sent to a server arrives there.
+    /// Returns when a client's latest message arrives at a server.
     pub(crate) fn last_arrival_ns(&self, client: u32, node: Node) -> u64 {
         self.connection_free_ns.get(&(client, node)).copied().unwrap_or(0)
     }
 
-    /// The client of a stream, and the server.
+    /// Returns a stream's client and server.
     pub(crate) fn stream_owner(&self, stream: u64) -> Option<(u32, Node)> {
         let found = self.streams.iter().find(|(_, (one, _))| *one == stream);
         found.map(|(client, (_, node))| (*client, *node))
     }
 
-    /// Ends the stream of a client; gives it with its server.
+    /// Closes a client's stream, and returns the stream and its server.
     pub(crate) fn close_stream(&mut self, client: u32) -> Option<(u64, Node)> {
         let closed = self.streams.remove(&client)?;
         self.stream_free_ns.remove(&closed.0);
@@ -41,12 +42,12 @@ impl Clients {
         Some(closed)
     }
 
-    /// The streams of programs to a server.
+    /// Returns the streams from external clients to a server.
     pub(crate) fn streams_to(&self, node: Node) -> Vec<u64> {
         self.streams.values().filter(|(_, on)| *on == node).map(|(stream, _)| *stream).collect()
     }
 
-    /// A client is gone for good.
+    /// Removes the connections of a client that has disconnected permanently.
     pub(crate) fn forget_connections(&mut self, client: u32) {
         let own = self.connection_free_ns.keys().filter(|(one, _)| *one == client);
         let own: Vec<(u32, Node)> = own.copied().collect();
@@ -55,12 +56,12 @@ impl Clients {
         }
     }
 
-    /// The server to which a program sent a request that was passed on since.
+    /// Returns the server that originally received a forwarded request.
     pub(crate) fn home_of(&self, request: u64) -> Option<Node> {
         self.homes.get(&request).copied()
     }
 
-    /// A server asks another one, or itself once more, in the place of a program; gives when that has the request.
+    /// Forwards an external client's request to another server, or again to the same server. Returns the arrival time.
     pub(crate) fn pass_on(&mut self, at_ns: u64, request: u64, home: Node, to: Node) -> u64 {
         let arrives_ns = at_ns + self.travel_ns();
         self.homes.insert(request, home);
@@ -71,7 +72,7 @@ impl Clients {
         arrives_ns
     }
 
-    /// Requests that a server has passed on.
+    /// Returns the requests that a server has forwarded.
     pub(crate) fn passed_on_by(&self, node: Node) -> Vec<u64> {
         self.homes.iter().filter(|(_, home)| **home == node).map(|(request, _)| *request).collect()
     }

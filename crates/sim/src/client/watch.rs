@@ -1,9 +1,8 @@
-//! Watches of clients: streams that find another server when their own goes away.
+//! Client-side watches, which reconnect to another server when their server goes down.
 //!
-//! A watcher is one watch of one client. Each connection that it makes is a stream with a number of
-//! its own; after a break it comes back a little later, at the next server, and asks for everything
-//! after the last revision that it was told. It ends when the client says so, or when a server
-//! refuses: then the history that it wanted is compacted.
+//! A watcher is one watch of one client. Each of its connections is a stream with its own number. After a disconnect,
+//! the watcher waits briefly, connects to the next server, and resumes after the last revision that it received. A
+//! watcher ends when the client cancels it, or when a server rejects it because the requested revision is compacted.
 
 use std::collections::VecDeque;
 
@@ -16,53 +15,52 @@ use super::{CONSOLE, Clients, Operation};
 use crate::engine::{Heard, Watch, WatchAnswer, WatchEvent};
 use crate::scenario::{MILLISECOND_NS, Node, Received, SECOND_NS, Span};
 
-/// Watches at a time; a further one is refused.
+/// The maximum number of concurrent watches. Further watches are rejected.
 pub const WATCHERS_MAX: usize = 256;
-/// Events that a watcher still shows.
+/// The number of recent events that a watcher keeps for display.
 const EVENTS_KEPT: usize = 64;
-/// Events of the console's watches that can still be expected.
+/// The number of console watch events kept for `expect watch`.
 const RECEIVED_KEPT: usize = 100_000;
-/// How long a client waits before it connects again.
+/// The delay before a client reconnects.
 pub(crate) const RECONNECT_NS: u64 = 100 * MILLISECOND_NS;
-/// How long a slow client is busy with what it heard before it hears more: less comes through than
-/// a busy cluster has to tell …
+/// How long a slow client takes to process a response. It consumes less than a busy cluster produces.
 const BUSY: Span = Span::milliseconds(100, 900);
-/// … for the first part of every such time; then it hears all that has piled up.
+/// A slow client is slow for the first part of each cycle, then receives its backlog.
 const CYCLE_NS: u64 = 25 * SECOND_NS;
 const SLOW_NS: u64 = 18 * SECOND_NS;
 
-/// What became of a client that died without a word. Its server knows nothing of it.
-const VANISHED: Text = text!("the client is gone: its server ends the session after the timeout");
+/// The status of a client that disappeared without closing its session. The server is not notified.
+const VANISHED: Text = text!("the client is gone; its session expires after the timeout");
 
-/// A watch of a client.
+/// One watch of one client.
 #[derive(Clone, Debug)]
 pub struct Watcher {
-    /// Its number, unique in a run.
+    /// The watcher number, unique within a run.
     pub watcher: u64,
-    /// Whose.
+    /// The client number.
     pub client: u32,
-    /// The action that it came from; 0 for loads.
+    /// The action that started the watch, or 0 for a workload.
     pub action: u64,
-    /// What it watches.
+    /// The watch request.
     pub watch: Watch,
-    /// The server that it is connected to, or tries.
+    /// The server that the watcher is connected or connecting to.
     pub node: Node,
-    /// The stream that it listens to; `None` between two connections.
+    /// The current stream, or `None` between connections.
     pub stream: Option<u64>,
-    /// The next revision that it wants to hear of; 0 as long as any will do.
+    /// The revision at which to resume, or 0 if any revision will do.
     pub next_revision: i64,
-    /// Events so far.
+    /// The number of events received.
     pub events: u64,
-    /// The last of them, oldest first.
+    /// The most recent events, oldest first.
     pub latest: VecDeque<WatchEvent>,
-    /// Why it ended, in the server's words.
+    /// The server's reason for ending the watch.
     pub ended: Option<Phrase>,
-    /// Its client is slow now and then.
+    /// Whether the client is periodically slow.
     is_slow: bool,
     pub(super) timing: Timing,
 }
 
-/// What of it goes into the head.
+/// The watcher state in the saved metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct WatcherHead {
     watcher: u64,
@@ -77,7 +75,7 @@ pub(crate) struct WatcherHead {
     is_slow: bool,
 }
 
-/// A connection that is to be made.
+/// A scheduled connection attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Connect {
     pub(crate) watcher: u64,
@@ -116,21 +114,21 @@ impl Watcher {
         }
     }
 
-    /// Until when its client is slow, if it is.
+    /// Returns the end of the client's current slow period, if it is in one.
     fn busy_until_ns(&self, now_ns: u64) -> Option<u64> {
         let begins_ns = now_ns / CYCLE_NS * CYCLE_NS;
         let until_ns = begins_ns + SLOW_NS;
         (self.is_slow && now_ns < until_ns).then_some(until_ns)
     }
 
-    /// Whether it goes on, and is of this client, or of that one of its sessions.
+    /// Whether the watcher is active and belongs to this client, and to `session` if one is given.
     pub(super) fn is_in(&self, client: u32, session: Option<&Watch>) -> bool {
         self.client == client
             && self.ended.is_none()
             && session.is_none_or(|session| self.watch.is_of_client(session))
     }
 
-    /// How far it is, in words.
+    /// Describes the watcher's progress.
     fn stands(&self) -> Phrase {
         let (watch, events) = (self.watch.typed(), self.events);
         match &self.ended {
@@ -158,8 +156,7 @@ impl Watcher {
             self.latest.push_back(event);
             self.events += 1;
         }
-        // That a watch is in place says nothing of what it will tell, unless it asked for whatever
-        // comes next.
+        // The creation response sets the resume revision only if the watch had no start revision.
         if let Some(revision) = up_to.filter(|_| !is_first || self.next_revision == 0) {
             self.next_revision = self.next_revision.max(revision + 1);
         }
@@ -168,7 +165,7 @@ impl Watcher {
 }
 
 impl Clients {
-    /// Begins a watch; `None` if there are too many.
+    /// Starts a watch. Returns `None` if there are too many watches.
     pub(crate) fn start_watch(
         &mut self,
         client: u32,
@@ -201,7 +198,7 @@ impl Clients {
         Some(watcher)
     }
 
-    /// A watcher connects: gives the new stream's number and when its request arrives.
+    /// Connects a watcher. Returns the new stream number and the arrival time of the request.
     pub(crate) fn connect(&mut self, now_ns: u64, watcher: u64) -> Option<(u64, u64)> {
         let arrives_ns = now_ns + self.travel_ns();
         let stream = self.next_stream;
@@ -215,7 +212,7 @@ impl Clients {
         Some((stream, arrives_ns))
     }
 
-    /// When something that a server says on a stream arrives: after what it said before.
+    /// Returns when a server's message on a stream arrives. Streams preserve order.
     pub(crate) fn stream_arrival(&mut self, now_ns: u64, stream: u64) -> u64 {
         let arrives_ns = now_ns + self.travel_ns();
         let busy_until_ns = self.listening(stream).and_then(|one| one.busy_until_ns(now_ns));
@@ -226,14 +223,14 @@ impl Clients {
         *free_ns
     }
 
-    /// From now on its client is slow to listen now and then.
+    /// Makes the watcher's client periodically slow from now on.
     pub(crate) fn slow_down(&mut self, watcher: u64) {
         if let Some(one) = self.watchers.get_mut(&watcher) {
             one.is_slow = true;
         }
     }
 
-    /// A response arrived; gives up to which revision history is gone, where the watch ended for that.
+    /// Handles a watch response. Returns the compact revision if compaction ended the watch.
     pub(crate) fn hear(&mut self, stream: u64, answer: &WatchAnswer) -> Option<i64> {
         if self.listening(stream)?.client == CONSOLE {
             self.received.extend(answer.events().iter().map(|event| event.mark()));
@@ -242,7 +239,7 @@ impl Clients {
         self.listening_mut(stream)?.hear(answer)
     }
 
-    /// Whether one of the console's watches received this; if not, how each of them stands.
+    /// Checks that a console watch received `wanted`. The error describes the progress of each watch.
     pub(crate) fn find_received(&self, wanted: &Received) -> Result<(), Phrase> {
         let own = || self.watchers.values().filter(|one| one.client == CONSOLE);
         let came = |key: &str, value: Option<&str>| {
@@ -263,16 +260,16 @@ impl Clients {
         }
         let mut found: Vec<Phrase> = own().map(Watcher::stands).collect();
         if found.is_empty() {
-            found.push(say!("there is no watch"));
+            found.push(say!("no watch was opened"));
         }
         let (known, events) = (self.received.len(), own().map(|one| one.events).sum::<u64>());
         if events > known as u64 {
-            found.push(say!("only the last {known} events are known"));
+            found.push(say!("only the last {known} events are kept"));
         }
         Err(Phrase::join(found, text!("; ")))
     }
 
-    /// The streams to a server broke; gives when their watchers connect again.
+    /// Breaks the streams to a server, and returns the reconnection attempts.
     pub(crate) fn break_streams(&mut self, now_ns: u64, node: Node) -> Vec<Connect> {
         let (nodes, streams) = (self.nodes, &mut self.stream_free_ns);
         let broken = self.watchers.values_mut().filter(|one| one.node == node);
@@ -286,7 +283,7 @@ impl Clients {
             .collect()
     }
 
-    /// One stream was refused: nobody is there.
+    /// Handles a refused connection, and returns the next attempt.
     pub(crate) fn refused(&mut self, now_ns: u64, stream: u64) -> Option<Connect> {
         let nodes = self.nodes;
         self.stream_free_ns.remove(&stream);
@@ -296,7 +293,7 @@ impl Clients {
         Some(Connect { watcher: one.watcher, at_ns: now_ns + RECONNECT_NS })
     }
 
-    /// A watch of a load that was refused because of a compaction begins anew behind it, as another.
+    /// Replaces a workload's watch that failed on a compacted revision with a new watch after the compaction.
     pub(crate) fn begin_anew(
         &mut self,
         now_ns: u64,
@@ -316,12 +313,12 @@ impl Clients {
         Some(Connect { watcher: again, at_ns: now_ns + RECONNECT_NS })
     }
 
-    /// Whether a client's session goes on.
+    /// Whether a client's session is still active.
     pub(crate) fn is_watching(&self, client: u32, session: &Watch) -> bool {
         self.watchers.values().any(|one| one.is_in(client, Some(session)))
     }
 
-    /// The connection on which an operation is answered that is asked in a session.
+    /// Returns the stream that carries the response, if the operation belongs to a session.
     pub(super) fn stream_of(&self, operation: &Operation) -> Option<u64> {
         if let Some(watcher) = operation.session {
             return self.watchers.get(&watcher)?.stream;
@@ -331,7 +328,7 @@ impl Clients {
         own?.stream
     }
 
-    /// A client was told something in its session that was true after this revision.
+    /// Records the revision that a client has seen in its session.
     pub(crate) fn saw(&mut self, client: u32, session: &Watch, revision: i64) {
         let own = self.watchers.values_mut().find(|one| one.is_in(client, Some(session)));
         if let Some(one) = own {
@@ -339,7 +336,7 @@ impl Clients {
         }
     }
 
-    /// Ends the watches of a client, or those in one session; gives the streams to close, and where.
+    /// Ends a client's watches, or only those in one session. Returns the streams to close and their servers.
     pub(crate) fn stop_watches(
         &mut self,
         client: u32,
@@ -354,7 +351,7 @@ impl Clients {
         .collect()
     }
 
-    /// After a reload: every watcher connects again.
+    /// Reconnects every watcher after a reload.
     pub(crate) fn reconnect_all(&mut self, now_ns: u64) -> Vec<Connect> {
         self.stream_free_ns.clear();
         let running = self.watchers.values_mut().filter(|one| one.ended.is_none());
@@ -366,7 +363,7 @@ impl Clients {
             .collect()
     }
 
-    /// The watcher that listens to a stream.
+    /// Returns the watcher that owns a stream.
     pub(crate) fn listening(&self, stream: u64) -> Option<&Watcher> {
         self.watchers.values().find(|one| one.stream == Some(stream))
     }
@@ -375,7 +372,7 @@ impl Clients {
         self.watchers.values_mut().find(|one| one.stream == Some(stream))
     }
 
-    /// A watcher by its number.
+    /// Looks up a watcher by number.
     pub fn watcher(&self, watcher: u64) -> Option<&Watcher> {
         self.watchers.get(&watcher)
     }
@@ -386,12 +383,12 @@ impl Clients {
     }
 }
 
-/// Why a watch ended that asked for history that is gone.
+/// Returns the reason shown for a watch on a compacted revision.
 pub(crate) fn compacted(revision: i64) -> Phrase {
     say!("compacted up to revision {revision}")
 }
 
-/// A digest of a key and its new value; none for a deletion.
+/// Hashes a key and its new value. The value is `None` for a deletion.
 pub(crate) fn digest(key: &[u8], value: Option<&[u8]>) -> u64 {
     let key = xxh3_64_with_seed(key, u64::from(value.is_some()));
     xxh3_64_with_seed(value.unwrap_or_default(), key)

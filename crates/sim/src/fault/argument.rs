@@ -1,4 +1,4 @@
-//! Arguments of a fault's line: how each is read and printed.
+//! Parses and prints the arguments of fault commands.
 
 use std::fmt;
 
@@ -10,15 +10,15 @@ use crate::scenario::node::Context;
 use crate::scenario::word::{Word, Words, quoted};
 use crate::scenario::{Node, Target, small};
 
-/// The largest number of things that a line can name.
+/// The upper limit for a count in a command.
 const NUMBER_MAX: u64 = 1_000_000;
 
-/// See the module's head.
+/// An argument of a fault command.
 pub(super) trait Argument: Sized {
-    /// Reads it from the next word.
+    /// Parses the argument from the next word.
     fn read(words: &mut Words, context: Context) -> Result<Self, Problem>;
 
-    /// Prints it with a space before it, or nothing if it is the usual one.
+    /// Prints the argument with a leading space. Prints nothing for the default value.
     fn print(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result;
 }
 
@@ -42,8 +42,8 @@ impl Argument for Node {
     }
 }
 
-/// A file on a server's disk: absolute, or below its data directory. `wal` is the newest file of the log, and `wal~1` the one
-/// before.
+/// A path on a server's disk, absolute or relative to the data directory. `wal` is the newest log file, and `wal~1` the
+/// previous one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct FilePath(pub(super) String);
 
@@ -61,7 +61,7 @@ impl Argument for FilePath {
     }
 }
 
-/// How many; 1 if the line has no number.
+/// A count, which defaults to 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Times(pub(super) u32);
 
@@ -97,10 +97,10 @@ macro_rules! numbers {
 }
 
 numbers! {
-    /// A page of a file: its offset divided by 4096.
-    Page(u32), text!("expected" => "a page"), |word: Word| word.number_in(0, u64::from(u32::MAX),text!("expected" => "a page")).map(small);
-    /// A sector of a file: its offset divided by 512.
-    SectorNumber(u64), text!("expected" => "a sector"), |word: Word| word.number(text!("the number of a sector: an offset over 512"));
-    /// A record of a log file, counted round.
+    /// A page number: the file offset divided by 4096.
+    Page(u32), text!("expected" => "a page number"), |word: Word| word.number_in(0, u64::from(u32::MAX),text!("expected" => "a page number")).map(small);
+    /// A sector number: the file offset divided by 512.
+    SectorNumber(u64), text!("expected" => "a sector number"), |word: Word| word.number(text!("a sector number (offset / 512)"));
+    /// A record number in a log file. It wraps around after the last record.
     RecordNumber(u32), text!("expected" => "a number"), |word: Word| word.number_in(0, NUMBER_MAX,text!("expected" => "a number")).map(small);
 }

@@ -1,4 +1,4 @@
-//! Two halves of the cluster hear each other only through one server in the middle.
+//! The `bridge` fault: splits the cluster into two halves that share one server.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Node};
 use crate::world::World;
 
-/// See the module's head. The first half of the others, by number, is on one side.
+/// A bridge partition. The other servers are split in half by server number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bridge {
-    /// Hears everybody.
+    /// The server that can reach both halves.
     pub node: Node,
 }
 
@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "bridge",
         group: Group::Network,
         usage: "bridge SERVER",
-        help: text!("two halves of the cluster that meet in one server; that one hears both"),
+        help: text!("splits the cluster into two halves that share one server"),
         example: "bridge n2",
         parse: |words, context| Ok(Action::Fault(Bridge { node: words.node(context)? }.into())),
     }),

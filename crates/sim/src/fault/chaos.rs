@@ -1,20 +1,21 @@
-//! A plan: faults drawn from the seed, for a time, and everything whole again at its end.
+//! The `chaos` command: injects random faults for a time, then repairs everything.
 //!
-//! Which faults are in play is drawn as well, each with one chance in two (a swarm of runs tries
-//! combinations that one setting never would), unless the line names them. Only faults that a
-//! correct cluster survives are drawn, and servers are away a minority at a time; what finds no time
-//! of its own is not in play. Everything is
-//! drawn when the line runs, and becomes actions like typed ones. So a run is recorded as the
-//! line with `drawn`, which draws nothing, and the concrete actions that it became.
+//! Unless the command lists faults, the seed enables each fault with probability 1/2. This is swarm testing: many runs
+//! cover combinations that no single configuration would. A plan draws only faults that a correct cluster survives, and
+//! takes down at most a minority of servers at a time. A fault that gets no time slot does not count as injected.
 //!
-//! `faults=unfired` draws what was in play before and has done nothing yet, with the members of
-//! that moment and harder; so that little is left of what a run was meant to be tried with.
-//! `faults=calm` tries progress: a server that was cut off comes back, mostly the leader is away
-//! from the same moment on, and nothing else happens until the end. `faults=partial` tries it where
-//! some servers do not hear each other until the end, although a majority does.
+//! The whole plan is drawn when the command runs, and becomes ordinary actions. A recording therefore contains the
+//! command with `drawn`, which draws nothing, followed by the concrete actions.
 //!
-//! Faults that joined the table after the first release are drawn only by plans that name them
-//! ([`ONLY_NAMED`]), so that the plans of released runs stay as they are.
+//! - `faults=unfired` retries the earlier faults that have had no effect yet, more aggressively and with the current
+//!   members, so that few planned faults stay untested.
+//! - `faults=calm` tests liveness. An isolated server rejoins, the leader usually goes down at the same time, and no
+//!   other fault occurs until the end.
+//! - `faults=partial` tests liveness under a partial partition that lasts until the end and leaves a majority
+//!   connected.
+//!
+//! Faults added after the first release ([`ONLY_NAMED`]) are drawn only if the command lists them, so that released
+//! runs replay unchanged.
 
 use std::fmt;
 
@@ -35,43 +36,43 @@ use crate::scenario::word::{Word, Words};
 use crate::scenario::{Action, ClusterSpec, Node, SECOND_NS, Target, print_time};
 use crate::world::World;
 
-/// See the module's head.
+/// A random fault plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Chaos {
-    /// How long; then everything is mended.
+    /// The duration. Everything is repaired at the end.
     pub for_ns: u64,
-    /// What is in play.
+    /// The faults to draw from.
     pub faults: Choice,
-    /// Its choices were made: they stand beside it.
+    /// Whether the plan was already expanded into recorded actions.
     pub is_drawn: bool,
 }
 
 /// Which faults a plan draws.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Choice {
-    /// Each by chance.
+    /// Each default fault is enabled at random.
     Chance,
-    /// These, by name.
+    /// Exactly these faults, by name.
     These(Vec<String>),
-    /// Those that were in play and have done nothing yet.
+    /// The faults that were injected earlier but have had no effect yet.
     Unfired,
-    /// None but what progress is to be made after.
+    /// Only the faults that set up a liveness test.
     Calm,
-    /// Each by chance, and by chance these too, which no plan draws unless it names them.
+    /// Like `Chance`, and these non-default faults are also enabled at random.
     Also(Vec<String>),
-    /// None but a partial partition that lasts.
+    /// Only a lasting partial partition.
     Partial,
 }
 
-/// See the module's head.
+/// A random fault plan.
 const ONLY_NAMED: [&str; 2] = ["stop", "crash during replication"];
 
-/// Faults that connections do not have: no plan of an ensemble draws them.
+/// Faults that TCP connections rule out. Plans for an ensemble never draw them.
 const OF_SINGLE_MESSAGES: [&str; 2] = ["duplicate", "reorder"];
 
-/// In front of faults that join the usual ones.
+/// The prefix for a list of faults that extends the default set.
 const BY_CHANCE: &str = "chance,";
-/// Longest plan: an hour.
+/// The maximum duration of a plan.
 const FOR_NS_MAX: u64 = 3_600 * SECOND_NS;
 
 pub(super) static KIND: Kind = Kind {
@@ -82,8 +83,8 @@ pub(super) static KIND: Kind = Kind {
         group: Group::Plans,
         usage: "chaos for=TIME [faults=all|unfired|calm|partial|[chance,]FAULT,…] [drawn]",
         help: text!(
-            "breaks things at random for a time, as the seed has it, and mends everything; of \
-               the faults that a correct cluster survives each is in play with one chance in two"
+            "injects random faults for a time, then repairs everything; the seed enables each survivable fault \
+             with probability 1/2"
         ),
         example: "chaos for=30s",
         parse,
@@ -91,26 +92,26 @@ pub(super) static KIND: Kind = Kind {
     draw: None,
 };
 
-/// Names of faults that plans draw.
+/// Returns the names of all faults that a plan can draw.
 pub(super) fn drawable() -> Vec<&'static str> {
     let kinds = KINDS.iter().filter(|kind| kind.draw.is_some());
     kinds.map(|kind| kind.name).chain(POINTS.iter().map(|point| point.fault)).collect()
 }
 
-/// Lists those that a plan draws unless it is told otherwise.
+/// Returns the faults that a plan draws by default.
 fn usual() -> Vec<&'static str> {
     let mut names = drawable();
     names.retain(|name| !ONLY_NAMED.contains(name));
     names
 }
 
-/// Those of these faults that can befall a world.
+/// Keeps only the faults that can occur in this world.
 fn possible(mut names: Vec<&'static str>, world: &World) -> Vec<&'static str> {
     names.retain(|name| !(world.has_connections() && OF_SINGLE_MESSAGES.contains(name)));
     names
 }
 
-/// As one word.
+/// Joins the words of a fault name with hyphens.
 fn hyphenated(name: &str) -> String {
     name.replace(' ', "-")
 }
@@ -161,9 +162,9 @@ fn faults(value: &Word, context: Context) -> Result<Choice, Problem> {
     for name in list.split(',') {
         let Some(place) = known.iter().position(|one| one == name) else {
             let expected =
-                say!("`all`, `unfired`, `calm`, `partial`, or some of {}", known.join(", "));
+                say!("`all`, `unfired`, `calm`, `partial`, or any of {}", known.join(", "));
             let names = known.iter().map(String::as_str);
-            let problem = value.part(name, skip).problem(text!("no plan draws"), &expected);
+            let problem = value.part(name, skip).problem(text!("`chaos` cannot inject"), &expected);
             return Err(problem.suggest(name, names));
         };
         if OF_SINGLE_MESSAGES.contains(&name) {
@@ -178,12 +179,12 @@ fn faults(value: &Word, context: Context) -> Result<Choice, Problem> {
 }
 
 impl Chaos {
-    /// The same, with its choices beside it.
+    /// Returns this command marked as already expanded.
     pub(crate) fn drawn(&self) -> Chaos {
         Chaos { is_drawn: true, ..self.clone() }
     }
 
-    /// What it becomes.
+    /// Expands the plan into timed faults.
     fn draw(&self, world: &World) -> Vec<(u64, Fault)> {
         let (from_ns, until_ns) = (world.now_ns(), world.now_ns() + self.for_ns);
         let only = match &self.faults {
@@ -198,7 +199,7 @@ impl Chaos {
         let named: Vec<&'static str> = ONLY_NAMED.into_iter().filter(is_named).collect();
         let insists = self.faults == Choice::Unfired;
         let mut members = world.members();
-        // A member that was added and never started has nothing that could break.
+        // Skip members that were added but never started.
         let is_there = |node: &Node| {
             let machine = world.machine(*node);
             if insists { machine.is_up() } else { machine.has_log() }
@@ -223,7 +224,7 @@ impl Chaos {
     }
 }
 
-/// By its name: a kind, or a crash at a point.
+/// Draws a fault kind or a crash point, by name.
 fn draw_one(plan: &mut Draw, name: &str) {
     if let Some(point) = POINTS.iter().find(|point| point.fault == name) {
         crash_during::draw(plan, point);
@@ -240,7 +241,7 @@ fn unfired(world: &World) -> Vec<String> {
     left.iter().map(str::to_owned).collect()
 }
 
-/// How long a quorum that is left alone may take to make progress, and time for it to find together.
+/// Returns the time that a fault-free quorum may take to reconnect and make progress.
 fn calm_ns(spec: &ClusterSpec) -> u64 {
     spec.tick_ns * u64::from(spec.election_ticks) * PATIENCE_ELECTIONS + 3 * SECOND_NS
 }
@@ -249,8 +250,8 @@ fn is_of_network(kind: &Kind) -> bool {
     kind.verb.as_ref().is_some_and(|verb| verb.group == Group::Network)
 }
 
-/// A server is cut off, and mostly starts anew; when it comes back, the leader is mostly away. The two
-/// together are what an election is hardest after.
+/// Isolates a server and usually restarts it. When it rejoins, the leader usually goes down. This combination is the
+/// hardest case for an election.
 fn calm(plan: &mut Draw, from_ns: u64, calm_at_ns: u64) {
     plan.take_up("calm", 0);
     let node = plan.node();
@@ -269,8 +270,7 @@ fn calm(plan: &mut Draw, from_ns: u64, calm_at_ns: u64) {
     }
 }
 
-/// Some servers do not hear each other, and mostly the leader starts again: whoever leads then has to
-/// be elected under the partition.
+/// Creates a partial partition and usually restarts the leader, which forces an election under the partition.
 fn partial(plan: &mut Draw, from_ns: u64) {
     plan.take_up("partial", 0);
     let order = plan.shuffled();
@@ -289,7 +289,7 @@ fn partial(plan: &mut Draw, from_ns: u64) {
     }
 }
 
-/// Everything is whole and runs.
+/// Returns the actions that repair everything and bring all servers up.
 fn mending() -> Vec<Fault> {
     let target = Target::All;
     vec![
@@ -305,7 +305,7 @@ fn mending() -> Vec<Fault> {
 impl Strike for Chaos {
     fn strike(self, world: &mut World) {
         if let Choice::These(names) = &self.faults {
-            // Whoever names a fault hears of it, also where there is no place for it.
+            // A fault that the command lists is reported even if it got no time slot.
             let is_named = |name: &&str| names.iter().any(|one| one == name);
             possible(drawable(), world)
                 .into_iter()

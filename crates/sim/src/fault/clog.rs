@@ -1,4 +1,4 @@
-//! Messages between servers wait, and arrive in their order once the clog ends.
+//! The `clog` fault: queues messages between servers, and delivers them in order after `unclog`.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
 
-/// See the module's head.
+/// Queues the selected messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Clog {
-    /// Which messages.
+    /// The affected messages.
     pub of: Selector,
 }
 
@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "clog",
         group: Group::Network,
         usage: "clog [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: text!("lets messages between servers wait until `unclog`; none is lost"),
+        help: text!("queues messages between servers until `unclog`; none is lost"),
         example: "clog n1->n2",
         parse: |words, context| {
             let of = select::selector(words, context)?;

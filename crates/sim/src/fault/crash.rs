@@ -1,4 +1,4 @@
-//! The power of a machine goes: what was not synced is lost, or some of it is.
+//! The `crash` fault: cuts a machine's power. Some or all unsynced data is lost.
 
 use std::fmt;
 
@@ -23,14 +23,14 @@ impl Survivors {
         (Survivors::Everything, "flushed"),
     ];
 
-    /// The word for it if the next one is one.
+    /// Consumes the next word if it names a crash mode.
     pub(super) fn take(words: &mut Words) -> Option<Survivors> {
         let found = Self::WORDS.iter().find(|(_, word)| words.take_if(word));
         found.map(|(survivors, _)| *survivors)
     }
 }
 
-/// With a space before it, nothing for nothing.
+/// Prints the mode with a leading space, or nothing for the default.
 impl fmt::Display for Survivors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match Self::WORDS.iter().find(|(survivors, _)| survivors == self) {
@@ -40,16 +40,16 @@ impl fmt::Display for Survivors {
     }
 }
 
-/// See the module's head.
+/// A power cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Crash {
-    /// Which machine.
+    /// The affected machine.
     pub target: Target,
-    /// What survives of the things that were not synced.
+    /// Which unsynced writes survive.
     pub survivors: Survivors,
-    /// Not now, but at this disk operation from now (1 is the next one), or from the start of a
-    /// server that is off: that operation, all later ones and everything that the server was about to
-    /// send are lost. A power cut before that ends the wait.
+    /// Delays the crash until this disk operation, where 1 is the next operation. For a server that is off, counting
+    /// starts at its startup. That operation, all later operations and all unsent messages are lost. An earlier power
+    /// cut cancels the crash.
     pub at_disk_operation: Option<u32>,
 }
 
@@ -61,14 +61,14 @@ pub(super) static KIND: Kind = Kind {
         group: Group::Machines,
         usage: "crash SERVER|leader|all [torn|reordered|nameless|flushed] \
                 [at disk-operation N | during POINT [nth N]]",
-        help: text!("cuts the power; what was not synced is lost, or some of it"),
+        help: text!("cuts the power; some or all unsynced data is lost"),
         example: "crash leader",
         parse,
     }),
     draw: Some(draw),
 };
 
-/// One machine, the leader, or all at once; now or in the middle of what it does.
+/// Crashes one machine, the leader or all machines, either immediately or at a disk operation.
 fn draw(plan: &mut Draw) {
     for (node, from_ns, until_ns) in plan.outages(6, 100..2_500) {
         let survivors = plan.survivors();
@@ -102,7 +102,7 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     if words.take_if("at") {
         let word = words.expect("`disk-operation`")?;
         if word.text != "disk-operation" {
-            return Err(word.problem(text!("problem" => "unknown point"), "`disk-operation`"));
+            return Err(word.problem(text!("problem" => "unknown crash point"), "`disk-operation`"));
         }
         let number = words.expect(text!("expected" => "a number"))?.number_in(
             1,

@@ -1,6 +1,6 @@
-//! The power goes when a server comes to a named point: see [`POINTS`].
+//! The `crash … during` fault: cuts the power when a server reaches one of the [`POINTS`].
 //!
-//! Waits until then, over restarts of the server, unless `disarm` ends it.
+//! The crash stays armed across server restarts until it fires or `disarm` cancels it.
 
 use std::fmt;
 
@@ -15,20 +15,20 @@ use crate::scenario::error::Problem;
 use crate::scenario::word::Words;
 use crate::world::World;
 
-/// See the module's head.
+/// A power cut at a crash point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CrashDuring {
-    /// Which machine; each of them for `all`.
+    /// The affected machine. `all` arms each machine separately.
     pub target: Target,
-    /// What survives of the things that were not synced.
+    /// Which unsynced writes survive.
     pub survivors: Survivors,
-    /// Place in [`POINTS`].
+    /// An index into [`POINTS`].
     point: PointId,
-    /// Which time it comes there, from 1.
+    /// Which occurrence of the point triggers the crash, counted from 1.
     pub nth: u32,
 }
 
-/// A point of the table: what does not exist is not read back.
+/// An index into the table of crash points. Deserialization rejects an invalid index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "u32", into = "u32")]
 pub(crate) struct PointId(u32);
@@ -61,8 +61,8 @@ impl PointId {
 pub(super) static KIND: Kind =
     Kind { name: "crash during", survival: Survival::Survived, verb: None, draw: None };
 
-/// The server is started again and again until the time is over. Where servers come often, what else
-/// happens there counts: there are several tries.
+/// Restarts the server repeatedly until the time slot ends. Frequently reached points get several attempts, because the
+/// effect depends on what else is happening.
 pub(super) fn draw(plan: &mut Draw, point: &Point) {
     let needs_snapshots = matches!(point.comes, Comes::Snapshot | Comes::FallenBehind);
     if needs_snapshots && !plan.sees_snapshots() || plan.members() < point.members_min {
@@ -94,9 +94,9 @@ pub(super) fn draw(plan: &mut Draw, point: &Point) {
     }
 }
 
-/// A server stands still until the others have taken a snapshot; gives the time at which it goes on.
-/// (One that is down would soon be no member any more.) A leader that has sent a snapshot lately keeps
-/// its log, unless it starts anew as well.
+/// Pauses a server until the others have taken a snapshot, and returns the time at which it resumes. A server that was
+/// down would soon be removed from the cluster. A leader that sent a snapshot recently keeps its log unless it also
+/// restarts.
 fn falls_behind(plan: &mut Draw, from_ns: u64, until_ns: u64) -> u64 {
     let back_ns = until_ns - (until_ns - from_ns) / 4;
     let target = Target::Node(plan.node());
@@ -130,7 +130,7 @@ fn wait_at(plan: &mut Draw, point: &Point, target: Target, from_ns: u64, until_n
 }
 
 impl CrashDuring {
-    /// The point that it waits for.
+    /// Returns the crash point.
     pub fn point(&self) -> &'static Point {
         self.point.point()
     }
@@ -139,7 +139,7 @@ impl CrashDuring {
         self.point
     }
 
-    /// Reads what follows `during`.
+    /// Parses the arguments after `during`.
     pub(super) fn parse(
         words: &mut Words,
         target: Target,
@@ -149,7 +149,7 @@ impl CrashDuring {
         let expected = say!("expected" => "one of {}", names().collect::<Vec<_>>().join(", "));
         let word = words.expect(&expected)?;
         let point = PointId::of(&word.text).ok_or_else(|| {
-            word.problem(text!("problem" => "unknown point"), &expected)
+            word.problem(text!("problem" => "unknown crash point"), &expected)
                 .suggest(&word.text, names())
         })?;
         let mut nth = 1;

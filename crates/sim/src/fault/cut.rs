@@ -1,4 +1,4 @@
-//! Links are cut one by one: one way, both ways, or all of a server in one direction.
+//! The `cut` fault: cuts a link in one or both directions, or all of a server's links in one direction.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
 
-/// See the module's head.
+/// Cuts the selected links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cut {
-    /// Which links.
+    /// The affected links.
     pub links: Links,
 }
 
@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "cut",
         group: Group::Network,
         usage: "cut SERVER->SERVER|SERVER<->SERVER|SERVER",
-        help: text!("cuts links, one way or both; what was cut before stays so"),
+        help: text!("cuts links in one or both directions; earlier cuts remain"),
         example: "cut n1->n2",
         parse: |words, context| {
             let links = select::links(&words.expect(text!("links such as `n1->n2`"))?, context)?;
@@ -35,7 +35,7 @@ pub(super) static KIND: Kind = Kind {
     draw: Some(draw),
 };
 
-/// Some links, in one direction each.
+/// Cuts a few links, each in one direction.
 fn draw(plan: &mut Draw) {
     for (from_ns, until_ns) in plan.windows(4, 300..6_000) {
         let nodes = plan.shuffled();

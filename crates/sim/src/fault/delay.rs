@@ -1,4 +1,4 @@
-//! Messages between servers take longer: always as much, evenly spread, or with a heavy tail.
+//! The `delay` fault: delays messages between servers by a fixed, uniform or heavy-tailed amount.
 
 use std::fmt;
 
@@ -13,12 +13,12 @@ use crate::scenario::word::Words;
 use crate::scenario::{Action, Span};
 use crate::world::World;
 
-/// See the module's head.
+/// Delays the selected messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delay {
-    /// Added to the latency; nothing ends it.
+    /// The extra latency. Zero clears the fault.
     pub delay: Distribution,
-    /// Which messages.
+    /// The affected messages.
     pub of: Selector,
 }
 
@@ -31,8 +31,7 @@ pub(super) static KIND: Kind = Kind {
         usage: "delay TIME|TIME..TIME|tail:TIME [SERVER|SERVER->SERVER|SERVER<->SERVER] \
                 [kinds=KIND,…]",
         help: text!(
-            "makes messages between servers slower: by a time, between two, or with a heavy \
-               tail; 0s ends it"
+            "delays messages between servers by a fixed time, a range or a heavy tail; 0s turns it off"
         ),
         example: "delay 200ms n3",
         parse: |words, context| {
@@ -44,7 +43,7 @@ pub(super) static KIND: Kind = Kind {
     draw: Some(draw),
 };
 
-/// A time, a span of times, or `tail:` and a time.
+/// Parses `TIME`, `TIME..TIME` or `tail:TIME`.
 pub(super) fn distribution(words: &mut Words) -> Result<Distribution, Problem> {
     let word = words.expect(text!("a time such as `200ms`, `10ms..50ms` or `tail:20ms`"))?;
     if let Some(scale) = word.text.strip_prefix("tail:") {

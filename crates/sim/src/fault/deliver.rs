@@ -1,4 +1,4 @@
-//! One message arrives at once, whether it is held or on its way.
+//! The `deliver` command: delivers a held or in-flight message immediately.
 
 use std::fmt;
 
@@ -14,19 +14,19 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::Words;
 use crate::world::World;
 
-/// Which message.
+/// Selects one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Chosen {
-    /// The one of this number.
+    /// The message with this number.
     Number(u64),
-    /// The oldest of these that is held or clogged.
+    /// The oldest matching message that is held or clogged.
     OldestHeld(Selector),
 }
 
-/// See the module's head.
+/// Delivers one message immediately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Deliver {
-    /// Which message.
+    /// Selects one message.
     pub message: Chosen,
 }
 
@@ -37,7 +37,7 @@ pub(super) static KIND: Kind = Kind {
         name: "deliver",
         group: Group::Network,
         usage: "deliver message=N | [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: text!("lets one message arrive now: by its number, or the oldest that waits"),
+        help: text!("delivers a message now: by number, or the oldest queued message"),
         example: "deliver n1->n2",
         parse: |words, context| {
             Ok(Action::Fault(Deliver { message: chosen(words, context)? }.into()))
@@ -46,7 +46,7 @@ pub(super) static KIND: Kind = Kind {
     draw: None,
 };
 
-/// `message=N`, or which of those that wait.
+/// Parses `message=N`, or a selector for queued messages.
 pub(super) fn chosen(words: &mut Words, context: Context) -> Result<Chosen, Problem> {
     if words.peek().is_some_and(|word| word.starts_with("message=")) {
         return hold::message(words).map(Chosen::Number);

@@ -1,4 +1,4 @@
-//! No crash waits any more for a point or a disk operation.
+//! The `disarm` command: cancels crashes that wait for a crash point or a disk operation.
 
 use std::fmt;
 
@@ -10,10 +10,10 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Cancels pending crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Disarm {
-    /// On which machine.
+    /// The affected machine.
     pub target: Target,
 }
 
@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "disarm",
         group: Group::Machines,
         usage: "disarm SERVER|leader|all",
-        help: text!("forgets crashes that wait for a point or a disk operation"),
+        help: text!("cancels pending `crash … during` and `crash … at` faults"),
         example: "disarm all",
         parse: |words, context| Ok(Action::Fault(Disarm { target: words.target(context)? }.into())),
     }),

@@ -1,4 +1,4 @@
-//! Faults of disks, a row each. `disk slow` has a file of its own: such a line can also end what another one began.
+//! Disk faults, one table row each. `disk slow` has its own file, because the same command also clears the fault.
 
 use std::fmt;
 
@@ -13,12 +13,15 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Node, Target};
 use crate::world::World;
 
-/// Makes of each row the payload, whose fields are the arguments of the line, and its kind in a module of its own.
+/// Generates a payload struct, whose fields are the command's arguments, and a module with the `Kind` for each row.
+///
+/// `line` is the spelling that `help` shows. `canonical` overrides it in reports, links and recordings.
 macro_rules! disk_faults {
     ($(
         $(#[doc = $doc:literal])*
         $fault:ident($($field:ident: $argument:ty),*) in $module:ident {
-            line: $name:literal $usage:literal,
+            line: $verb:literal $usage:literal,
+            $(canonical: $canonical:literal,)?
             help: $help:expr,
             example: $example:literal,
             survival: $survival:expr,
@@ -36,14 +39,14 @@ macro_rules! disk_faults {
             use super::*;
 
             pub(in crate::fault) static KIND: Kind = Kind {
-                name: $name,
+                name: [$($canonical,)? $verb][0],
                 survival: $survival,
                 verb: Some(Verb {
-                    name: $name,
+                    name: $verb,
                     group: Group::Disks,
-                    usage: concat!($name, " ", $usage),
+                    usage: concat!($verb, " ", $usage),
                     help: $help,
-                    example: concat!($name, " ", $example),
+                    example: concat!($verb, " ", $example),
                     parse: |words, context| {
                         let fault = $fault { $($field: Argument::read(words, context)?,)* };
                         Ok(Action::Fault(fault.into()))
@@ -62,7 +65,7 @@ macro_rules! disk_faults {
 
         impl fmt::Display for $fault {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str($name)?;
+                f.write_str($module::KIND.name)?;
                 $(self.$field.print(f)?;)*
                 Ok(())
             }
@@ -71,80 +74,81 @@ macro_rules! disk_faults {
 }
 
 disk_faults! {
-    /// No space is left until the disk is mended.
+    /// The disk has no free space until it is repaired.
     DiskFull(target: Target) in full {
         line: "disk full" "SERVER|leader|all",
-        help: text!("leaves no space on a disk until `disk mend`; what is reserved can still be written"),
+        help: text!("fills a disk until `disk repair`; preallocated space stays writable"),
         example: "n2",
         survival: Survival::Survived,
         draw: Some(draw_full),
         strike: |world| fail(world, target, Excuse::Full, |faults| faults.is_full = true),
     }
 
-    /// The next syncs fail, and the pages that they covered count as clean, as on Linux.
+    /// The next fsyncs fail, and their dirty pages are marked clean, as on Linux.
     DiskFailSync(target: Target, syncs: Times) in fail_sync {
         line: "disk fail-sync" "SERVER|leader|all [N]",
-        help: text!("lets the next syncs fail (one, or N); as on Linux, nothing writes what they covered any more"),
+        help: text!("fails the next N fsyncs (default 1); as on Linux, their dirty pages are never written"),
         example: "n2",
         survival: Survival::Survived,
         draw: Some(draw_fail_sync),
         strike: |world| fail(world, target, Excuse::Failing, |faults| faults.failing_syncs = syncs.0),
     }
 
-    /// The next syncs of files are acknowledged and write nothing.
+    /// The next file fsyncs succeed without writing anything.
     DiskLie(target: Target, syncs: Times) in lie {
         line: "disk lie" "SERVER|leader|all [N]",
-        help: text!("acknowledges the next syncs of files (one, or N) and writes nothing"),
+        help: text!("makes the next N file fsyncs (default 1) succeed without writing"),
         example: "n2",
-        survival: Survival::NotSurvived("what was acknowledged was never written"),
+        survival: Survival::NotSurvived("acknowledged data was never written"),
         draw: None,
         strike: |world| fail(world, target, Excuse::Lost, |faults| faults.lying_syncs = syncs.0),
     }
 
-    /// One sector of the next sync of a file is written further on in it.
+    /// The next file fsync writes one sector to a later offset in the file.
     DiskMisdirect(target: Target, by_sectors: Times) in misdirect {
         line: "disk misdirect" "SERVER|leader|all [N]",
-        help: text!("writes the first sector of the next sync N sectors further on (1); found when it is next read"),
+        help: text!("writes the next fsync's first sector N sectors too far (default 1); detected on the next read"),
         example: "n2",
-        survival: Survival::NotSurvived("what was acknowledged was written over something else"),
+        survival: Survival::NotSurvived("acknowledged data overwrote other data"),
         draw: None,
         strike: |world| fail(world, target, Excuse::Lost, |faults| faults.misdirect_by = Some(by_sectors.0)),
     }
 
-    /// A sector cannot be read until it is written as a whole.
+    /// A sector is unreadable until it is completely overwritten.
     DiskBadSector(node: Node, path: FilePath, sector: SectorNumber) in bad_sector {
         line: "disk bad-sector" "SERVER PATH SECTOR",
-        help: text!("makes a sector unreadable; `wal` is the newest segment of the log, `wal~1` the one before"),
+        help: text!("makes a sector unreadable; `wal` is the newest log segment, `wal~1` the previous one"),
         example: "n2 wal 0",
         survival: Survival::Survived,
         draw: Some(draw_bad_sector),
         strike: |world| world.spoil(node, &path.0, sector.0),
     }
 
-    /// An unsynced page reaches the disk ahead of older ones.
+    /// An unsynced page reaches the disk before older pages.
     DiskFlush(node: Node, path: FilePath, page: Page) in flush {
         line: "disk flush" "SERVER PATH PAGE",
-        help: text!("writes one un-synced page (4096 bytes, by number) back early; `wal` is the newest segment"),
+        help: text!("writes an unsynced 4096-byte page to disk early; `wal` is the newest log segment"),
         example: "n2 wal 0",
         survival: Survival::Survived,
         draw: Some(draw_flush),
         strike: |world| world.flush_page(node, &path.0, page.0),
     }
 
-    /// An unsynced page counts as clean: nothing writes it, unless it is written to again.
+    /// An unsynced page is marked clean, so it is never written unless it is modified again.
     DiskForget(node: Node, path: FilePath, page: Page) in forget {
         line: "disk forget" "SERVER PATH PAGE",
-        help: text!("lets one un-synced page (4096 bytes, by number) never reach the disk, whatever is synced"),
+        help: text!("keeps an unsynced 4096-byte page from reaching the disk, even on fsync"),
         example: "n2 wal 0",
-        survival: Survival::NotSurvived("what was acknowledged was never written"),
+        survival: Survival::NotSurvived("acknowledged data was never written"),
         draw: None,
         strike: |world| world.forget_page(node, &path.0, page.0),
     }
 
-    /// A record of the newest log file does not read back as it was written, until the disk is mended.
+    /// A record in the newest log file has bit rot until the disk is repaired.
     DiskRot(node: Node, record: RecordNumber) in rot {
         line: "disk rot" "SERVER RECORD",
-        help: text!("turns one bit over in a record of the newest log segment (the RECORD-th, counted round), until `disk mend`; found when it is next read"),
+        help: text!("flips a bit in a record of the newest log segment until `disk repair` (RECORD wraps around); \
+            detected on the next read"),
         example: "n2 7",
         survival: Survival::Survived,
         draw: Some(draw_rot),
@@ -154,17 +158,18 @@ disk_faults! {
     /// A file is deleted.
     DiskRemove(node: Node, path: FilePath) in remove {
         line: "disk remove" "SERVER PATH",
-        help: text!("deletes a file, as people do who want more space; a server that runs does not notice"),
+        help: text!("deletes a file; a running server does not notice"),
         example: "n1 wal",
-        survival: Survival::NotSurvived("what was in the file is gone"),
+        survival: Survival::NotSurvived("the data in the file is lost"),
         draw: None,
         strike: |world| world.remove_file(node, &path.0),
     }
 
-    /// All faults of a disk end. What they lost stays lost.
+    /// Clears all faults on a disk. Lost data stays lost.
     DiskMend(target: Target) in mend {
-        line: "disk mend" "SERVER|leader|all",
-        help: text!("ends all faults of a disk; what they lost stays lost"),
+        line: "disk repair" "SERVER|leader|all",
+        canonical: "disk mend",
+        help: text!("clears all faults on a disk; lost data stays lost"),
         example: "n2",
         survival: Survival::NoFault,
         draw: None,
@@ -174,14 +179,14 @@ disk_faults! {
     }
 }
 
-/// Sets a fault that stands until the disk is mended, or has done its work.
+/// Sets a disk fault, which lasts until the disk is repaired or the fault is used up.
 fn fail(world: &mut World, target: Target, excuse: Excuse, set: impl Fn(&mut Faults)) {
     for node in world.targets(target) {
         world.set_disk_faults(node, excuse, &set);
     }
 }
 
-/// Leaves no space until the server needs some and exits; then there is space, and it starts again.
+/// Fills the disk until the server needs space and exits, then repairs the disk and restarts the server.
 fn draw_full(plan: &mut Draw) {
     for (node, from_ns, until_ns) in plan.outages(1, 2_500..5_000) {
         let target = Target::Node(node);
@@ -191,8 +196,8 @@ fn draw_full(plan: &mut Draw) {
     }
 }
 
-/// Ends the server by a failed sync. Its cache holds what is not on the disk and counts as clean, so the machine is
-/// switched off before the server starts again: nobody may rely on such a cache.
+/// Makes the server exit on a failed fsync. The page cache then has clean pages that are not on disk, so the machine is
+/// power-cycled before the restart.
 fn draw_fail_sync(plan: &mut Draw) {
     for (node, from_ns, until_ns) in plan.outages(2, 1_500..4_000) {
         let target = Target::Node(node);
@@ -204,7 +209,7 @@ fn draw_fail_sync(plan: &mut Draw) {
     }
 }
 
-/// Starts the server again, which exits at what it cannot read; then the sector can be read again.
+/// Restarts the server, which exits on the unreadable sector, then repairs the disk.
 fn draw_bad_sector(plan: &mut Draw) {
     for (node, from_ns, until_ns) in plan.outages(1, 1_000..3_000) {
         let target = Target::Node(node);
@@ -222,7 +227,7 @@ fn draw_bad_sector(plan: &mut Draw) {
     }
 }
 
-/// Chooses pages of the log and of the backend that are likely to be written just then.
+/// Picks log and backend pages that are likely to be dirty at that time.
 fn draw_flush(plan: &mut Draw) {
     for (at_ns, _) in plan.windows(60, 1..2) {
         let path = FilePath(plan.one_of(&["wal", plan.layout().database]).to_owned());
@@ -232,7 +237,7 @@ fn draw_flush(plan: &mut Draw) {
     }
 }
 
-/// Starts the server again, which finds the damage and stops. With its disk mended it has all that it had.
+/// Restarts the server, which detects the damage and exits. Repairing the disk restores all its data.
 fn draw_rot(plan: &mut Draw) {
     for (node, from_ns, until_ns) in plan.outages(2, 1_000..4_000) {
         let (target, survivors) = (Target::Node(node), plan.survivors());

@@ -1,4 +1,4 @@
-//! Syncs of a disk take longer.
+//! The `disk slow` fault: delays every fsync.
 
 use std::fmt;
 
@@ -12,12 +12,12 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Span, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Delays a disk's fsyncs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskSlow {
-    /// Whose disk.
+    /// The affected machine.
     pub target: Target,
-    /// Added to each sync; nothing ends it.
+    /// The extra time per fsync. Zero clears the fault.
     pub delay: Distribution,
 }
 
@@ -28,10 +28,7 @@ pub(super) static KIND: Kind = Kind {
         name: "disk slow",
         group: Group::Disks,
         usage: "disk slow SERVER|leader|all TIME|TIME..TIME|tail:TIME",
-        help: text!(
-            "makes every sync take longer: by a time, between two, or with a heavy tail; 0s \
-               ends it"
-        ),
+        help: text!("delays every fsync by a fixed time, a range or a heavy tail; 0s turns it off"),
         example: "disk slow n2 200ms",
         parse: |words, context| {
             let target = words.target(context)?;

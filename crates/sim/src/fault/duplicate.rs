@@ -1,7 +1,7 @@
-//! Messages between servers arrive twice.
+//! The `duplicate` fault: delivers messages between servers twice.
 //!
-//! A plan doubles only what raft takes twice without harm. A proposal on its way to the leader is
-//! not of that kind: etcd does not know it again and applies it twice. A real stream never doubles.
+//! A plan duplicates only messages that Raft tolerates twice. That excludes a proposal forwarded to the leader, which
+//! etcd would apply twice. A real stream never duplicates messages.
 
 use std::fmt;
 
@@ -14,12 +14,12 @@ use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
 
-/// See the module's head.
+/// Duplicates a share of the selected messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Duplicate {
-    /// Parts per million; 0 ends it.
+    /// The probability in parts per million. 0 clears the fault.
     pub ppm: u32,
-    /// Which messages.
+    /// The affected messages.
     pub of: Selector,
 }
 
@@ -31,8 +31,8 @@ pub(super) static KIND: Kind = Kind {
         group: Group::Network,
         usage: "duplicate PERCENT [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…] · duplicate message=N",
         help: text!(
-            "lets a share of the messages between servers arrive twice, or one by its number; 0% ends it. A proposal \
-               that a follower passes on is applied twice then, which a real stream never does"
+            "duplicates a percentage of messages between servers, or one by number; 0% turns it off. Unlike in \
+             real etcd, a forwarded proposal can then be applied twice"
         ),
         example: "duplicate 10% kinds=append,vote",
         parse: |words, context| {

@@ -1,4 +1,4 @@
-//! One bit on a disk turns over, as rot does.
+//! The `flip` fault: flips one bit on a disk, to simulate bit rot.
 
 use std::fmt;
 
@@ -14,14 +14,14 @@ use crate::scenario::word::{Words, quoted};
 use crate::scenario::{Action, Node};
 use crate::world::World;
 
-/// See the module's head.
+/// Flips one bit in a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Flip {
-    /// Whose disk.
+    /// The affected machine.
     pub node: Node,
-    /// Absolute, or below the server's data directory.
+    /// Absolute, or relative to the server's data directory.
     pub path: String,
-    /// Byte in the file.
+    /// The byte offset in the file.
     pub offset: u64,
     /// Bit in the byte, 0 to 7.
     pub bit: u8,
@@ -29,14 +29,12 @@ pub struct Flip {
 
 pub(super) static KIND: Kind = Kind {
     name: "flip",
-    survival: Survival::NotSurvived("pages of the backend have no checksum"),
+    survival: Survival::NotSurvived("backend pages have no checksum"),
     verb: Some(Verb {
         name: "flip",
         group: Group::Disks,
         usage: "flip SERVER PATH OFFSET [BIT]",
-        help: text!(
-            "turns one bit of a file over, as a rotting disk does; found when it is next read"
-        ),
+        help: text!("flips one bit in a file (bit rot); detected on the next read"),
         example: "flip n1 member/wal/0000000000000000-0000000000000000.wal 424",
         parse,
     }),
@@ -52,7 +50,7 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let bit = match words.take() {
         None => 0,
         Some(word) => {
-            u8::try_from(word.number_in(0, 7, text!("expected" => "a bit"))?).unwrap_or(0)
+            u8::try_from(word.number_in(0, 7, text!("expected" => "a bit number"))?).unwrap_or(0)
         }
     };
     Ok(Action::Fault(Flip { node, path, offset, bit }.into()))

@@ -1,4 +1,4 @@
-//! The network is whole again: every cut and every rule ends, what was clogged goes on.
+//! The `heal` command: clears all network cuts and rules, and releases clogged messages.
 
 use std::fmt;
 
@@ -11,7 +11,7 @@ use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
 
-/// See the module's head.
+/// Clears all network faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Heal;
 
@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
         name: "heal",
         group: Group::Network,
         usage: "heal [partition|isolate|cut|bridge|ring|loss|delay|duplicate|reorder|clog] · heal client NAME|N|all [from SERVER]",
-        help: text!("ends every partition, loss and delay, or those of one kind"),
+        help: text!("clears all network faults, or all of one kind"),
         example: "heal",
         parse: |words, context| match words.take() {
             None => Ok(Action::Fault(Heal.into())),

@@ -1,4 +1,4 @@
-//! One kind of fault of the network ends, the others go on.
+//! The `heal KIND` command: clears one kind of network fault and keeps the others.
 
 use std::fmt;
 
@@ -11,7 +11,7 @@ use crate::scenario::error::Problem;
 use crate::scenario::word::Word;
 use crate::world::World;
 
-/// See the module's head.
+/// Clears one kind of network fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HealOne {
     what: Healed,
@@ -48,7 +48,7 @@ pub(super) static KIND: Kind =
     Kind { name: "heal one", survival: Survival::NoFault, verb: None, draw: None };
 
 impl HealOne {
-    /// The end of the faults of that name, which must be one of the table above.
+    /// Creates the command for a fault name, which must be in the table above.
     pub(super) fn of(name: &str) -> HealOne {
         let found = NAMES.iter().find(|(_, known)| *known == name);
         HealOne { what: found.expect("a fault of the network").0 }
@@ -60,7 +60,7 @@ impl HealOne {
         if known {
             return Ok(HealOne::of(&word.text));
         }
-        let expected = say!("nothing more, or one of {}", names().collect::<Vec<_>>().join(", "));
+        let expected = say!("no argument, or one of {}", names().collect::<Vec<_>>().join(", "));
         Err(word.problem(text!("problem" => "cannot heal"), &expected).suggest(&word.text, names()))
     }
 

@@ -1,4 +1,4 @@
-//! One message that is under way waits until it is delivered or lost by hand.
+//! The `hold` fault: holds an in-flight message until `deliver` or `lose`.
 
 use std::fmt;
 
@@ -12,10 +12,10 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::Words;
 use crate::world::World;
 
-/// See the module's head.
+/// Holds one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hold {
-    /// Its number.
+    /// The message number.
     pub message: u64,
 }
 
@@ -26,14 +26,14 @@ pub(super) static KIND: Kind = Kind {
         name: "hold",
         group: Group::Network,
         usage: "hold message=N",
-        help: text!("holds one message that is under way, by its number"),
+        help: text!("holds an in-flight message, by number"),
         example: "hold message=17",
         parse: |words, _| Ok(Action::Fault(Hold { message: message(words)? }.into())),
     }),
     draw: None,
 };
 
-/// `message=N`
+/// Parses `message=N`.
 pub(super) fn message(words: &mut Words) -> Result<u64, Problem> {
     let word = words.expect("`message=17`")?;
     let (key, value) = word.key_value("`message=17`")?;
@@ -42,7 +42,7 @@ pub(super) fn message(words: &mut Words) -> Result<u64, Problem> {
             .problem(text!("problem" => "unknown setting"), "`message=`")
             .suggest(key, ["message"]));
     }
-    value.number(text!("the number of a message"))
+    value.number(text!("a message number"))
 }
 
 impl Strike for Hold {

@@ -1,4 +1,4 @@
-//! One server hears nobody and nobody hears it.
+//! The `isolate` fault: disconnects one server from all other servers.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Isolates one server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Isolate {
-    /// Which server.
+    /// The affected server.
     pub target: Target,
 }
 
@@ -37,7 +37,7 @@ pub(super) static KIND: Kind = Kind {
     draw: Some(draw),
 };
 
-/// The leader, mostly.
+/// Usually isolates the leader.
 fn draw(plan: &mut Draw) {
     for (from_ns, until_ns) in plan.windows(4, 300..6_000) {
         let node = Target::Node(plan.node());

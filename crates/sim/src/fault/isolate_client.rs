@@ -1,4 +1,4 @@
-//! A client reaches one server no more, or none; the servers still reach each other.
+//! The `isolate client` fault: disconnects a client from one or all servers. Links between servers are unaffected.
 
 use std::fmt;
 
@@ -12,21 +12,21 @@ use crate::scenario::word::{Words, quoted};
 use crate::scenario::{Action, Context, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Isolates or reconnects a client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IsolateClient {
-    /// Which client.
+    /// The affected clients.
     pub who: Who,
-    /// From which servers.
+    /// The servers to disconnect them from.
     pub from: Target,
-    /// Whether the cut ends: `heal client`.
+    /// True for `heal client`, which ends the isolation.
     pub heals: bool,
 }
 
 pub(super) static KIND: Kind =
     Kind { name: "isolate client", survival: Survival::Survived, verb: None, draw: None };
 
-/// Reads what follows `isolate client` or `heal client`.
+/// Parses the arguments after `isolate client` or `heal client`.
 pub(super) fn parse(words: &mut Words, context: Context, heals: bool) -> Result<Action, Problem> {
     let who = Who::of(&words.expect(text!("a client's name or number, or `all`"))?.text);
     let from = if words.take_if("from") { words.target(context)? } else { Target::All };

@@ -1,10 +1,9 @@
-//! The clock that a server reckons with goes forward or back at once.
+//! The `jump` fault: moves a server's clock forward or back.
 //!
-//! It is the monotonic one, as Go reads it; somebody who sets the wall clock changes nothing for etcd.
-//! Forward it jumps where a virtual machine was suspended and goes on: leases whose time went by
-//! meanwhile end at once. No process sees its time go back: a clock that is set back stands still for
-//! a running server until it is past again what it has shown, and shows the earlier time to the next
-//! one.
+//! The fault affects the monotonic clock, as Go reads it; changing the wall clock has no effect on etcd. A forward jump
+//! models a virtual machine that was suspended: leases whose TTL passed in the meantime expire immediately. A process
+//! never sees time go backward. After a backward jump, a running server's clock stands still until it catches up, and
+//! the next process sees the earlier time.
 
 use std::fmt;
 
@@ -19,14 +18,14 @@ use crate::scenario::word::Words;
 use crate::scenario::{Action, MILLISECOND_NS, Target, print_time};
 use crate::world::World;
 
-/// See the module's head.
+/// A clock jump.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Jump {
-    /// Whose clock.
+    /// The affected machine.
     pub target: Target,
-    /// By how much.
+    /// The size of the jump.
     pub by_ns: u64,
-    /// Back, not forward.
+    /// True for a backward jump.
     pub is_back: bool,
 }
 
@@ -37,7 +36,7 @@ pub(super) static KIND: Kind = Kind {
         name: "jump",
         group: Group::Machines,
         usage: "jump SERVER|leader|all +TIME|-TIME",
-        help: text!("sets a clock forward or back"),
+        help: text!("moves a clock forward or back"),
         example: "jump n2 +1.5s",
         parse,
     }),
@@ -50,7 +49,7 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let is_back = word.text.starts_with('-');
     let time = word.text.strip_prefix(['+', '-']);
     let time = time.ok_or_else(|| {
-        word.problem(text!("problem" => "no sign:"), text!("`+` or `-` and a time"))
+        word.problem(text!("problem" => "missing sign in"), text!("`+` or `-` and a time"))
     })?;
     let by_ns = word.part(time, 1).time()?;
     Ok(Action::Fault(Jump { target, by_ns, is_back }.into()))

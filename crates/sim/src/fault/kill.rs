@@ -1,4 +1,4 @@
-//! A process ends, its machine goes on: what it wrote stays in the cache, synced or not.
+//! The `kill` fault: ends a server process. The machine keeps running, so unsynced writes stay in the page cache.
 
 use std::fmt;
 
@@ -10,10 +10,10 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Kills a server process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Kill {
-    /// Which server.
+    /// The affected server.
     pub target: Target,
 }
 
@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "kill",
         group: Group::Machines,
         usage: "kill SERVER|leader|all",
-        help: text!("ends a server as `kill -9` does; its machine and what it wrote stay"),
+        help: text!("kills a server like `kill -9`; unsynced writes stay in the page cache"),
         example: "kill n2",
         parse: |words, context| Ok(Action::Fault(Kill { target: words.target(context)? }.into())),
     }),

@@ -1,4 +1,4 @@
-//! One message never arrives.
+//! The `lose` fault: drops one message.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
 
-/// See the module's head.
+/// Drops one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lose {
-    /// Which message.
+    /// The message to drop.
     pub message: Chosen,
 }
 
@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "lose",
         group: Group::Network,
         usage: "lose message=N | [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: text!("loses one message: by its number, or the oldest that waits"),
+        help: text!("drops a message: by number, or the oldest queued message"),
         example: "lose message=17",
         parse: |words, context| Ok(Action::Fault(Lose { message: chosen(words, context)? }.into())),
     }),

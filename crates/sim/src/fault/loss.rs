@@ -1,4 +1,4 @@
-//! Messages between servers get lost.
+//! The `loss` fault: drops a percentage of messages between servers.
 
 use std::fmt;
 
@@ -11,12 +11,12 @@ use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
 
-/// See the module's head.
+/// Drops a share of the selected messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Loss {
-    /// Parts per million; 0 ends it.
+    /// The probability in parts per million. 0 clears the fault.
     pub ppm: u32,
-    /// Which messages.
+    /// The affected messages.
     pub of: Selector,
 }
 
@@ -27,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
         name: "loss",
         group: Group::Network,
         usage: "loss PERCENT [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: text!("loses a share of the messages between servers; 0% ends it"),
+        help: text!("drops a percentage of messages between servers; 0% turns it off"),
         example: "loss 5%",
         parse: |words, context| {
             let ppm = words.expect(text!("a percentage such as `5%`"))?.share()?;
@@ -38,7 +38,7 @@ pub(super) static KIND: Kind = Kind {
     draw: Some(draw),
 };
 
-/// Now and then a few percent, sometimes nearly all.
+/// Usually drops a few percent of messages, and sometimes nearly all.
 fn draw(plan: &mut Draw) {
     for (from_ns, until_ns) in plan.windows(4, 500..8_000) {
         let ppm = plan.one_of(&[10_000, 50_000, 200_000, 500_000, 900_000]);

@@ -1,4 +1,4 @@
-//! Links that were cut one by one are whole again.
+//! The `repair` command: restores links after `cut`. Its canonical spelling is `mend`.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
 
-/// See the module's head.
+/// Restores the selected links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mend {
-    /// Which links.
+    /// The affected links.
     pub links: Links,
 }
 
@@ -22,11 +22,11 @@ pub(super) static KIND: Kind = Kind {
     name: "mend",
     survival: Survival::NoFault,
     verb: Some(Verb {
-        name: "mend",
+        name: "repair",
         group: Group::Network,
-        usage: "mend [SERVER->SERVER|SERVER<->SERVER|SERVER]",
-        help: text!("makes links whole that `cut` had cut"),
-        example: "mend n1->n2",
+        usage: "repair [SERVER->SERVER|SERVER<->SERVER|SERVER]",
+        help: text!("restores links after `cut`"),
+        example: "repair n1->n2",
         parse: |words, context| {
             let links = select::optional_links(words, context)?;
             Ok(Action::Fault(Mend { links }.into()))

@@ -1,17 +1,15 @@
-//! Faults: everything that breaks a world or mends it, one short file a kind, and one for those of disks.
+//! Fault injection: every command that breaks or repairs a world. Each kind has its own file; disk faults share one.
 //!
-//! A kind has a payload, which is the scenario line as data, and a [`Kind`]: its name, its place in
-//! the language, whether a correct cluster survives it, and how a plan (`chaos`) draws it. The
-//! table below is the only other place that knows of it: a new kind is one file and one row (at
-//! the end: fingerprints, which links carry, take in its place). In brackets after a module is the
-//! field that names the servers concerned.
+//! A fault kind consists of a payload, which is the parsed command, and a [`Kind`]. The `Kind` has the name, the verb,
+//! whether a correct cluster survives the fault, and how a plan (`chaos`) draws it. To add a kind, add a file and a row
+//! to the table below. Append the row at the end, because the row's position enters fingerprints, and links contain
+//! fingerprints. The field in parentheses after a module holds the target servers.
 //!
-//! What is in play and what does something is counted by name ([`World::faults_drawn`],
-//! [`World::faults_fired`]), so that a run without an alarm can be told from one in which nothing
-//! happened. The first is known from the line. The second is known only where the fault meets its
-//! victim, often much later: there a new kind notes its name as fired, which is in `world/act.rs` or
-//! `world/disks.rs` for what works at once, in `network/` for what befalls messages, and in
-//! `machine/` for what a server or its disk runs into.
+//! The world tracks by name which faults were injected ([`World::faults_drawn`]) and which took effect
+//! ([`World::faults_fired`]). That distinguishes a run that passed from a run in which nothing happened. Injection is
+//! known from the command. The effect often comes much later, so a new kind must mark itself as fired where it acts: in
+//! `world/act.rs` or `world/disks.rs` for immediate effects, in `network/` for effects on messages, and in `machine/`
+//! for faults that a server or its disk runs into.
 //!
 //! [`World::faults_drawn`]: crate::World::faults_drawn
 //! [`World::faults_fired`]: crate::World::faults_fired
@@ -42,39 +40,39 @@ use targets::Targets as _;
 /// A kind of fault.
 #[derive(Debug)]
 pub struct Kind {
-    /// What it is called in reports.
+    /// The name used in reports.
     pub name: &'static str,
     /// Whether a correct cluster survives it.
     pub survival: Survival,
-    /// Its place in the language; none when another kind's verb reads it too.
+    /// The verb in the scenario language, or `None` if another kind's verb parses this kind too.
     pub verb: Option<Verb>,
-    /// How a plan draws it; none when no plan does.
+    /// How a plan draws the fault, or `None` if plans never do.
     pub(crate) draw: Option<fn(&mut Draw)>,
 }
 
 /// Whether a correct cluster survives a fault without losing anything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Survival {
-    /// It mends, or is none.
+    /// The command repairs something, or is not a fault.
     NoFault,
-    /// Masked, or some servers stop or are away for a while.
+    /// The cluster masks the fault, or some servers are unavailable for a while.
     Survived,
-    /// Not even the real system does, because of this.
+    /// Even the real system does not survive the fault, for this reason.
     NotSurvived(&'static str),
 }
 
-/// What a payload can do.
+/// The behavior of a fault payload.
 pub(crate) trait Strike {
-    /// Breaks or mends.
+    /// Applies the fault or repair to the world.
     fn strike(self, world: &mut World);
 
-    /// False for a payload that ends what others of its kind began.
+    /// False if this payload clears an earlier fault of its kind.
     fn breaks(&self) -> bool {
         true
     }
 }
 
-/// The servers that a field of a fault names; a row without such a field names none.
+/// Expands to the servers in a fault's target field, or to no servers if the row has no such field.
 macro_rules! named_in {
     ($fault:ident) => {{
         let _ = $fault;
@@ -85,7 +83,7 @@ macro_rules! named_in {
     };
 }
 
-/// Declares the file of a kind, unless it is a row of another table.
+/// Declares a kind's module, unless the kind is a row in another table.
 macro_rules! file_of {
     ($module:ident) => {
         mod $module;
@@ -98,28 +96,28 @@ macro_rules! kinds {
         $(file_of!($module $($row)?);)*
         $(pub use $module::$variant;)*
 
-        /// Something that breaks or mends.
+        /// A command that injects or repairs a fault.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         pub enum Fault {
             $($(#[doc = $doc])* $variant($variant),)*
         }
 
-        /// All kinds, in the order of the table.
+        /// All fault kinds, in table order.
         pub static KINDS: &[&Kind] = &[$(&$module$(::$row)?::KIND,)*];
 
         impl Fault {
-            /// Its kind.
+            /// Returns the fault's row in the table.
             pub fn kind(&self) -> &'static Kind {
                 match self { $(Fault::$variant(_) => &$module$(::$row)?::KIND,)* }
             }
 
-            /// Whether it breaks something; otherwise it mends.
+            /// True for a fault, false for a repair.
             pub fn breaks(&self) -> bool {
                 self.kind().survival != Survival::NoFault
                     && match self { $(Fault::$variant(fault) => fault.breaks(),)* }
             }
 
-            /// The servers that its line names.
+            /// Returns the servers that the command names.
             pub fn targets(&self) -> Vec<Target> {
                 match self { $(Fault::$variant(fault) => named_in!(fault $($servers)?),)* }
             }
@@ -142,73 +140,73 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// The power of a machine goes.
+    /// A machine loses power.
     Crash = crash(target),
     /// A server starts.
     Restart = restart(target),
-    /// Groups that do not hear each other.
+    /// The network splits into groups of servers.
     Partition = partition(groups),
-    /// One server hears nobody.
+    /// One server is disconnected from the others.
     Isolate = isolate(target),
-    /// The network is whole again.
+    /// All network faults are cleared.
     Heal = heal,
-    /// Messages get lost.
+    /// Messages are dropped.
     Loss = loss(of),
-    /// Messages take longer.
+    /// Messages are delayed.
     Delay = delay(of),
-    /// A bit rots.
+    /// A bit flips on a disk.
     Flip = flip(node),
-    /// What closing and opening the page does.
+    /// All servers lose power and restart, as on a page reload.
     Reload = reload,
-    /// The power goes when a server comes to a point.
+    /// A machine loses power at a crash point.
     CrashDuring = crash_during(target),
-    /// No crash waits any more.
+    /// Pending crashes are canceled.
     Disarm = disarm(target),
-    /// A process ends, its machine goes on.
+    /// A process is killed while its machine keeps running.
     Kill = kill(target),
-    /// A process stands still.
+    /// A process is paused.
     Pause = pause(target),
-    /// It goes on.
+    /// A paused process resumes.
     Resume = resume(target),
     /// A clock runs fast or slow.
     Skew = skew(target),
     /// A clock jumps.
     Jump = jump(target),
-    /// Links are cut, one way or both.
+    /// Links are cut in one or both directions.
     Cut = cut(links),
-    /// They are whole again.
+    /// Cut links are restored.
     Mend = mend(links),
-    /// Two halves that meet in one server.
+    /// The network splits into two halves that share one server.
     Bridge = bridge(node),
-    /// Every server hears a majority, each a different one.
+    /// Each server can reach a different majority.
     Ring = ring(order),
     /// Messages arrive twice.
     Duplicate = duplicate(of),
-    /// Messages overtake others.
+    /// Messages are reordered.
     Reorder = reorder(of),
-    /// Messages wait.
+    /// Messages are queued.
     Clog = clog(of),
-    /// They go on.
+    /// Queued messages are released.
     Unclog = unclog(links),
-    /// One message waits.
+    /// One message is held.
     Hold = hold,
-    /// One message arrives now.
+    /// One message is delivered immediately.
     Deliver = deliver,
-    /// One message is lost.
+    /// One message is dropped.
     Lose = lose,
-    /// One kind of fault of the network ends.
+    /// One kind of network fault is cleared.
     HealOne = heal_one,
-    /// A plan draws faults.
+    /// Random faults are injected.
     Chaos = chaos,
-    /// Syncs take longer.
+    /// Fsyncs are delayed.
     DiskSlow = disk_slow(target),
-    /// There is no space left.
+    /// A disk is full.
     DiskFull = disk::full(target),
-    /// Syncs fail.
+    /// Fsyncs fail.
     DiskFailSync = disk::fail_sync(target),
-    /// Syncs lie.
+    /// Fsyncs succeed without writing.
     DiskLie = disk::lie(target),
-    /// A write goes elsewhere.
+    /// A write goes to the wrong sector.
     DiskMisdirect = disk::misdirect(target),
     /// A sector cannot be read.
     DiskBadSector = disk::bad_sector(node),
@@ -216,36 +214,36 @@ kinds! {
     DiskFlush = disk::flush(node),
     /// A page is never written.
     DiskForget = disk::forget(node),
-    /// A disk works again.
+    /// A disk's faults are cleared.
     DiskMend = disk::mend(target),
     /// A machine gets an empty disk.
     Wipe = wipe(target),
-    /// A bit in the log rots until the disk is mended.
+    /// A log record has bit rot until the disk is repaired.
     DiskRot = disk::rot(node),
-    /// A process ends in order.
+    /// A process shuts down gracefully.
     Stop = stop(target),
     /// A server starts as an existing member.
     RestartExisting = restart_existing(target),
     /// A file is deleted.
     DiskRemove = disk::remove(node),
-    /// Chance is another one.
+    /// The random seed changes.
     Reseed = reseed,
     /// One message arrives twice.
     Twin = twin,
     /// A server starts without the other members.
     RestartAlone = restart_alone(target),
-    /// A client is cut off, or no longer.
+    /// A client is isolated or reconnected.
     IsolateClient = isolate_client(from),
 }
 
-/// The names of all faults: of the kinds that break something, and of the points of crashes.
+/// Returns the names of all fault kinds and crash points. Repairs are not included.
 pub fn names() -> impl Iterator<Item = &'static str> {
     let breaking = KINDS.iter().filter(|kind| kind.survival != Survival::NoFault);
     breaking.map(|kind| kind.name).chain(POINTS.iter().map(|point| point.fault))
 }
 
 impl Fault {
-    /// The name that it is counted by.
+    /// Returns the name under which the fault is counted.
     pub fn name(&self) -> &'static str {
         if let Fault::CrashDuring(crash) = self { crash.point().fault } else { self.kind().name }
     }

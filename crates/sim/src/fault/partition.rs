@@ -1,4 +1,4 @@
-//! Servers hear only those of their own group; whoever is not named forms one more group.
+//! The `partition` fault: servers can reach only their own group. Unlisted servers form one more group.
 
 use std::fmt;
 
@@ -13,10 +13,10 @@ use crate::scenario::word::{Word, Words};
 use crate::scenario::{Action, Node};
 use crate::world::World;
 
-/// See the module's head.
+/// A network partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Partition {
-    /// The groups.
+    /// The listed groups of servers.
     pub groups: Vec<Vec<Node>>,
 }
 
@@ -34,7 +34,7 @@ pub(super) static KIND: Kind = Kind {
     draw: Some(draw),
 };
 
-/// Two groups, or everybody alone.
+/// Splits the cluster into two groups, or isolates every server.
 fn draw(plan: &mut Draw) {
     for (from_ns, until_ns) in plan.windows(4, 300..6_000) {
         let nodes = plan.shuffled();
@@ -59,7 +59,7 @@ pub(super) fn sorted(nodes: &[Node]) -> Vec<Node> {
     nodes
 }
 
-/// Words with `|` between groups; the bar may stand alone or touch a name.
+/// Parses groups separated by `|`. Spaces around the bar are optional.
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let start = words.column();
     let mut groups: Vec<Vec<Node>> = vec![Vec::new()];
@@ -77,7 +77,7 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
         }
     }
     if groups.len() < 2 || groups.iter().any(Vec::is_empty) {
-        return Err(Problem::new(start, text!("not two groups of servers"), "`n1 | n2 n3`"));
+        return Err(Problem::new(start, text!("fewer than two server groups"), "`n1 | n2 n3`"));
     }
     Ok(Action::Fault(Partition { groups }.into()))
 }
@@ -85,7 +85,7 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
 fn add(groups: &mut [Vec<Node>], node: Node, name: &Word) -> Result<(), Problem> {
     if groups.iter().any(|group| group.contains(&node)) {
         return Err(
-            name.problem(text!("problem" => "named twice:"), text!("each server in one group"))
+            name.problem(text!("problem" => "listed twice:"), text!("each server in one group"))
         );
     }
     if let Some(group) = groups.last_mut() {

@@ -1,4 +1,4 @@
-//! A process stands still, as under SIGSTOP: what comes to it waits, its clock ticks once at most.
+//! The `pause` fault: suspends a process, like SIGSTOP. Its input is queued, including at most one clock tick.
 
 use std::fmt;
 
@@ -10,10 +10,10 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Pauses a server process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pause {
-    /// Which server.
+    /// The affected server.
     pub target: Target,
 }
 
@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "pause",
         group: Group::Machines,
         usage: "pause SERVER|leader|all",
-        help: text!("lets a server stand still; what comes to it waits until `resume`"),
+        help: text!("pauses a server; its input is queued until `resume`"),
         example: "pause leader",
         parse: |words, context| Ok(Action::Fault(Pause { target: words.target(context)? }.into())),
     }),

@@ -1,12 +1,12 @@
-//! What a plan draws with: windows of time, servers within a budget, choices.
+//! Helpers for drawing a random fault plan: time windows, an outage budget and random choices.
 //!
-//! Every fault draws from a stream of its own, keyed by its name and the time at which the plan
-//! begins, so a new one moves no other's choices. The budget is shared: the servers that are away
-//! at one time are a minority of the members of that moment (of one, that one), except in a
-//! blackout, which has its time for itself.
+//! Each fault has its own random stream, keyed by its name and the plan's start time, so adding a fault does not change
+//! the choices of other faults. All faults share the outage budget: at most a minority of the current members is down
+//! at a time, or the only member of a one-member cluster. A blackout is the exception, and has its time slot to itself.
 //!
-//! So that none uses it up, faults draw twice. First, in an order that the seed shuffles, each gets
-//! one place; what finds none is not in play. Then each draws as much more as there is room for.
+//! Faults draw in two rounds, so that no fault uses up the budget. In the first round, each fault gets one slot, in an
+//! order shuffled by the seed; a fault without a slot does not count as injected. In the second round, each fault draws
+//! as many more slots as fit.
 
 use std::ops::Range;
 
@@ -19,15 +19,15 @@ use crate::network::{Kinds, Links, MessageKind, Selector};
 use crate::rng::{Consumer, Stream};
 use crate::scenario::{ClusterSpec, MILLISECOND_NS, Node, SECOND_NS, Target};
 
-/// Times of a plan are whole milliseconds from its beginning on, so that they can be read.
+/// Plan times are whole milliseconds after the plan's start, for readability.
 const GRAIN_NS: u64 = MILLISECOND_NS;
-/// More entries than this between two snapshots, and a plan of a minute sees none.
+/// With more entries than this between snapshots, a one-minute plan sees no snapshot.
 const SNAPSHOT_COUNT_MAX: u64 = 500;
-/// Room is looked for so often before an outage is left out.
+/// The number of attempts to place an outage before it is skipped.
 const ATTEMPTS: usize = 6;
-/// As often for the first place of a fault: without one it is not in play.
+/// The number of attempts to place a fault's first slot, without which the fault is not injected.
 const ATTEMPTS_FIRST: usize = 60;
-/// One rule in this many applies to some kinds of messages only: one of the sets below.
+/// One rule in this many is limited to one of the sets of message kinds below.
 const KINDS_ONE_IN: usize = 3;
 const KINDS: [&[MessageKind]; 5] = [
     &[MessageKind::Append],
@@ -36,44 +36,44 @@ const KINDS: [&[MessageKind]; 5] = [
     &[MessageKind::Vote, MessageKind::VoteResponse],
     &[MessageKind::Snapshot],
 ];
-/// The fault whose first place is the longest.
+/// The fault that needs the longest first slot.
 const LONGEST: &str = "crash during snapshot-receive";
-/// Factor by which a plan tries harder when it insists.
+/// The factor by which a plan tries harder when it retries faults that had no effect.
 const INSISTENCE: usize = 6;
-/// How long a server may take to come back once its outage is over.
+/// The time that a server may need to recover after its outage.
 const RECOVERY_NS: u64 = SECOND_NS;
 
-/// Servers that are away, by plan.
+/// A planned outage.
 #[derive(Clone, Copy)]
 struct Outage {
-    /// All of them for none.
+    /// The affected server, or `None` for all servers.
     node: Option<Node>,
     from_ns: u64,
     until_ns: u64,
 }
 
-/// What a plan is drawn for.
+/// The inputs for drawing a plan.
 pub(crate) struct Ground {
     pub(super) from_ns: u64,
     pub(super) until_ns: u64,
-    /// Servers that are members when it is drawn.
+    /// The members at the time of drawing.
     pub(super) members: Vec<Node>,
-    /// Only these faults, all of them; by chance without.
+    /// Exactly these faults, or a random selection if `None`.
     pub(super) only: Option<Vec<String>>,
-    /// Whether they have had their chance before: then they are tried harder.
+    /// Whether these faults are being retried, and are therefore drawn more aggressively.
     pub(super) insists: bool,
-    /// Where the stretch of its streams begins.
+    /// The start position in the plan's random streams.
     pub(super) stretch: u128,
 }
 
-/// See the module's head.
+/// A plan that is being drawn.
 pub(crate) struct Draw {
     seed: u64,
     layout: &'static Layout,
     sees_snapshots: bool,
     ground: Ground,
     stream: Stream,
-    /// Whether the fault that draws has its first place; `None` once all have.
+    /// Whether the current fault has its first slot. `None` in the second round.
     has_place: Option<bool>,
     outages: Vec<Outage>,
     actions: Vec<(u64, Fault)>,
@@ -89,14 +89,14 @@ impl Draw {
         Draw { seed, layout, sees_snapshots, ground, stream, has_place: None, outages, actions }
     }
 
-    /// What was drawn, in the order of time.
+    /// Returns the drawn faults in time order.
     pub(super) fn into_actions(mut self) -> Vec<(u64, Fault)> {
         ordered::sort_by_key(&mut self.actions, |(at_ns, _)| *at_ns);
         self.actions
     }
 
-    /// Lets the faults that are in play draw: those that the plan names, then the usual ones in an
-    /// order that does not depend on them.
+    /// Draws the enabled faults: the listed faults first, then the default faults in an order that does not depend on
+    /// the list.
     pub(super) fn draw_all(
         &mut self,
         asked: Vec<&'static str>,
@@ -105,7 +105,7 @@ impl Draw {
     ) {
         self.take_up("order", 0);
         self.shuffle(&mut usual);
-        // What needs the longest time comes first: later there is none.
+        // Place the longest fault first, while there is still room.
         if let Some(place) = usual.iter().position(|name| *name == LONGEST) {
             usual.swap(0, place);
         }
@@ -125,7 +125,7 @@ impl Draw {
         }
     }
 
-    /// Goes on with one of the two streams of a name.
+    /// Switches to a fault's random stream for the given round.
     pub(super) fn take_up(&mut self, name: &str, round: u128) {
         let consumer = Consumer::Plan(crc32c(name.as_bytes()));
         let position = u128::from(self.ground.from_ns) << 10 | round << 9;
@@ -138,33 +138,33 @@ impl Draw {
         self.ground.only.as_ref().map_or(by_chance, |only| only.iter().any(|one| one == name))
     }
 
-    /// Where the servers keep what.
+    /// Returns the servers' file layout.
     pub(super) fn layout(&self) -> &'static Layout {
         self.layout
     }
 
-    /// How many servers there are.
+    /// Returns the number of members.
     pub(super) fn members(&self) -> usize {
         self.ground.members.len()
     }
 
-    /// Whether what is in play has had its chance before.
+    /// Whether the plan retries faults that had no effect.
     pub(super) fn insists(&self) -> bool {
         self.ground.insists
     }
 
-    /// Whether the cluster takes snapshots so often that a plan sees some.
+    /// Whether the cluster takes snapshots often enough for a plan to see some.
     pub(super) fn sees_snapshots(&self) -> bool {
         self.sees_snapshots
     }
 
-    /// Something happens at a time.
+    /// Schedules a fault.
     pub(super) fn at(&mut self, at_ns: u64, fault: impl Into<Fault>) {
         self.actions.push((at_ns, fault.into()));
     }
 
-    /// Draws a number of windows a minute, at least one, that do not overlap: when they begin and end.
-    /// Their lengths are drawn from a span in milliseconds. There is always room for them.
+    /// Draws `per_minute` non-overlapping windows per minute, and at least one. Returns their start and end times.
+    /// Windows do not count against the outage budget.
     pub(super) fn windows(&mut self, per_minute: u64, length_ms: Range<u64>) -> Vec<(u64, u64)> {
         if self.has_place.is_some() {
             self.has_place = Some(true);
@@ -174,7 +174,7 @@ impl Draw {
         slices.iter().map(|slice| self.window(slice, &length_ms)).collect()
     }
 
-    /// As windows, each with a server that may be away for so long.
+    /// Like `windows`, and reserves a server that may be down during each window.
     pub(super) fn outages(
         &mut self,
         per_minute: u64,
@@ -184,7 +184,7 @@ impl Draw {
         places.into_iter().filter_map(|one| Some((one.node?, one.from_ns, one.until_ns))).collect()
     }
 
-    /// As windows, in which any server or all of them may be away.
+    /// Like `windows`, and any or all servers may be down during each window.
     pub(super) fn blackouts(&mut self, per_minute: u64, length_ms: Range<u64>) -> Vec<(u64, u64)> {
         let places = self.places(per_minute, &length_ms, false);
         places.into_iter().map(|one| (one.from_ns, one.until_ns)).collect()
@@ -212,7 +212,7 @@ impl Draw {
         places
     }
 
-    /// The plan's time in equal parts.
+    /// Divides the plan's duration into equal slices.
     fn slices(&self, per_minute: u64) -> Vec<Range<u64>> {
         let Ground { from_ns, until_ns, insists, .. } = self.ground;
         let whole_ns = until_ns - from_ns;
@@ -222,7 +222,7 @@ impl Draw {
         (0..count).map(|n| from_ns + n * part_ns..from_ns + (n + 1) * part_ns).collect()
     }
 
-    /// A window within a slice that begins after its first moment and ends before its last.
+    /// Draws a window that lies strictly inside a slice.
     fn window(&mut self, slice: &Range<u64>, length_ms: &Range<u64>) -> (u64, u64) {
         let room_ms = (slice.end - slice.start) / GRAIN_NS;
         let length_ms = self.milliseconds(length_ms.clone()) / GRAIN_NS;
@@ -232,7 +232,7 @@ impl Draw {
         (from_ns, from_ns + length_ms * GRAIN_NS)
     }
 
-    /// Gives the outage back if there is room for it.
+    /// Reserves the outage and returns it, if it fits the budget.
     fn reserve(&mut self, outage: Outage) -> Option<Outage> {
         let until_ns = outage.until_ns + RECOVERY_NS;
         let overlaps =
@@ -252,7 +252,7 @@ impl Draw {
         fits.then_some(outage)
     }
 
-    /// A disk works again.
+    /// Schedules a disk repair.
     pub(super) fn repaired(&mut self, node: Node, at_ns: u64) {
         self.at(at_ns, DiskMend { target: Target::Node(node) });
     }
@@ -268,7 +268,7 @@ impl Draw {
         choices[self.below(choices.len())]
     }
 
-    /// A time within a span of milliseconds, in nanoseconds.
+    /// Draws a duration from a range of milliseconds, and returns it in nanoseconds.
     pub(super) fn milliseconds(&mut self, span: Range<u64>) -> u64 {
         (span.start + self.stream.below(span.end - span.start)) * GRAIN_NS
     }
@@ -291,7 +291,7 @@ impl Draw {
         }
     }
 
-    /// All links, those of a server, or one.
+    /// Draws all links, one server's links, or a single link.
     pub(super) fn links(&mut self) -> Links {
         let nodes = self.shuffled();
         match (self.below(4), nodes.as_slice()) {
@@ -302,7 +302,7 @@ impl Draw {
         }
     }
 
-    /// Messages that a rule is about: on some links, now and then of some kinds only.
+    /// Draws the messages that a rule affects: some links, and sometimes only some message kinds.
     pub(super) fn messages(&mut self) -> Selector {
         let links = self.links();
         let is_choosy = self.below(KINDS_ONE_IN) == 0;

@@ -1,62 +1,61 @@
-//! Points at which a crash can wait for a server, one row each.
+//! The table of crash points for `crash … during`.
 //!
-//! A point is known from what a server does: an operation on its disk, or a milestone of its work.
-//! The power goes right then; whether what the step had to say still leaves the machine is part of the
-//! point.
+//! A crash point is a disk operation or a milestone in a server's work. The machine loses power at that instant. Each
+//! point also defines whether the current step's messages are still sent.
 
 use crate::machine::Milestone;
 
-/// See the module's head.
+/// A place in a server's work at which a crash can be triggered.
 #[derive(Debug)]
 pub struct Point {
-    /// Its word in the language.
+    /// The name in the scenario language.
     pub name: &'static str,
-    /// What a crash there is called in reports.
+    /// The fault name used in reports.
     pub fault: &'static str,
-    /// When the power goes.
+    /// Describes when the power is cut.
     pub help: &'static str,
     pub(crate) trigger: Trigger,
-    /// When servers come there, for plans to see to it.
+    /// When servers reach the point, so that a plan can arrange it.
     pub(super) comes: Comes,
-    /// The smallest cluster whose servers come there.
+    /// The smallest cluster whose servers reach the point.
     pub(super) members_min: usize,
-    /// Which of the times that a server comes there a plan waits for, each as likely.
+    /// The occurrences that a plan chooses from, with equal probability.
     pub(super) times: &'static [u32],
 }
 
-/// When servers come to a point.
+/// The conditions under which servers reach a crash point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Comes {
-    /// Once a second or oftener, where clients are busy.
+    /// At least once per second under load.
     Often,
-    /// Now and then, where clients are busy.
+    /// Occasionally under load.
     Seldom,
-    /// At a start that is not the first.
+    /// On a restart.
     Restarted,
     /// When the leader is gone.
     Leaderless,
     /// When a snapshot is taken.
     Snapshot,
-    /// When others took a snapshot meanwhile.
+    /// When a server has missed a snapshot that the others took.
     FallenBehind,
 }
 
-/// How a point is known.
+/// How a crash point is detected.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Trigger {
-    /// Right after the operation on the disk that the [engine](crate::engine::Layout) names; what the
-    /// step had to say is lost.
+    /// Immediately after the disk operation that the [engine](crate::engine::Layout) specifies. The step's output is
+    /// lost.
     Operation,
-    /// At the end of a step; what it had to say left, or is lost.
+    /// At the end of a step. `lets_out` determines whether the step's output is sent or lost.
     Step { milestone: Milestone, lets_out: bool },
 }
 
-/// All points. Rows are only added at the end: their places travel.
+/// All crash points. Only append rows, because their indexes are serialized.
 pub static POINTS: &[Point] = &[
     Point {
         name: "vote-granted",
         fault: "crash during vote-granted",
-        help: "a vote was granted, and the answer has left",
+        help: "a server granted a vote and sent the response",
         trigger: Trigger::Step { milestone: Milestone::GrantedVote, lets_out: true },
         comes: Comes::Leaderless,
         members_min: 2,
@@ -65,7 +64,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "wal-append",
         fault: "crash during wal-append",
-        help: "entries were written to the log and not synced",
+        help: "entries were written to the log but not synced",
         trigger: Trigger::Step { milestone: Milestone::Appended, lets_out: true },
         comes: Comes::Often,
         members_min: 1,
@@ -74,7 +73,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "before-send",
         fault: "crash during before-send",
-        help: "entries are durable, and nobody was told",
+        help: "entries are durable but no message was sent yet",
         trigger: Trigger::Step { milestone: Milestone::Synced, lets_out: false },
         comes: Comes::Often,
         members_min: 1,
@@ -83,7 +82,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "wal-rename",
         fault: "crash during wal-rename",
-        help: "a segment got its name, and the directory is not synced",
+        help: "a WAL segment was renamed but the directory is not synced",
         trigger: Trigger::Operation,
         comes: Comes::Seldom,
         members_min: 1,
@@ -92,7 +91,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "wal-cut",
         fault: "crash during wal-cut",
-        help: "a segment is full, and the next one is not in place",
+        help: "a WAL segment is full and the next segment is not in place",
         trigger: Trigger::Operation,
         comes: Comes::Seldom,
         members_min: 1,
@@ -101,7 +100,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "recovery",
         fault: "crash during recovery",
-        help: "a server starts again and reads its log",
+        help: "a restarting server reads its log",
         trigger: Trigger::Step { milestone: Milestone::Restarted, lets_out: false },
         comes: Comes::Restarted,
         members_min: 1,
@@ -110,7 +109,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "apply",
         fault: "crash during apply",
-        help: "an entry was applied, and its client was not told",
+        help: "an entry was applied but the client has no response yet",
         trigger: Trigger::Step { milestone: Milestone::Applied, lets_out: false },
         comes: Comes::Often,
         members_min: 1,
@@ -119,7 +118,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "elected",
         fault: "crash during elected",
-        help: "a server became the leader, and has told others",
+        help: "a server became leader and announced it",
         trigger: Trigger::Step { milestone: Milestone::Elected, lets_out: true },
         comes: Comes::Leaderless,
         members_min: 1,
@@ -128,7 +127,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "snapshot-receive",
         fault: "crash during snapshot-receive",
-        help: "a snapshot of another server is written and has no name that lasts",
+        help: "a received snapshot is written but its file name is not durable",
         trigger: Trigger::Operation,
         comes: Comes::FallenBehind,
         members_min: 3,
@@ -137,7 +136,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "snapshot-save",
         fault: "crash during snapshot-save",
-        help: "a snapshot's file is written and not synced",
+        help: "a snapshot file is written but not synced",
         trigger: Trigger::Operation,
         comes: Comes::Snapshot,
         members_min: 1,
@@ -146,7 +145,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "compaction-batch",
         fault: "crash during compaction-batch",
-        help: "a batch of a compaction is durable, and it is not the last one",
+        help: "a compaction batch other than the last is durable",
         trigger: Trigger::Step { milestone: Milestone::CompactedBatch, lets_out: false },
         comes: Comes::Seldom,
         members_min: 1,
@@ -155,7 +154,7 @@ pub static POINTS: &[Point] = &[
     Point {
         name: "replication",
         fault: "crash during replication",
-        help: "a server sent an append or accepted one, and the message has left",
+        help: "a server sent an append, or a response that accepts an append",
         trigger: Trigger::Step { milestone: Milestone::Replicated, lets_out: true },
         comes: Comes::Restarted,
         members_min: 2,

@@ -1,4 +1,4 @@
-//! What closing and opening the page does: power cut of all, then restart of all.
+//! The `reload` fault: cuts the power to all servers and restarts them, as reloading the web app does.
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
 
-/// See the module's head.
+/// Power-cycles all servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reload;
 
@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
         name: "reload",
         group: Group::Machines,
         usage: "reload",
-        help: text!("power cut of all servers, restart of all: what a reload of the page does"),
+        help: text!("cuts the power to all servers and restarts them, like a page reload"),
         example: "reload",
         parse: |_, _| Ok(Action::Fault(Reload.into())),
     }),

@@ -1,4 +1,4 @@
-//! Messages between servers leave the order of their stream: they take longer, and later ones pass.
+//! The `reorder` fault: delays some messages so that later messages on their stream overtake them.
 
 use std::fmt;
 
@@ -11,18 +11,18 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, MILLISECOND_NS};
 use crate::world::World;
 
-/// See the module's head.
+/// Reorders a share of the selected messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reorder {
-    /// Parts per million; 0 ends it.
+    /// The probability in parts per million. 0 clears the fault.
     pub ppm: u32,
-    /// How much longer at most.
+    /// The maximum extra delay.
     pub by_ns: u64,
-    /// Which messages.
+    /// The affected messages.
     pub of: Selector,
 }
 
-/// Without `by`.
+/// The default for `by`.
 const BY_NS: u64 = 20 * MILLISECOND_NS;
 
 pub(super) static KIND: Kind = Kind {
@@ -32,7 +32,9 @@ pub(super) static KIND: Kind = Kind {
         name: "reorder",
         group: Group::Network,
         usage: "reorder PERCENT [by TIME] [SERVER|SERVER->SERVER|SERVER<->SERVER] [kinds=KIND,…]",
-        help: text!("lets later messages pass a share of them, by up to a time (20ms); 0% ends it"),
+        help: text!(
+            "reorders a percentage of messages by up to TIME (default 20ms); 0% turns it off"
+        ),
         example: "reorder 10% by 50ms",
         parse: |words, context| {
             select::refuse_on_connections("reorder", words.column(), context)?;

@@ -1,5 +1,7 @@
-//! From now on chance is that of another number: latencies, losses, what clients do, what plans draw, who campaigns
-//! first. So a run has many futures from one moment on, each of them again a function of its lines.
+//! The `reseed` command: changes the seed for all later random choices.
+//!
+//! This affects latencies, message loss, client behavior, fault plans and election timeouts. A run can therefore have
+//! many futures from one point in time, and each future is still determined by its scenario.
 
 use std::fmt;
 
@@ -14,10 +16,10 @@ use crate::scenario::word::Words;
 use crate::scenario::{Action, small};
 use crate::world::World;
 
-/// See the module's head.
+/// Changes the random seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reseed {
-    /// Which; from 1, since 0 is the chance that a run begins with.
+    /// The new seed, from 1. Every run starts with 0.
     pub seed: u32,
 }
 
@@ -28,7 +30,7 @@ pub(super) static KIND: Kind = Kind {
         name: "reseed",
         group: Group::Plans,
         usage: "reseed N",
-        help: text!("draws everything that is left to chance from another seed, from now on"),
+        help: text!("uses a new seed for all later random choices"),
         example: "reseed 7",
         parse,
     }),
@@ -36,7 +38,7 @@ pub(super) static KIND: Kind = Kind {
 };
 
 fn parse(words: &mut Words, _: Context) -> Result<Action, Problem> {
-    let word = words.expect(text!("a seed: a whole number"))?;
+    let word = words.expect(text!("an integer seed"))?;
     let seed = small(word.number_in(1, u32::MAX.into(), text!("expected" => "a seed"))?);
     Ok(Action::Fault(Reseed { seed }.into()))
 }

@@ -1,4 +1,4 @@
-//! A server starts again from its disk; its machine gets power if it has none.
+//! The `restart` command: starts a server from its disk, and powers on its machine if needed.
 
 use std::fmt;
 
@@ -13,10 +13,10 @@ use crate::scenario::word::Words;
 use crate::scenario::{Action, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Restarts a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Restart {
-    /// Which server.
+    /// The affected server.
     pub target: Target,
 }
 
@@ -28,7 +28,9 @@ pub(super) static KIND: Kind = Kind {
         group: Group::Machines,
         usage: "restart SERVER|all [existing|force-new-cluster]",
         help: text!(
-            "starts a server again from its disk; a member of an etcd cluster also after `wipe`, as the member that it was (`existing`), or without the others (`force-new-cluster`); a removed member of an ensemble with its first list of servers (`existing`)"
+            "restarts a server from its disk. etcd: `existing` rejoins as the same member after `wipe`; \
+             `force-new-cluster` drops the other members. ZooKeeper: `existing` starts a removed member with its \
+             initial server list"
         ),
         example: "restart n2",
         parse,

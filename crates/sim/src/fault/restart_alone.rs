@@ -1,6 +1,6 @@
-//! A server starts with `--force-new-cluster`: it goes on without the other members, which are lost.
+//! The `restart … force-new-cluster` command: starts a server without the other members, which are assumed lost.
 //!
-//! If they are not, there are two clusters with the same id.
+//! If they are not lost, the result is two clusters with the same ID.
 
 use std::fmt;
 
@@ -11,16 +11,16 @@ use crate::machine::Start;
 use crate::scenario::Target;
 use crate::world::World;
 
-/// See the module's head.
+/// Starts a server with `--force-new-cluster`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestartAlone {
-    /// Which server.
+    /// The affected server.
     pub target: Target,
 }
 
 pub(super) static KIND: Kind = Kind {
     name: "restart force-new-cluster",
-    survival: Survival::NotSurvived("members that are left out may go on without it"),
+    survival: Survival::NotSurvived("the dropped members may continue as a separate cluster"),
     verb: None,
     draw: None,
 };

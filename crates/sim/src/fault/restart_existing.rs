@@ -1,7 +1,6 @@
-//! A server starts with `--initial-cluster-state=existing`: without a log it joins the cluster as the
-//! member that it was.
+//! The `restart … existing` command: a server without a log rejoins the cluster under its old member ID.
 //!
-//! Its leader may still count on entries that it had acknowledged.
+//! The leader may still rely on entries that the server acknowledged before.
 
 use std::fmt;
 
@@ -12,10 +11,10 @@ use crate::machine::Start;
 use crate::scenario::Target;
 use crate::world::World;
 
-/// See the module's head.
+/// Starts a server with `--initial-cluster-state=existing`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestartExisting {
-    /// Which server.
+    /// The affected server.
     pub target: Target,
 }
 

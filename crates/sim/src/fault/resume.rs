@@ -1,4 +1,4 @@
-//! A paused process goes on with what came to it meanwhile.
+//! The `resume` command: a paused process continues and handles its queued input.
 
 use std::fmt;
 
@@ -10,10 +10,10 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Resumes a paused server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Resume {
-    /// Which server.
+    /// The affected server.
     pub target: Target,
 }
 
@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "resume",
         group: Group::Machines,
         usage: "resume SERVER|all",
-        help: text!("lets a paused server go on"),
+        help: text!("resumes a paused server"),
         example: "resume all",
         parse: |words, context| Ok(Action::Fault(Resume { target: words.target(context)? }.into())),
     }),

@@ -1,6 +1,7 @@
-//! Every server hears a majority, but no two the same one: each hears its nearest on a ring.
-//! Without an order the ring goes by numbers. Of three servers the first and the last do not hear
-//! each other, since on a ring everybody would hear everybody.
+//! The `ring` fault: each server can reach only its nearest neighbors on a ring, so each has a different majority.
+//!
+//! The default order is by server number. With three servers, the first and the last are disconnected, because a ring
+//! of three would be fully connected.
 
 use std::fmt;
 
@@ -16,10 +17,10 @@ use crate::scenario::word::Words;
 use crate::scenario::{Action, Node};
 use crate::world::World;
 
-/// See the module's head.
+/// A ring partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ring {
-    /// Around the ring; empty for the order of numbers.
+    /// The order around the ring. Empty means by server number.
     pub order: Vec<Node>,
 }
 
@@ -30,7 +31,7 @@ pub(super) static KIND: Kind = Kind {
         name: "ring",
         group: Group::Network,
         usage: "ring [SERVER…]",
-        help: text!("lets every server hear a majority, each a different one"),
+        help: text!("partitions the network so that each server reaches a different majority"),
         example: "ring",
         parse,
     }),
@@ -54,15 +55,17 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     while let Some(word) = words.take() {
         let node = word.node(context)?;
         if order.contains(&node) {
-            return Err(word.problem(text!("problem" => "named twice:"), text!("each server once")));
+            return Err(
+                word.problem(text!("problem" => "listed twice:"), text!("each server once"))
+            );
         }
         order.push(node);
     }
     if order.len() == 1 {
         return Err(Problem::new(
             column,
-            text!("no ring of one"),
-            text!("all that are members, or none"),
+            text!("a ring needs several servers"),
+            text!("all members, or no argument"),
         ));
     }
     Ok(Action::Fault(Ring { order }.into()))
@@ -72,7 +75,7 @@ impl Strike for Ring {
     fn strike(self, world: &mut World) {
         let ring = if self.order.is_empty() { world.members() } else { self.order };
         let nodes = ring.len();
-        // A majority is a server and so many neighbours; the same number on either side.
+        // A server and this many neighbors form a majority, with equally many on each side.
         let neighbours = nodes / 2;
         let reach = neighbours.div_ceil(2).max(1);
         let place = |node: Node| ring.iter().position(|one| *one == node);

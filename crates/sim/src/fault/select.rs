@@ -1,4 +1,4 @@
-//! Words that several faults read: links, kinds of messages, shares.
+//! Parsers for arguments that several faults share: links, message kinds and percentages.
 
 use phrase::{say, text};
 
@@ -7,7 +7,7 @@ use crate::scenario::error::Problem;
 use crate::scenario::node::Context;
 use crate::scenario::word::{Word, Words};
 
-/// Refuses a fault that single messages have, and connections do not.
+/// Rejects a fault that TCP connections rule out, if the engine uses connections.
 pub(super) fn refuse_on_connections(
     name: &str,
     column: u32,
@@ -16,11 +16,11 @@ pub(super) fn refuse_on_connections(
     if !context.has_connections() {
         return Ok(());
     }
-    let what = say!("no `{name}` in an ensemble: TCP delivers once and in order");
+    let what = say!("an ensemble does not support `{name}`: TCP delivers once and in order");
     Err(Problem::new(column, what, text!("`loss`, which breaks connections, `delay` or `clog`")))
 }
 
-/// Links if any are named, then `kinds=` if there is one.
+/// Parses optional links followed by an optional `kinds=`.
 pub(super) fn selector(words: &mut Words, context: Context) -> Result<Selector, Problem> {
     let mut of = Selector::default();
     if words.peek().is_some_and(|word| !word.starts_with("kinds=")) {
@@ -38,7 +38,7 @@ pub(super) fn selector(words: &mut Words, context: Context) -> Result<Selector, 
     Ok(of)
 }
 
-/// Links if any are named, all otherwise.
+/// Parses optional links. The default is all links.
 pub(super) fn optional_links(words: &mut Words, context: Context) -> Result<Links, Problem> {
     words.take().map_or(Ok(Links::All), |word| links(&word, context))
 }
@@ -54,7 +54,7 @@ pub(super) fn links(word: &Word, context: Context) -> Result<Links, Problem> {
     let (one, other) = (word.part(one, 0).node(context)?, word.part(other, skip).node(context)?);
     if one == other {
         return Err(word.problem(
-            text!("a server has no link to itself:"),
+            text!("link from a server to itself:"),
             text!("expected" => "two servers: `n1->n2`"),
         ));
     }
@@ -69,13 +69,13 @@ fn kinds(value: &Word) -> Result<Kinds, Problem> {
         let word = value.part(name, skip);
         let found = MessageKind::ALL.iter().find(|(_, known)| *known == name);
         let Some((kind, _)) = found else {
-            let expected = say!("expected" => "some of {}", names().collect::<Vec<_>>().join(","));
+            let expected = say!("expected" => "any of {}", names().collect::<Vec<_>>().join(","));
             return Err(word
-                .problem(text!("unknown kind of message"), &expected)
+                .problem(text!("unknown message kind"), &expected)
                 .suggest(name, names()));
         };
         if !kinds.insert(*kind) {
-            return Err(word.problem(text!("problem" => "named twice:"), text!("each kind once")));
+            return Err(word.problem(text!("problem" => "listed twice:"), text!("each kind once")));
         }
         skip += u32::try_from(name.chars().count() + 1).unwrap_or(0);
     }

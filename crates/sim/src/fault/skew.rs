@@ -1,4 +1,4 @@
-//! A machine's clock runs fast or slow: what it takes for a second is a fraction of one.
+//! The `skew` fault: makes a machine's clock run fast or slow.
 
 use std::fmt;
 
@@ -14,12 +14,12 @@ use crate::scenario::word::Words;
 use crate::scenario::{Action, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Sets a clock's rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Skew {
-    /// Whose clock.
+    /// The affected machine.
     pub target: Target,
-    /// Its seconds in one second.
+    /// Clock seconds per second of virtual time.
     pub rate: Rate,
 }
 
@@ -30,9 +30,7 @@ pub(super) static KIND: Kind = Kind {
         name: "skew",
         group: Group::Machines,
         usage: "skew SERVER|leader|all RATE",
-        help: text!(
-            "lets a clock run so many times as fast, as a fraction from 1/10 to 10; 1 ends it"
-        ),
+        help: text!("sets a clock's rate, as a fraction from 1/10 to 10; 1 is normal speed"),
         example: "skew n2 11/10",
         parse,
     }),
@@ -52,7 +50,7 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     Ok(Action::Fault(Skew { target, rate }.into()))
 }
 
-/// A percent or ten, sometimes twice or half or less.
+/// Usually draws a skew of 1% or 10%, and sometimes a factor of two or more.
 fn draw(plan: &mut Draw) {
     for (from_ns, until_ns) in plan.windows(3, 2_000..15_000) {
         let node = Target::Node(plan.node());

@@ -1,4 +1,4 @@
-//! A process is asked to end, and does it in order: a leader hands over, the last batch is closed.
+//! The `stop` command: a graceful shutdown. A leader transfers leadership, and the last batch is committed.
 
 use std::fmt;
 
@@ -10,10 +10,10 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Stops a server gracefully.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stop {
-    /// Which server.
+    /// The affected server.
     pub target: Target,
 }
 
@@ -24,9 +24,7 @@ pub(super) static KIND: Kind = Kind {
         name: "stop",
         group: Group::Machines,
         usage: "stop SERVER|leader|all",
-        help: text!(
-            "ends a server as `systemctl stop` does; a leader hands its leadership over first"
-        ),
+        help: text!("stops a server like `systemctl stop`; a leader transfers leadership first"),
         example: "stop leader",
         parse: |words, context| Ok(Action::Fault(Stop { target: words.target(context)? }.into())),
     }),

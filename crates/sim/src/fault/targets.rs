@@ -1,4 +1,4 @@
-//! The servers that a fault's line names, for the console's answer and for reports of a server's death.
+//! Extracts the servers that a fault targets, for console output and for reports about server exits.
 
 use crate::network::{Links, Selector};
 use crate::scenario::{Node, Target};
@@ -36,7 +36,7 @@ impl Targets for Links {
     }
 }
 
-/// A rule for the whole network names no server: it would be part of every report, and explain none.
+/// A network-wide rule targets no server. Otherwise it would appear in every report and explain none.
 impl Targets for Selector {
     fn targets(&self) -> Vec<Target> {
         if self.links == Links::All { Vec::new() } else { self.links.targets() }

@@ -1,4 +1,4 @@
-//! One message that is under way arrives twice.
+//! The `duplicate message=N` fault: delivers one in-flight message twice.
 
 use std::fmt;
 
@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use super::{Kind, Strike, Survival};
 use crate::world::World;
 
-/// See the module's head. Its verb is that of [`super::Duplicate`].
+/// Duplicates one message. The verb of [`super::Duplicate`] parses it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Twin {
-    /// Its number.
+    /// The message number.
     pub message: u64,
 }
 

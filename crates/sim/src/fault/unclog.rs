@@ -1,4 +1,4 @@
-//! Clogged messages go on, in their order.
+//! The `unclog` command: releases clogged messages, in order.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use crate::scenario::Action;
 use crate::scenario::verb::{Group, Verb};
 use crate::world::World;
 
-/// See the module's head.
+/// Removes clogs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unclog {
-    /// Clogs that were set for just these links; all clogs for all.
+    /// Removes the clogs that were set for exactly these links. All links means all clogs.
     pub links: Links,
 }
 
@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
         name: "unclog",
         group: Group::Network,
         usage: "unclog [SERVER|SERVER->SERVER|SERVER<->SERVER]",
-        help: text!("ends a clog: what waited arrives in its order"),
+        help: text!("undoes `clog` and delivers the queued messages in order"),
         example: "unclog n1->n2",
         parse: |words, context| {
             let links = select::optional_links(words, context)?;

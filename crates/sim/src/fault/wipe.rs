@@ -1,4 +1,4 @@
-//! A machine gets an empty disk, after a power cut.
+//! The `wipe` fault: cuts a machine's power and replaces its disk with an empty disk.
 
 use std::fmt;
 
@@ -10,21 +10,23 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::{Action, Target};
 use crate::world::World;
 
-/// See the module's head.
+/// Replaces a disk with an empty disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wipe {
-    /// Whose disk.
+    /// The affected machine.
     pub target: Target,
 }
 
 pub(super) static KIND: Kind = Kind {
     name: "wipe",
-    survival: Survival::NotSurvived("a member that forgot its vote and its log may break both"),
+    survival: Survival::NotSurvived(
+        "a member that lost its vote and log may vote twice or lose committed entries",
+    ),
     verb: Some(Verb {
         name: "wipe",
         group: Group::Machines,
         usage: "wipe SERVER|leader|all",
-        help: text!("cuts the power and puts an empty disk into the machine; see `restart`"),
+        help: text!("cuts the power and replaces the disk with an empty one; see `restart`"),
         example: "wipe n2",
         parse: |words, context| Ok(Action::Fault(Wipe { target: words.target(context)? }.into())),
     }),

@@ -1,4 +1,4 @@
-//! One moment, many futures.
+//! Forks a run at an event and continues it with different seeds.
 
 use super::{Run, finish};
 use crate::check::Promise;
@@ -6,36 +6,36 @@ use crate::fault::Reseed;
 use crate::scenario::{Action, Line, Scenario, Statement};
 use crate::world::World;
 
-/// A run up to one of its events, from which on it has the chance of any seed: one moment, many futures.
+/// A run stopped at an event, from which it can continue with any seed.
 #[derive(Clone)]
 pub struct Fork {
     scenario: Scenario,
     world: World,
-    /// When the futures part.
+    /// The time at which the futures diverge.
     at_ns: u64,
 }
 
 impl Fork {
-    /// Plays the scenario up to the event; `None` if it ends before.
+    /// Runs the scenario up to the event. Returns `None` if the run ends earlier.
     pub fn new(scenario: &Scenario, event: u64) -> Option<Fork> {
         let mut world = World::of_scenario(scenario);
         world.forget_trace();
         Fork { scenario: scenario.clone(), world, at_ns: 0 }.later(event)
     }
 
-    /// The same run at a later event.
+    /// Advances the fork to a later event.
     pub(super) fn later(mut self, event: u64) -> Option<Fork> {
         self.world.run_while(self.scenario.ends_ns(), |world| world.event() < event);
         self.at_ns = self.world.free_ns();
         (self.world.event() == event).then_some(self)
     }
 
-    /// Its virtual time.
+    /// Returns the fork's virtual time.
     pub(super) fn now_ns(&self) -> u64 {
         self.world.now_ns()
     }
 
-    /// The run that goes on with the chance of this seed, from 1, as a scenario of its own.
+    /// Returns a standalone scenario for the future with this seed. Seeds start at 1.
     pub fn scenario(&self, seed: u32) -> Scenario {
         let is_before = |line: &Line| match line.statement {
             Statement::At(at_ns, _) | Statement::Say(at_ns, ..) => at_ns <= self.at_ns,
@@ -50,7 +50,7 @@ impl Fork {
         scenario
     }
 
-    /// Goes on from the event with the chance of this seed, as [`super::run`] does from the beginning.
+    /// Like [`super::run`], but continues from the fork with this seed.
     pub fn run(&self, seed: u32, until_broken: &[Promise]) -> Run {
         let mut world = self.world.clone();
         world.schedule(self.at_ns, Action::Fault(Reseed { seed }.into()), 0);

@@ -1,16 +1,16 @@
-//! When did it become inevitable?
+//! Finds the event at which a failure became inevitable.
 //!
-//! A run ended badly. From a number of moments before that it goes on with other chance, [`FUTURES`] times each;
-//! the share of these futures that end badly as well is a curve over the run, and the cause is where it rises most.
+//! The search forks a failed run at several earlier points, and runs [`FUTURES`] futures from each point with different
+//! seeds. The share of futures that also fail forms a curve. The cause lies where the curve rises most steeply.
 //!
 //! ```text
 //! 16/16 ┤                   ●──●─●●   the end of the run
 //!       │                  ╱
-//!  1/16 ┤ ●───────────●───●           moments: the nearest ones first, since their futures are short …
-//!       └──────────────────┴───────   … then the steepest stretch is halved until it is a single event
+//!  1/16 ┤ ●───────────●───●           the latest points come first, because their futures are short;
+//!       └──────────────────┴───────   then the steepest interval is bisected down to a single event
 //! ```
 //!
-//! The caller drives the search: each [`Inevitable::step`] plays one future.
+//! The caller drives the search: each [`Inevitable::step`] runs one future.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,50 +19,50 @@ use crate::check::Promise;
 use crate::scenario::{Line, SECOND_NS, Scenario, Statement};
 use crate::world::World;
 
-/// How often the run goes on from each moment.
+/// The number of futures run from each point.
 pub const FUTURES: u32 = 16;
-/// Moments that are looked at, at most.
+/// The maximum number of points to examine.
 const MOMENTS_MAX: usize = 32;
-/// The first moments are 0, 4, 16, 64 … events before the end.
+/// The initial points are 0, 4, 16, 64 … events before the end.
 const STRIDE: u64 = 4;
-/// Up to this many broken futures are chance: what is further back has nothing to do with the end.
+/// Up to this many failing futures count as noise, so earlier points are unrelated to the failure.
 const FEW: u32 = FUTURES / 8;
-/// A rise by this many broken futures from one moment to the next is no chance.
+/// The smallest significant rise in failing futures between neighboring points.
 const RISE_MIN: u32 = FUTURES / 4;
-/// Another future may break the promise later than the run did.
+/// Extra run time, because another future may violate the invariant later than the original run.
 const DELAY_NS: u64 = 2 * SECOND_NS;
 
-/// What a run came to.
+/// How a run failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fate {
-    /// A broken promise.
+    /// An invariant was violated.
     Broken(Promise),
-    /// An expectation that was not met, as its line has it.
+    /// An expectation failed. Holds the text of its line.
     Unmet(String),
 }
 
-/// A moment of the run, and what its futures came to.
+/// A point in the run, with the results of its futures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Moment {
     /// The last event that all its futures share.
     pub event: u64,
-    /// Its virtual time.
+    /// The virtual time of that event.
     pub at_ns: u64,
-    /// Futures that were played …
+    /// The number of futures run so far.
     pub futures: u32,
-    /// … and of them, those that came to the same end.
+    /// The number of futures that failed in the same way as the original run.
     pub alike: u32,
 }
 
-/// See the module's head.
+/// The state of a search for the event that made a failure inevitable.
 pub struct Inevitable {
     fate: Fate,
-    /// By event, each with the run at that moment.
+    /// The examined points in event order, each with its fork.
     moments: Vec<(Moment, Fork)>,
 }
 
 impl Fate {
-    /// Whether a run has come to it.
+    /// Whether the world has failed in this way.
     fn has_come(&self, world: &World) -> bool {
         match self {
             Fate::Broken(promise) => world.checks().found().is_broken(*promise),
@@ -80,14 +80,14 @@ impl Fate {
         }
     }
 
-    /// Futures end as soon as one of these is broken.
+    /// Returns the invariants whose violation ends a future early.
     fn promises(&self) -> &[Promise] {
         if let Fate::Broken(promise) = self { std::slice::from_ref(promise) } else { &[] }
     }
 }
 
 impl Inevitable {
-    /// Plays the scenario; `None` if it does not come to this.
+    /// Runs the scenario. Returns `None` if it does not fail in this way.
     pub fn new(scenario: &Scenario, fate: Fate) -> Option<Inevitable> {
         let end = end(scenario, &fate)?;
         let scenario =
@@ -110,12 +110,12 @@ impl Inevitable {
         Some(Inevitable { fate, moments })
     }
 
-    /// Those that were looked at so far, by event.
+    /// Returns the fully examined points, in event order.
     pub fn moments(&self) -> impl Iterator<Item = Moment> {
         self.moments.iter().map(|(moment, _)| *moment).filter(Moment::is_known)
     }
 
-    /// Plays one more future; false if all that is worth it was played.
+    /// Runs one more future. Returns false when the search is complete.
     pub fn step(&mut self) -> bool {
         let Some(place) = self.unknown().or_else(|| self.halve()) else { return false };
         let (moment, fork) = &mut self.moments[place];
@@ -124,14 +124,14 @@ impl Inevitable {
         true
     }
 
-    /// The last moment that is not known yet, unless those after it were harmless already.
+    /// Returns the latest unfinished point, unless the points after it already had almost no failures.
     fn unknown(&self) -> Option<usize> {
         let place = self.moments.iter().rposition(|(moment, _)| !moment.is_known())?;
         let harmless = self.moments[place + 1..].iter().take_while(|(it, _)| it.alike <= FEW);
         (harmless.count() < 2 || self.moments[place].0.futures > 0).then_some(place)
     }
 
-    /// Adds the moment in the middle of the steepest stretch, if the search goes on.
+    /// Bisects the steepest interval, unless the search is complete.
     fn halve(&mut self) -> Option<usize> {
         let (before, after) = steepest(&self.moments().collect::<Vec<_>>())?;
         let middle = before.event.midpoint(after.event);
@@ -146,13 +146,13 @@ impl Inevitable {
 }
 
 impl Moment {
-    /// Whether all its futures were played.
+    /// Whether all futures of this point have run.
     fn is_known(&self) -> bool {
         self.futures == FUTURES
     }
 }
 
-/// The neighbours between which most futures changed, if that is no chance: the cause is there.
+/// Returns the neighboring points with the largest rise in failures, if the rise is significant.
 pub fn steepest(moments: &[Moment]) -> Option<(Moment, Moment)> {
     let rise = |(before, after): &(Moment, Moment)| after.alike.saturating_sub(before.alike);
     let steps = moments.windows(2).map(|pair| (pair[0], pair[1]));
@@ -163,7 +163,7 @@ fn moment(event: u64, fork: Fork) -> (Moment, Fork) {
     (Moment { event, at_ns: fork.now_ns(), futures: 0, alike: 0 }, fork)
 }
 
-/// The event at which the scenario comes to this.
+/// Returns the event at which the scenario fails in this way.
 fn end(scenario: &Scenario, fate: &Fate) -> Option<u64> {
     let mut world = World::of_scenario(scenario);
     world.forget_trace();
@@ -171,13 +171,13 @@ fn end(scenario: &Scenario, fate: &Fate) -> Option<u64> {
     world.run_while(ends_ns, |world| !fate.has_come(world));
     let event = world.event();
     if !fate.has_come(&world) {
-        // It is found, or judged, when the run is over.
+        // Some failures are detected only at the end of the run.
         world.run_scenario(scenario, ends_ns, &mut |_| {});
     }
     fate.has_come(&world).then_some(event)
 }
 
-/// The scenario with a later end.
+/// Returns the scenario with a later end.
 fn prolonged(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
     let ends_ns = scenario.ends_ns() + DELAY_NS;

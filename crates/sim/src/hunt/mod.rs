@@ -1,8 +1,7 @@
-//! One run of a hunt: a scenario with a seed of its own, looked at for broken promises and for
-//! expectations of the scenario that were not met.
+//! Runs one seed of a seed search, and collects its invariant violations and failed expectations.
 //!
-//! Which seeds are run, and on how many cores, is the caller's matter: runs know nothing of each
-//! other, so the reports of any shards, put together, are the report of the whole.
+//! The caller chooses the seeds and the number of cores. Runs are independent, so the reports of any set of shards can
+//! be merged into the report of the whole search.
 
 mod fork;
 mod inevitable;
@@ -19,46 +18,46 @@ use crate::judge::Judgement;
 use crate::scenario::{Action, Expected, FaultNames, Line, Scenario, Statement};
 use crate::world::World;
 
-/// What came of one seed.
+/// The result of one seed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Run {
-    /// The seed.
+    /// The cluster seed, or the new seed of a fork.
     pub seed: u64,
     /// The run's fingerprint.
     pub fingerprint: u64,
-    /// Events of the run.
+    /// The number of events in the run.
     pub events: u64,
-    /// Its virtual time.
+    /// The virtual duration of the run.
     pub virtual_ns: u64,
-    /// Broken promises, in the order in which they were found.
+    /// The invariant violations, in the order in which they were found.
     pub violations: Vec<Violation>,
-    /// Broken promises that the scenario expects.
+    /// The violated invariants that the scenario expects to be violated.
     pub announced: Vec<Promise>,
-    /// Expectations that were not met, but for a leader where a real cluster would have none either.
+    /// The failed expectations, except `expect leader` where a real cluster would have no leader either.
     pub unmet: Vec<Judgement>,
-    /// How clients' operations ended.
+    /// The client operations, counted by outcome.
     pub operations: Operations,
-    /// Promises that could not be decided, with the reason.
+    /// The inconclusive invariants, each with the reason.
     pub undecided: Vec<(Promise, String)>,
     /// Acknowledged writes that faults have destroyed. The web app does not use them.
     #[serde(skip)]
     pub losses: Vec<Loss>,
-    /// Promises that there was something to look at for.
+    /// The invariants that were exercised.
     pub looked: Vec<Promise>,
-    /// Faults that were in play.
+    /// The faults that were injected.
     pub drawn: FaultNames,
-    /// Faults that did something: of a run that ended early this says little.
+    /// The faults that took effect. Incomplete if the run ended early.
     pub fired: FaultNames,
 }
 
 impl Run {
-    /// Faults that were in play and did nothing.
+    /// Returns the faults that were injected but had no effect.
     pub fn unfired(&self) -> FaultNames {
         self.drawn.without(&self.fired)
     }
 }
 
-/// The scenario with these bugs switched on before anything happens.
+/// Returns the scenario with these bugs enabled from the start.
 #[must_use]
 pub fn with_bugs(scenario: &Scenario, bugs: &[Toggle]) -> Scenario {
     let on =
@@ -67,7 +66,7 @@ pub fn with_bugs(scenario: &Scenario, bugs: &[Toggle]) -> Scenario {
     Scenario { lines, ..scenario.clone() }
 }
 
-/// Runs the scenario with this seed to its end, or until one of these promises is broken.
+/// Runs the scenario with this seed until it ends or violates an invariant in `until_broken`.
 pub fn run(scenario: &Scenario, seed: u64, until_broken: &[Promise]) -> Run {
     let mut scenario = scenario.clone();
     scenario.cluster.seed = seed;

@@ -1,25 +1,25 @@
-//! What servers answer to clients, in the engine's own words, and what any client makes of it.
+//! Server responses: an engine-specific body, and the facts that every client needs.
 
 use crate::engine::AnswerBody;
 
-/// A server's answer to a client.
+/// A server's response to a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// How sure the client can be.
+    /// Whether the request took effect.
     pub certainty: Certainty,
-    /// The store's revision, of an answer that has one.
+    /// The store revision, if the response has one.
     pub revision: Option<i64>,
-    /// The answer itself.
+    /// The engine-specific response.
     pub body: AnswerBody,
 }
 
-/// Whether the request took effect, as far as the answer tells.
+/// What a response implies about the effect of its request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Certainty {
-    /// It did.
+    /// The request took effect.
     Done,
-    /// It did not and will not.
+    /// The request did not and will not take effect.
     NotDone,
-    /// It may still.
+    /// The request may still take effect.
     Unknown,
 }

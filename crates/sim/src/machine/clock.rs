@@ -1,10 +1,10 @@
-//! A machine's clock: the world's time, scaled by a fraction and moved.
+//! A machine's clock, which is virtual time with a rate and an offset.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Seconds of a clock in one second, from 1/10 to 10.
+/// Clock seconds per second of virtual time, from 1/10 to 10.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "(u64, u64)", into = "(u64, u64)")]
 pub struct Rate {
@@ -13,10 +13,10 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// A clock that is right.
+    /// The rate of an accurate clock.
     pub const TRUE: Rate = Rate { over: 1, under: 1 };
 
-    /// A fraction of numbers from 1 to 1000, between 1/10 and 10, in lowest terms.
+    /// Creates a rate in lowest terms. Both numbers must be from 1 to 1000, and their ratio from 1/10 to 10.
     pub fn new(over: u64, under: u64) -> Option<Rate> {
         let is_small = |number| (1..=1_000).contains(&number);
         let is_near = over <= 10 * under && under <= 10 * over;
@@ -55,13 +55,13 @@ impl fmt::Display for Rate {
     }
 }
 
-/// See the module's head. A world's times stay below 2^52, so nothing here overflows.
+/// A machine's clock. Virtual times stay below 2^52, so its arithmetic cannot overflow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Clock {
     rate: Rate,
-    /// When the rate was set, in the world's time …
+    /// The virtual time at which the rate was set.
     since_ns: u64,
-    /// … and what the clock showed then.
+    /// The clock's reading at that time.
     shown_ns: u64,
 }
 
@@ -71,11 +71,11 @@ impl Default for Clock {
     }
 }
 
-/// No clock shows more: far from the end of what times are reckoned in.
+/// The maximum clock reading, far enough from `u64::MAX` to rule out overflow.
 const SHOWN_NS_MAX: u64 = 1 << 60;
 
 impl Clock {
-    /// What it shows.
+    /// Returns the clock's reading at a virtual time.
     pub(crate) fn show(&self, world_ns: u64) -> u64 {
         let passed_ns = world_ns.saturating_sub(self.since_ns);
         let shown_ns = self.shown_ns
@@ -84,7 +84,7 @@ impl Clock {
         shown_ns.min(SHOWN_NS_MAX)
     }
 
-    /// How long the world takes for so much of its time, at least a nanosecond.
+    /// Converts a duration on this clock to virtual time. Returns at least one nanosecond.
     pub(crate) fn takes(&self, shown_ns: u64) -> u64 {
         (shown_ns * self.rate.under / self.rate.over).max(1)
     }
@@ -97,7 +97,7 @@ impl Clock {
         *self = Clock { rate, since_ns: world_ns, shown_ns: self.show(world_ns) };
     }
 
-    /// Sets it forward, or back as far as 0.
+    /// Moves the clock forward, or back to no less than 0.
     pub(crate) fn jump(&mut self, world_ns: u64, by_ns: u64, is_back: bool) {
         let shown_ns = self.show(world_ns);
         let shown_ns =
@@ -105,7 +105,7 @@ impl Clock {
         *self = Clock { rate: self.rate, since_ns: world_ns, shown_ns: shown_ns.min(SHOWN_NS_MAX) };
     }
 
-    /// Whether it could have come to be: what comes from a store is not taken on trust.
+    /// Validates a clock that was loaded from storage.
     pub(crate) fn is_sound(&self) -> bool {
         self.shown_ns <= SHOWN_NS_MAX && self.since_ns <= SHOWN_NS_MAX
     }

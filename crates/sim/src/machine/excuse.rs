@@ -1,22 +1,22 @@
-//! What was done to a disk.
+//! Disk faults that can justify a server's exit.
 
 use super::{Blame, Fatal};
 
-/// What was done to a disk excuses the death of its server, if it died of that.
+/// A disk fault that justifies a server's exit, if the exit reason matches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Excuse {
-    /// No space is left, until the disk is mended.
+    /// The disk is full until it is repaired.
     Full,
-    /// Calls fail, until it is mended.
+    /// I/O calls fail until the disk is repaired.
     Failing,
-    /// The log does not read back as it was written, until it is mended.
+    /// The log has bit rot until the disk is repaired.
     Rotten,
-    /// What is lost stays lost, and a server may die of it in any way.
+    /// Data was lost permanently, which justifies any exit.
     Lost,
 }
 
 impl Excuse {
-    /// Whether a process died of this.
+    /// Whether this fault explains the exit.
     pub(crate) fn explains(self, fatal: &Fatal) -> bool {
         match self {
             Excuse::Full => fatal.blames == Blame::NoSpace,

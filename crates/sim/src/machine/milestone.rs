@@ -1,30 +1,30 @@
-//! Places in a server's work that a crash can wait for, whatever its engine.
+//! Engine-independent milestones in a server's work, at which a crash can be triggered.
 
 use super::Effects;
 
 /// What a server has just done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Milestone {
-    /// Started, and not for the first time.
+    /// It restarted.
     Restarted,
-    /// Written entries to its log.
+    /// It wrote entries to its log.
     Appended,
-    /// Made entries durable.
+    /// It made entries durable.
     Synced,
-    /// Applied an entry.
+    /// It applied an entry.
     Applied,
-    /// Granted a vote.
+    /// It granted a vote.
     GrantedVote,
-    /// Become the leader.
+    /// It became leader.
     Elected,
-    /// Made a batch of a compaction durable that is not the last one.
+    /// It made a compaction batch durable, and more batches follow.
     CompactedBatch,
-    /// Sent an append, or accepted one.
+    /// It sent or accepted an append.
     Replicated,
 }
 
 impl Effects {
-    /// Whether a step with these effects came by a milestone; a start shows in none.
+    /// Whether a step with these effects passed the milestone. Effects never show a restart.
     pub(crate) fn pass(&self, milestone: Milestone) -> bool {
         self.trace.iter().any(|event| event.shows(milestone))
             || self.messages.iter().any(|(_, message)| message.shows(milestone))

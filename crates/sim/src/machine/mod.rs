@@ -1,8 +1,8 @@
-//! A machine: a disk, power, and a server process on it.
+//! A simulated machine: a disk, a power state and a server process.
 //!
-//! [`Process`] is all that the world knows of a server: inputs in, effects out, a disk beside it.
-//! Each [engine](crate::engine) has an adapter that translates; the world never sees an engine's types
-//! except to show them.
+//! The world sees a server only through [`Process`], which takes inputs, returns effects and uses a disk. Each
+//! [engine](crate::engine) has an adapter that implements it. The world handles engine-specific types only to display
+//! them.
 
 mod answer;
 mod clock;
@@ -42,43 +42,42 @@ use crate::queue::Key;
 use crate::rng::{Consumer, Stream};
 use crate::scenario::{ClusterSpec, FaultNames, MILLISECOND_NS, Node};
 
-/// The last words of a process that was killed from outside.
+/// The exit message of a killed process.
 pub const KILLED: &str = "signal: killed";
 
-/// After so long without a tick a process looks at its other timers: the shortest interval is that of etcd's
-/// batches.
+/// The longest time between timer checks. It matches the shortest timer, which is etcd's batch interval.
 const TIMERS_NS: u64 = 100_000_000;
 
 /// Longer than the longest tick on the slowest clock.
 const WAIT_NS_MAX: u64 = 1 << 40;
 
-/// Space on a machine's disk.
+/// The capacity of a machine's disk.
 pub const DISK_BYTES: u64 = 8 << 30;
 
-/// With which flags a server is started.
+/// The flags with which a server starts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Start {
-    /// The usual ones.
+    /// The default flags.
     #[default]
     Usual,
-    /// As a member that the cluster knows (etcd's `--initial-cluster-state=existing`).
+    /// As an existing member (etcd's `--initial-cluster-state=existing`).
     Existing,
     /// Without the other members (etcd's `--force-new-cluster`).
     Alone,
 }
 
-/// Whether the process on a machine runs.
+/// The state of a machine and its process.
 #[derive(Clone, Debug)]
 pub enum Power {
-    /// The machine runs, the process with it.
+    /// The machine is on and the process is running.
     On(Server),
-    /// No power.
+    /// The machine is off.
     Off,
-    /// The machine runs, the process died.
+    /// The machine is on, but the process has exited.
     Failed(Fatal),
 }
 
-/// A server that is about to start, and the disk that it finds.
+/// A server that is about to start, and its disk at that time.
 pub(crate) struct Started {
     pub(crate) server: Server,
     pub(crate) disk: Disk,
@@ -95,39 +94,39 @@ impl fmt::Debug for Started {
 pub struct Machine {
     node: Node,
     engine: &'static Engine,
-    /// Its disk.
+    /// The machine's simulated disk.
     pub disk: Disk,
     power: Power,
     boots: u32,
     node_stream: Stream,
     disk_stream: Stream,
     clock: Clock,
-    /// What its clock last showed to the process.
+    /// The last clock reading that the process saw.
     shown_ns: u64,
-    /// Set while the process stands still.
+    /// Set while the process is paused.
     pause: Option<Pause>,
     traps: Traps,
     survivors_when_tripped: Survivors,
-    /// Added to every sync.
+    /// The extra delay for every fsync.
     slow: Delay,
-    /// A bit that does not read back as it was written.
+    /// The bit that currently has bit rot.
     rotten: Option<Rotten>,
-    /// Faults that did something here.
+    /// The faults that took effect on this machine.
     fired: FaultNames,
     next_tick_ns: u64,
-    /// The event that is in the queue for the process's next timer.
+    /// The queued event for the process's next timer.
     pub(crate) alarm: Option<Key>,
     syncs: u32,
-    /// What the process said of itself before it ended.
+    /// The last status of the previous process.
     last_words: ServerStatus,
     member_id: u64,
     memory: Memory,
-    /// Whether somebody may look at its starts.
+    /// Whether to keep a copy of the last startup for inspection.
     keeps_starts: bool,
     started: Option<Arc<Started>>,
 }
 
-/// A bit of a file that is turned over.
+/// A flipped bit in a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Rotten {
     path: String,
@@ -135,7 +134,7 @@ struct Rotten {
     mask: u8,
 }
 
-/// What goes into the head.
+/// The machine state in the saved metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct MachineHead {
     boots: u32,
@@ -151,25 +150,24 @@ pub(crate) struct MachineHead {
 }
 
 impl MachineHead {
-    /// Whether it could have come to be.
+    /// Validates state that was loaded from storage.
     pub(crate) fn is_sound(&self) -> bool {
         self.clock.is_sound() && self.traps.is_sound()
     }
 }
 
-/// What came of one step.
+/// The result of one step.
 pub(crate) enum Stepped {
-    /// Its effects.
+    /// The step completed with these effects.
     Ran(Effects),
-    /// The process died; nothing that it did in this step left it.
+    /// The process exited, and none of the step's output was sent.
     Died(Fatal),
-    /// The power went in the middle or right after, as armed. What the step had to say is lost
-    /// too, unless it is here.
+    /// An armed crash fired during or right after the step. Only the effects listed here were sent.
     PowerLost(Survivors, Effects),
 }
 
 impl Machine {
-    /// A machine without power, whose disk is empty unless the cluster begins with logs.
+    /// Creates a machine that is off. Its disk is empty unless the cluster has initial logs.
     pub(crate) fn new(spec: &ClusterSpec, node: Node) -> Machine {
         let head = MachineHead {
             boots: 0,
@@ -206,7 +204,7 @@ impl Machine {
         }
     }
 
-    /// A machine with that disk and no power.
+    /// Creates a machine that is off, with an existing disk.
     pub(crate) fn resume(
         spec: &ClusterSpec,
         node: Node,
@@ -244,12 +242,12 @@ impl Machine {
         }
     }
 
-    /// The other machines are those of these members.
+    /// Records which member runs on which machine.
     pub(crate) fn meet(&mut self, machines: &[(u64, Node)]) {
         self.memory.meet(machines);
     }
 
-    /// All chance is that of another stretch from now on, also that of the process.
+    /// Switches all random streams, including those of the process, to another stretch.
     pub(crate) fn reseed(&mut self, stretch: u32) {
         self.node_stream.move_to(stretch);
         self.disk_stream.move_to(stretch);
@@ -258,17 +256,17 @@ impl Machine {
         }
     }
 
-    /// Its number.
+    /// Returns the server number.
     pub fn node(&self) -> Node {
         self.node
     }
 
-    /// Whether its process runs, and the process.
+    /// Returns the state of the machine and its process.
     pub fn power(&self) -> &Power {
         &self.power
     }
 
-    /// The process, when it runs.
+    /// Returns the process, if it is running.
     pub fn server(&self) -> Option<&Server> {
         match &self.power {
             Power::On(server) => Some(server),
@@ -276,76 +274,76 @@ impl Machine {
         }
     }
 
-    /// A message came from another machine.
+    /// Records the machine from which a message came.
     pub(crate) fn hear_of(&mut self, from: Node, message: &Message) {
         if let Power::On(server) = &mut self.power {
             server.hear_of(from, message);
         }
     }
 
-    /// Whether the machine runs, whatever its process does.
+    /// Whether the machine is on, regardless of its process.
     pub fn has_power(&self) -> bool {
         !matches!(self.power, Power::Off)
     }
 
-    /// Whether its process runs.
+    /// Whether the process is running.
     pub fn is_up(&self) -> bool {
         self.server().is_some()
     }
 
-    /// Whether the process of this member runs here. The machine of a removed member may have
-    /// joined again as another one.
+    /// Whether this member's process is running here. A removed member's machine may have rejoined with a new ID.
     pub(crate) fn is_up_as(&self, member_id: u64) -> bool {
         self.is_up() && self.member_id == member_id
     }
 
-    /// From now on the last start can be looked at.
+    /// Keeps a copy of each later startup for inspection.
     pub(crate) fn keep_starts(&mut self) {
         self.keeps_starts = true;
     }
 
-    /// The last start.
+    /// Returns the copy of the last startup.
     pub(crate) fn started(&self) -> Option<&Arc<Started>> {
         self.started.as_ref()
     }
 
-    /// What the process says of itself, or said last.
+    /// Returns the process's current status, or its last status if it has exited.
     pub fn last_status(&self) -> ServerStatus {
         self.server().map_or_else(|| self.last_words.clone(), |server| server.status())
     }
 
-    /// Returns the highest revision and log index of this process and the one before it. A server reports 0 while it starts.
+    /// Returns the highest revision and log index of this process and the previous process. A server reports 0 during
+    /// startup.
     pub(crate) fn progress(&self) -> (i64, u64) {
         let (now, before) = (self.last_status(), &self.last_words);
         (now.revision.max(before.revision), now.last_index.max(before.last_index))
     }
 
-    /// Whether its process and its disk go on at the world's pace.
+    /// Whether the process and the disk run at normal speed.
     pub(crate) fn is_undisturbed(&self) -> bool {
         self.clock.is_true() && !self.is_paused() && self.slow.is_none()
     }
 
-    /// Its member id.
+    /// Returns the member ID.
     pub fn member_id(&self) -> u64 {
         self.member_id
     }
 
-    /// How often it was started.
+    /// Returns the number of startups.
     pub fn boots(&self) -> u32 {
         self.boots
     }
 
-    /// When its clock ticks next.
+    /// Returns the time of the next clock tick.
     pub fn next_tick_ns(&self) -> u64 {
         if self.is_up() { self.next_tick_ns } else { 0 }
     }
 
-    /// Syncs under way.
+    /// Returns the number of pending fsyncs.
     pub fn syncs(&self) -> u32 {
         self.syncs
     }
 
-    /// Where a process would start, beside another one that runs and answers.
+    /// Describes the environment for a new process, including a running peer that it can query.
     pub(crate) fn site<'a>(
         &self,
         spec: &'a ClusterSpec,
@@ -356,12 +354,12 @@ impl Machine {
         Site { spec, node: self.node, has_log: self.has_log(), other, taken, start }
     }
 
-    /// Whether a process of this machine could start there, or with what words it would die.
+    /// Checks whether a process could start in this environment. The error is its exit message.
     pub(crate) fn may_start(&self, site: &Site<'_>) -> Result<(), String> {
         (self.engine.may_start)(site, &self.memory)
     }
 
-    /// Puts a fresh process on the machine, and gives when its clock ticks first.
+    /// Starts a new process, and returns the time of its first tick.
     pub(crate) fn start(&mut self, site: &Site<'_>, now_ns: u64, bugs: &Set<Toggle>) -> u64 {
         assert!(!self.is_up(), "{} is started once", self.node);
         self.boots += 1;
@@ -378,12 +376,12 @@ impl Machine {
         self.next_tick_ns
     }
 
-    /// Whether it has a log: a server ran here.
+    /// Whether the disk has a log, which means that a server has run here.
     pub fn has_log(&self) -> bool {
         self.disk.exists(self.engine.layout.log_dir)
     }
 
-    /// A file of its log: the newest for 0, the one before for 1.
+    /// Returns a log file: 0 is the newest, 1 the previous one.
     pub(crate) fn log_file(&self, back: usize) -> Option<String> {
         let layout = &self.engine.layout;
         let entries = self.disk.list(layout.log_dir).unwrap_or_default();
@@ -392,7 +390,7 @@ impl Machine {
         Some(format!("{}/{}", layout.log_dir, file.name))
     }
 
-    /// A process that was started and died before it did anything.
+    /// Records a process that exited immediately at startup.
     pub(crate) fn refuse(&mut self, reason: &str) {
         self.boots += 1;
         self.power = Power::Failed(Fatal::of(reason));
@@ -406,16 +404,16 @@ impl Machine {
         self.next_tick_ns
     }
 
-    /// When the process looks at its other timers, if that is before the next tick.
+    /// Returns the time of the next timer check, if it comes before the next tick.
     pub(crate) fn timers_after(&self, now_ns: u64) -> Option<u64> {
         let next_ns = now_ns + self.clock.takes(TIMERS_NS);
         (next_ns < self.next_tick_ns()).then_some(next_ns)
     }
 
-    /// When the process's next timer is due in the world's time, if that is before the next tick.
+    /// Returns the virtual time of the process's next timer, if it comes before the next tick.
     pub(crate) fn due_ns(&self, now_ns: u64) -> Option<u64> {
         let due_ns = self.server().filter(|_| !self.is_paused())?.due_ns()?;
-        // A timer that a step has left due must not keep the world in one moment.
+        // A timer that is still due after a step must not stop time from advancing.
         let due_ns = if due_ns > self.shown_ns { due_ns } else { self.shown_ns + MILLISECOND_NS };
         let left_ns = due_ns.saturating_sub(self.clock.show(now_ns)).min(WAIT_NS_MAX);
         Some(now_ns + self.clock.takes(left_ns)).filter(|at_ns| *at_ns < self.next_tick_ns)
@@ -454,7 +452,7 @@ impl Machine {
         }
     }
 
-    /// The power went at an operation of the disk.
+    /// Handles a crash that was triggered by a disk operation.
     fn tripped(&mut self) -> Stepped {
         let closed = self.traps.take_tripped(self.engine, &self.disk);
         self.fired.insert(closed.map_or("crash", |closed| closed.point.fault));
@@ -462,14 +460,14 @@ impl Machine {
         Stepped::PowerLost(survivors, Effects::default())
     }
 
-    /// The process is gone, the machine is not.
+    /// Ends the process and leaves the machine on.
     pub(crate) fn end_process(&mut self, fatal: Fatal) {
         self.last_words = self.last_status();
         self.power = Power::Failed(fatal);
         self.pause = None;
     }
 
-    /// Reading errors show only in what a process dies of.
+    /// Marks read faults as fired. They are visible only in the exit reason.
     fn note_disk_faults(&mut self, fatal: &Fatal) {
         let faults = self.disk.faults();
         if !faults.unreadable.is_empty() && Excuse::Failing.explains(fatal) {
@@ -480,7 +478,7 @@ impl Machine {
         }
     }
 
-    /// Syncs that were issued since the last call, each with the time that it takes.
+    /// Returns the fsyncs issued since the last call, each with its duration.
     pub(crate) fn issued(&mut self, spec: &ClusterSpec) -> Vec<(Ticket, u64)> {
         let tickets = self.disk.take_issued();
         if tickets.is_empty() {
@@ -499,31 +497,31 @@ impl Machine {
             .collect()
     }
 
-    /// The disk has done a sync.
+    /// Completes an fsync.
     pub(crate) fn complete(&mut self, ticket: Ticket) -> Result<(), DiskError> {
         self.syncs = self.syncs.saturating_sub(1);
         self.disk.end_sync(ticket)
     }
 
-    /// The power goes at the n-th disk operation from now.
+    /// Arms a crash at the n-th disk operation from now.
     pub(crate) fn arm(&mut self, operations: u32, survivors: Survivors) {
         self.survivors_when_tripped = survivors;
         self.disk.arm_crash(operations);
     }
 
-    /// The power goes when the process comes to a point.
+    /// Arms a crash at a crash point.
     pub(crate) fn arm_at_point(&mut self, crash: CrashDuring) {
         self.traps.add(crash);
         self.traps.set_on(self.engine, &mut self.disk);
     }
 
-    /// Nothing waits any more.
+    /// Cancels all armed crashes.
     pub(crate) fn disarm(&mut self) {
         self.traps.clear();
         self.disk.disarm_crash();
     }
 
-    /// The power goes.
+    /// Cuts the power.
     pub(crate) fn cut_power(&mut self, survivors: Survivors) -> CrashReport {
         self.last_words = self.last_status();
         self.power = Power::Off;
@@ -535,24 +533,24 @@ impl Machine {
 
     // ---- disk ----
 
-    /// An empty disk takes the place of this one, and has none of its faults.
+    /// Replaces the disk with an empty disk that has no faults.
     pub(crate) fn wipe(&mut self) {
         self.mend_disk();
         self.disk.wipe();
         self.memory.wiped();
     }
 
-    /// It will join as a new member, whatever it was.
+    /// Drops the member ID, so that the machine joins as a new member.
     pub(crate) fn forget_identity(&mut self) {
         self.memory.retire(self.member_id);
     }
 
-    /// Every sync takes so much longer.
+    /// Adds a delay to every fsync.
     pub(crate) fn slow_down(&mut self, delay: Delay) {
         self.slow = delay;
     }
 
-    /// The disk works again.
+    /// Clears the disk's faults.
     pub(crate) fn mend_disk(&mut self) {
         self.slow = Delay::fixed(0);
         self.disk.mend();
@@ -563,8 +561,8 @@ impl Machine {
         }
     }
 
-    /// A bit of the n-th record of the newest log file reads back turned over from now on. False when there
-    /// is none that a server would notice.
+    /// Flips a bit in the n-th record of the newest log file. Returns false if there is no record in which a server
+    /// would detect it.
     pub(crate) fn rot(&mut self, record: u32) -> bool {
         self.mend_disk();
         let Some(path) = self.log_file(0) else { return false };
@@ -578,12 +576,12 @@ impl Machine {
 
     // ---- clock ----
 
-    /// Its clock runs at a rate from now on.
+    /// Sets the clock's rate.
     pub(crate) fn skew(&mut self, now_ns: u64, rate: Rate) {
         self.clock.set_rate(now_ns, rate);
     }
 
-    /// Its clock is set.
+    /// Moves the clock forward or back.
     pub(crate) fn jump(&mut self, now_ns: u64, by_ns: u64, is_back: bool) {
         if self.is_up() {
             self.fired.insert("jump");
@@ -591,17 +589,17 @@ impl Machine {
         self.clock.jump(now_ns, by_ns, is_back);
     }
 
-    /// What its clock shows.
+    /// Returns the clock's reading at a virtual time.
     pub fn clock_ns(&self, world_ns: u64) -> u64 {
         self.clock.show(world_ns)
     }
 
-    /// What its clock last showed to the process; that never goes back in a life.
+    /// Returns the last clock reading that the process saw. It never decreases while the process runs.
     pub(crate) fn shown_ns(&self) -> u64 {
         self.shown_ns
     }
 
-    /// Faults that did something here.
+    /// The faults that took effect on this machine.
     pub(crate) fn fired(&self) -> FaultNames {
         let mut fired = self.fired.clone();
         let met = self.disk.faults().met;

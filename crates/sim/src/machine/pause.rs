@@ -1,12 +1,12 @@
-//! A process that stands still: what comes to it waits in the machine's buffers.
+//! Pauses a process and buffers its input.
 
 use std::collections::VecDeque;
 
 use super::{Input, Machine};
 use crate::network::STREAM_MESSAGES_MAX;
 
-/// What waits, in its order: at most one tick, as of a ticker that nobody reads, and as many
-/// messages as rafthttp's receive buffer holds.
+/// The buffered input, in order. Holds at most one tick, like a Go ticker that is not read, and as many messages as
+/// rafthttp's receive buffer.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pause {
     inputs: VecDeque<Input>,
@@ -15,10 +15,10 @@ pub(crate) struct Pause {
 }
 
 impl Pause {
-    /// Messages wait as far as there [is room](Machine::has_room).
+    /// Buffers an input. Messages are limited by the [buffer size](Machine::has_room).
     fn push(&mut self, input: Input) {
         match &input {
-            // The tick that waits, or the next one, looks at them.
+            // The buffered tick or the next tick checks the timers.
             Input::Timers => return,
             Input::Tick if std::mem::replace(&mut self.has_tick, true) => return,
             Input::Message(_) => self.messages += 1,
@@ -37,25 +37,24 @@ impl Pause {
 }
 
 impl Machine {
-    /// The process stands still from now on.
+    /// Pauses the process.
     pub(crate) fn pause(&mut self) {
         if self.is_up() && self.pause.is_none() {
             self.pause = Some(Pause::default());
         }
     }
 
-    /// Whether the process stands still.
+    /// Whether the process is paused.
     pub fn is_paused(&self) -> bool {
         self.pause.is_some()
     }
 
-    /// Whether one more message finds room: in front of a process that stands still only so many
-    /// wait.
+    /// Whether another message fits. A paused process has a limited buffer.
     pub(crate) fn has_room(&self) -> bool {
         self.pause.as_ref().is_none_or(|pause| pause.messages < STREAM_MESSAGES_MAX)
     }
 
-    /// The input for a process that runs; of one that stands still it waits.
+    /// Returns the input if the process is running, or buffers it if the process is paused.
     pub(crate) fn take_in(&mut self, input: Input) -> Option<Input> {
         let Some(pause) = &mut self.pause else { return Some(input) };
         pause.push(input);
@@ -63,7 +62,7 @@ impl Machine {
         None
     }
 
-    /// The process goes on; what waited for it.
+    /// Resumes the process, and returns its buffered input.
     pub(crate) fn unpause(&mut self) -> VecDeque<Input> {
         self.pause.take().map_or_else(VecDeque::new, |pause| pause.inputs)
     }

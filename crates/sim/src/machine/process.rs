@@ -1,4 +1,4 @@
-//! What a server process is to the world: inputs, effects, and what it says of itself.
+//! The interface between the world and a server process: inputs, effects and status.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,12 +11,12 @@ use super::{Answer, ServerStatus};
 use crate::engine::{Command, Message, ServerEvent, Watch, WatchAnswer};
 use crate::scenario::Node;
 
-/// A server process: one call, no operating system.
+/// A server process, modeled as a step function without an operating system.
 ///
-/// Reads and writes on the disk are immediate; a sync is a ticket that comes back as
-/// [`Input::Synced`]. `Err` is the process's death with the message that the real one would leave.
+/// Disk reads and writes are immediate. An fsync returns a ticket, and completes later as [`Input::Synced`]. `Err`
+/// means that the process exits, with the message that the real server would log.
 pub trait Process {
-    /// Takes one input; gives all its effects.
+    /// Processes one input and returns its effects.
     fn step(
         &mut self,
         now_ns: u64,
@@ -25,224 +25,224 @@ pub trait Process {
         effects: &mut Effects,
     ) -> Result<(), Fatal>;
 
-    /// Draws from another seed from now on, if it draws at all.
+    /// Switches to another seed, if the process uses randomness.
     fn reseed(&mut self, _seed: u64) {}
 
-    /// When its next timer is due by its own clock. A member of an ensemble gets [`Input::Timers`] then; others get it
-    /// at intervals.
+    /// Returns when the next timer is due, on the process's own clock. An ensemble member gets [`Input::Timers`] at
+    /// that time; other servers get it periodically.
     fn due_ns(&self) -> Option<u64> {
         None
     }
 
-    /// Reports its status.
+    /// Returns the current status.
     fn status(&self) -> ServerStatus;
 
-    /// Whether it still reads its disk.
+    /// Whether the process is still reading its disk at startup.
     fn is_booting(&self) -> bool;
 
-    /// Its member id.
+    /// Returns the member ID.
     fn member_id(&self) -> u64;
 
-    /// Whether it asks if it would win before it campaigns.
+    /// Whether the process uses pre-vote.
     fn asks_first(&self) -> bool;
 
-    /// The members that it knows: their machines, and whether each has a vote.
+    /// Returns the known members: each member's machine, and whether it is a voter.
     fn members(&self) -> Vec<(Node, bool)>;
 
-    /// Notes the machine of a message's sender, so that it can be answered there.
+    /// Records the machine of a message's sender, so that responses can be routed there.
     fn hear_of(&mut self, from: Node, message: &Message);
 
-    /// The proposals that these entries of its log carry.
+    /// Returns the proposals in these log entries.
     fn proposals(&self, entries: Range<u64>) -> Vec<Proposed>;
 
-    /// Grows when a turn of its loop begins or ends, if it has such a loop.
+    /// Returns a counter that increases when an iteration of the main loop begins or ends, if there is such a loop.
     fn turns(&self) -> u64 {
         0
     }
 
-    /// The first of the leases whose time it keeps.
+    /// Returns up to `_most` of the leases whose expiry this server tracks.
     fn leases(&self, _most: usize) -> Vec<Leased> {
         Vec::new()
     }
 
-    /// How far its compactions have come.
+    /// Returns the progress of compaction.
     fn compactions(&self) -> Compactions {
         Compactions::default()
     }
 
-    /// A key's value in its own store.
+    /// Returns a key's value in the local store.
     fn value(&self, key: &[u8]) -> Option<Vec<u8>>;
 }
 
-/// The revision of the newest compaction that has come so far.
+/// For each phase of compaction, the revision of the latest compaction that has completed the phase.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Compactions {
-    /// A start would take it up: it is noted on the disk that it began.
+    /// The compaction is recorded on disk, so a restart would resume it.
     pub scheduled: i64,
-    /// The index has lost what goes.
+    /// The compacted revisions are removed from the index.
     pub walked: i64,
-    /// It is noted on the disk that it is complete.
+    /// The completion is recorded on disk.
     pub finished: i64,
 }
 
-/// What happens to a process.
+/// An input to a process.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// It starts; first of all inputs.
+    /// The process starts. Always the first input.
     Boot,
-    /// Its clock ticks.
+    /// The clock ticks.
     Tick,
     /// Time has passed without a tick, and other timers may be due.
     Timers,
     /// A peer's message arrives.
     Message(Message),
-    /// A sync that it issued is complete.
+    /// An fsync completed.
     Synced(Ticket),
-    /// A sync that it issued failed.
+    /// An fsync failed.
     SyncFailed(Ticket, DiskError),
-    /// It is asked to stop, and ends in order.
+    /// A graceful shutdown is requested.
     Stop,
-    /// A client asks.
+    /// A client request arrives.
     Request {
-        /// Comes back with the answer.
+        /// The request ID, which the response repeats.
         id: u64,
-        /// Whose it is: requests of one client to one server arrive in their order.
+        /// The client number. One client's requests to one server arrive in order.
         client: u32,
-        /// What is asked.
+        /// The command to execute.
         command: Arc<Command>,
     },
-    /// A client has given up waiting for the answer to this request.
+    /// The client stopped waiting for a response to this request.
     GaveUp(u64),
-    /// Its transport cannot reach a peer.
+    /// The transport cannot reach a peer.
     Unreachable(Node),
-    /// A client says something on a watch stream.
+    /// A client's message arrives on a watch stream.
     Watch {
-        /// The stream; the first word opens it.
+        /// The stream number. The first message opens the stream.
         stream: u64,
-        /// What.
+        /// The client's message.
         said: WatchSaid,
     },
 }
 
-/// What a client says on a watch stream.
+/// A client's message on a watch stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WatchSaid {
-    /// Watch this, from a revision on; 0 for whatever comes next.
+    /// Opens a watch.
     Open {
         /// What to watch.
         watch: Watch,
-        /// From where on.
+        /// The start revision, or 0 to start at the next change.
         from_revision: i64,
-        /// Whose stream it is.
+        /// The client that owns the stream.
         client: u32,
     },
-    /// A message of a program that speaks the protocol itself.
+    /// A protocol message from an external client.
     Sent(Arc<Command>),
-    /// It has taken so many responses.
+    /// The client has consumed this many responses.
     Taken(usize),
-    /// It has had nothing to ask in its session for a while.
+    /// A heartbeat from a client whose session is idle.
     Ping,
-    /// It listens no more.
+    /// Closes the stream.
     Close,
 }
 
-/// A lease, at the server that keeps its time.
+/// A lease, as seen by the server that tracks its expiry.
 #[derive(Clone, Debug)]
 pub struct Leased {
-    /// Its id.
+    /// The lease ID.
     pub id: i64,
-    /// Its time to live in seconds.
+    /// The TTL in seconds.
     pub ttl_s: u64,
-    /// When it ends, by that server's clock.
+    /// The expiry time, on that server's clock.
     pub expires_ns: u64,
-    /// The first of its keys, and their number.
+    /// The first attached key, and the number of attached keys.
     pub keys: (Vec<u8>, u64),
 }
 
-/// A proposal that became an entry.
+/// A proposal that became a log entry.
 #[derive(Clone, Copy, Debug)]
 pub struct Proposed {
-    /// The id that travels in the entry.
+    /// The proposal ID stored in the entry.
     pub proposal: u64,
     /// The entry's index.
     pub index: u64,
-    /// Its term.
+    /// The entry's term.
     pub term: u64,
 }
 
-/// What a process does.
+/// The output of one step.
 #[derive(Clone, Debug, Default)]
 pub struct Effects {
     /// Messages to peers.
     pub messages: Vec<(Node, Message)>,
-    /// What is worth telling, in order.
+    /// Events for the trace, in order.
     pub trace: Vec<ServerEvent>,
-    /// What it sends to clients, in order.
+    /// Messages to clients, in order.
     pub said: Vec<Word>,
 }
 
 /// A message to a client.
 #[derive(Clone, Debug)]
 pub enum Word {
-    /// The answer to a request.
+    /// The response to a request.
     Reply(u64, Answer),
     /// A response on a watch stream.
     Watch(u64, Arc<WatchAnswer>),
-    /// The end of a watch stream, or the refusal to open it, with the reason.
+    /// A watch stream ended or was rejected, for this reason.
     WatchEnded(u64, String),
-    /// What the client's library on a stream has to remember of its own doing. That takes no time.
+    /// State that the stream's client library must remember. It is delivered without latency.
     Note(u64, Arc<WatchAnswer>),
 }
 
 impl Effects {
-    /// Whether nothing left the process.
+    /// Whether the step produced no output.
     pub(crate) fn is_empty(&self) -> bool {
         self.messages.is_empty() && self.trace.is_empty() && self.said.is_empty()
     }
 }
 
-/// Why a process died.
+/// Why a process exited.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fatal {
-    /// The message that it died with.
+    /// The exit message.
     pub reason: String,
-    /// What ended it, as far as checks and loads need to know.
+    /// The cause, classified for checkers and workloads.
     pub blames: Blame,
-    /// The file and the offset at which it stopped reading. A real server does not say that, and no head keeps it.
+    /// The file and offset at which reading stopped. A real server does not report this, and it is not saved.
     #[serde(skip)]
     pub place: Option<Phrase>,
 }
 
-/// What ended a process.
+/// The cause of a process exit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Blame {
-    /// Neither its disk nor anybody outside.
+    /// Neither the disk nor an external action.
     Nothing,
-    /// There is no space left.
+    /// The disk is full.
     NoSpace,
-    /// A call failed.
+    /// An I/O call failed.
     Call,
     /// A checksum does not match.
     Checksum,
-    /// A file of the log that is not the newest does not begin as one.
+    /// An older log file has an invalid header.
     Header,
     /// No snapshot can be read.
     Snapshots,
-    /// It is no member of the cluster any more.
+    /// The server was removed from the cluster.
     Removed,
-    /// It was killed or asked to stop.
+    /// The process was killed or asked to stop.
     Signal,
-    /// The epochs in its files contradict each other, or its log.
+    /// The epoch files contradict each other or the log.
     Epochs,
 }
 
 impl Fatal {
-    /// A death that has nothing to do with the disk.
+    /// Creates an exit that is unrelated to the disk.
     pub(crate) fn of(reason: &str) -> Fatal {
         Fatal { reason: reason.to_owned(), blames: Blame::Nothing, place: None }
     }
 
-    /// The death of a process that was killed or asked to stop.
+    /// Creates the exit of a process that was killed or asked to stop.
     pub(crate) fn signal(reason: &str) -> Fatal {
         Fatal { blames: Blame::Signal, ..Fatal::of(reason) }
     }

@@ -1,57 +1,57 @@
-//! What a server reports about itself, whatever its engine.
+//! The engine-independent status of a server.
 
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::Node;
 
-/// See the module's head.
+/// A server's own view of its state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerStatus {
-    /// It still reads its disk.
+    /// Whether it is still reading its disk at startup.
     pub is_booting: bool,
-    /// Its part.
+    /// The server's Raft role.
     pub role: Role,
-    /// It has no vote.
+    /// Whether it is a non-voting member.
     pub is_learner: bool,
-    /// Its term.
+    /// The current term.
     pub term: u64,
-    /// Whom it takes for the leader.
+    /// The leader, as far as this server knows.
     pub leader: Option<Node>,
-    /// Whom it voted for.
+    /// The candidate that it voted for.
     pub vote: Option<Node>,
-    /// Last index of its log.
+    /// The index of the last log entry.
     pub last_index: u64,
     /// Commit index.
     pub commit: u64,
     /// Applied index.
     pub applied: u64,
-    /// Revision of its store.
+    /// The current store revision.
     pub revision: i64,
-    /// Ticks since it heard from a leader, of how many it waits.
+    /// The election timer, which contact with a leader resets.
     pub election: Timer,
-    /// Ticks since its last heartbeat.
+    /// The heartbeat timer.
     pub heartbeat: Timer,
 }
 
-/// A server's part in raft.
+/// A server's Raft role.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Role {
-    /// Follows.
+    /// Follows a leader, or waits for one.
     #[default]
     Follower,
-    /// Asks whether it would win.
+    /// Requests pre-votes.
     PreCandidate,
-    /// Asks for votes.
+    /// Requests votes.
     Candidate,
-    /// Leads.
+    /// Leads the current term.
     Leader,
 }
 
 /// A countdown in ticks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Timer {
-    /// Ticks so far.
+    /// The ticks since the last reset.
     pub elapsed: u32,
-    /// Fires at this many.
+    /// The timer fires after this many ticks.
     pub timeout: u32,
 }

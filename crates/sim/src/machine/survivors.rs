@@ -1,4 +1,4 @@
-//! What a power cut leaves of the writes that were not synced.
+//! Crash modes, which determine the unsynced writes that survive a power cut.
 
 use disk::Unsynced;
 use serde::{Deserialize, Serialize};
@@ -7,24 +7,24 @@ use crate::rng::Stream;
 
 const SECTORS_PER_PAGE: u64 = (disk::PAGE_BYTES / disk::SECTOR_BYTES) as u64;
 
-/// See the module's head.
+/// Which unsynced writes survive a power cut.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Survivors {
-    /// Nothing.
+    /// No unsynced write survives.
     #[default]
     Nothing,
-    /// Each sector, length and name with one chance in two: torn writes.
+    /// Torn writes: each sector, file length and directory entry survives with probability 1/2.
     Torn,
-    /// Names, lengths, and each page with one chance in two: later writes without earlier ones.
+    /// Reordered writes: directory entries and file lengths survive, and each page with probability 1/2.
     Reordered,
-    /// All bytes, but no change of a name: directories that were not synced.
+    /// Unsynced directories: all data survives, but no change to a directory entry.
     Nameless,
-    /// Everything: the cache had just been written back.
+    /// Everything survives, as if the page cache had just been flushed.
     Everything,
 }
 
 impl Survivors {
-    /// Decides for each unsynced write whether it survives. Sectors of one page come in a row.
+    /// Returns a function that decides whether each unsynced write survives. A page's sectors are passed consecutively.
     pub(super) fn draw(self, stream: &mut Stream) -> impl FnMut(Unsynced) -> bool {
         let mut page = (None, false);
         move |thing| match self {

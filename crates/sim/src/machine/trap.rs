@@ -1,4 +1,4 @@
-//! Crashes that wait for their point.
+//! Armed crashes, which fire when a server reaches a crash point.
 
 use disk::{Disk, Watch};
 use serde::{Deserialize, Serialize};
@@ -8,25 +8,25 @@ use crate::engine::{DiskPoint, Engine};
 use crate::fault::{CrashDuring, Point, PointId, Trigger};
 use crate::machine::Survivors;
 
-/// One crash that waits.
+/// One armed crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Trap {
     point: PointId,
-    /// How often the server still comes there until the power goes, at least 1.
+    /// How many more times the server must reach the point. At least 1.
     left: u32,
     survivors: Survivors,
 }
 
-/// A trap that closed.
+/// A crash that has fired.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Closed {
     pub(crate) point: &'static Point,
     pub(crate) survivors: Survivors,
-    /// Whether what the step had to say left the machine.
+    /// Whether the step's output was sent.
     pub(crate) lets_out: bool,
 }
 
-/// All that wait on one machine.
+/// All armed crashes on one machine.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Traps(Vec<Trap>);
 
@@ -40,7 +40,7 @@ impl Traps {
         self.0.push(Trap { point: crash.point_id(), left: nth.max(1), survivors });
     }
 
-    /// Whether it could have come to be.
+    /// Validates state that was loaded from storage.
     pub(crate) fn is_sound(&self) -> bool {
         self.0.iter().all(|trap| trap.left > 0)
     }
@@ -49,13 +49,12 @@ impl Traps {
         self.0.clear();
     }
 
-    /// Lets the disk watch for the operations among them.
+    /// Registers the crashes that wait for a disk operation with the disk.
     pub(crate) fn set_on(&self, engine: &Engine, disk: &mut Disk) {
         disk.watch(self.0.iter().filter_map(|trap| trap.watch(engine)).collect());
     }
 
-    /// After the disk tripped: the trap whose operation came, if it was one. The others keep
-    /// their counts.
+    /// Returns the crash whose disk operation tripped the disk, if any. Other crashes keep their counts.
     pub(crate) fn take_tripped(&mut self, engine: &Engine, disk: &Disk) -> Option<Closed> {
         let mut waiting = disk.watches().iter();
         let mut closed = None;
@@ -76,7 +75,7 @@ impl Traps {
         closed
     }
 
-    /// At the end of a step that passed some milestones: the first trap that closes.
+    /// Returns the first crash that fires on the milestones that a step has passed.
     pub(crate) fn take_reached(&mut self, passed: impl Fn(Milestone) -> bool) -> Option<Closed> {
         let mut closed = None;
         self.0.retain_mut(|trap| {
@@ -97,8 +96,8 @@ impl Traps {
 }
 
 impl Trap {
-    /// The operation of the disk that it waits for; none that waits for a step, or for what these servers
-    /// never do.
+    /// Returns the disk operation that this crash waits for. `None` if it waits for a milestone, or for an operation
+    /// that this engine never performs.
     fn watch(&self, engine: &Engine) -> Option<Watch> {
         let one = engine.layout.disk_point(self.point.point().name)?;
         let DiskPoint { operation, path_contains, .. } = *one;

@@ -1,40 +1,40 @@
 //! Connections between servers, for engines whose protocol relies on TCP.
 //!
-//! A message is a [`Segment`] of a connection. The segments of one direction arrive once and in their order, or the
-//! connection breaks: whatever keeps one back keeps back all that follow it.
+//! Each message is a [`Segment`] on a connection. Segments in one direction arrive exactly once and in order, or the
+//! connection breaks. Anything that blocks a segment also blocks all later segments.
 //!
-//! | what happens | what becomes of the segments |
+//! | event | effect on segments |
 //! |---|---|
-//! | the link is cut, or the receiver has no power | they wait, as TCP repeats them. A dial is lost |
-//! | an end closes meanwhile | those that wait are lost; the end of the connection arrives later |
-//! | the sender loses its power | those that wait are lost, and the other end is not notified |
-//! | `loss`, `lose` | all are lost, and each end is sent a reset |
-//! | `delay`, `clog`, `hold` | later ones wait behind them |
+//! | the link is cut, or the receiver is off | they wait, as TCP retransmits them; a dial is lost |
+//! | one end closes in the meantime | waiting segments are lost; the close arrives later |
+//! | the sender loses power | waiting segments are lost, and the other end is not notified |
+//! | `loss`, `lose` | all segments are lost, and both ends get a reset |
+//! | `delay`, `clog`, `hold` | later segments wait behind the affected segments |
 //!
-//! Left out: windows. A sender never blocks, and a cut in one direction does not slow down the other one.
+//! TCP windows are not modeled. A sender never blocks, and a cut in one direction does not slow the other direction.
 
 use super::{Departed, Flight, HELD_NS, LossReason, Network, Sending};
 use crate::engine::{Flag, Message, Segment};
 use crate::scenario::Node;
 
-/// Segments that can wait on a connection. With one more it breaks.
+/// The maximum number of segments waiting on a connection. One more breaks the connection.
 const WAITING_MAX: usize = 100_000;
 
-/// Whether a machine runs.
+/// Reports whether a machine is on.
 pub(crate) type HasPower<'a> = &'a dyn Fn(Node) -> bool;
 
-/// A connection, for as long as an end uses it or something is on it.
+/// A connection. It exists while an end uses it or a segment is in flight.
 #[derive(Clone, Debug)]
 pub(super) struct Connection {
-    /// Its first segment.
+    /// The first segment.
     dial: Message,
-    /// The end that has dialled, then the other one.
+    /// The dialing end, then the accepting end.
     ends: [End; 2],
-    /// Segments in the air, in both directions.
+    /// The number of in-flight segments, in both directions.
     segments: usize,
-    /// The dial is lost, so there never was a connection.
+    /// The dial was lost, so the connection was never established.
     is_void: bool,
-    /// It broke, and each end learns that from a reset.
+    /// The connection broke, and both ends get a reset.
     is_broken: bool,
 }
 
@@ -42,7 +42,7 @@ pub(super) struct Connection {
 struct End {
     node: Node,
     state: State,
-    /// When the last segment that it has sent arrives.
+    /// The arrival time of the last segment sent from this end.
     free_ns: u64,
 }
 
@@ -51,18 +51,18 @@ enum State {
     /// The dial has not arrived yet.
     Listening,
     Open,
-    /// It has sent or received the end of the connection.
+    /// This end has sent or received a close.
     Closed,
-    /// Its machine has lost the power since.
+    /// This end's machine has lost power.
     Forgotten,
 }
 
-/// What has changed for the segments in the air.
+/// Changes to in-flight segments.
 #[derive(Default)]
 pub(crate) struct Settled {
-    /// These have another time.
+    /// Segments with a new arrival time.
     pub(crate) departed: Vec<Departed>,
-    /// These will not arrive.
+    /// Segments that will not arrive.
     pub(crate) lost: Vec<(u64, Flight)>,
 }
 
@@ -82,12 +82,12 @@ impl Connection {
         self.segments == 0 && (self.is_void || !is_open)
     }
 
-    /// Whether nobody repeats a segment any more. Segments must be asked for in their order.
+    /// Whether a segment is no longer retransmitted. Must be called in segment order.
     fn gives_up(&mut self, flight: &Flight, flag: Flag, is_silent: bool) -> bool {
         let (sender, receiver) = (self.end(flight.from).state, self.end(flight.to).state);
         let is_given_up = match flag {
             Flag::Dial => is_silent || flight.is_held() && sender != State::Open,
-            // Nothing else would tell the receiver, whose segments are dropped since the break.
+            // Only this segment can notify the receiver, whose own segments are dropped since the break.
             Flag::End if self.is_broken && receiver == State::Closed => false,
             _ if sender == State::Forgotten => is_silent || flight.is_held(),
             Flag::Data => is_silent && (sender == State::Closed || receiver == State::Closed),
@@ -99,7 +99,7 @@ impl Connection {
 }
 
 impl End {
-    /// When a segment arrives that must not overtake the one before it.
+    /// Returns an arrival time that does not overtake the previous segment.
     fn in_order(&mut self, arrives_ns: u64) -> u64 {
         self.free_ns = arrives_ns.max(self.free_ns.saturating_add(1));
         self.free_ns
@@ -111,7 +111,7 @@ fn segment_of(flight: &Flight) -> Segment {
 }
 
 impl Network {
-    /// Takes a segment; `None` if its sender's end of the connection is gone.
+    /// Sends a segment. Returns `None` if the sender's end of the connection is gone.
     pub(crate) fn send_segment(
         &mut self,
         now_ns: u64,
@@ -146,7 +146,7 @@ impl Network {
         Some(Sending::Flies { first, twin: None })
     }
 
-    /// Puts a segment on its connection, whatever the rules say.
+    /// Adds a segment to its connection, bypassing the rules.
     pub(crate) fn put_on(
         &mut self,
         now_ns: u64,
@@ -168,7 +168,7 @@ impl Network {
         self.lift_off(flight)
     }
 
-    /// Why nothing gets through, if that is so. A dial needs both directions.
+    /// Returns why the link is blocked, if it is. A dial needs both directions.
     fn silence(
         &mut self,
         from: Node,
@@ -184,7 +184,7 @@ impl Network {
         Some(LossReason::Partition)
     }
 
-    /// A segment that was taken out of the air has reached the machine of its receiver.
+    /// Records that a segment has reached the receiver's machine.
     pub(crate) fn segment_arrived(&mut self, flight: &Flight) {
         let Segment { connection: id, flag } = segment_of(flight);
         let connection = self.connections.get_mut(&id).expect("a segment was on it");
@@ -199,7 +199,8 @@ impl Network {
         }
     }
 
-    /// Takes all segments off a connection, which its caller has to end. `None` if there is no such connection.
+    /// Removes all segments from a connection, which the caller must then end. Returns `None` for an unknown
+    /// connection.
     pub(crate) fn empty(&mut self, id: u64) -> Option<Vec<(u64, Flight)>> {
         let connection = self.connections.get_mut(&id)?;
         (connection.segments, connection.is_broken) = (0, true);
@@ -210,7 +211,7 @@ impl Network {
         Some(own)
     }
 
-    /// The connections that a process has open: the other end of each, and its first segment.
+    /// Returns a process's open connections, each as the peer and the first segment.
     pub(crate) fn open_at(&self, node: Node) -> Vec<(Node, Message)> {
         let open = |connection: &Connection| {
             let is_own = |end: &End| end.node == node && end.state == State::Open;
@@ -220,7 +221,7 @@ impl Network {
         self.connections.values().filter_map(open).collect()
     }
 
-    /// A machine has lost its power, and knows nothing of its connections any more.
+    /// Drops a machine's connection state after a power cut.
     pub(crate) fn forget_connections(&mut self, node: Node) {
         let ends = self.connections.values_mut().flat_map(|connection| &mut connection.ends);
         for end in ends.filter(|end| end.node == node && end.state != State::Listening) {
@@ -228,7 +229,7 @@ impl Network {
         }
     }
 
-    /// Lets a segment arrive at the next moment, after those before it.
+    /// Delivers a segment as soon as possible, after the segments before it.
     pub(crate) fn hurry_segment(&mut self, now_ns: u64, number: u64) -> Vec<Departed> {
         let direction = |flight: &Flight| (segment_of(flight).connection, flight.from);
         let Some(chosen) = self.flights.get(&number).map(direction) else { return Vec::new() };
@@ -240,7 +241,7 @@ impl Network {
         before.zip(now_ns + 1..).map(hurry).collect()
     }
 
-    /// Cuts, rules, power or ends have changed: decides again which segments wait, go on, or are lost.
+    /// Re-evaluates which segments wait, proceed or are lost, after a change to cuts, rules, power or connection ends.
     pub(crate) fn settle(&mut self, now_ns: u64, has_power: HasPower<'_>) -> Settled {
         let ends = self.connections.values_mut().flat_map(|connection| &mut connection.ends);
         ends.for_each(|end| end.free_ns = 0);
@@ -265,7 +266,8 @@ impl Network {
         settled
     }
 
-    /// When a segment would arrive with none before it: as planned, unless what kept it back has ended.
+    /// Returns a segment's arrival time, ignoring earlier segments. It changes only if a fault that blocked it has
+    /// ended.
     fn own_arrival(&mut self, now_ns: u64, flight: &Flight) -> u64 {
         let Flight { from, to, arrives_ns, is_held_by_hand, .. } = *flight;
         let stays = if flight.is_held() {
@@ -276,7 +278,7 @@ impl Network {
         if stays { arrives_ns } else { now_ns + self.latency_stream.within(self.latency).max(1) }
     }
 
-    /// How many connections are in use.
+    /// Returns the number of connections in use.
     pub fn connections(&self) -> usize {
         self.connections.len()
     }

@@ -1,5 +1,4 @@
-//! Which links are cut, in layers: every kind of partition has its own, so that one can end while
-//! another goes on.
+//! Tracks cut links. Each kind of partition has its own layer, so that it can be healed independently.
 
 use ordered::Map;
 
@@ -7,18 +6,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::scenario::Node;
 
-/// What cut a link.
+/// The fault that cut a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum CutKind {
-    /// Groups that do not hear each other.
+    /// The servers are split into groups.
     Partition,
-    /// Two halves that meet in one server.
+    /// Two halves share one server.
     Bridge,
-    /// A ring in which every server hears a majority, each a different one.
+    /// Each server can reach a different majority.
     Ring,
-    /// Single links, one way or both.
+    /// Individual links are cut, in one or both directions.
     OneWay,
-    /// Servers that nobody hears and that hear nobody.
+    /// A server is disconnected from all others.
     Isolate,
 }
 
@@ -26,7 +25,7 @@ impl CutKind {
     pub(crate) const ALL: [CutKind; 5] =
         [CutKind::Partition, CutKind::Bridge, CutKind::Ring, CutKind::OneWay, CutKind::Isolate];
 
-    /// The name of the fault.
+    /// Returns the fault name.
     pub fn name(self) -> &'static str {
         match self {
             CutKind::Partition => "partition",
@@ -38,10 +37,10 @@ impl CutKind {
     }
 }
 
-/// For each sender the receivers that do not hear it, one bit a node: `NODES_MAX` is below 128.
+/// For each sender, a bit mask of the receivers that it cannot reach. `NODES_MAX` is below 128.
 type Deaf = Vec<u128>;
 
-/// Links that are cut. Invariants: every layer has a row a node, and no layer is without a cut.
+/// The cut links. Every layer has one row per server and at least one cut.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Cuts {
     nodes: u32,
@@ -57,12 +56,12 @@ impl Cuts {
         self.nodes as usize
     }
 
-    /// Whether it could have grown here: what comes from a store is not taken on trust.
+    /// Validates state that was loaded from storage.
     pub(crate) fn is_sound(&self) -> bool {
         self.layers.values().all(|deaf| deaf.len() == self.nodes())
     }
 
-    /// What cuts the link from one server to another, if anything.
+    /// Returns the fault that cuts the link from one server to another, if any.
     pub(crate) fn of(&self, from: Node, to: Node) -> Option<CutKind> {
         let cuts = |deaf: &Deaf| deaf[from.index()] >> to.index() & 1 == 1;
         self.layers.iter().find(|(_, deaf)| cuts(deaf)).map(|(kind, _)| *kind)
@@ -72,12 +71,12 @@ impl Cuts {
         self.layers.is_empty()
     }
 
-    /// Cuts all links for which this holds, in a layer.
+    /// Cuts the matching links in one layer.
     pub(crate) fn cut(&mut self, kind: CutKind, is_cut: impl Fn(Node, Node) -> bool) {
         self.change(kind, |from, to, before| before || is_cut(from, to));
     }
 
-    /// Mends all links for which this holds, in a layer.
+    /// Restores the matching links in one layer.
     pub(crate) fn mend(&mut self, kind: CutKind, is_mended: impl Fn(Node, Node) -> bool) {
         self.change(kind, |from, to, before| before && !is_mended(from, to));
     }
@@ -105,7 +104,7 @@ impl Cuts {
         self.layers.clear();
     }
 
-    /// Servers that hear each other, directly or through others, by their first member.
+    /// Returns the connected components, ordered by their first member.
     pub(crate) fn groups(&self) -> Vec<Vec<Node>> {
         let mut group_of: Vec<usize> = (0..self.nodes()).collect();
         let hear = |one, other| self.of(one, other).is_none() && self.of(other, one).is_none();
@@ -128,7 +127,7 @@ impl Cuts {
         groups.into_values().collect()
     }
 
-    /// Single links that are cut in the layer of single links.
+    /// Returns the links that `cut` has cut.
     pub(crate) fn one_way(&self) -> impl Iterator<Item = (Node, Node)> {
         let rows = self.layers.get(&CutKind::OneWay).into_iter().flatten().enumerate();
         rows.flat_map(|(from, row)| {

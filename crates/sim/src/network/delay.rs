@@ -1,8 +1,7 @@
-//! How much longer a message takes: fixed, uniform, or with a heavy tail.
+//! Distributions for extra message delay: fixed, uniform or heavy-tailed.
 //!
-//! The tail is a table of integers, the quantiles of a Pareto distribution with exponent 3/2 moved
-//! to begin at 0, in 64ths of the scale: half of the messages take up to 0.6 of it, one in
-//! sixty-four 24 times as much.
+//! The heavy tail is an integer table of quantiles, in 64ths of the scale, of a Pareto distribution with exponent 3/2
+//! shifted to start at 0. Half of all delays are at most 0.6 times the scale, and one in 64 is 24 times the scale.
 
 use std::fmt;
 
@@ -14,13 +13,13 @@ use crate::scenario::{Span, print_time};
 /// A distribution of delays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Delay {
-    /// Between two times, each as likely; one time when both are equal.
+    /// Uniform between two times, or fixed if they are equal.
     Uniform(Span),
     /// Heavy-tailed, with this scale in nanoseconds.
     Tail(u64),
 }
 
-/// See the module's head.
+/// The quantiles of the heavy tail, in 64ths of the scale.
 const TAIL_64THS: [u64; 64] = [
     0, 1, 2, 2, 3, 4, 5, 6, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 18, 19, 20, 21, 23, 24, 26, 27,
     29, 31, 33, 35, 37, 39, 41, 43, 46, 48, 51, 54, 57, 61, 64, 68, 73, 77, 82, 88, 94, 101, 108,
@@ -28,12 +27,12 @@ const TAIL_64THS: [u64; 64] = [
 ];
 
 impl Delay {
-    /// Always the same.
+    /// Creates a constant delay.
     pub fn fixed(delay_ns: u64) -> Delay {
         Delay::Uniform(Span { low_ns: delay_ns, high_ns: delay_ns })
     }
 
-    /// Whether it delays nothing.
+    /// Whether the delay is zero.
     pub fn is_none(self) -> bool {
         matches!(self, Delay::Uniform(Span { high_ns: 0, .. }) | Delay::Tail(0))
     }

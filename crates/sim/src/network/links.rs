@@ -1,4 +1,4 @@
-//! Which messages a rule is about: on which links, of which kinds.
+//! Selects the messages that a network rule affects, by link and by message kind.
 //!
 //! ```text
 //! n3               from or to n3            kinds=append,vote
@@ -6,7 +6,7 @@
 //! n1<->n2          between the two
 //! ```
 //!
-//! Nothing named means all links and all kinds.
+//! The default is all links and all kinds.
 
 use std::fmt;
 
@@ -17,19 +17,19 @@ use crate::scenario::Node;
 /// Links between servers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Links {
-    /// All.
+    /// All links.
     #[default]
     All,
-    /// Those from or to this server.
+    /// The links from or to this server.
     Of(Node),
-    /// The one from the first server to the second.
+    /// The link from the first server to the second.
     From(Node, Node),
     /// Both directions between two servers.
     Between(Node, Node),
 }
 
 impl Links {
-    /// Whether the link from one server to another is among them.
+    /// Whether the selection includes the link from one server to another.
     pub fn contain(self, from: Node, to: Node) -> bool {
         match self {
             Links::All => true,
@@ -51,33 +51,33 @@ impl fmt::Display for Links {
     }
 }
 
-/// What a message between servers is about, as rules tell messages apart.
+/// The kind of a peer message, as used by network rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum MessageKind {
     /// Entries for a follower.
     Append,
-    /// Its answer.
+    /// The response to the preceding kind of request.
     AppendResponse,
     /// A leader's heartbeat.
     Heartbeat,
-    /// Its answer.
+    /// The response to the preceding kind of request.
     HeartbeatResponse,
-    /// A candidate's question, for real or beforehand.
+    /// A vote or pre-vote request.
     Vote,
-    /// Its answer.
+    /// The response to the preceding kind of request.
     VoteResponse,
-    /// A whole state machine.
+    /// A snapshot of the state machine.
     Snapshot,
-    /// A proposal on its way to the leader.
+    /// A proposal forwarded to the leader.
     Proposal,
-    /// A follower's question where the log stands, and the answer.
+    /// A read index request or response.
     Read,
-    /// Leadership handed over, and the rest.
+    /// Leadership transfer and all other messages.
     Other,
 }
 
 impl MessageKind {
-    /// All kinds with the words for them.
+    /// All kinds, with their names in the scenario language.
     pub const ALL: [(MessageKind, &'static str); 10] = [
         (MessageKind::Append, "append"),
         (MessageKind::AppendResponse, "append-response"),
@@ -91,7 +91,7 @@ impl MessageKind {
         (MessageKind::Other, "other"),
     ];
 
-    /// The word for it.
+    /// Returns the name in the scenario language.
     pub fn name(self) -> &'static str {
         Self::ALL[self as usize].1
     }
@@ -101,7 +101,7 @@ impl MessageKind {
     }
 }
 
-/// A set of kinds; empty means all of them.
+/// A set of message kinds. The empty set means all kinds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Kinds(u16);
 
@@ -109,24 +109,24 @@ impl Kinds {
     /// Every kind.
     pub const ALL: Kinds = Kinds(0);
 
-    /// These kinds.
+    /// Creates a set from a list.
     pub fn of(kinds: &[MessageKind]) -> Kinds {
         Kinds(kinds.iter().fold(0, |bits, kind| bits | kind.bit()))
     }
 
-    /// Adds a kind; false when it was there.
+    /// Adds a kind. Returns false if it was already present.
     pub(crate) fn insert(&mut self, kind: MessageKind) -> bool {
         let was_there = self.0 & kind.bit() != 0;
         self.0 |= kind.bit();
         !was_there
     }
 
-    /// Whether a kind is among them.
+    /// Whether the set includes a kind.
     pub fn contain(self, kind: MessageKind) -> bool {
         self.0 == 0 || self.0 & kind.bit() != 0
     }
 
-    /// Whether it is every kind.
+    /// Whether the set matches all kinds.
     pub fn is_all(self) -> bool {
         self.0 == 0
     }
@@ -140,22 +140,22 @@ impl fmt::Display for Kinds {
     }
 }
 
-/// The messages that a rule is about. Prints with a space before each part, nothing for everything.
+/// The messages that a rule affects. Displays each part with a leading space, and omits defaults.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Selector {
-    /// On these links …
+    /// The affected links.
     pub links: Links,
-    /// … of these kinds.
+    /// The affected message kinds.
     pub kinds: Kinds,
 }
 
 impl Selector {
-    /// All messages on some links.
+    /// Selects all messages on these links.
     pub fn on(links: Links) -> Selector {
         Selector { links, kinds: Kinds::ALL }
     }
 
-    /// Whether a message is among them.
+    /// Whether the selector matches a message.
     pub fn contains(self, from: Node, to: Node, kind: MessageKind) -> bool {
         self.links.contain(from, to) && self.kinds.contain(kind)
     }

@@ -1,23 +1,22 @@
-//! Links between servers, as etcd's transport has them.
+//! The simulated network between servers, modeled on etcd's rafthttp transport.
 //!
-//! Between two servers there are a stream for appended entries, a stream for everything else, and
-//! snapshots that travel on their own, each with an outcome that its sender is told. A message on
-//! a stream never overtakes the one before it. A stream holds [`STREAM_MESSAGES_MAX`] messages, of
-//! snapshots there are [`SNAPSHOTS_MAX`] under way; what does not fit is dropped and the peer
-//! reported unreachable, as it is when nobody answers or the link is cut. What is on its way when
-//! a link is cut is lost when it would have arrived.
+//! Each pair of servers has one stream for appends and one stream for all other messages. Snapshots travel separately,
+//! and the sender is notified of each snapshot's outcome. Streams preserve order. A stream holds
+//! [`STREAM_MESSAGES_MAX`] messages, and at most [`SNAPSHOTS_MAX`] snapshots can be in flight. Excess messages are
+//! dropped and the peer is reported as unreachable, as when the peer is down or the link is cut. A message that is in
+//! flight when its link is cut is lost at its arrival time.
 //!
 //! ```text
-//! connections   the transport of ensembles, of which the above does not hold
-//! cuts    which links are cut, a layer for each kind of partition
-//! rule    what happens to messages: lost, late, twice, out of order, held
-//! links   which messages a rule is about
-//! delay   distributions
+//! connections   the TCP transport for ensembles, to which the above does not apply
+//! cuts          cut links, with one layer per kind of partition
+//! rule          rules that drop, delay, duplicate, reorder or hold messages
+//! links         selects the messages that a rule affects
+//! delay         delay distributions
 //! ```
 //!
-//! Sources: etcd release-3.4, `etcdserver/api/rafthttp/{peer,stream,pipeline,snapshot_sender}.go`.
-//! Not as there: a stream that breaks and is dialled again loses nothing beyond what was on it,
-//! and the pipeline that takes a stream's place meanwhile is not told apart from it.
+//! Sources: etcd release-3.4, `etcdserver/api/rafthttp/{peer,stream,pipeline,snapshot_sender}.go`. Unlike in etcd, a
+//! stream that breaks and reconnects loses only its in-flight messages, and the fallback pipeline is not distinguished
+//! from the stream.
 
 mod connections;
 mod cuts;
@@ -43,34 +42,34 @@ use connections::Connection;
 use cuts::Cuts;
 use rule::Rules;
 
-/// Messages that a stream holds: rafthttp's `streamBufSize`.
+/// The capacity of a stream: rafthttp's `streamBufSize`.
 pub const STREAM_MESSAGES_MAX: usize = 4_096;
-/// Snapshots under way to a peer: rafthttp's `pipelineBufSize`.
+/// The maximum number of snapshots in flight to a peer: rafthttp's `pipelineBufSize`.
 pub const SNAPSHOTS_MAX: usize = 64;
-/// Losses that pictures can show.
+/// The number of lost messages kept for display.
 const LOSSES_MAX: usize = 32;
-/// The arrival of a message that is held.
+/// The arrival time that marks a message as held.
 pub const HELD_NS: u64 = u64::MAX;
 
-/// A message under way.
+/// An in-flight message.
 #[derive(Clone, Debug)]
 pub struct Flight {
     /// Sender.
     pub from: Node,
     /// Receiver.
     pub to: Node,
-    /// What it carries.
+    /// The payload.
     pub message: Message,
-    /// When it left.
+    /// The send time.
     pub sent_ns: u64,
-    /// When it arrives; [`HELD_NS`] while it is held.
+    /// The arrival time, or [`HELD_NS`] while the message is held.
     pub arrives_ns: u64,
-    /// Held by hand, not by a clog: only by hand does it go on.
+    /// Held by `hold`, not by a clog, so it must be released explicitly.
     is_held_by_hand: bool,
 }
 
 impl Flight {
-    /// Whether it waits to be let go.
+    /// Whether the message is held.
     pub fn is_held(&self) -> bool {
         self.arrives_ns == HELD_NS
     }
@@ -79,9 +78,9 @@ impl Flight {
 /// A message that did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Loss {
-    /// When.
+    /// When the message was lost.
     pub at_ns: u64,
-    /// Its number; 0 if it never left.
+    /// The message number, or 0 if it was never sent.
     pub flight: u64,
     /// Sender.
     pub from: Node,
@@ -92,7 +91,7 @@ pub struct Loss {
 /// Why a message did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LossReason {
-    /// The `loss` rule took it.
+    /// A `loss` rule dropped it.
     Chance,
     /// The link is cut.
     Partition,
@@ -100,26 +99,26 @@ pub enum LossReason {
     ReceiverDown,
     /// The sender's queue for this peer is full.
     QueueFull,
-    /// It was taken out by hand.
+    /// The `lose` command dropped it.
     ByHand,
 }
 
-/// What became of a message that was handed to the network.
+/// The result of sending a message.
 pub(crate) enum Sending {
-    /// It is under way, perhaps twice.
+    /// The message is in flight, possibly with a duplicate.
     Flies { first: Departed, twin: Option<Departed> },
-    /// It is lost already.
+    /// The message was dropped immediately.
     Lost(LossReason),
 }
 
-/// A message that left, or waits for that ([`HELD_NS`]).
+/// A message that was sent or is being held ([`HELD_NS`]).
 #[derive(Clone, Copy)]
 pub(crate) struct Departed {
     pub(crate) flight: u64,
     pub(crate) arrives_ns: u64,
 }
 
-/// What goes into the head: messages in the air end with a reload.
+/// The network state in the saved metadata. In-flight messages do not survive a reload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct NetworkHead {
     cuts: Cuts,
@@ -132,13 +131,13 @@ pub(crate) struct NetworkHead {
 }
 
 impl NetworkHead {
-    /// Servers that it tells of, when it is sound.
+    /// Returns the number of servers, or `None` if the state is invalid.
     pub(crate) fn nodes(&self) -> Option<usize> {
         self.cuts.is_sound().then(|| self.cuts.nodes())
     }
 }
 
-/// All links.
+/// All links between servers, and the messages on them.
 #[derive(Clone, Debug)]
 pub struct Network {
     cuts: Cuts,
@@ -150,15 +149,15 @@ pub struct Network {
     next_flight: u64,
     flights: Map<u64, Flight>,
     streams: Map<(Node, Node, Lane), Queued>,
-    /// By their numbers. Where there are some, every flight is a segment of one.
+    /// The connections by number. If there are any, every message is a segment on a connection.
     connections: Map<u64, Connection>,
-    /// For pictures alone.
+    /// Recently lost messages, for display only.
     losses: VecDeque<Loss>,
-    /// Faults that did something.
+    /// The faults that took effect.
     fired: FaultNames,
 }
 
-/// What travels together.
+/// The channel on which a message travels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Lane {
     Appends,
@@ -192,19 +191,19 @@ impl Lane {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Queued {
-    /// When the last message in order arrives.
+    /// The arrival time of the last in-order message.
     free_ns: u64,
     messages: usize,
 }
 
-/// What the rules make of one message.
+/// The combined effect of the rules on one message.
 #[derive(Default)]
 struct Fortune {
     is_lost: bool,
     is_doubled: bool,
     is_clogged: bool,
     later_ns: u64,
-    /// How much later than it would be in its order, out of it.
+    /// The extra delay of a message that is reordered.
     astray_ns: Option<u64>,
 }
 
@@ -251,24 +250,24 @@ impl Network {
         }
     }
 
-    /// All chance is that of another stretch from now on.
+    /// Switches all random streams to another stretch.
     pub(crate) fn reseed(&mut self, stretch: u32) {
         for stream in [&mut self.latency_stream, &mut self.loss_stream, &mut self.fault_stream] {
             stream.move_to(stretch);
         }
     }
 
-    /// Where the stretch begins from which the world draws.
+    /// Returns the start of the stretch that the world currently draws from.
     pub(crate) fn stretch(&self) -> u128 {
         self.latency_stream.stretch()
     }
 
-    /// Whether no rule holds but cuts, and nothing is held by hand.
+    /// Whether there are no rules and no manually held messages. Cuts are ignored.
     pub(crate) fn is_quiet(&self) -> bool {
         self.rules == Rules::default()
     }
 
-    /// Whether a partition separates two servers, in one direction at least.
+    /// Whether a partition separates two servers in at least one direction.
     pub(crate) fn is_cut(&self, one: Node, other: Node) -> bool {
         self.cuts.of(one, other).or_else(|| self.cuts.of(other, one)).is_some()
     }
@@ -311,7 +310,7 @@ impl Network {
         Sending::Flies { first: self.depart(lane, flight), twin }
     }
 
-    /// Draws what the rules say of one message. Only rules that are about it draw.
+    /// Draws the effect of the rules on one message. Only matching rules consume randomness.
     fn fortune(&mut self, from: Node, to: Node, kind: MessageKind) -> Fortune {
         let mut fortune = Fortune::default();
         if self.rules.is_empty() {
@@ -355,13 +354,13 @@ impl Network {
         departed
     }
 
-    /// Takes a message out of the air whose time has come; none if it was held or lost meanwhile.
+    /// Removes a message that is due. Returns `None` if it was held or lost in the meantime.
     pub(crate) fn arrive(&mut self, now_ns: u64, flight: u64) -> Option<Flight> {
         let is_due = self.flights.get(&flight).is_some_and(|one| one.arrives_ns == now_ns);
         if is_due { self.take(flight) } else { None }
     }
 
-    /// Takes a message out of the air.
+    /// Removes an in-flight message.
     pub(crate) fn take(&mut self, flight: u64) -> Option<Flight> {
         let taken = self.flights.remove(&flight)?;
         let lane = Lane::of(taken.message.kind());
@@ -371,21 +370,21 @@ impl Network {
         Some(taken)
     }
 
-    /// Holds a message that is under way. False when there is none of that number.
+    /// Holds an in-flight message. Returns false if there is no such message.
     pub(crate) fn hold(&mut self, flight: u64) -> bool {
         let Some(flight) = self.flights.get_mut(&flight) else { return false };
         (flight.arrives_ns, flight.is_held_by_hand) = (HELD_NS, true);
         true
     }
 
-    /// Lets a message arrive at the next moment, whether it is held or not.
+    /// Delivers a message as soon as possible, even if it is held.
     pub(crate) fn hurry(&mut self, now_ns: u64, flight: u64) -> Option<Departed> {
         let one = self.flights.get_mut(&flight)?;
         (one.arrives_ns, one.is_held_by_hand) = (now_ns + 1, false);
         Some(Departed { flight, arrives_ns: now_ns + 1 })
     }
 
-    /// Lets a message that is under way arrive twice, the second one right behind it.
+    /// Duplicates an in-flight message. The copy arrives right after the original.
     pub(crate) fn double(&mut self, flight: u64) -> Option<(Departed, Flight)> {
         let mut twin = self.flights.get(&flight)?.clone();
         if !twin.is_held() {
@@ -395,7 +394,7 @@ impl Network {
         Some((self.depart(lane, twin.clone()), twin))
     }
 
-    /// Notes that a message is lost.
+    /// Records a lost message.
     pub(crate) fn note_lost(&mut self, loss: Loss) {
         if self.losses.len() == LOSSES_MAX {
             self.losses.pop_front();
@@ -403,12 +402,12 @@ impl Network {
         self.losses.push_back(loss);
     }
 
-    /// The last messages that were lost, oldest first.
+    /// Returns recently lost messages, oldest first.
     pub fn losses(&self) -> impl Iterator<Item = &Loss> {
         self.losses.iter()
     }
 
-    /// The oldest held message among these.
+    /// Returns the oldest held message that matches.
     pub(crate) fn oldest_held(&self, of: Selector) -> Option<u64> {
         let is_meant = |flight: &Flight| {
             flight.is_held() && of.contains(flight.from, flight.to, flight.message.kind())
@@ -416,7 +415,7 @@ impl Network {
         self.flights.iter().find(|(_, flight)| is_meant(flight)).map(|(id, _)| *id)
     }
 
-    /// Lets go what no clog holds any more.
+    /// Releases the messages that are no longer clogged.
     fn release(&mut self, now_ns: u64) -> Vec<Departed> {
         self.send_on(now_ns, &|flight, rules| {
             let is_clogged = || rules.clog(flight.from, flight.to, flight.message.kind());
@@ -424,7 +423,7 @@ impl Network {
         })
     }
 
-    /// What a delay kept back, and what waits behind it, arrives soon where no delay holds any more.
+    /// Reschedules delayed messages, and the messages behind them, on links that are no longer delayed.
     fn hasten(&mut self, now_ns: u64) -> Vec<Departed> {
         let soon_ns = now_ns + self.latency.high_ns.max(1);
         for ((from, to, _), stream) in self.streams.iter_mut() {
@@ -438,7 +437,7 @@ impl Network {
         })
     }
 
-    /// Some messages in the air travel as if they left now, in their order.
+    /// Reschedules the matching messages, in order, as if they were sent now.
     fn send_on(&mut self, now_ns: u64, goes: &dyn Fn(&Flight, &Rules) -> bool) -> Vec<Departed> {
         let Network { flights, rules, streams, latency_stream, latency, .. } = self;
         let mut departed = Vec::new();
@@ -452,26 +451,26 @@ impl Network {
         departed
     }
 
-    /// Everything in the air is gone.
+    /// Drops all in-flight messages.
     pub(crate) fn clear(&mut self) {
         self.flights.clear();
         self.streams.clear();
         self.connections.clear();
     }
 
-    /// Messages in the air with their ids, oldest first.
+    /// Returns the in-flight messages with their numbers, oldest first.
     pub fn flights(&self) -> impl Iterator<Item = (u64, &Flight)> {
         self.flights.iter().map(|(id, flight)| (*id, flight))
     }
 
-    /// A message in the air.
+    /// Looks up an in-flight message by number.
     pub(crate) fn flight(&self, flight: u64) -> Option<&Flight> {
         self.flights.get(&flight)
     }
 
     // ---- cuts and rules ----
 
-    /// Whether every server's messages reach every other.
+    /// Whether every server can reach every other server.
     pub(crate) fn is_whole(&self) -> bool {
         self.cuts.is_empty()
     }
@@ -481,14 +480,14 @@ impl Network {
         self.cuts.of(from, to).is_none()
     }
 
-    /// Notes that a cut took a message that was under way.
+    /// Records that a cut dropped an in-flight message.
     pub(crate) fn cut_took(&mut self, from: Node, to: Node) {
         if let Some(cut) = self.cuts.of(from, to) {
             self.fired.insert(cut.name());
         }
     }
 
-    /// The groups that hear each other, directly or through others, by their first member.
+    /// Returns the connected components, ordered by their first member.
     pub fn groups(&self) -> Vec<Vec<Node>> {
         self.cuts.groups()
     }
@@ -498,18 +497,18 @@ impl Network {
         self.cuts.cut(kind, is_cut);
     }
 
-    /// Ends a layer of cuts.
+    /// Clears one layer of cuts.
     pub(crate) fn end_cut(&mut self, kind: CutKind) {
         self.cuts.end(kind);
     }
 
-    /// Mends links that were cut one by one.
+    /// Restores links that `cut` has cut.
     pub(crate) fn mend(&mut self, links: Links) {
         self.cuts.mend(CutKind::OneWay, |from, to| links.contain(from, to));
     }
 
-    /// Servers hear only those of their own group; who is in none forms one more. Ends what was
-    /// isolated or parted before.
+    /// Splits the servers into groups. Unlisted servers form one more group. Replaces any earlier partition or
+    /// isolation.
     pub(crate) fn partition(&mut self, groups: &[Vec<Node>]) {
         let group = |node: Node| groups.iter().position(|group| group.contains(&node));
         self.cuts.end(CutKind::Partition);
@@ -517,7 +516,7 @@ impl Network {
         self.cuts.cut(CutKind::Partition, |from, to| group(from) != group(to));
     }
 
-    /// Ends all cuts and rules; gives what goes on its way.
+    /// Clears all cuts and rules, and returns the released messages.
     pub(crate) fn heal(&mut self, now_ns: u64) -> Vec<Departed> {
         let was_late = self.rules.has("delay");
         self.cuts.clear();
@@ -525,7 +524,7 @@ impl Network {
         self.go_on(now_ns, was_late)
     }
 
-    /// Ends a cut or the rules of one name.
+    /// Clears the cuts or rules of one fault, by name.
     pub(crate) fn end(&mut self, now_ns: u64, name: &str, links: Links) -> Vec<Departed> {
         for kind in CutKind::ALL.into_iter().filter(|kind| kind.name() == name) {
             self.cuts.end(kind);
@@ -535,9 +534,9 @@ impl Network {
         self.go_on(now_ns, was_late)
     }
 
-    /// After an end of rules, perhaps of a delay: gives what goes on its way.
+    /// Returns the messages that are released or rescheduled after rules were cleared.
     fn go_on(&mut self, now_ns: u64, was_late: bool) -> Vec<Departed> {
-        // Segments go on when their connections are settled.
+        // Segments are released later, by `settle`.
         if !self.connections.is_empty() {
             return Vec::new();
         }
@@ -550,20 +549,20 @@ impl Network {
         self.rules.set(rule);
     }
 
-    /// The rules and one-way cuts as scenario lines.
+    /// Returns the rules and one-way cuts as scenario commands.
     pub fn rules(&self) -> Vec<String> {
         let cuts = self.cuts.one_way().map(|(from, to)| format!("cut {from}->{to}"));
         self.rules.all().map(ToString::to_string).chain(cuts).collect()
     }
 
-    /// Faults that did something to a message.
+    /// Returns the faults that have affected a message.
     pub(crate) fn fired(&self) -> &FaultNames {
         &self.fired
     }
 }
 
 impl Queued {
-    /// When a message arrives that must not overtake the one before it.
+    /// Returns an arrival time that does not overtake the previous message.
     fn in_order(&mut self, lane: Lane, arrives_ns: u64) -> u64 {
         if lane == Lane::Snapshots {
             return arrives_ns;

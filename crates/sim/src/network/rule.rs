@@ -1,4 +1,4 @@
-//! Standing rules: what happens to every message that they are about.
+//! Network rules, which affect every matching message until they are cleared.
 
 use std::fmt;
 
@@ -11,25 +11,25 @@ use crate::scenario::{Node, print_share, print_time};
 /// What a rule does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Effect {
-    /// This share is lost, in parts per million; of several rules the largest share counts.
+    /// Drops this share of messages, in parts per million. The largest share among matching rules applies.
     Loss(u32),
-    /// They take longer; several rules add up.
+    /// Delays messages. The delays of matching rules add up.
     Delay(Delay),
-    /// This share arrives twice, in parts per million.
+    /// Duplicates this share of messages, in parts per million.
     Duplicate(u32),
-    /// This share leaves the order of its stream.
+    /// Reorders a share of messages.
     Reorder {
         /// Parts per million.
         ppm: u32,
-        /// They take up to this much longer, and later ones pass them by.
+        /// The maximum extra delay, during which later messages can overtake.
         by_ns: u64,
     },
-    /// They wait until the rule ends, and then arrive in their order.
+    /// Queues messages until the rule is cleared, then delivers them in order.
     Clog,
 }
 
 impl Effect {
-    /// The name of the fault.
+    /// Returns the fault name.
     pub fn name(self) -> &'static str {
         match self {
             Effect::Loss(_) => "loss",
@@ -40,7 +40,7 @@ impl Effect {
         }
     }
 
-    /// Whether it does nothing: setting such a rule ends the one that was there.
+    /// Whether the effect is a no-op. Setting such a rule clears the existing rule.
     fn is_none(self) -> bool {
         match self {
             Effect::Loss(ppm) | Effect::Duplicate(ppm) | Effect::Reorder { ppm, .. } => ppm == 0,
@@ -50,12 +50,12 @@ impl Effect {
     }
 }
 
-/// A rule; prints as the scenario line that sets it.
+/// A network rule. Displays as the scenario command that sets it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rule {
-    /// What it does …
+    /// What the rule does.
     pub effect: Effect,
-    /// … to these messages.
+    /// The affected messages.
     pub of: Selector,
 }
 
@@ -74,13 +74,12 @@ impl fmt::Display for Rule {
     }
 }
 
-/// All rules, in the order in which they were set. Two rules never have effect and messages in
-/// common.
+/// All rules, in the order in which they were set. No two rules have the same kind of effect and the same selector.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Rules(Vec<Rule>);
 
 impl Rules {
-    /// Sets a rule in place of the one of that effect for these messages.
+    /// Sets a rule, replacing any rule with the same kind of effect and the same selector.
     pub(crate) fn set(&mut self, rule: Rule) {
         let same = |one: &Rule| one.effect.name() == rule.effect.name() && one.of == rule.of;
         self.0.retain(|one| !same(one));
@@ -89,7 +88,7 @@ impl Rules {
         }
     }
 
-    /// Ends the rules of one effect: on these links, or wherever they are.
+    /// Clears the rules with this effect, on these links or on all links.
     pub(crate) fn end(&mut self, effect: &str, links: Links) {
         let ends = |one: &Rule| {
             one.effect.name() == effect && (links == Links::All || one.of.links == links)
@@ -109,7 +108,7 @@ impl Rules {
         self.0.iter()
     }
 
-    /// The effects on one message.
+    /// Returns the effects that apply to a message.
     pub(crate) fn of(
         &self,
         from: Node,
@@ -120,12 +119,12 @@ impl Rules {
         self.0.iter().filter(about).map(|rule| rule.effect)
     }
 
-    /// Whether there is a rule of that effect.
+    /// Whether any rule has this effect.
     pub(crate) fn has(&self, effect: &str) -> bool {
         self.0.iter().any(|rule| rule.effect.name() == effect)
     }
 
-    /// Whether some messages between two servers take longer.
+    /// Whether any messages between two servers are delayed.
     pub(crate) fn delays(&self, from: Node, to: Node) -> bool {
         let is_delay = |rule: &Rule| matches!(rule.effect, Effect::Delay(_));
         self.0.iter().any(|rule| is_delay(rule) && rule.of.links.contain(from, to))

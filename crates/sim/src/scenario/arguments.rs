@@ -1,4 +1,5 @@
-//! The words after a client command's name, as command line tools sort them: arguments in their order, options anywhere, until `--`.
+//! Parses the arguments of a client command like a command-line tool: positional arguments in order, and options
+//! anywhere before `--`.
 
 use std::fmt;
 
@@ -7,7 +8,7 @@ use phrase::{Phrase, Text, say, text};
 use super::error::Problem;
 use super::word::{Word, Words, quoted};
 
-/// The words after a command's name.
+/// The positional arguments and options of a command.
 pub(crate) struct Arguments {
     plain: Vec<Word>,
     options: Vec<(String, Option<Word>)>,
@@ -15,7 +16,7 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// `flags` stand alone; `valued` take the next word when they have no `=`.
+    /// Parses the rest of the line. `flags` take no value. `valued` options take the next word unless they use `=`.
     pub(crate) fn read(
         words: &mut Words,
         flags: &[&str],
@@ -46,7 +47,7 @@ impl Arguments {
         self.options.iter().rev().find(|(option, _)| option == name)?.1.as_ref()
     }
 
-    /// The values of an option that can be given several times.
+    /// Returns all values of a repeatable option.
     #[cfg_attr(
         not(feature = "zookeeper"),
         expect(dead_code, reason = "only its commands have options that are given more than once")
@@ -58,7 +59,7 @@ impl Arguments {
             .filter_map(|(_, value)| value.as_ref())
     }
 
-    /// The value of an option that must be given.
+    /// Returns the value of a required option.
     pub(crate) fn required_value(
         &self,
         name: &str,
@@ -68,12 +69,12 @@ impl Arguments {
         value.ok_or_else(|| Problem::new(self.end_column, text!("the line ends too early"), what))
     }
 
-    /// A whole number; 0 when it is not given.
+    /// Parses an option as a non-negative integer. The default is 0.
     pub(crate) fn number(&self, name: &str) -> Result<i64, Problem> {
         self.value(name).map_or(Ok(0), natural)
     }
 
-    /// One of a few names, in either case; the first when it is not given.
+    /// Parses an option as one of the `known` names, ignoring case. The default is the first name.
     pub(crate) fn one_of<T: Copy>(&self, name: &str, known: &[(&str, T)]) -> Result<T, Problem> {
         let Some(word) = self.value(name) else { return Ok(known[0].1) };
         let found = known.iter().find(|(text, _)| text.eq_ignore_ascii_case(&word.text));
@@ -81,23 +82,23 @@ impl Arguments {
             let names: Vec<&str> = known.iter().map(|(text, _)| *text).collect();
             let expected = names.iter().filter(|name| !name.is_empty()).copied();
             let expected = expected.collect::<Vec<_>>().join(", ");
-            word.problem(text!("problem" => "unknown word"), &expected).suggest(&word.text, names)
+            word.problem(text!("problem" => "unknown value"), &expected).suggest(&word.text, names)
         })
     }
 
-    /// The `index`-th plain word.
+    /// Returns a positional argument.
     pub(crate) fn word(&self, index: usize) -> Option<&Word> {
         self.plain.get(index)
     }
 
-    /// The `index`-th plain word, which must be there.
+    /// Returns a required positional argument.
     pub(crate) fn required(&self, index: usize, what: impl Into<Phrase>) -> Result<&Word, Problem> {
         self.plain
             .get(index)
             .ok_or_else(|| Problem::new(self.end_column, text!("the line ends too early"), what))
     }
 
-    /// All plain words as texts: `required` of them must be there, more than the names may not.
+    /// Returns all positional arguments. There must be at least `required` and at most `N`.
     pub(crate) fn plain<const N: usize>(
         self,
         required: usize,
@@ -112,11 +113,11 @@ impl Arguments {
         Ok(std::array::from_fn(|_| plain.next()))
     }
 
-    /// Refuses plain words beyond so many.
+    /// Rejects more than `words` positional arguments.
     pub(crate) fn at_most(&self, words: usize) -> Result<(), Problem> {
         match self.plain.get(words) {
             Some(word) => {
-                Err(word.problem(text!("one word too many:"), text!("the end of the line")))
+                Err(word.problem(text!("unexpected argument"), text!("the end of the line")))
             }
             None => Ok(()),
         }
@@ -151,7 +152,7 @@ fn read_option(
     Ok((name, value))
 }
 
-/// A whole number that is not negative.
+/// Parses a non-negative integer.
 pub(crate) fn natural(word: &Word) -> Result<i64, Problem> {
     let number = word.number_in(0, i64::MAX.unsigned_abs(), text!("expected" => "a number"))?;
     Ok(number.cast_signed())
@@ -159,17 +160,17 @@ pub(crate) fn natural(word: &Word) -> Result<i64, Problem> {
 
 // ---- printing ----
 
-/// ` --name`, when it is given.
+/// Prints ` --name` if the flag is set.
 pub(crate) fn flag(f: &mut fmt::Formatter<'_>, name: &str, given: bool) -> fmt::Result {
     if given { write!(f, " {name}") } else { Ok(()) }
 }
 
-/// ` --name N`, unless it is 0.
+/// Prints ` --name N` unless the number is 0.
 pub(crate) fn number(f: &mut fmt::Formatter<'_>, name: &str, number: i64) -> fmt::Result {
     if number == 0 { Ok(()) } else { write!(f, " {name} {number}") }
 }
 
-/// The plain words; `--` goes before them when one looks like an option.
+/// Prints the positional arguments, preceded by `--` if any looks like an option.
 pub(crate) fn arguments<'a>(
     f: &mut fmt::Formatter<'_>,
     words: impl IntoIterator<Item = &'a str>,

@@ -1,10 +1,9 @@
-//! What a head keeps of the language, as the line that it prints: read back, it has passed every
-//! check that a line passes.
+//! Serializes actions in the saved metadata as scenario lines, so that loading applies all of the parser's checks.
 //!
-//! A client's command stands behind the name of its engine (`zookeeper: create /a`), but for those of the
-//! first engine, of which heads were written before there were others.
+//! A client command is prefixed with its engine's name (`zookeeper: create /a`). Commands for the first engine have no
+//! prefix, for compatibility with data saved before there were other engines.
 //!
-//! For `#[serde(with = "crate::scenario::as_line")]`.
+//! Use with `#[serde(with = "crate::scenario::as_line")]`.
 
 use std::fmt;
 use std::sync::Arc;
@@ -17,11 +16,11 @@ use super::{
 };
 use crate::engine::{Command, ENGINES, Engine, Mix, Operator, Watch};
 
-/// A part of an action that is a line by itself.
+/// A part of an action that can be printed as a complete line.
 pub(crate) trait OfAction: fmt::Display + Sized {
     fn of_action(action: Action) -> Option<Self>;
 
-    /// Whose language it is in; `None` for what no other engine reads in its own way.
+    /// Returns the engine whose syntax the line uses, or `None` if all engines parse it alike.
     fn engine(&self) -> Option<&'static Engine> {
         None
     }
@@ -91,7 +90,7 @@ pub(crate) fn deserialize<'de, D: Deserializer<'de>, T: OfAction>(
     T::of_action(action).ok_or_else(|| D::Error::custom("another kind of line belongs there"))
 }
 
-/// Reads a line as its engine does; one without a name as the first engine that can.
+/// Parses a line with the engine in its prefix. Without a prefix, uses the first engine that accepts the line.
 fn read(line: &str) -> Result<Action, ParseError> {
     let parse = |line, engine| parse_command(line, Context { engine, nodes: NODES_MAX });
     let own = |engine: &&'static Engine| line.strip_prefix(engine.name)?.strip_prefix(": ");

@@ -1,4 +1,4 @@
-//! `bug ID`: a known bug, switched on.
+//! The `bug ID` command, which enables an injected bug.
 
 use phrase::{say, text};
 
@@ -14,13 +14,13 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "bug",
     group: Group::Checks,
     usage: "bug ID",
-    help: text!("injects a bug into every server, from its next start"),
+    help: text!("injects a bug into every server at its next startup"),
     example: "bug vote-not-persisted",
     parse,
 }];
 
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
-    let word = words.expect(text!("a bug, such as `vote-not-persisted`"))?;
+    let word = words.expect(text!("a bug such as `vote-not-persisted`"))?;
     let ids = || toggles().map(|info| info.id);
     let is_of_others = |toggle: &Toggle| {
         let others = ENGINES.iter().filter(|engine| engine.name != context.engine.name);
@@ -29,13 +29,10 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let found = Toggle::find(&word.text);
     if found.as_ref().is_some_and(is_of_others) {
         let name = context.engine.name;
-        return Err(word.problem(text!("a bug of other servers:"), say!("a bug of {name}'s")));
+        return Err(word.problem(text!("another engine has the bug"), say!("a bug for {name}")));
     }
     found.map(Action::Bug).ok_or_else(|| {
-        word.problem(
-            text!("there is no bug"),
-            text!("a bug to inject, such as `vote-not-persisted`"),
-        )
-        .suggest(&word.text, ids())
+        word.problem(text!("unknown bug"), text!("a bug such as `vote-not-persisted`"))
+            .suggest(&word.text, ids())
     })
 }

@@ -1,7 +1,7 @@
-//! What a client asks: a command in its [engine's](crate::engine) own language.
+//! Client commands, in the syntax of their [engine](crate::engine).
 //!
-//! Without an address the first server that is up answers; `on n2 put …` names one, `on leader …`
-//! whoever leads when the command runs.
+//! By default a command goes to the first running server. `on n2 put …` selects a server, and `on leader …` selects the
+//! leader at the time when the command runs.
 
 use std::fmt;
 
@@ -15,12 +15,12 @@ use super::verb::{Group, Verb};
 use super::word::Words;
 use crate::engine::Command;
 
-/// A client command and the server that it goes to.
+/// A client command and its destination.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ClientAction {
-    /// The server; `None` for the first one that is up.
+    /// The destination, or `None` for the first running server.
     pub on: Option<Target>,
-    /// What is asked.
+    /// The command to execute.
     pub command: Command,
 }
 
@@ -51,7 +51,7 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     }
 }
 
-/// Reads a command of the engine's clients.
+/// Parses one of the engine's client commands.
 pub(super) fn command(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let expected = text!("a client command such as `put` or `get`");
     let verb = words.expect(expected)?;

@@ -1,11 +1,11 @@
-//! The first line: which cluster.
+//! The `cluster` line, which starts every scenario.
 //!
 //! ```text
 //! cluster etcd nodes=3 [members=3] seed=42 [tick=100ms] [election=10] [latency=1ms..3ms] [sync=1ms..4ms] …
 //! ```
 //!
-//! These settings are of every [engine](crate::engine); each has more of its own. `members=1..5` lets the
-//! seed choose. The [`log` lines](GivenLog) that may follow belong to the cluster, too.
+//! Every [engine](crate::engine) accepts these settings and adds its own. With a range such as `members=1..5`, the seed
+//! picks the value. The [`log` lines](GivenLog) that may follow are also part of the cluster specification.
 
 use std::fmt;
 
@@ -22,20 +22,20 @@ use super::word::{Word, Words};
 use crate::engine::{ENGINES, Engine, HAS_ENSEMBLES, Settings};
 use crate::rng::{Consumer, Stream};
 
-/// Largest cluster.
+/// The maximum number of servers.
 pub const NODES_MAX: u32 = 101;
 
-/// A time drawn evenly from both bounds and everything between.
+/// An inclusive range from which a time is drawn uniformly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Span {
-    /// Smallest.
+    /// The lower bound.
     pub low_ns: u64,
-    /// Largest.
+    /// The upper bound.
     pub high_ns: u64,
 }
 
 impl Span {
-    /// Between two times in milliseconds.
+    /// Creates a span from bounds in milliseconds.
     pub const fn milliseconds(low: u64, high: u64) -> Span {
         Span { low_ns: low * MILLISECOND_NS, high_ns: high * MILLISECOND_NS }
     }
@@ -51,17 +51,17 @@ impl fmt::Display for Span {
     }
 }
 
-/// How many: one number, or one that the seed chooses.
+/// A fixed number, or a range from which the seed picks a number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Count {
-    /// Smallest.
+    /// The lower bound.
     pub low: u32,
-    /// Largest.
+    /// The upper bound.
     pub high: u32,
 }
 
 impl Count {
-    /// Always so many.
+    /// Creates a fixed count.
     pub const fn of(number: u32) -> Count {
         Count { low: number, high: number }
     }
@@ -76,27 +76,27 @@ impl fmt::Display for Count {
     }
 }
 
-/// Everything that a fresh world is made from.
+/// The specification from which a new world is created.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterSpec {
-    /// Which servers, and what only they can be told.
+    /// The engine and its specific settings.
     pub engine: Settings,
-    /// How many, from 1 to [`NODES_MAX`].
+    /// The number of machines, from 1 to [`NODES_MAX`].
     pub nodes: u32,
-    /// How many of them the cluster begins with, see [`ClusterSpec::founders`]; the others wait
-    /// until they are added and started.
+    /// The number of initial members; see [`ClusterSpec::founders`]. The other machines wait until they are added and
+    /// started.
     pub members: Count,
-    /// Where all randomness comes from.
+    /// The source of all randomness in the run.
     pub seed: u64,
     /// One tick of a server's clock (etcd's `--heartbeat-interval`).
     pub tick_ns: u64,
-    /// Ticks without a leader before a server campaigns (the lower bound; it draws up to twice).
+    /// The minimum ticks without a leader before a server campaigns. Each server draws a timeout of up to twice this.
     pub election_ticks: u32,
-    /// How long a message travels between two servers, or a server and a client.
+    /// The one-way latency between two servers, or between a server and a client.
     pub latency: Span,
     /// How long an fsync takes.
     pub sync: Span,
-    /// Logs with which servers begin, by server. With one of them, all servers of the beginning have a snapshot.
+    /// The initial logs, ordered by server. If there are any, all initial members start from a snapshot.
     pub logs: Vec<GivenLog>,
 }
 
@@ -107,7 +107,7 @@ impl Default for ClusterSpec {
 }
 
 impl ClusterSpec {
-    /// The usual cluster of an engine.
+    /// Creates an engine's default cluster.
     pub fn of(engine: Settings) -> ClusterSpec {
         let &Engine { nodes_usual: nodes, tick_ns, .. } = engine.engine();
         ClusterSpec {
@@ -123,7 +123,7 @@ impl ClusterSpec {
         }
     }
 
-    /// Reads what follows the word `cluster`.
+    /// Parses the arguments after `cluster`.
     pub(super) fn parse(words: &mut Words) -> Result<ClusterSpec, Problem> {
         let names = || ENGINES.iter().map(|engine| engine.name);
         let quoted = || names().map(|name| format!("`{name}`"));
@@ -143,23 +143,23 @@ impl ClusterSpec {
         }
         if spec.members.high > spec.nodes {
             let what = say!("{} members on {} machines", spec.members.high, spec.nodes);
-            return Err(Problem::new(word.column, what, text!("at most as many members as nodes")));
+            return Err(Problem::new(word.column, what, text!("no more members than nodes")));
         }
         spec.engine.flags().check(spec.nodes, word.column)?;
         Ok(spec)
     }
 
-    /// What its lines are about.
+    /// Returns the context for parsing this cluster's commands.
     pub fn context(&self) -> Context {
         Context { engine: self.engine.engine(), nodes: self.nodes }
     }
 
-    /// Whether a server has something on its disk before it starts for the first time.
+    /// Whether a server has data on its disk before its first startup.
     pub(crate) fn has_past(&self, node: Node) -> bool {
         !self.logs.is_empty() && node.0 <= self.founders()
     }
 
-    /// How many servers the cluster begins with, by its seed.
+    /// Returns the number of initial members, which may depend on the seed.
     pub fn founders(&self) -> u32 {
         let Count { low, high } = self.members;
         if low == high {
@@ -169,7 +169,7 @@ impl ClusterSpec {
         low + small(drawn)
     }
 
-    /// Reads a `log` line.
+    /// Parses a `log` line.
     pub(super) fn parse_log(&mut self, words: &mut Words) -> Result<(), Problem> {
         self.logs.push(GivenLog::parse(words, self)?);
         ordered::sort_by_key(&mut self.logs, |log| log.node);
@@ -184,7 +184,7 @@ impl ClusterSpec {
                     small(value.number_in(1, most.into(), text!("expected" => "a number"))?);
             }
             "members" => self.members = count(value)?,
-            "seed" => self.seed = value.number(text!("a seed: a whole number"))?,
+            "seed" => self.seed = value.number(text!("an integer seed"))?,
             "tick" => self.tick_ns = value.time()?.clamp(MILLISECOND_NS, 10 * SECOND_NS),
             _ if HAS_ENSEMBLES && Some(key) == self.engine.engine().tick_key => {
                 self.tick_ns = time_or_milliseconds(value)?.clamp(MILLISECOND_NS, 10 * SECOND_NS);
@@ -201,7 +201,7 @@ impl ClusterSpec {
         Ok(())
     }
 
-    /// Each setting but the first ones with its value.
+    /// Returns the optional settings with their printed values.
     fn printed(&self) -> Vec<(&'static str, String)> {
         let mut settings = vec![
             ("tick", print_time(self.tick_ns)),
@@ -218,14 +218,11 @@ pub(crate) fn yes_or_no(word: &Word) -> Result<bool, Problem> {
     match word.text.as_str() {
         "true" => Ok(true),
         "false" => Ok(false),
-        _ => {
-            Err(word
-                .problem(text!("neither yes nor no:"), text!("expected" => "`true` or `false`")))
-        }
+        _ => Err(word.problem(text!("invalid boolean"), text!("expected" => "`true` or `false`"))),
     }
 }
 
-/// A time; a bare number is one of milliseconds, as in the files of real servers.
+/// Parses a time. A bare number means milliseconds, as in the configuration files of real servers.
 pub(crate) fn time_or_milliseconds(word: &Word) -> Result<u64, Problem> {
     if word.text.bytes().all(|byte| byte.is_ascii_digit()) {
         return Ok(
@@ -235,7 +232,7 @@ pub(crate) fn time_or_milliseconds(word: &Word) -> Result<u64, Problem> {
     word.time_from(MILLISECOND_NS)
 }
 
-/// `3`, or `1..5` with both ends included.
+/// Parses `3`, or an inclusive range such as `1..5`.
 fn count(word: &Word) -> Result<Count, Problem> {
     let number = |part: Word| {
         part.number_in(1, u64::from(NODES_MAX), text!("expected" => "a number")).map(small)
@@ -246,7 +243,7 @@ fn count(word: &Word) -> Result<Count, Problem> {
     let skip = small(low.chars().count() as u64 + 2);
     let count = Count { low: number(word.part(low, 0))?, high: number(word.part(high, skip))? };
     if count.low > count.high {
-        return Err(word.problem(text!("an empty range:"), text!("a range such as `1..5`")));
+        return Err(word.problem(text!("empty range"), text!("a range such as `1..5`")));
     }
     Ok(count)
 }
@@ -256,12 +253,12 @@ fn span(word: &Word) -> Result<Span, Problem> {
     Ok(Span { low_ns, high_ns })
 }
 
-/// A number that was just checked against a bound below 2³².
+/// Narrows a number that was already checked against a bound below 2³².
 pub(crate) fn small(number: u64) -> u32 {
     u32::try_from(number).expect("checked against a bound below 2^32")
 }
 
-/// As its lines: what comes from a store is checked like what a person has written.
+/// Serializes as scenario lines, so that stored data passes the same checks as user input.
 impl Serialize for ClusterSpec {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)

@@ -1,7 +1,8 @@
-//! When a remark is due and where it can be seen: `if broken when leader n3 and not log n1 9 3 look raft n1 9`.
+//! Cues, which define when a story's remark appears and which panel it highlights:
+//! `if broken when leader n3 and not log n1 9 3 look raft n1 9`.
 //!
-//! A remark without `when` is due at its time. One with it waits, from its time on, for the event after which all of its
-//! conditions hold, so a story stops where something has happened, however long that takes.
+//! A remark without `when` is due at its time. A remark with `when` waits from that time until all its conditions are
+//! true. A story therefore stops when something has happened, however long that takes.
 
 use std::fmt;
 
@@ -13,50 +14,50 @@ use super::expect::{self, Expected};
 use super::node::{Context, Node};
 use super::word::Words;
 
-/// Panels of the page that a remark can be about.
+/// The web app's panels that a remark can refer to.
 const PANELS: [&str; 9] =
     ["logs", "raft", "loop", "wal", "keys", "recovery", "sessions", "ensemble", "console"];
 
-/// See the module's head.
+/// The `if`, `when` and `look` clauses before a remark.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Cue {
-    /// The runs in which it is made.
+    /// The runs in which the remark appears.
     pub runs: Runs,
-    /// What must hold; nothing if its time is enough.
+    /// The conditions to wait for. Empty if the remark is due at its time.
     pub when: Vec<Condition>,
-    /// Where to look.
+    /// The panel to highlight.
     pub look: Option<Look>,
 }
 
-/// A part of what must hold.
+/// One condition in a `when` clause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Condition {
-    /// What is looked at.
+    /// The condition to evaluate.
     pub what: Expected,
-    /// Whether it must be true, or must not.
+    /// False if the condition is negated with `not`.
     pub is_true: bool,
 }
 
-/// A scenario with a known bug is also run without it, and the two need other words.
+/// Selects runs for a remark. A scenario with an injected bug also runs without the bug, and needs different text then.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub enum Runs {
-    /// Both.
+    /// All runs.
     #[default]
     All,
-    /// Those with a known bug.
+    /// Runs with the injected bug.
     Broken,
-    /// Those without.
+    /// Runs without the injected bug.
     Fixed,
 }
 
-/// A place in the page.
+/// A location in the web app.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Look {
-    /// The panel, by its name in the page's markup.
+    /// The panel's name in the web app's markup.
     pub panel: String,
-    /// Whose.
+    /// The server that the panel shows.
     pub node: Node,
-    /// The entry or transaction, if it is about one.
+    /// The log entry or transaction to highlight, if any.
     pub index: Option<u64>,
 }
 
@@ -74,7 +75,7 @@ impl Cue {
         Ok(Cue { runs, when, look })
     }
 
-    /// Whether a remark must follow.
+    /// Whether the cue has no clauses. Otherwise a remark must follow.
     pub(super) fn is_empty(&self) -> bool {
         *self == Cue::default()
     }
@@ -95,11 +96,11 @@ impl fmt::Display for Condition {
 
 impl Runs {
     fn parse(words: &mut Words) -> Result<Runs, Problem> {
-        let word = words.one_of(&["broken", "fixed"], text!("no run is"))?;
+        let word = words.one_of(&["broken", "fixed"], text!("unknown run"))?;
         Ok(if word == "broken" { Runs::Broken } else { Runs::Fixed })
     }
 
-    /// Whether a run is one of them.
+    /// Whether the selection includes a run.
     pub(crate) fn include(self, has_bug: bool) -> bool {
         match self {
             Runs::All => true,
@@ -111,7 +112,7 @@ impl Runs {
 
 impl Look {
     fn parse(words: &mut Words, context: Context) -> Result<Look, Problem> {
-        let panel = words.one_of(&PANELS, text!("there is no panel"))?;
+        let panel = words.one_of(&PANELS, text!("unknown panel"))?;
         let node = words.node(context)?;
         let is_number = |word: &str| word.starts_with(|c: char| c.is_ascii_digit());
         let index = if words.peek().is_some_and(is_number) {
@@ -127,7 +128,7 @@ impl Look {
     }
 }
 
-/// With a space at its end, unless it is empty.
+/// Prints a trailing space unless the cue is empty.
 impl fmt::Display for Cue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.runs {

@@ -1,9 +1,9 @@
-//! What is wrong with a scenario, and where.
+//! Scenario parse errors, with their location and spelling suggestions.
 
 use phrase::{Phrase, Say, say, text};
 use serde::{Deserialize, Serialize};
 
-/// A line that could not be read: the place, what stood there, what was expected.
+/// A parse error: the location, the problem, and what was expected.
 #[derive(Clone, Debug, PartialEq, Eq, Say, Serialize, Deserialize)]
 #[say("line {line}, column {column}: {message}", message = self.message())]
 pub struct ParseError {
@@ -11,16 +11,16 @@ pub struct ParseError {
     pub line: u32,
     /// Column of the offending word in characters, from 1.
     pub column: u32,
-    /// What is wrong, as half a sentence: ``unknown command `crsh` ``.
+    /// The problem as a short phrase, such as ``unknown command `crsh` ``.
     pub problem: Phrase,
-    /// What would have been right at this place.
+    /// What is valid at this position.
     pub expected: Phrase,
-    /// Known words nearest to the one that stood there, best first.
+    /// Known words that resemble the offending word, best first.
     pub suggestions: Vec<String>,
 }
 
 impl ParseError {
-    /// Says what is wrong without its place, for whoever shows that in another way.
+    /// Returns the message without the location, for callers that show the location separately.
     pub fn message(&self) -> Phrase {
         let expected =
             (!self.expected.is_empty()).then(|| say!("syntax" => "expected {}", self.expected));
@@ -50,7 +50,7 @@ impl Problem {
         Problem { column, what: what.into(), expected: expected.into(), suggestions: Vec::new() }
     }
 
-    /// Names the known words that look most like `word`.
+    /// Adds the known words that most resemble `word` as suggestions.
     pub(crate) fn suggest<'a>(
         mut self,
         word: &str,
@@ -66,8 +66,8 @@ impl Problem {
     }
 }
 
-/// At most two known words within an edit distance of a third of the word (at least 2, but never all of the word).
-/// Not generic, since it is long and its callers have iterators of many types.
+/// Returns at most two known words close to `word`. The allowed edit distance is a third of its length, at least 2, and
+/// less than its full length. Not generic, to avoid a copy per iterator type.
 fn nearest(word: &str, known: &mut dyn Iterator<Item = &str>) -> Vec<String> {
     let word: String = word.chars().take(64).collect();
     let length = word.chars().count();

@@ -1,6 +1,6 @@
-//! What should be true: judged by polling, at its time or within a bound of it.
+//! The `expect` command, which checks a condition at a given time or polls it until a deadline.
 //!
-//! A line without a time is judged at the end of the run.
+//! An `expect` line without a time is evaluated at the end of the run.
 
 use std::fmt;
 
@@ -15,91 +15,91 @@ use super::verb::{Group, Verb};
 use super::word::{Words, quoted};
 use crate::check::{PROMISES, Promise};
 
-/// Something that should be true.
+/// A condition with a time limit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Expectation {
-    /// What.
+    /// The condition to check.
     pub what: Expected,
-    /// How long it may take to become true; 0 for at once.
+    /// How long the condition may take to become true. 0 means immediately.
     pub within_ns: u64,
 }
 
-/// What should be true.
+/// A condition that `expect` and `when` can check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Expected {
-    /// There is a leader, and this one if named.
+    /// There is a leader, and it is this server if one is given.
     Leader(Option<Node>),
-    /// The key has this value (on the leader; without one, on the server that applied most).
+    /// The key has this value on the leader or, without a leader, on the server with the highest applied index.
     Value {
         /// The key.
         key: String,
         /// The value.
         value: String,
     },
-    /// The key is not there.
+    /// The key does not exist.
     Absent {
         /// The key.
         key: String,
     },
     /// The store's revision is exactly this.
     Revision(i64),
-    /// The server runs.
+    /// The server is running.
     Up(Node),
-    /// The server is without power.
+    /// The server's machine is off.
     Down(Node),
-    /// The server stopped by itself and said why.
+    /// The server exited with an error.
     Failed(Node),
-    /// This promise of the cluster is broken, by its id.
+    /// The invariant with this ID is violated.
     Violation(String),
-    /// No promise is broken.
+    /// No invariant is violated.
     NoViolation,
-    /// Some order of the operations so far explains all their answers.
+    /// The client history so far is linearizable.
     Linearizable,
-    /// The server stopped by itself, and its last words contain these.
+    /// The server exited, and its exit message contains this text.
     FailedWith {
         /// The server.
         node: Node,
-        /// A part of its last words.
+        /// A substring of the exit message.
         words: String,
     },
     /// One of the scenario's watches received this.
     Watch(Received),
-    /// The server's log has an entry of this term there; of one without power, the log on its disk.
+    /// The server's log has an entry with this index and term. Uses the on-disk log if the machine is off.
     Log {
         /// The server.
         node: Node,
         /// The entry's index.
         index: u64,
-        /// Its term.
+        /// The entry's term.
         term: u64,
     },
-    /// The server knows that entries up to this one are committed.
+    /// The server's commit index is at least this index.
     Committed {
         /// The server.
         node: Node,
         /// The index.
         index: u64,
     },
-    /// The server asks for votes.
+    /// The server is a candidate or pre-candidate.
     Campaigning(Node),
-    /// The server hears no other one, or not every other one.
+    /// The server is disconnected from at least one other server.
     Apart(Node),
-    /// All servers hear each other.
+    /// All servers can reach each other.
     Together,
-    /// At least this many operations of clients were acknowledged.
+    /// At least this many client operations were acknowledged.
     Acknowledged(u64),
-    /// The server runs and has read its disk.
+    /// The server is running and has finished reading its disk.
     Ready(Node),
-    /// The member of an ensemble serves clients, and its leader has synchronised it in this way.
+    /// The ensemble member serves clients, and the leader synchronized it in this mode.
     Synced {
         /// The server.
         node: Node,
         /// `diff`, `trunc` or `snap`.
         by: String,
     },
-    /// The leader of an ensemble serves in this epoch.
+    /// The ensemble's leader is serving in this epoch.
     Epoch(u64),
-    /// All members of an ensemble that run are at the same zxid, with equal trees and sessions.
+    /// All running ensemble members have the same zxid, tree and sessions.
     SameTree,
 }
 
@@ -110,7 +110,7 @@ pub enum Received {
     Put {
         /// The key.
         key: String,
-        /// Its value.
+        /// The new value.
         value: String,
     },
     /// A key was deleted.
@@ -118,9 +118,9 @@ pub enum Received {
         /// The key.
         key: String,
     },
-    /// A change of this revision.
+    /// A change at this revision.
     Revision(i64),
-    /// Its end: the history that it asked for is compacted up to this revision.
+    /// The watch was canceled because history is compacted up to this revision.
     Compacted(i64),
 }
 
@@ -150,7 +150,7 @@ const WHAT: [&str; 21] = [
     "same-tree",
 ];
 
-/// What can follow a condition.
+/// The keywords that can follow a condition.
 const NEXT: [&str; 6] = ["within", "and", "look", "note", "ask", "meanwhile"];
 
 pub(super) const VERBS: &[Verb] = &[Verb {
@@ -167,7 +167,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
             expect acknowledged N · expect ready SERVER · \
             expect synced SERVER diff|trunc|snap · expect epoch N · expect same-tree · \
             expect … [within TIME]",
-    help: text!("says what should be true, now or within a time"),
+    help: text!("checks that a condition is true now, or within a time"),
     example: "expect leader within 3s",
     parse,
 }];
@@ -182,12 +182,12 @@ fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
     Ok(Action::Expect(Expectation { what, within_ns }))
 }
 
-/// Reads what should be true.
+/// Parses a condition.
 pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected, Problem> {
     let column = words.column();
-    Ok(match words.one_of(&WHAT, text!("problem" => "cannot expect"))?.as_str() {
+    Ok(match words.one_of(&WHAT, text!("problem" => "unknown condition"))?.as_str() {
         what @ ("synced" | "epoch" | "same-tree") if !context.has_connections() => {
-            let problem = say!("only an ensemble of ZooKeeper has `{what}`");
+            let problem = say!("`{what}` needs a ZooKeeper ensemble");
             return Err(Problem::new(
                 column,
                 problem,
@@ -196,8 +196,7 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
         }
         "synced" => {
             let node = words.node(context)?;
-            let by =
-                words.one_of(&["diff", "trunc", "snap"], text!("no server is synchronised by"))?;
+            let by = words.one_of(&["diff", "trunc", "snap"], text!("unknown sync mode"))?;
             Expected::Synced { node, by }
         }
         "epoch" => Expected::Epoch(number(words, text!("expected" => "an epoch"))?),
@@ -217,7 +216,7 @@ pub(super) fn parse_what(words: &mut Words, context: Context) -> Result<Expected
             if is_last(words) {
                 Expected::Failed(node)
             } else {
-                Expected::FailedWith { node, words: words.expect(text!("its last words"))?.text }
+                Expected::FailedWith { node, words: words.expect(text!("an exit message"))?.text }
             }
         }
         "watch" => Expected::Watch(received(words)?),
@@ -270,7 +269,7 @@ fn revision(words: &mut Words) -> Result<i64, Problem> {
 }
 
 fn received(words: &mut Words) -> Result<Received, Problem> {
-    Ok(match words.one_of(&RECEIVED, text!("a watch does not receive"))?.as_str() {
+    Ok(match words.one_of(&RECEIVED, text!("unknown watch event"))?.as_str() {
         "put" => {
             let (key, value) = key_value(words)?;
             Received::Put { key, value }
@@ -287,7 +286,7 @@ fn violation(words: &mut Words) -> Result<Expected, Problem> {
     match Promise::find(&word.text) {
         Some(promise) => Ok(Expected::Violation(promise.id().to_owned())),
         None => Err(word
-            .problem(text!("there is no invariant"), text!("an invariant such as `R7`"))
+            .problem(text!("unknown invariant"), text!("an invariant such as `R7`"))
             .suggest(&word.text, ids())),
     }
 }
@@ -332,7 +331,7 @@ impl fmt::Display for Expected {
     }
 }
 
-/// An index; in hexadecimal if it is a zxid with an epoch.
+/// Formats an index, in hexadecimal if it is a zxid with an epoch.
 pub(super) fn place(index: u64) -> String {
     if index >> 32 == 0 { index.to_string() } else { format!("{index:#x}") }
 }

@@ -1,4 +1,4 @@
-//! A set of names of faults: those that were drawn, or that did something.
+//! A set of fault names, used to track which faults were injected and which took effect.
 
 use ordered::Set;
 
@@ -11,7 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 pub struct FaultNames(Set<&'static str>);
 
 impl FaultNames {
-    /// Every fault that there is.
+    /// Returns the set of all faults.
     pub(crate) fn all() -> FaultNames {
         FaultNames(crate::fault::names().collect())
     }
@@ -24,23 +24,23 @@ impl FaultNames {
         self.0.extend(&other.0);
     }
 
-    /// Whether a fault is among them.
+    /// Whether the set contains a fault.
     pub fn contain(&self, name: &str) -> bool {
         self.0.contains(name)
     }
 
-    /// By name.
+    /// Iterates over the names in sorted order.
     pub fn iter(&self) -> impl Iterator<Item = &'static str> {
         self.0.iter().copied()
     }
 
-    /// Those that are not in another set.
+    /// Returns the set difference.
     #[must_use]
     pub fn without(&self, other: &FaultNames) -> FaultNames {
         FaultNames(self.0.difference(&other.0).copied().collect())
     }
 
-    /// Whether there are none.
+    /// Whether the set is empty.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -1,7 +1,7 @@
-//! `log n1 1 1 1 4 4`: a server begins with entries of these terms on its disk, as in the figures of the Raft paper.
+//! The `log` line, which gives a server an initial log, as in the figures of the Raft paper: `log n1 1 1 1 4 4`.
 //!
-//! The lines follow the cluster's. What they say must be possible: only one server leads in a term, so logs with
-//! entries of the same term are the same up to the first of these.
+//! The numbers are the terms of the entries. `log` lines follow the `cluster` line, and must describe a reachable
+//! state. A term has only one leader, so two logs that share a term must match up to the first entry of that term.
 
 use std::fmt;
 
@@ -12,45 +12,42 @@ use super::error::Problem;
 use super::node::Node;
 use super::word::{Word, Words};
 
-/// Most entries of a log.
+/// The maximum number of entries in an initial log.
 pub const GIVEN_ENTRIES_MAX: usize = 99;
-/// Highest term of an entry.
+/// The maximum term of an entry.
 const TERM_MAX: u64 = 1_000_000;
 
-/// What a server begins with.
+/// A server's initial log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GivenLog {
     /// The server.
     pub node: Node,
-    /// The terms of its entries, in their order.
+    /// The term of each entry, in log order.
     pub terms: Vec<u32>,
 }
 
 impl GivenLog {
-    /// Reads the line of a cluster whose other logs are known.
+    /// Parses a `log` line and checks it against the cluster's other initial logs.
     pub(super) fn parse(words: &mut Words, cluster: &ClusterSpec) -> Result<GivenLog, Problem> {
         let verb = words.expect("`log n1 1 1 2`")?;
         if cluster.engine.engine().write_past.is_none() {
-            return Err(verb.problem(
-                text!("only etcd's servers can begin with a"),
-                text!("expected" => "a command"),
-            ));
+            return Err(verb.problem(text!("only etcd supports"), text!("expected" => "a command")));
         }
         let word = words.expect(text!("a server such as `n1`"))?;
         let node = word.node(cluster.context())?;
         if node.0 > cluster.members.low {
-            let expected = text!("a server that the cluster begins with");
-            return Err(word.problem(text!("not always a member from the beginning:"), expected));
+            let expected = text!("an initial member");
+            return Err(word.problem(text!("not always an initial member:"), expected));
         }
         if cluster.logs.iter().any(|log| log.node == node) {
             return Err(
-                word.problem(text!("a second log of"), text!("one `log` line for each server"))
+                word.problem(text!("duplicate `log` line for"), text!("one `log` line per server"))
             );
         }
         let mut terms: Vec<(u32, Word)> = Vec::new();
         while terms.is_empty() || !words.is_empty() {
             let lowest = terms.last().map_or(1, |(last, _)| *last);
-            let word = words.expect(text!("the terms of its entries, such as `1 1 2`"))?;
+            let word = words.expect(text!("entry terms such as `1 1 2`"))?;
             let term =
                 small(word.number_in(lowest.into(), TERM_MAX, text!("expected" => "a term"))?);
             if terms.len() == GIVEN_ENTRIES_MAX {
@@ -63,14 +60,14 @@ impl GivenLog {
         Ok(GivenLog { node, terms: terms.into_iter().map(|(term, _)| term).collect() })
     }
 
-    /// Where two logs part they have no term in common any more.
+    /// Checks that two logs share no term after the point where they diverge.
     fn may_stand_beside(&self, terms: &[(u32, Word)]) -> Result<(), Problem> {
         let is_same = |((term, _), other): &(&(u32, Word), &u32)| term == *other;
         let same = terms.iter().zip(&self.terms).take_while(is_same).count();
         let shared = terms[same..].iter().find(|(term, _)| self.terms[same..].contains(term));
         let Some((term, word)) = shared else { return Ok(()) };
-        let what = say!("{} has entries of term {term} after others", self.node);
-        let expected = text!("logs that are the same up to the first entry of a term in both");
+        let what = say!("{} differs from another log before term {term}", self.node);
+        let expected = text!("logs that match up to the first entry of any term they share");
         Err(Problem::new(word.column, what, expected))
     }
 }

@@ -1,7 +1,7 @@
-//! The one language: console lines, scenario files, links, golden tests and the command line.
+//! The scenario language, used by the console, scenario files, links, golden tests and the CLI.
 //!
 //! ```text
-//! # Lost leader: the others take over, nothing that was acknowledged is lost.
+//! # Lost leader: another server takes over, and no acknowledged write is lost.
 //! cluster etcd nodes=3 seed=42
 //! 0s      load put key=user/{0..99} value=16B rate=200/s
 //! 2s      crash leader
@@ -9,15 +9,14 @@
 //! expect leader within 3s
 //! ```
 //!
-//! A scenario is a console transcript with times. Lines that begin with `#` are comments and stay;
-//! the first of them is the title. The cluster comes first, with the logs that its servers begin
-//! with. A command without a time happens at the time of the line before it; an `expect` without a
-//! time is judged at the end of the run, which is the `end` line or 5 s after the last time. Times do
-//! not go backwards.
+//! A scenario is a list of console commands with times, which must not decrease. Lines that start with `#` are comments
+//! and are preserved; the first comment is the title. The `cluster` line comes first, followed by any initial logs. A
+//! command without a time runs at the time of the previous line. An `expect` without a time is evaluated at the end of
+//! the run, which is the `end` line or 5 s after the last timed line.
 //!
-//! Reading is pure and bounded ([`TEXT_BYTES_MAX`], [`LINES_MAX`]); errors name line, column, what
-//! was expected and the nearest words. Printing is canonical: `parse` and `print` are inverse on
-//! what `print` gives. One file per group of verbs, one table of them all ([`verbs`]).
+//! Parsing is pure and bounded ([`TEXT_BYTES_MAX`], [`LINES_MAX`]). An error reports the line, the column, what was
+//! expected and similar known words. Printing is canonical: parsing and printing a printed scenario gives the same
+//! text. Each group of verbs has its own file, and [`verbs`] lists them all.
 
 pub(crate) mod arguments;
 pub(crate) mod as_line;
@@ -70,74 +69,74 @@ use crate::engine::ENGINES;
 use error::Problem;
 use word::Words;
 
-/// Longest scenario text.
+/// The maximum size of a scenario.
 pub const TEXT_BYTES_MAX: usize = 16 << 20;
-/// Longest line: the largest request that a server takes has room, in base64.
+/// The maximum size of a line. It fits the largest request that a server accepts, in base64.
 pub const LINE_BYTES_MAX: usize = 3 << 20;
-/// Most lines in a scenario.
+/// The maximum number of lines in a scenario.
 pub const LINES_MAX: usize = 100_000;
-/// How long a run goes on after its last timed line.
+/// How long a run continues after its last timed line.
 pub const AFTERMATH_NS: u64 = 5 * SECOND_NS;
 
-/// What a visitor, a console line or a scenario line does to the world.
+/// A change to the world, requested by the user or by a scenario line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Action {
-    /// Asks a server.
+    /// Sends a client request.
     Client(ClientAction),
-    /// Starts or stops load.
+    /// Starts or stops a workload.
     Load(LoadCommand),
-    /// Breaks or mends.
+    /// Injects or repairs a fault.
     Fault(Fault),
-    /// Says what should be true.
+    /// Checks a condition.
     Expect(Expectation),
-    /// Switches a known bug on.
+    /// Enables an injected bug.
     Bug(Toggle),
-    /// Something that a connected program did.
+    /// Replays an external client's action.
     Program(Program),
 }
 
-/// A cluster and what happens to it.
+/// A cluster specification and a list of timed commands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Scenario {
     /// Comments before the cluster line, without their `#`.
     pub heading: Vec<String>,
-    /// The cluster.
+    /// The `cluster` line and any `log` lines.
     pub cluster: ClusterSpec,
-    /// Everything after it.
+    /// All lines after the cluster specification.
     pub lines: Vec<Line>,
 }
 
 /// One line after the cluster line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Line {
-    /// Where it stood in the text, from 1; 0 when it never stood in one.
+    /// The line number in the source text, from 1, or 0 for a generated line.
     pub number: u32,
-    /// What it says.
+    /// The parsed content.
     pub statement: Statement,
 }
 
-/// What a line says.
+/// The content of a line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Statement {
     /// `# text`
     Comment(String),
     /// An action at a virtual time.
     At(u64, Action),
-    /// Words, from a virtual time on: the run is the same without them.
+    /// A story's remark, due from a virtual time. Remarks do not affect the run.
     Say(u64, Box<Cue>, Remark),
-    /// An `expect` that is judged at the end of the run.
+    /// An `expect` that is evaluated at the end of the run.
     AtEnd(Expectation),
     /// The run ends here.
     End(u64),
 }
 
 impl Scenario {
-    /// A cluster that nothing happens to.
+    /// Creates a scenario with no commands.
     pub fn new(cluster: ClusterSpec) -> Scenario {
         Scenario { heading: Vec::new(), cluster, lines: Vec::new() }
     }
 
-    /// Reads a scenario.
+    /// Parses a scenario.
     pub fn parse(text: &str) -> Result<Scenario, ParseError> {
         Scenario::parse_lines(text, text.lines(), false)
     }
@@ -148,7 +147,7 @@ impl Scenario {
         is_pasted: bool,
     ) -> Result<Scenario, ParseError> {
         if text.len() > TEXT_BYTES_MAX {
-            let problem = say!("the text has {} bytes", text.len());
+            let problem = say!("the scenario has {} bytes", text.len());
             return Err(
                 Problem::new(1, problem, say!("expected" => "at most {TEXT_BYTES_MAX}")).at_line(1)
             );
@@ -166,7 +165,7 @@ impl Scenario {
         reader.finish()
     }
 
-    /// When the run ends unless told otherwise. What is said later than that is still said.
+    /// Returns the default end time of the run. Remarks after that time are still shown.
     pub fn ends_ns(&self) -> u64 {
         let (mut last_ns, mut said_ns) = (0, 0);
         for line in &self.lines {
@@ -180,13 +179,13 @@ impl Scenario {
         said_ns.max(last_ns + AFTERMATH_NS)
     }
 
-    /// The first comment, for lists of scenarios.
+    /// Returns the first comment, which lists of scenarios show as the title.
     pub fn title(&self) -> Option<&str> {
         self.heading.first().map(String::as_str)
     }
 }
 
-/// Reads one command as typed in the console: without a time.
+/// Parses one console command, which has no time.
 pub fn parse_command(text: &str, context: Context) -> Result<Action, ParseError> {
     if text.len() > LINE_BYTES_MAX {
         return Err(Problem::new(
@@ -201,7 +200,7 @@ pub fn parse_command(text: &str, context: Context) -> Result<Action, ParseError>
         .map_err(|problem| problem.at_line(1))
 }
 
-/// What was read so far.
+/// The parser's state.
 #[derive(Default)]
 struct Reader {
     heading: Vec<String>,
@@ -253,7 +252,7 @@ impl Reader {
     }
 
     fn comment(&mut self, text: &str) {
-        // A control character would not survive being read back as a line.
+        // Drop control characters, which the parser would reject in the printed line.
         let text: String = text.chars().filter(|c| !c.is_control()).collect();
         let text = text.trim().to_owned();
         if self.cluster.is_none() {
@@ -266,7 +265,7 @@ impl Reader {
     fn cluster(&mut self, words: &mut Words) -> Result<(), Problem> {
         let word = words.expect("`cluster etcd nodes=3 seed=1`")?;
         if word.text != "cluster" {
-            return Err(word.problem(text!("no cluster before"), ENGINES[0].usage));
+            return Err(word.problem(text!("missing `cluster` line before"), ENGINES[0].usage));
         }
         self.cluster = Some(ClusterSpec::parse(words)?);
         Ok(())
@@ -275,8 +274,8 @@ impl Reader {
     fn statement(&mut self, words: &mut Words, context: Context) -> Result<Statement, Problem> {
         let column = words.column();
         if self.ended && words.peek() != Some("expect") {
-            let expected = text!("only `expect` lines without a time, judged at the end");
-            return Err(Problem::new(column, text!("a line after `end`"), expected));
+            let expected = text!("only untimed `expect` lines");
+            return Err(Problem::new(column, text!("command after `end`"), expected));
         }
         let at_ns = self.time(words)?;
         let at_or_last_ns = at_ns.unwrap_or(self.last_ns);
@@ -284,17 +283,13 @@ impl Reader {
         if words.peek() == Some("cluster") {
             return Err(Problem::new(
                 words.column(),
-                text!("a second cluster"),
+                text!("duplicate `cluster` line"),
                 text!("expected" => "a command"),
             ));
         }
         if words.peek() == Some("log") {
-            let expected = text!("`log` lines without a time, before the first command");
-            return Err(Problem::new(
-                words.column(),
-                text!("servers begin with their logs"),
-                expected,
-            ));
+            let expected = text!("untimed `log` lines before the first command");
+            return Err(Problem::new(words.column(), text!("misplaced `log` line"), expected));
         }
         if words.take_if("end") {
             words.finish()?;
@@ -307,7 +302,7 @@ impl Reader {
         }
         if !cue.is_empty() {
             let expected = text!("expected" => "`note`, `ask` or `meanwhile`");
-            return Err(words.expect(expected)?.problem(text!("a cue without words:"), expected));
+            return Err(words.expect(expected)?.problem(text!("a cue cannot precede"), expected));
         }
         match verb::parse_action(words, context)? {
             Action::Expect(expectation) if at_ns.is_none() => Ok(Statement::AtEnd(expectation)),
@@ -320,7 +315,7 @@ impl Reader {
         }
     }
 
-    /// What is due at the same time is said together, so at most one question is.
+    /// Parses a remark. Remarks at the same time are shown together, so at most one of them may be a question.
     fn say(
         &self,
         now_ns: u64,
@@ -329,8 +324,8 @@ impl Reader {
         column: u32,
     ) -> Result<Statement, Problem> {
         if matches!(remark, Remark::Meanwhile(_)) && (!cue.when.is_empty() || cue.look.is_some()) {
-            let expected = text!("`when` and `look` before `note` or `ask`");
-            return Err(Problem::new(column, text!("`meanwhile` waits for nothing"), expected));
+            let expected = text!("`when` and `look` only before `note` or `ask`");
+            return Err(Problem::new(column, text!("`meanwhile` takes no cue"), expected));
         }
         let is_question = |line: &Line| {
             let Statement::Say(at_ns, said, remark) = &line.statement else { return false };
@@ -339,7 +334,7 @@ impl Reader {
         };
         let is_timed = matches!(remark, Remark::Ask(_)) && cue.when.is_empty();
         if is_timed && self.lines.iter().rev().any(is_question) {
-            let what = text!("a second question at the same time");
+            let what = text!("two questions at the same time");
             return Err(Problem::new(column, what, text!("one question at a time")));
         }
         Ok(Statement::Say(now_ns, Box::new(cue), remark))
@@ -352,8 +347,9 @@ impl Reader {
         let word = words.expect(text!("expected" => "a time"))?;
         let at_ns = word.time()?;
         if at_ns < self.last_ns {
-            let expected = say!("{} or later: times do not go backwards", print_time(self.last_ns));
-            return Err(word.problem(text!("problem" => "too early:"), &expected));
+            let expected =
+                say!("{} or later (lines must be in time order)", print_time(self.last_ns));
+            return Err(word.problem(text!("problem" => "out-of-order time"), &expected));
         }
         Ok(Some(at_ns))
     }
@@ -361,7 +357,8 @@ impl Reader {
     fn finish(self) -> Result<Scenario, ParseError> {
         let Reader { heading, cluster, lines, number, .. } = self;
         let missing = || {
-            Problem::new(1, text!("there is no cluster"), ENGINES[0].usage).at_line(number.max(1))
+            Problem::new(1, text!("missing `cluster` line"), ENGINES[0].usage)
+                .at_line(number.max(1))
         };
         Ok(Scenario { heading, cluster: cluster.ok_or_else(missing)?, lines })
     }

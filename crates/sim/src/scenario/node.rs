@@ -1,4 +1,4 @@
-//! How servers are named in a scenario: `n1`, `leader`, `all`.
+//! Server names in scenarios: `n1`, `leader` and `all`.
 
 use std::fmt;
 
@@ -9,18 +9,18 @@ use super::error::Problem;
 use super::word::{Word, Words};
 use crate::engine::{Engine, HAS_ENSEMBLES};
 
-/// A server of the cluster by its number, from 1; written `n1`.
+/// A server number, from 1. Written as `n1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Node(pub u32);
 
 impl Node {
-    /// Place in a table of all nodes.
+    /// Returns the zero-based index.
     pub fn index(self) -> usize {
         self.0 as usize - 1
     }
 
-    /// The node at a place in a table of all nodes.
+    /// Returns the server at a zero-based index.
     pub fn at(index: usize) -> Node {
         Node(u32::try_from(index + 1).expect("at most NODES_MAX nodes"))
     }
@@ -32,12 +32,12 @@ impl fmt::Display for Node {
     }
 }
 
-/// Which servers a command means.
+/// The servers that a command targets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Target {
-    /// This one.
+    /// One specific server.
     Node(Node),
-    /// Whoever leads with the highest term when the command runs.
+    /// The leader with the highest term at the time when the command runs.
     Leader,
     /// Every server.
     All,
@@ -53,17 +53,17 @@ impl fmt::Display for Target {
     }
 }
 
-/// What the reader knows when a line is read: the cluster that the line talks about.
+/// The facts about the cluster that are needed to parse a command.
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
-    /// Whose clients ask.
+    /// The engine, which defines the client commands.
     pub engine: &'static Engine,
-    /// Servers in the cluster.
+    /// The number of servers.
     pub nodes: u32,
 }
 
 impl Context {
-    /// Whether the servers are an ensemble, which talks over connections.
+    /// Whether the cluster is an ensemble, whose servers communicate over TCP connections.
     pub fn has_connections(self) -> bool {
         HAS_ENSEMBLES && self.engine.has_connections && self.nodes > 1
     }
@@ -83,7 +83,7 @@ impl Word {
             .and_then(|digits| digits.parse().ok())
             .filter(|number| (1..=context.nodes).contains(number))
             .map(Node)
-            .ok_or_else(|| self.problem(text!("no such server:"), expected()))
+            .ok_or_else(|| self.problem(text!("unknown server"), expected()))
     }
 }
 
@@ -99,21 +99,18 @@ impl Words {
             "all" => Ok(Target::All),
             _ if word.is_node_name() => word.node(context).map(Target::Node),
             _ => Err(word
-                .problem(
-                    text!("no such server:"),
-                    text!("a server such as `n1`, `leader` or `all`"),
-                )
+                .problem(text!("unknown server"), text!("a server such as `n1`, `leader` or `all`"))
                 .suggest(&word.text, ["leader", "all"])),
         }
     }
 
-    /// A node or the leader, where `all` makes no sense.
+    /// Parses a server or `leader`, and rejects `all`.
     pub(crate) fn one_target(&mut self, context: Context) -> Result<Target, Problem> {
         let column = self.column();
         match self.target(context)? {
             Target::All => Err(Problem::new(
                 column,
-                text!("`all` does not fit here"),
+                text!("`all` is not allowed here"),
                 text!("expected" => "`n1` or `leader`"),
             )),
             target @ (Target::Node(_) | Target::Leader) => Ok(target),

@@ -1,4 +1,4 @@
-//! What the lines of loads have in common: keys that are drawn from a pattern, values of a size.
+//! Arguments that all workloads share: key patterns and value sizes.
 
 use std::fmt;
 
@@ -8,15 +8,15 @@ use serde::{Deserialize, Serialize};
 use super::error::Problem;
 use super::word::Word;
 
-/// Largest value that a load writes: more than etcd accepts (1.5 MiB), and less than gRPC carries (2 MiB).
+/// The largest value that a workload can write: above etcd's request limit (1.5 MiB) and below gRPC's (2 MiB).
 pub const VALUE_BYTES_MAX: u64 = 2_000_000;
 
-/// A key with at most one `{low..high}` that is filled with a number drawn from the range.
+/// A key with at most one `{low..high}` placeholder, which is replaced by a random number from the range.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyPattern {
     /// Text before the number.
     pub prefix: String,
-    /// The range, both ends included; `None` for a key that stays the same.
+    /// The inclusive range, or `None` for a constant key.
     pub range: Option<(u64, u64)>,
     /// Text after the number.
     pub suffix: String,
@@ -27,7 +27,7 @@ impl KeyPattern {
         let expected = text!("a key such as `user/{0..99}`");
         let text = word.text.as_str();
         if text.is_empty() || text.len() > 1_024 {
-            return Err(word.problem(text!("not a key of 1 to 1024 bytes:"), expected));
+            return Err(word.problem(text!("invalid key length (1 to 1024 bytes):"), expected));
         }
         let Some((prefix, rest)) = text.split_once('{') else {
             return Ok(KeyPattern { prefix: text.to_owned(), range: None, suffix: String::new() });
@@ -38,7 +38,7 @@ impl KeyPattern {
             (bounds.0 <= bounds.1).then_some((bounds, suffix))
         });
         let (bounds, suffix) =
-            range.ok_or_else(|| word.problem(text!("not a range in"), expected))?;
+            range.ok_or_else(|| word.problem(text!("invalid range in"), expected))?;
         Ok(KeyPattern { prefix: prefix.to_owned(), range: Some(bounds), suffix: suffix.to_owned() })
     }
 }

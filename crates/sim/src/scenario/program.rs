@@ -1,7 +1,7 @@
-//! What programs did that were connected to the servers while a cluster ran: `client 3 on n1 put a 1`.
+//! The `client` command, which replays an external client's action: `client 3 on n1 put a 1`.
 //!
-//! `quorarium serve` records such lines. Each connection is a client with a number of its own, and so is each watch
-//! stream. Unlike the console, a program waits for as long as it says and never asks again by itself.
+//! `quorarium serve` records these lines. Each connection and each watch stream has its own client number. Unlike the
+//! console, an external client sets its own timeout, and the simulator never retries for it.
 
 use std::fmt;
 
@@ -15,33 +15,33 @@ use super::word::Words;
 use super::{Action, ClientAction, Target, print_time};
 use crate::engine::Command;
 
-/// The largest number of a client.
+/// The exclusive upper bound for client numbers.
 pub const PROGRAMS_MAX: u32 = 1 << 31;
 
-/// A program and what it did.
+/// One action of an external client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Program {
     /// The client's number, below [`PROGRAMS_MAX`].
     pub client: u32,
-    /// What it did.
+    /// The action.
     pub does: Does,
 }
 
-/// What a program does.
+/// What an external client can do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Does {
-    /// It sends a request, or something on its watch stream.
+    /// Sends a request, or a message on its watch stream.
     Ask {
-        /// The server that it is connected to.
+        /// The server that the client is connected to.
         on: Node,
-        /// How long it waits; `None` for as long as it takes.
+        /// The request timeout, or `None` to wait indefinitely.
         timeout_ns: Option<u64>,
-        /// What is asked.
+        /// The command to execute.
         command: Command,
     },
-    /// It no longer waits for the answer to the request with this id.
+    /// Cancels the request with this ID.
     Cancel(u64),
-    /// Its connection is gone, or its stream.
+    /// Closes the connection or stream.
     Close,
 }
 
@@ -49,20 +49,20 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "client",
     group: Group::Client,
     usage: "client N on SERVER [timeout=T] COMMAND · client N cancel REQUEST · client N close",
-    help: text!("what a program did that was connected while `quorarium serve` ran"),
+    help: text!("replays an external client's action recorded by `quorarium serve`"),
     example: "client 3 on n1 timeout=5s get /greeting",
     parse,
 }];
 
 fn parse(words: &mut Words, context: Context) -> Result<Action, Problem> {
-    let number = words.expect(text!("a client's number"))?;
+    let number = words.expect(text!("a client number"))?;
     let client =
         number.number_in(0, u64::from(PROGRAMS_MAX) - 1, text!("expected" => "a number"))?;
     let client = super::small(client);
-    let verb = words.one_of(&["on", "cancel", "close"], text!("a program does not"))?;
+    let verb = words.one_of(&["on", "cancel", "close"], text!("unknown client action"))?;
     let does = match verb.as_str() {
         "cancel" => {
-            Does::Cancel(words.expect(text!("a request's id"))?.number(text!("a request's id"))?)
+            Does::Cancel(words.expect(text!("a request ID"))?.number(text!("a request ID"))?)
         }
         "close" => Does::Close,
         _ => ask(words, context)?,
@@ -85,7 +85,11 @@ fn ask(words: &mut Words, context: Context) -> Result<Does, Problem> {
     {
         return Ok(Does::Ask { on, timeout_ns, command });
     }
-    Err(Problem::new(column, text!("no program sends this"), text!("expected" => "one request")))
+    Err(Problem::new(
+        column,
+        text!("not an external client's request"),
+        text!("expected" => "one request"),
+    ))
 }
 
 impl fmt::Display for Program {

@@ -1,7 +1,7 @@
-//! Quantities as people write them and as integers: times, byte sizes, shares.
+//! Parses and prints times, byte sizes and percentages.
 //!
-//! `250ms`, `2.314000001s`, `1.5us`, `2m`; `16B`, `64MB`, `4KiB`; `5%`, `0.25%`.
-//! Inside there are only integers: nanoseconds, bytes, parts per million.
+//! Examples: `250ms`, `2.314000001s`, `1.5us`, `2m`; `16B`, `64MB`, `4KiB`; `5%`, `0.25%`. Values are stored as
+//! integers: nanoseconds, bytes and parts per million.
 
 use phrase::{say, text};
 use winnow::Parser;
@@ -13,7 +13,7 @@ use winnow::token::rest;
 use super::error::Problem;
 use super::word::Word;
 
-/// No scenario reaches further than thirty virtual days.
+/// The latest time in a scenario: 30 days of virtual time.
 pub const TIME_MAX_NS: u64 = 30 * 24 * 3_600 * SECOND_NS;
 /// Nanoseconds in a second.
 pub const SECOND_NS: u64 = 1_000_000_000;
@@ -40,8 +40,7 @@ fn measure<'a>(
     (digit1, opt(preceded('.', digit1)), rest).parse_next(input)
 }
 
-/// A decimal number with a unit, as a whole number of the smallest unit; `None` when it is not
-/// one or would have to be rounded.
+/// Converts a decimal number with a unit to the smallest unit. Returns `None` if it is invalid or would need rounding.
 fn scaled(text: &str, units: &[(&str, u64)]) -> Option<u64> {
     let (whole, fraction, unit) = measure.parse(text).ok()?;
     let (_, scale) = units.iter().find(|(name, _)| *name == unit)?;
@@ -58,7 +57,7 @@ fn scaled(text: &str, units: &[(&str, u64)]) -> Option<u64> {
     Some(total)
 }
 
-/// Reads a time.
+/// Parses a time such as `250ms` into nanoseconds.
 pub fn parse_time(text: &str) -> Option<u64> {
     scaled(text, TIME_UNITS).filter(|time_ns| *time_ns <= TIME_MAX_NS)
 }
@@ -83,12 +82,12 @@ pub fn print_size(bytes: u64) -> String {
     unit.map_or_else(|| format!("{bytes}B"), |(name, scale)| format!("{}{name}", bytes / scale))
 }
 
-/// Prints a share given in parts per million.
+/// Prints parts per million as a percentage.
 pub fn print_share(ppm: u32) -> String {
     format!("{}%", decimal(u64::from(ppm), 10_000))
 }
 
-/// `amount / scale`, exactly; `scale` is a power of ten.
+/// Formats `amount / scale` exactly. `scale` must be a power of ten.
 fn decimal(amount: u64, scale: u64) -> String {
     let (whole, part) = (amount / scale, amount % scale);
     if part == 0 {
@@ -102,13 +101,13 @@ impl Word {
     pub(crate) fn time(&self) -> Result<u64, Problem> {
         parse_time(&self.text).ok_or_else(|| {
             self.problem(
-                text!("not a time:"),
+                text!("invalid time"),
                 text!("a time such as `250ms` or `2.5s`, up to 720h"),
             )
         })
     }
 
-    /// A time that is long enough.
+    /// Parses a time of at least `least_ns`.
     pub(crate) fn time_from(&self, least_ns: u64) -> Result<u64, Problem> {
         let expected = || say!("expected" => "{} or longer", print_time(least_ns));
         let time_ns = self.time()?;
@@ -119,13 +118,13 @@ impl Word {
         }
     }
 
-    /// `LOW..HIGH` or one time for both.
+    /// Parses `LOW..HIGH`, or a single time for both bounds.
     pub(crate) fn time_span(&self) -> Result<(u64, u64), Problem> {
         let (low, high) = self.text.split_once("..").unwrap_or((&self.text, &self.text));
         let bounds = parse_time(low).zip(parse_time(high)).filter(|(low, high)| low <= high);
         bounds.ok_or_else(|| {
             self.problem(
-                text!("not a span of time:"),
+                text!("invalid time range"),
                 text!("`LOW..HIGH` such as `1ms..3ms`, or one time"),
             )
         })
@@ -135,10 +134,10 @@ impl Word {
         let expected = || say!("a size such as `16B` or `4KiB`, up to {}", print_size(bytes_max));
         scaled(&self.text, SIZE_UNITS)
             .filter(|bytes| *bytes <= bytes_max)
-            .ok_or_else(|| self.problem(text!("not a size:"), expected()))
+            .ok_or_else(|| self.problem(text!("invalid size"), expected()))
     }
 
-    /// A size that is large enough.
+    /// Parses a size from `least` to `bytes_max`.
     pub(crate) fn size_in(&self, least: u64, bytes_max: u64) -> Result<u64, Problem> {
         let expected = || say!("expected" => "{} or more", print_size(least));
         let bytes = self.size(bytes_max)?;
@@ -149,14 +148,14 @@ impl Word {
         }
     }
 
-    /// A percentage as parts per million.
+    /// Parses a percentage into parts per million.
     pub(crate) fn share(&self) -> Result<u32, Problem> {
         scaled(&self.text, &[("%", 10_000)])
             .filter(|ppm| *ppm <= 1_000_000)
             .and_then(|ppm| u32::try_from(ppm).ok())
             .ok_or_else(|| {
                 self.problem(
-                    text!("not a percentage:"),
+                    text!("invalid percentage"),
                     text!("a percentage such as `5%` or `0.25%`"),
                 )
             })

@@ -1,6 +1,8 @@
-//! What a scenario says on its way and what changes nothing: `note 'n1 loses power.'`,
-//! `ask 'Can n2 win?' yes no answer=no`, a prediction that the page waits for, and
-//! `meanwhile 'n2 asks for votes.'`, which is shown until the next of these two is due.
+//! Remarks: the narration of a story, which does not affect the run.
+//!
+//! - `note 'n1 loses power.'` shows a sentence.
+//! - `ask 'Can n2 win?' yes no answer=no` asks for a prediction, and the web app waits for the answer.
+//! - `meanwhile 'n2 asks for votes.'` is shown until the next note or question is due.
 
 use std::fmt;
 
@@ -10,35 +12,35 @@ use serde::Serialize;
 use super::error::Problem;
 use super::word::{Words, quoted};
 
-/// Most answers to choose from.
+/// The maximum number of answers to a question.
 const ANSWERS_MAX: usize = 6;
-/// What the last word begins with that says which answer is right.
+/// The prefix of the final argument, which gives the correct answer.
 const RIGHT: &str = "answer=";
 
-/// See the module's head.
+/// A piece of a story's narration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Remark {
     /// A sentence.
     Note(String),
     /// A question.
     Ask(Question),
-    /// What to watch until the next note or question.
+    /// Text to show until the next note or question.
     Meanwhile(String),
 }
 
-/// A prediction that is asked for.
+/// A multiple-choice question that asks the user for a prediction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Question {
-    /// What is asked.
+    /// The question text.
     pub text: String,
-    /// At least two to choose from.
+    /// The choices, at least two.
     pub answers: Vec<String>,
-    /// The place of the right one, if it is known.
+    /// The index of the correct answer, if there is one.
     pub right: Option<usize>,
 }
 
 impl Remark {
-    /// Reads one, if the next word is of one.
+    /// Parses a remark if the next word starts one.
     pub(super) fn parse(words: &mut Words) -> Result<Option<Remark>, Problem> {
         if words.take_if("note") {
             return sentence(words).map(|text| Some(Remark::Note(text)));
@@ -53,7 +55,7 @@ impl Remark {
     }
 }
 
-/// The rest of the line, quoted or not.
+/// Parses the rest of the line, with or without quotes.
 fn sentence(words: &mut Words) -> Result<String, Problem> {
     let mut text = words.expect(text!("expected" => "a sentence"))?.text;
     while let Some(word) = words.take() {
@@ -72,16 +74,15 @@ impl Question {
                 let known = || answers.iter().map(String::as_str);
                 right = answers.iter().position(|one| one == answer);
                 if right.is_none() {
-                    let problem =
-                        word.problem(text!("it is none of the answers:"), text!("one of them"));
+                    let problem = word.problem(text!("unlisted answer"), text!("a listed answer"));
                     return Err(problem.suggest(answer, known()));
                 }
             } else if answers.contains(&word.text) {
                 return Err(word
-                    .problem(text!("the same answer twice:"), text!("expected" => "another one")));
+                    .problem(text!("duplicate answer"), text!("expected" => "distinct answers")));
             } else if answers.len() == ANSWERS_MAX {
                 let expected = say!("at most {ANSWERS_MAX} answers");
-                return Err(word.problem(text!("one answer too many:"), &expected));
+                return Err(word.problem(text!("extra answer"), &expected));
             } else {
                 answers.push(word.text);
             }
@@ -106,7 +107,8 @@ impl fmt::Display for Remark {
     }
 }
 
-/// Returns whether a comment, without its `#`, translates what stands before it: `zh-CN: …`. A story does not tell those.
+/// Whether a comment, without its `#`, is a translation of the preceding text: `zh-CN: …`. Narration skips these
+/// comments.
 pub fn is_translation(comment: &str) -> bool {
     matches!(
         comment.as_bytes(),

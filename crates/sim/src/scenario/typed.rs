@@ -1,9 +1,9 @@
-//! Text as people save and paste it.
+//! Lenient parsing for text that users save or paste.
 //!
-//! Files may be UTF-16, as Windows saves them, and begin with a byte-order mark. Lines may end as on old
-//! Macs, and what was copied from a web page has its no-break spaces and curly quotes. Those are read as
-//! what the keyboard has, but only in a line that does not parse otherwise: in any other they are what
-//! the visitor means. Links carry canonical text, which needs none of this.
+//! A file may be UTF-16, as saved by Windows, may start with a byte-order mark, and may use classic Mac line endings.
+//! Text copied from a web page may contain no-break spaces and curly quotes. These are replaced by their ASCII
+//! equivalents, but only in a line that does not parse otherwise; elsewhere they are assumed to be intended. Links
+//! contain canonical text and need none of this.
 
 use phrase::{Phrase, say};
 
@@ -13,10 +13,10 @@ use super::{Action, Context, Scenario, parse_command};
 
 const MARK: char = '\u{feff}';
 
-/// The text of a file. An error says what encoding it may have instead.
+/// Decodes a UTF-8 or UTF-16 file. The error suggests which encoding the file may have instead.
 pub fn decode_text(bytes: &[u8]) -> Result<String, Phrase> {
     let is_wide = |high: usize, low: usize| {
-        // The first letter of a scenario is one of ASCII.
+        // A scenario starts with an ASCII character.
         bytes.len().is_multiple_of(2) && bytes.get(high) == Some(&0) && bytes.get(low) != Some(&0)
     };
     if bytes.starts_with(&[0xff, 0xfe]) || is_wide(1, 0) {
@@ -31,26 +31,25 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, Phrase> {
     };
     let place = error.valid_up_to();
     let line_start = bytes.iter().rposition(|byte| *byte == b'\n').map(|at| at + 1);
-    // The recording of a killed process may end with a comment that is cut within a character.
+    // The recording of a killed process may end with a comment that is truncated mid-character.
     if error.error_len().is_none() && line_start.is_some_and(|at| bytes.get(at) == Some(&b'#')) {
         return decode_text(&bytes[..place]);
     }
     Err(say!(
-        "byte {place} is {:#04x}, which is not UTF-8: the text has another encoding, such as \
-         Windows-1252; save it as UTF-8",
+        "byte {place} is {:#04x}, which is not valid UTF-8 (the file may be Windows-1252); save it as UTF-8",
         bytes[place]
     ))
 }
 
 fn wide(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Phrase> {
     if !bytes.len().is_multiple_of(2) {
-        return Err(say!("it begins as UTF-16 and ends within a letter; save it as UTF-8"));
+        return Err(say!("the file is truncated UTF-16; save it as UTF-8"));
     }
     let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
-    String::from_utf16(&units).map_err(|_| say!("it begins as UTF-16 and is not; save it as UTF-8"))
+    String::from_utf16(&units).map_err(|_| say!("the file is invalid UTF-16; save it as UTF-8"))
 }
 
-/// The lines of a text, whatever ends them.
+/// Splits text into lines, with any kind of line ending.
 pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
     let text = text.strip_prefix(MARK).unwrap_or(text);
     let end = if text.contains('\n') { '\n' } else { '\r' };
@@ -61,7 +60,7 @@ pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
     lines.into_iter()
 }
 
-/// The line as a keyboard types it, if that is another one.
+/// Replaces typographic characters with ASCII. Returns `None` if nothing changes.
 pub(super) fn as_typed(line: &str) -> Option<String> {
     let typed: String = line.chars().filter_map(key).collect();
     (typed != line).then_some(typed)
@@ -79,13 +78,13 @@ fn key(letter: char) -> Option<char> {
 }
 
 impl Scenario {
-    /// Reads what somebody saved or pasted; the same as [`Scenario::parse`] where that reads it.
+    /// Parses saved or pasted text. Gives the same result as [`Scenario::parse`] for any text that it accepts.
     pub fn read(text: &str) -> Result<Scenario, ParseError> {
         Scenario::parse_lines(text, lines(text), true)
     }
 }
 
-/// Reads one command that somebody typed or pasted.
+/// Parses one typed or pasted command, leniently.
 pub fn read_command(text: &str, context: Context) -> Result<Action, ParseError> {
     parse_command(text, context).or_else(|mut error| {
         error.suggestions.retain(|word| !OF_SCENARIO.contains(&word.as_str()));

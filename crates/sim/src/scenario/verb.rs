@@ -1,8 +1,8 @@
-//! The one table of verbs: reading, `help` and completion all go through it.
+//! The table of verbs, which drives parsing, `help` and completion.
 //!
-//! A new verb is one row in the `VERBS` of its family's file. What clients ask is in the table of their
-//! [engine](Engine). A fault's verb stands in the fault's own file
-//! ([`KINDS`]), the grammar of a workload in the workloads' table.
+//! To add a verb, add a row to the `VERBS` in its family's file. Client commands are in the table of their
+//! [engine](Engine). A fault's verb is in the fault's own file ([`KINDS`]), and a workload's syntax is in the table of
+//! workloads.
 
 use phrase::{Text, text};
 
@@ -14,57 +14,57 @@ use crate::engine::Engine;
 use crate::fault::KINDS;
 use crate::workload;
 
-/// A command of the language.
+/// A command in the scenario language.
 #[derive(Debug)]
 pub struct Verb {
-    /// The word that it begins with.
+    /// The name that `help` and completion show: one word, or two as in `disk full`.
     pub name: &'static str,
-    /// Where `help` lists it.
+    /// The section of `help` that lists the verb.
     pub group: Group,
-    /// Its grammar, on one line.
+    /// The syntax, on one line.
     pub usage: &'static str,
-    /// What it does, in half a sentence.
+    /// A short description that starts with a verb.
     pub help: Text,
-    /// A line that can be typed.
+    /// A valid example command.
     pub example: &'static str,
     pub(crate) parse: fn(&mut Words, Context) -> Result<Action, Problem>,
 }
 
-/// What verbs are about.
+/// The sections of `help`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Group {
     /// Requests to a server.
     Client,
-    /// Load on its own.
+    /// Workloads.
     Load,
-    /// Power.
+    /// Power, process and clock faults.
     Machines,
-    /// Links.
+    /// Network faults.
     Network,
-    /// Bytes.
+    /// Disk faults.
     Disks,
     /// Faults drawn at random.
     Plans,
-    /// What should be true.
+    /// Expectations and injected bugs.
     Checks,
 }
 
 impl Group {
-    /// The heading in `help`.
+    /// Returns the section heading in `help`.
     pub fn title(self) -> Text {
         match self {
-            Group::Client => text!("commands" => "Ask a server"),
+            Group::Client => text!("commands" => "Requests"),
             Group::Load => text!("commands" => "Load"),
             Group::Machines => text!("commands" => "Machines"),
             Group::Network => text!("commands" => "Network"),
             Group::Disks => text!("commands" => "Disks"),
-            Group::Plans => text!("commands" => "Plans"),
+            Group::Plans => text!("commands" => "Random faults"),
             Group::Checks => text!("commands" => "Checks"),
         }
     }
 }
 
-/// All verbs of a cluster in the order in which `help` lists them.
+/// Returns all verbs for an engine, in the order in which `help` lists them.
 pub fn verbs(engine: &Engine) -> impl Iterator<Item = &'static Verb> {
     let groups = [Group::Machines, Group::Network, Group::Disks, Group::Plans];
     let faults = groups.into_iter().flat_map(|group| {
@@ -80,15 +80,23 @@ pub fn verbs(engine: &Engine) -> impl Iterator<Item = &'static Verb> {
     clients.chain(faults).chain(expect::VERBS).chain(bug::VERBS)
 }
 
-/// The verb of that name.
+/// Looks up a verb by name.
+///
+/// Also accepts `mend` and `disk mend`, the canonical spellings of `repair` and `disk repair`. Links, recordings and
+/// saved clusters contain the canonical spellings; `help` and completion do not list them.
 pub fn find(engine: &Engine, name: &str) -> Option<&'static Verb> {
+    let name = match name {
+        "mend" => "repair",
+        "disk mend" => "disk repair",
+        name => name,
+    };
     verbs(engine).find(|verb| verb.name == name)
 }
 
-/// Words that begin lines of a scenario and no command.
+/// Keywords that are valid only in scenario files, not in the console.
 pub(super) const OF_SCENARIO: [&str; 6] = ["cluster", "log", "note", "ask", "meanwhile", "end"];
 
-/// Reads one command, without a time, to its end.
+/// Parses one complete command, without a time.
 pub(super) fn parse_action(words: &mut Words, context: Context) -> Result<Action, Problem> {
     let mut word = words.expect(text!("expected" => "a command"))?;
     // A few verbs have two words: `disk full`.
@@ -100,15 +108,12 @@ pub(super) fn parse_action(words: &mut Words, context: Context) -> Result<Action
         words.take();
     }
     if OF_SCENARIO.contains(&word.text.as_str()) {
-        return Err(word.problem(
-            text!("only a scenario has"),
-            text!("a command, or a whole scenario to open"),
-        ));
+        return Err(word.problem(text!("only scenario files support"), text!("a console command")));
     }
     let Some(verb) = find(context.engine, &word.text) else {
         let names = verbs(context.engine).map(|verb| verb.name).chain(OF_SCENARIO);
         return Err(word
-            .problem(text!("problem" => "unknown command"), text!("one that `help` lists"))
+            .problem(text!("problem" => "unknown command"), text!("a command listed by `help`"))
             .suggest(&word.text, names));
     };
     let action = (verb.parse)(words, context).map_err(|mut problem| {

@@ -1,5 +1,6 @@
-//! A line as words with columns. Finding where words begin and end is winnow's part, taking the
-//! quotes off is shlex's, so quoting in the console is what people know from their shell.
+//! Splits a line into words and tracks their columns.
+//!
+//! winnow finds the word boundaries and shlex removes the quotes, so quoting works as in a shell.
 
 use phrase::{Phrase, Text, say, text};
 use winnow::Parser;
@@ -11,7 +12,7 @@ use winnow::token::{any, none_of, take_till};
 
 use super::error::Problem;
 
-const NOT_A_NUMBER: Text = text!("not a number:");
+const NOT_A_NUMBER: Text = text!("invalid number");
 
 /// One word without its quotes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,7 +22,7 @@ pub(crate) struct Word {
     pub(crate) column: u32,
 }
 
-/// The words of one line, read from left to right.
+/// The words of one line, consumed from left to right.
 #[derive(Clone, Debug)]
 pub(crate) struct Words {
     words: std::collections::VecDeque<Word>,
@@ -30,7 +31,7 @@ pub(crate) struct Words {
 
 type Input<'a> = LocatingSlice<&'a str>;
 
-/// One word as it stands in the line, quotes and all.
+/// Parses one word, including its quotes.
 fn raw_word<'a>(input: &mut Input<'a>) -> Result<&'a str, ErrMode<ContextError>> {
     let single = delimited('\'', take_till(0.., '\''), '\'').void();
     let double = delimited('"', repeat::<_, _, (), _, _>(0.., double_quoted), '"').void();
@@ -47,7 +48,7 @@ fn double_quoted(input: &mut Input<'_>) -> Result<(), ErrMode<ContextError>> {
     alt((preceded('\\', any).void(), none_of(['"', '\\']).void())).parse_next(input)
 }
 
-/// Counts columns while reading goes on, so that a long line is counted once.
+/// Counts columns incrementally, so that a long line is scanned only once.
 struct Columns<'a> {
     line: &'a str,
     byte: usize,
@@ -59,7 +60,7 @@ impl<'a> Columns<'a> {
         Columns { line, byte: 0, column: 1 }
     }
 
-    /// The column of a byte that is not before the last one asked for.
+    /// Returns the column of a byte offset. Offsets must not decrease between calls.
     fn at(&mut self, byte: usize) -> u32 {
         let skipped = self.line.get(self.byte..byte).map_or(0, |text| text.chars().count());
         self.column = self.column.saturating_add(u32::try_from(skipped).unwrap_or(u32::MAX));
@@ -69,23 +70,22 @@ impl<'a> Columns<'a> {
 }
 
 impl Words {
-    /// All that is left, as settings such as `nodes=3`, each given once: names, values, and the
-    /// words that they stood in.
+    /// Parses the remaining words as settings such as `nodes=3`, and rejects duplicates. Returns each setting's name,
+    /// value and whole word.
     pub(crate) fn settings(&mut self, example: &str) -> Result<Vec<(String, Word, Word)>, Problem> {
         let mut settings: Vec<(String, Word, Word)> = Vec::new();
         while let Some(word) = self.take() {
             let (name, value) = word.key_value(example)?;
             if settings.iter().any(|(earlier, ..)| earlier == name) {
-                return Err(
-                    word.problem(text!("problem" => "given twice:"), text!("each setting once"))
-                );
+                return Err(word
+                    .problem(text!("problem" => "duplicate setting"), text!("each setting once")));
             }
             settings.push((name.to_owned(), value, word));
         }
         Ok(settings)
     }
 
-    /// Splits a line. `#` at the start of a word begins a comment that runs to the end.
+    /// Splits a line into words. A `#` at the start of a word begins a comment.
     pub(crate) fn split(line: &str) -> Result<Words, Problem> {
         if let Some((byte, found)) = line.char_indices().find(|(_, c)| c.is_control() && *c != '\t')
         {
@@ -105,9 +105,8 @@ impl Words {
                 break;
             }
             let column = columns.at(line.len() - input.len());
-            let unclosed = || {
-                Problem::new(column, text!("a quote that is not closed"), text!("a closing quote"))
-            };
+            let unclosed =
+                || Problem::new(column, text!("unclosed quote"), text!("a closing quote"));
             let raw = raw_word(&mut input).map_err(|_| unclosed())?;
             if !input.is_empty() && !input.starts_with([' ', '\t']) {
                 return Err(unclosed());
@@ -118,7 +117,7 @@ impl Words {
         Ok(Words { words, end_column: columns.at(line.len()) })
     }
 
-    /// The column of the next word, or the one after the line's last character.
+    /// Returns the column of the next word, or the column after the end of the line.
     pub(crate) fn column(&self) -> u32 {
         self.words.front().map_or(self.end_column, |word| word.column)
     }
@@ -135,13 +134,13 @@ impl Words {
         self.words.pop_front()
     }
 
-    /// The next word, or a problem that says what is missing.
+    /// Takes the next word, or fails with a description of what is missing.
     pub(crate) fn expect(&mut self, expected: impl Into<Phrase>) -> Result<Word, Problem> {
         let column = self.column();
         self.take().ok_or_else(|| Problem::new(column, text!("the line ends too early"), expected))
     }
 
-    /// The next word, which must be one of a few; `problem` says what another one is.
+    /// Takes the next word, which must be in `known`. `problem` describes any other word.
     pub(crate) fn one_of(&mut self, known: &[&str], problem: Text) -> Result<String, Problem> {
         let expected = say!("expected" => "one of {}", known.join(", "));
         let word = self.expect(&expected)?;
@@ -160,12 +159,12 @@ impl Words {
         found
     }
 
-    /// Nothing may be left.
+    /// Fails if any words are left.
     pub(crate) fn finish(&self) -> Result<(), Problem> {
         match self.words.front() {
             None => Ok(()),
             Some(word) => {
-                let problem = say!("`{}` is one word too many", shorten(&word.text));
+                let problem = say!("unexpected argument `{}`", shorten(&word.text));
                 Err(Problem::new(word.column, problem, text!("the end of the line")))
             }
         }
@@ -173,40 +172,40 @@ impl Words {
 }
 
 impl Word {
-    /// A problem with this word.
+    /// Creates an error about this word.
     pub(crate) fn problem(&self, what: Text, expected: impl Into<Phrase>) -> Problem {
         Problem::new(self.column, self.after(what), expected)
     }
 
-    /// Quotes the word after what is wrong with it, which a translation makes a clause that ends in a colon.
+    /// Formats the problem followed by the quoted word. Translations end the problem with a colon.
     fn after(&self, what: Text) -> Phrase {
         say!("problem" => "{what} `{word}`", word = shorten(&self.text))
     }
 
-    /// A part of this word as one, `skip` characters into it.
+    /// Returns a substring that starts `skip` characters into this word, as a word.
     pub(crate) fn part(&self, text: &str, skip: u32) -> Word {
         Word { text: text.to_owned(), column: self.column.saturating_add(skip) }
     }
 
-    /// Splits `key=value`; the value's column is right for plain words.
+    /// Splits `key=value`. The value's column is accurate for unquoted words.
     pub(crate) fn key_value(&self, expected: &str) -> Result<(&str, Word), Problem> {
         let (key, value) = self
             .text
             .split_once('=')
-            .ok_or_else(|| self.problem(text!("not a `key=value` pair:"), expected))?;
+            .ok_or_else(|| self.problem(text!("invalid `key=value` pair"), expected))?;
         let skip = u32::try_from(key.chars().count() + 1).unwrap_or(u32::MAX);
         let value = Word { text: value.to_owned(), column: self.column.saturating_add(skip) };
         Ok((key, value))
     }
 
-    /// The problem with a setting of which none of that name is known.
+    /// Creates the error for an unknown setting.
     pub(crate) fn unknown_setting(&self, name: &str, known: &[&str]) -> Problem {
         let expected = say!("expected" => "one of {}", known.join(", "));
         self.problem(text!("problem" => "unknown setting"), &expected)
             .suggest(name, known.iter().copied())
     }
 
-    /// A whole number, decimal or `0x…`.
+    /// Parses an unsigned integer, in decimal or as `0x…`.
     pub(crate) fn number(&self, expected: Text) -> Result<u64, Problem> {
         self.digits().ok_or_else(|| self.problem(NOT_A_NUMBER, expected))
     }
@@ -219,7 +218,7 @@ impl Word {
         }
     }
 
-    /// A whole number within bounds.
+    /// Parses an integer from `low` to `high`.
     pub(crate) fn number_in(&self, low: u64, high: u64, what: Text) -> Result<u64, Problem> {
         let problem = match self.digits() {
             Some(number) if (low..=high).contains(&number) => return Ok(number),
@@ -230,7 +229,7 @@ impl Word {
     }
 }
 
-/// Words are quoted back in messages; nobody needs a megabyte of them.
+/// Truncates a long word for use in an error message.
 pub(crate) fn shorten(text: &str) -> String {
     if text.chars().count() <= 40 {
         return text.to_owned();
@@ -240,7 +239,7 @@ pub(crate) fn shorten(text: &str) -> String {
     short
 }
 
-/// The word with quotes where, and only where, reading it back needs them.
+/// Quotes a word only if the parser would need the quotes.
 pub(crate) fn quoted(word: &str) -> String {
     let plain = !word.is_empty()
         && !word.contains(['\'', '"', '\\'])

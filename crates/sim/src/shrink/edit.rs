@@ -1,4 +1,4 @@
-//! Ways to make a scenario smaller, a pass for each kind.
+//! The edits that make a scenario smaller, grouped into passes by kind.
 
 use std::cmp::Ordering;
 use std::ops::Range;
@@ -9,62 +9,62 @@ use crate::scenario::{
     Statement, parse_command,
 };
 
-/// The most lines that take the place of a load.
+/// The maximum number of commands that replace a workload.
 const COMMANDS_MAX: usize = 3;
-/// Places in what a load sent that are tried for them.
+/// The number of positions in a workload's operations from which replacements are tried.
 const PLACES_MAX: usize = 8;
-/// Times are tried in multiples of these.
+/// Times are rounded to multiples of these units.
 const GRAINS_NS: [u64; 4] = [SECOND_NS, 100 * MILLISECOND_NS, 10 * MILLISECOND_NS, MILLISECOND_NS];
-/// Operations after which a load is tried to end.
+/// The operation counts tried as a workload's limit.
 const COUNTS: [u64; 7] = [1, 2, 5, 10, 20, 50, 100];
 
-/// Edits of one kind, tried one after the other.
+/// A pass, which tries all edits of one kind in turn.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Pass {
-    /// Without so many neighbouring lines, tried with so many seeds: what is left out changes the times of the
+    /// Removes this many adjacent lines, and tries this many seeds, because removing lines shifts the timing of the
     /// rest.
     Lines(usize, u64),
-    /// With less time before a line.
+    /// Shortens the gap before a line.
     Gaps,
-    /// Without a server.
+    /// Removes a server.
     Servers,
-    /// Client commands in place of a load, or a simple load in place of a mixed one.
+    /// Replaces a workload with client commands, or a mixed workload with a simple one.
     Loads,
-    /// Without a setting of the cluster.
+    /// Removes a cluster setting.
     Settings,
-    /// Without the last entries of a given log.
+    /// Truncates an initial log.
     Logs,
-    /// Without words of a line.
+    /// Removes words from a line.
     Words,
-    /// With smaller numbers and shorter words.
+    /// Uses smaller numbers and shorter words.
     Values,
-    /// With earlier or rounder times.
+    /// Uses earlier or rounder times.
     Times,
 }
 
 /// One way to make a scenario smaller.
 #[derive(Clone, Debug)]
 pub(super) enum Edit {
-    /// Without these lines.
+    /// Removes these lines.
     Drop(Range<usize>),
-    /// Without a server, and without what is said of it.
+    /// Removes a server and all references to it.
     Server(Node),
-    /// Without these words of the cluster's line, but for the number of members.
+    /// Removes these words from the `cluster` line, but keeps the number of members.
     Settings(Range<usize>),
-    /// With so many entries in the given log at a place.
+    /// Truncates the initial log at this index to this many entries.
     Log(usize, usize),
-    /// With these words of a line replaced.
+    /// Replaces these words in a line.
     Words(usize, Range<usize>, String),
-    /// With other lines in place of one.
+    /// Replaces a line with other lines.
     Replace(usize, Vec<Line>),
-    /// With a line at another time; those after it keep their distance, or their time.
+    /// Moves a line to another time. Later lines keep either their distance from it or their own times.
     Move { line: usize, to_ns: u64, keeps_distance: bool },
-    /// With an earlier end.
+    /// Ends the run earlier.
     End(u64),
 }
 
 impl Pass {
-    /// In this order.
+    /// All passes, in the order in which they run.
     pub(super) const ALL: [Pass; 24] = [
         Pass::Lines(1024, 1),
         Pass::Lines(512, 1),
@@ -91,10 +91,10 @@ impl Pass {
         Pass::Values,
         Pass::Times,
     ];
-    /// The first of those that are tried again.
+    /// The index of the first pass that later rounds repeat.
     pub(super) const AGAIN: usize = 13;
 
-    /// With how many seeds a candidate is tried.
+    /// Returns the number of seeds to try for each candidate.
     pub(super) fn seeds(self) -> u64 {
         match self {
             Pass::Lines(_, seeds) => seeds,
@@ -104,9 +104,9 @@ impl Pass {
         }
     }
 
-    /// All edits of the kind that the scenario has a place for.
+    /// Returns all edits of this kind that apply to the scenario.
     pub(super) fn edits(self, scenario: &Scenario) -> Vec<Edit> {
-        // The last line is the end.
+        // The last line is `end`.
         let lines = scenario.lines.len() - 1;
         match self {
             Pass::Lines(size, _) => {
@@ -151,18 +151,18 @@ fn action(line: &Line) -> Option<&Action> {
     if let Statement::At(_, action) = &line.statement { Some(action) } else { None }
 }
 
-/// The cluster's settings as they are printed.
+/// Returns the printed `cluster` line.
 fn cluster_line(scenario: &Scenario) -> String {
     ClusterSpec { logs: Vec::new(), ..scenario.cluster.clone() }.to_string()
 }
 
-/// A line's words as they are printed: what is in quotes may be several.
+/// Splits a printed line at spaces, so a quoted argument may become several words.
 fn printed(scenario: &Scenario, line: usize) -> Vec<String> {
     let text = action(&scenario.lines[line]).map(ToString::to_string).unwrap_or_default();
     text.split(' ').map(str::to_owned).collect()
 }
 
-// ---- what there is to be tried ----
+// ---- generating edits ----
 
 fn loads(scenario: &Scenario) -> Vec<Edit> {
     let mut edits = Vec::new();
@@ -176,7 +176,7 @@ fn loads(scenario: &Scenario) -> Vec<Edit> {
         }
         for many in 1..=COMMANDS_MAX.min(sent.lines.len()) {
             let last = sent.lines.len() - many;
-            // The latest are the nearest to the violation.
+            // The latest operations are closest to the violation.
             let places = (0..=last).rev().step_by(last / PLACES_MAX + 1);
             edits.extend(
                 places
@@ -187,7 +187,7 @@ fn loads(scenario: &Scenario) -> Vec<Edit> {
     edits
 }
 
-/// Each of the words, and before them few that may belong together: settings never do.
+/// Tries short runs of words that may belong together, then single words. Settings are only removed singly.
 fn words(scenario: &Scenario, line: usize) -> Vec<Edit> {
     let words = printed(scenario, line);
     let is_setting = |word: &String| word.contains('=');
@@ -217,7 +217,7 @@ fn values(scenario: &Scenario, line: usize) -> Vec<Edit> {
     edits
 }
 
-/// A word with a smaller number, or a shorter one.
+/// Returns variants of a word with a smaller number or shorter text.
 fn smaller(word: &str) -> Vec<String> {
     let (name, value) = word.split_once('=').map_or(("", word), |(name, value)| (name, value));
     let name = if name.is_empty() { String::new() } else { format!("{name}=") };
@@ -228,13 +228,13 @@ fn smaller(word: &str) -> Vec<String> {
         let numbers = [1, 2, 10, number / 2].into_iter().filter(|new| (1..number).contains(new));
         new.extend(numbers.map(|number| format!("{name}{number}{unit}")));
     }
-    // One key in place of many; and any text, if the word is one.
+    // Try a single key instead of a pattern, and a minimal text if the word is free text.
     new.extend(value.split_once('/').map(|(key, _)| format!("{name}{key}")));
     new.extend((value.len() > 1).then(|| format!("{name}1")));
     new
 }
 
-/// Half of the time since the line before, if that is long.
+/// Halves the gap before a line, if the gap is long.
 fn gap(scenario: &Scenario, line: usize) -> Option<Edit> {
     let now_ns = at_ns(&scenario.lines[line]);
     let before_ns = line.checked_sub(1).map_or(0, |line| at_ns(&scenario.lines[line]));
@@ -256,7 +256,7 @@ fn times(scenario: &Scenario, line: usize) -> Vec<Edit> {
     moves.map(|(to_ns, keeps_distance)| Edit::Move { line, to_ns, keeps_distance }).collect()
 }
 
-/// For what is found only at the end of a run.
+/// Halves the time after the last command, for violations that are detected only at the end of a run.
 fn half_of_the_rest(scenario: &Scenario) -> Option<u64> {
     let [.., last, end] = &scenario.lines[..] else { return None };
     let (last_ns, end_ns) = (at_ns(last), at_ns(end));
@@ -265,10 +265,10 @@ fn half_of_the_rest(scenario: &Scenario) -> Option<u64> {
     (half_ns < end_ns).then_some(half_ns)
 }
 
-// ---- the scenario with it ----
+// ---- applying edits ----
 
 impl Edit {
-    /// The scenario after the edit; `None` if it is none.
+    /// Applies the edit. Returns `None` if the result is not a valid scenario.
     pub(super) fn of(&self, scenario: &Scenario) -> Option<Scenario> {
         let mut new = scenario.clone();
         match self {
@@ -286,7 +286,7 @@ impl Edit {
                 let ClusterSpec { seed, mut logs, .. } = scenario.cluster.clone();
                 logs.retain(|log| log.node.0 <= cluster.members.low);
                 new.cluster = ClusterSpec { seed, logs, ..cluster };
-                // Without `nodes` or `members` there may be others.
+                // Removing `nodes` or `members` may change the set of servers.
                 let servers = |scenario: &Scenario| scenario.cluster.nodes;
                 let names_none_that_is_gone =
                     |new: &Scenario| Scenario::parse(&new.to_string()).is_ok();
@@ -332,7 +332,7 @@ fn move_line(lines: &mut [Line], line: usize, to_ns: u64, keeps_distance: bool) 
     }
 }
 
-/// The servers after it move up; what can be said without it stays.
+/// Removes a server and renumbers the servers after it. Keeps the lines that are still valid.
 fn without_server(scenario: &Scenario, node: Node) -> Option<Scenario> {
     let mut new = scenario.clone();
     let cluster = &mut new.cluster;
@@ -360,10 +360,10 @@ fn without_server(scenario: &Scenario, node: Node) -> Option<Scenario> {
     Some(new)
 }
 
-/// No server has this number.
+/// A placeholder that is not a valid server number.
 const GONE: u32 = 0;
 
-/// A line in which the servers after one have moved up, and that one is [`GONE`].
+/// Renumbers the servers in a line. The removed server becomes [`GONE`].
 fn renamed(text: &str, gone: Node) -> String {
     let mut new = String::new();
     for piece in text.split_inclusive(|c: char| !c.is_ascii_alphanumeric()) {

@@ -1,19 +1,20 @@
-//! Makes a scenario that breaks a promise smaller, for as long as it still breaks that promise.
+//! Minimizes a failing scenario while it still violates the same invariant.
 //!
 //! ```text
-//! the recorded actions of the run, up to the violation
-//!    ↓   without some lines: halves, quarters, … single ones (delta debugging, `ddmin`)
-//!    ↓   fewer servers; client commands in place of loads; fewer settings and options; earlier times
-//!    ↻   until a round of all this changes nothing
+//! the run's recorded actions, up to the violation
+//!    ↓   remove lines: halves, quarters, … single lines (delta debugging, `ddmin`)
+//!    ↓   fewer servers; client commands instead of workloads; fewer settings and options; earlier times
+//!    ↻   repeat until a round changes nothing
 //! ```
 //!
-//! The caller drives the search: each [`Shrink::step`] plays one smaller scenario and keeps it if it breaks
-//! the promise too. [`Shrink::scenario`] is the smallest one so far at any time, so the caller may stop when it
-//! likes. The result is a function of the scenario and the number of steps.
+//! The caller drives the search. Each [`Shrink::step`] runs one smaller candidate and keeps it if it also violates the
+//! invariant. [`Shrink::scenario`] always returns the smallest scenario so far, so the caller can stop at any time. The
+//! result depends only on the scenario and the number of steps.
 //!
-//! A smaller scenario may need another seed, since whatever is left out changes the times of the rest. If the
-//! promise is kept without the known bugs that the scenario switches on, this stays so: the search never ends
-//! at faults that no correct cluster would survive either. Without such a bug there is nothing to compare with.
+//! A candidate may need another seed, because removing anything shifts the timing of the rest. If the original scenario
+//! passes without its injected bugs, every accepted candidate must pass without them too. The search therefore never
+//! ends at faults that a correct cluster would not survive either. A scenario without injected bugs has no such
+//! safeguard.
 
 mod edit;
 mod play;
@@ -27,42 +28,42 @@ use crate::fault::Fault;
 use crate::scenario::{Action, Count, Line, MILLISECOND_NS, SECOND_NS, Scenario, Statement};
 use crate::world::World;
 
-/// Ends of runs are multiples of this.
+/// End times are multiples of this unit.
 const END_GRAIN_NS: u64 = 100 * MILLISECOND_NS;
-/// What is left out may delay the violation: a candidate runs for so much longer.
+/// Extra run time for each candidate, because an edit may delay the violation.
 const DELAY_NS: u64 = SECOND_NS;
-/// Other seeds are tried as long as all runs of a candidate have at most so many events together.
+/// The event budget for trying one candidate with different seeds.
 const EVENTS_MAX: u64 = 100_000;
 
-/// See the module's head.
+/// The state of a search for a minimal failing scenario.
 pub struct Shrink {
     promise: Promise,
     scenario: Scenario,
     size: Size,
-    /// Its run.
+    /// How the smallest scenario failed.
     broke: Broke,
-    /// Whether the promise is kept without the known bugs that are switched on.
+    /// Whether the invariant holds without the scenario's injected bugs.
     needs_bugs: bool,
     runs: u32,
-    /// Where in the round it is …
+    /// The current position in the round.
     pass: usize,
     edits: Vec<Edit>,
     place: usize,
-    /// … with how many seeds this edit was tried, and which place the last candidate is from.
+    /// The number of seeds tried for the current edit. `tried` is the position of the last candidate's edit.
     seeds: u64,
     tried: usize,
     next_seed: u64,
-    /// Whether this round has made something smaller.
+    /// Whether this round has found a smaller scenario.
     is_smaller: bool,
 }
 
 impl Shrink {
-    /// Runs the scenario with its own seed; `None` if that does not break the promise. Without one it is the
-    /// first promise that the run breaks.
+    /// Runs the scenario with its own seed. Returns `None` if that does not violate the invariant, which defaults to
+    /// the first invariant that the run violates.
     pub fn new(scenario: &Scenario, promise: Option<Promise>) -> Option<Shrink> {
         let (promise, recorded) = recorded(scenario, promise)?;
         let found = |scenario: Scenario| Some((play::run(&scenario, promise)?, scenario));
-        // What was recorded breaks it as well, as far as anybody knows.
+        // The recording should violate the invariant too. Fall back to the original if it does not.
         let (broke, scenario) = found(recorded).or_else(|| found(scenario.clone()))?;
         let scenario = ended(scenario, &broke);
         let without = play::without_bugs(&scenario);
@@ -84,7 +85,7 @@ impl Shrink {
         })
     }
 
-    /// The promise that the scenario breaks.
+    /// Returns the violated invariant.
     pub fn promise(&self) -> Promise {
         self.promise
     }
@@ -94,13 +95,12 @@ impl Shrink {
         &self.scenario
     }
 
-    /// Runs so far.
+    /// Returns the number of runs so far.
     pub fn runs(&self) -> u32 {
         self.runs
     }
 
-    /// Plays the next candidate. False if there is none: nothing that is known to be tried makes the scenario
-    /// smaller.
+    /// Runs the next candidate. Returns false if no edit can make the scenario smaller.
     pub fn step(&mut self) -> bool {
         let Some(candidate) = self.next() else { return false };
         self.runs += 1;
@@ -110,7 +110,7 @@ impl Shrink {
         true
     }
 
-    /// Takes a scenario that breaks the promise, if it is smaller.
+    /// Accepts a failing candidate if it is smaller.
     fn consider(&mut self, candidate: Scenario, broke: Broke) {
         let candidate = ended(candidate, &broke);
         let size = Size::of(&candidate, &broke);
@@ -129,7 +129,7 @@ impl Shrink {
             .is_none_or(|without| play::run(&without, self.promise).is_some())
     }
 
-    /// The next scenario to be played.
+    /// Returns the next candidate.
     fn next(&mut self) -> Option<Scenario> {
         loop {
             let Some(edit) = self.edits.get(self.place) else {
@@ -159,12 +159,12 @@ impl Shrink {
         }
     }
 
-    /// Goes on with the next pass; after the last one the next round begins, if this one was worth it.
+    /// Advances to the next pass. After the last pass, starts another round if this round made progress.
     fn next_pass(&mut self) -> Option<()> {
         self.pass += 1;
         if self.pass == Pass::ALL.len() {
             if !std::mem::take(&mut self.is_smaller) {
-                // It stays at the end.
+                // Stay on the last pass.
                 self.pass -= 1;
                 return None;
             }
@@ -176,7 +176,7 @@ impl Shrink {
     }
 }
 
-/// The promise that the run breaks, and the run as a scenario, up to then.
+/// Returns the violated invariant, and the run up to the violation as a scenario.
 fn recorded(scenario: &Scenario, promise: Option<Promise>) -> Option<(Promise, Scenario)> {
     let mut world = World::of_scenario(scenario);
     world.forget_trace();
@@ -202,12 +202,12 @@ fn recorded(scenario: &Scenario, promise: Option<Promise>) -> Option<(Promise, S
     Some((broken, Scenario { heading, cluster, lines }))
 }
 
-/// Whether an action can change a run: no expectation does, nor a plan whose choices stand beside it.
+/// Whether an action can affect a run. Expectations and already expanded plans cannot.
 fn does_something(action: &Action) -> bool {
     !matches!(action, Action::Expect(_) | Action::Fault(Fault::Chaos(_)))
 }
 
-/// The scenario with its end soon after the violation, and without what comes later.
+/// Truncates the scenario shortly after the violation.
 fn ended(mut scenario: Scenario, broke: &Broke) -> Scenario {
     let ends_ns =
         if broke.is_at_end { broke.at_ns } else { broke.at_ns.next_multiple_of(END_GRAIN_NS) };

@@ -1,4 +1,4 @@
-//! Plays a scenario to see whether it breaks a promise, and what its loads do.
+//! Runs a candidate scenario to check for a violation, and to record what its workloads do.
 
 use std::ops::Range;
 
@@ -9,19 +9,19 @@ use crate::scenario::{Action, ClientAction, Line, LoadCommand, Node, Scenario, S
 use crate::trace::{Record, TraceEvent};
 use crate::world::World;
 
-/// How a run broke the promise.
+/// How a run violated the invariant.
 pub(super) struct Broke {
-    /// When it was found.
+    /// When the violation was detected.
     pub(super) at_ns: u64,
-    /// Whether it was found only by a look at the whole run.
+    /// Whether only the checks at the end of the run detected it.
     pub(super) is_at_end: bool,
-    /// Events up to then.
+    /// The number of events up to the violation.
     pub(super) events: u64,
-    /// Operations of clients up to then.
+    /// The number of client operations up to the violation.
     pub(super) operations: u64,
 }
 
-/// Plays the scenario until the promise is broken; `None` if it never is.
+/// Runs the scenario until it violates the invariant. Returns `None` if it never does.
 pub(super) fn run(scenario: &Scenario, promise: Promise) -> Option<Broke> {
     let mut world = World::of_scenario(scenario);
     world.forget_trace();
@@ -38,24 +38,24 @@ pub(super) fn run(scenario: &Scenario, promise: Promise) -> Option<Broke> {
     is_broken(&world).then_some(Broke { at_ns, is_at_end, events: world.event(), operations })
 }
 
-/// The scenario with no known bug switched on; `None` if it has none.
+/// Returns the scenario without its injected bugs, or `None` if it has none.
 pub(super) fn without_bugs(scenario: &Scenario) -> Option<Scenario> {
     let is_bug = |line: &Line| matches!(line.statement, Statement::At(_, Action::Bug(_)));
     let lines = scenario.lines.iter().filter(|line| !is_bug(line)).cloned().collect::<Vec<_>>();
     (lines.len() < scenario.lines.len()).then(|| Scenario { lines, ..scenario.clone() })
 }
 
-/// A load of a scenario and what it does.
+/// The recorded actions of one workload.
 pub(super) struct Sent {
-    /// Its place among the lines.
+    /// The index of the workload's line.
     pub(super) place: usize,
-    /// Lines that could stand in its place: client commands, and starts of servers by an operator.
+    /// Lines that could replace the workload: client commands, and server restarts by an operator.
     pub(super) lines: Vec<Line>,
     clients: Range<u32>,
     starts_servers: bool,
 }
 
-/// What each load of the scenario does.
+/// Records the actions of each workload in the scenario.
 pub(super) fn sent(scenario: &Scenario) -> Vec<Sent> {
     let mut first = CONSOLE + 1;
     let mut loads = Vec::new();

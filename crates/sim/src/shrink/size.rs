@@ -1,16 +1,16 @@
-//! How large a scenario is: what counts most comes first.
+//! Measures the size of a scenario. Fields are compared in order of importance.
 
 use super::play::Broke;
 use crate::scenario::{Action, ClusterSpec, Line, LoadCommand, SECOND_NS, Scenario, Statement};
 
-/// A load stands for many commands: it may become up to so many lines.
+/// A workload counts as this many lines, so that replacing it with commands can be an improvement.
 const LOAD_WEIGHT: u32 = 4;
 
-/// See the module's head. Ordered; only scenarios that differ in nothing but the seed are of the same size.
+/// A total order on scenarios. Two scenarios have equal sizes only if they differ in nothing but the seed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Size {
     text: Text,
-    /// How long the run takes, and what it costs, roughly: a change of times moves both a little.
+    /// The run's duration and cost are coarse, because any change of times moves both slightly.
     seconds: u64,
     operations: u32,
     ends_ns: u64,
@@ -18,13 +18,13 @@ pub(super) struct Size {
     lines: String,
 }
 
-/// What can be seen without a run.
+/// The part of the size that is known without running the scenario.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Text {
-    /// Its lines, loads as several.
+    /// The number of lines, with each workload counted as several.
     weight: u32,
     servers: u32,
-    /// Letters of the text, without times and ends of loads: those make a run smaller.
+    /// The length of the text, excluding times and workload limits, which make a run smaller.
     letters: usize,
 }
 
@@ -41,7 +41,7 @@ impl Size {
         }
     }
 
-    /// Whether a scenario can turn out to be smaller once it has run.
+    /// Whether the scenario could turn out smaller than this size once it has run.
     pub(super) fn may_be_above(&self, scenario: &Scenario) -> bool {
         Text::of(scenario) <= self.text && lines(scenario) != self.lines
     }
@@ -79,7 +79,7 @@ fn weight(statement: &Statement) -> u32 {
     }
 }
 
-/// The text without heading and seed.
+/// Returns the scenario's text without its heading and seed.
 fn lines(scenario: &Scenario) -> String {
     let mut scenario = scenario.clone();
     scenario.heading.clear();

@@ -1,4 +1,4 @@
-//! What differs between two moments: of servers, keys, disks, and of what clients know.
+//! Compares two worlds: their servers, keys, disks and client outcomes.
 
 use std::ops::Range;
 
@@ -11,25 +11,25 @@ use crate::scenario::Node;
 use crate::view::{Condition, Inside, NodeView, Query, ServerView, Viewer, Window, ZabPhase};
 use crate::world::World;
 
-/// Keys that are compared, in their order.
+/// The maximum number of keys compared, in key order.
 const KEYS_MAX: u32 = 5_000;
-/// Bytes of a file that are compared at a time …
+/// Files are compared in chunks of this size.
 const PIECE_BYTES: usize = 1 << 16;
-/// … and in all.
+/// The maximum number of bytes compared per file.
 const FILE_BYTES_MAX: u64 = 64 << 20;
 
-/// Something that is not the same.
+/// One difference between two worlds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Difference {
-    /// What it is about: `n1`, `key a`, `n1 member/snap/db`, `clients`.
+    /// What differs: `n1`, `key a`, `n1 member/snap/db` or `clients`.
     pub what: Phrase,
-    /// How it is at one moment; nothing if it is not there.
+    /// The value in the first world, or empty if it is absent.
     pub here: Phrase,
-    /// The same at the other one.
+    /// The value in the second world, or empty if it is absent.
     pub there: Phrase,
 }
 
-/// Everything that differs; nothing if the worlds are equal as far as one can see.
+/// Returns all visible differences between two worlds.
 pub fn compare(here: &World, there: &World) -> Vec<Difference> {
     let mut found = Vec::new();
     let mut differs = |what: Phrase, here: Phrase, there: Phrase| {
@@ -69,18 +69,18 @@ pub fn compare(here: &World, there: &World) -> Vec<Difference> {
     found
 }
 
-/// Says how large a file is, if it is there, and where it has other bytes than its counterpart.
+/// Describes a file's size, if it exists, and the range in which it differs from its counterpart.
 fn size(bytes: Option<u64>, changed: Option<Range<u64>>) -> Phrase {
     match (bytes, changed) {
         (None, _) => Phrase::new(),
         (Some(bytes), None) => say!("{bytes} bytes"),
         (Some(bytes), Some(Range { start, end })) => {
-            say!("{bytes} bytes; other bytes from {start} to {end}")
+            say!("{bytes} bytes; differs from {start} to {end}")
         }
     }
 }
 
-/// All servers in depth.
+/// Returns a detailed view of each server.
 fn servers(world: &World) -> Vec<ServerView> {
     let mut viewer = Viewer::new();
     let keys = Window { first: 0, rows: KEYS_MAX };
@@ -109,7 +109,7 @@ fn said(server: Option<&ServerView>) -> Phrase {
     say!("{role}, term {term}, log {last_index}, commit {commit}, revision {revision}")
 }
 
-/// The keys of the server that knows most, with their values.
+/// Returns the keys and values of the most up-to-date server.
 fn keys(servers: &[ServerView]) -> Map<&str, String> {
     let is_up = |server: &&ServerView| server.summary.condition == Condition::Up;
     let newest = servers.iter().filter(is_up).max_by_key(|server| server.summary.revision);
@@ -117,22 +117,22 @@ fn keys(servers: &[ServerView]) -> Map<&str, String> {
     values.into_iter().filter_map(|(key, value)| Some((key, value?.to_owned()))).collect()
 }
 
-/// The files of a server's disk, with how far they are written.
+/// Returns the files on a server's disk, each with its written length.
 fn files(server: Option<&ServerView>) -> Map<&String, u64> {
     let files = server.map_or(&[][..], |server| &server.disk.files);
     files.iter().map(|file| (&file.path, file.written_bytes)).collect()
 }
 
-/// From the first byte to the last one that differ.
+/// Returns the range from the first to the last differing byte.
 fn changed(here: &Disk, there: &Disk, path: &str, end: u64) -> Option<Range<u64>> {
     let (one, other) = (here.open(path).ok()?, there.open(path).ok()?);
     let mut range: Option<Range<u64>> = None;
     let mut offset = 0;
     while offset < end {
         let piece = |disk: &Disk, file| {
-            // What lies behind the end reads as zeros of both.
+            // Bytes past the end of a file compare as zeros.
             let mut bytes = vec![0; PIECE_BYTES];
-            // What cannot be read is as good as zeros here: the server will say so itself.
+            // Unreadable bytes compare as zeros. The server reports read errors itself.
             let _ = disk.read(file, offset, &mut bytes);
             bytes
         };

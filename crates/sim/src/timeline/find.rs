@@ -1,27 +1,27 @@
-//! Looking for a moment by what is known of it.
+//! Search targets for seeking to a point in a run.
 
 use crate::machine::Machine;
 use crate::world::World;
 
-/// What somebody looks for.
+/// A point in a run to seek to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Wanted {
     /// An event by its number.
     Event(u64),
-    /// The last moment until a virtual time.
+    /// The last event at or before a virtual time.
     Time(u64),
-    /// The first moment at which a server has a revision, or for ZooKeeper a transaction.
+    /// The first event at which a server has this revision, or for ZooKeeper this zxid.
     Revision(i64),
-    /// The first moment at which a server's log has an index.
+    /// The first event at which a server's log has this index.
     Index(u64),
-    /// A stop of the story, counted from 1.
+    /// A step of the story, counted from 1.
     Stop(usize),
-    /// The next event with these words in its mark, in lower case.
+    /// The next event whose mark contains this text, which must be in lower case.
     Words(String),
 }
 
 impl Wanted {
-    /// Reads `event 788`, `4.2s`, `revision 12`, `index 40`, `zxid 0x2f`; anything else is words.
+    /// Parses `event 788`, `4.2s`, `revision 12`, `index 40` or `zxid 0x2f`. Anything else is a text search.
     pub fn read(text: &str) -> Wanted {
         let text = text.trim().to_ascii_lowercase();
         let number = |rest: &str| {
@@ -38,7 +38,7 @@ impl Wanted {
         found.unwrap_or(Wanted::Words(text))
     }
 
-    /// Whether it is the newest moment of a run, or will be.
+    /// Whether the target is at or after the run's latest event.
     pub(super) fn is_newest_or_later(&self, newest: &World) -> bool {
         match self {
             Wanted::Event(event) => *event >= newest.event(),
@@ -48,7 +48,7 @@ impl Wanted {
         }
     }
 
-    /// Whether a world has not come to it yet. Of words only the marks know.
+    /// Whether the world has not reached the target yet. Text searches use the marks instead.
     pub fn is_ahead_of(&self, world: &World) -> bool {
         let progress = || world.machines().iter().map(Machine::progress);
         match self {

@@ -1,7 +1,7 @@
-//! The past of one run: some of its moments, and the marks of what happened.
+//! The history of one run: periodic checkpoints of the world, and marks for notable events.
 //!
-//! A world shares most of its memory with its clones, so some of them are kept, and any other moment is played from
-//! the nearest one before it. The recent ones stand close; the older they are, the farther apart.
+//! A world shares most of its memory with its clones, so checkpoints are cheap. Any other point in time is replayed
+//! from the nearest earlier checkpoint. Checkpoints get sparser with age.
 
 use std::sync::Arc;
 
@@ -11,33 +11,33 @@ use crate::check::Violation;
 use crate::trace::{Mark, MarkKind};
 use crate::world::World;
 
-/// Events from one kept moment to the next: what a browser plays in a tenth of a second.
+/// The number of events between checkpoints, which a browser replays in about 0.1 s.
 const SPACING: u64 = 2_048;
-/// Moments that are kept. With the spacing, a busy minute has them all.
+/// The maximum number of checkpoints. At this spacing, they cover one busy minute.
 pub const MOMENTS_MAX: usize = 60;
-/// The same of a world with much on its disks, however much that is.
+/// The minimum limit on checkpoints, however large the disks are.
 const MOMENTS_MIN: u64 = 12;
-/// Bytes on the disks of all kept moments together. They share most of them, but a large database that is written all over
-/// shares little.
+/// The budget for the disks of all checkpoints. They usually share most pages, but not for a large database with
+/// scattered writes.
 const DISK_BYTES_MAX: u64 = 1 << 30;
-/// Marks that are kept; the oldest go first.
+/// The maximum number of marks. The oldest are dropped first.
 const MARKS_MAX: usize = 2_000;
 
-/// See the module.
+/// The checkpoints and marks of one run.
 #[derive(Clone)]
 pub struct History {
-    /// By event; the first one stays.
+    /// The checkpoints, in event order. The first is never dropped.
     moments: Vec<Arc<World>>,
-    /// By event.
+    /// In event order.
     marks: Vec<Arc<Mark>>,
-    /// Broken promises that have their mark.
+    /// The number of violations that already have a mark.
     violations: usize,
-    /// Where the run was taken up again, if it did not begin here.
+    /// The event at which the run was resumed, if it was.
     resumed: u64,
 }
 
 impl History {
-    /// Begins the history of a run with this world, which may have been resumed at a later event.
+    /// Starts a history with this world. The run may have been resumed at a later event.
     pub(super) fn new(first: &World, resumed: u64) -> History {
         let moments = vec![Arc::new(first.clone())];
         History { moments, marks: Vec::new(), violations: 0, resumed }
@@ -55,7 +55,7 @@ impl History {
         self.resumed
     }
 
-    /// The run went on.
+    /// Records the latest events of the run.
     pub(super) fn note(&mut self, world: &mut World) {
         let marks = world.take_marks();
         self.insert(marks);
@@ -63,7 +63,7 @@ impl History {
         self.keep(world);
     }
 
-    /// The run of before a resume went on.
+    /// Records replayed events from before the resume.
     pub(super) fn note_recalled(&mut self, world: &mut World) {
         let marks = world.take_marks();
         self.insert(marks);
@@ -80,7 +80,7 @@ impl History {
     fn insert(&mut self, marks: Vec<Mark>) {
         for mark in marks {
             let place = self.marks.partition_point(|other| other.event <= mark.event);
-            // What was done stands for what it did at once.
+            // An action's mark also covers its immediate effects.
             match place.checked_sub(1).map(|last| &mut self.marks[last]) {
                 Some(last) if last.event == mark.event && last.kind == MarkKind::Act => {
                     *last = Arc::new(Mark { kind: mark.kind, ..Mark::clone(last) });
@@ -92,7 +92,7 @@ impl History {
         self.marks.drain(..surplus);
     }
 
-    /// Keeps a moment if none is near.
+    /// Adds a checkpoint unless there is one nearby.
     pub(super) fn keep(&mut self, world: &World) {
         let event = world.event();
         let place = self.moments.partition_point(|moment| moment.event() <= event);
@@ -106,7 +106,7 @@ impl History {
         }
     }
 
-    /// Lets go of the moment that is missed least: its neighbours are close for its age.
+    /// Drops the least useful checkpoint, whose neighbors are closest relative to its age.
     fn thin(&mut self) {
         let newest = self.moments.last().map_or(0, |moment| moment.event());
         let cost = |place: usize| {
@@ -118,13 +118,13 @@ impl History {
         self.moments.remove(least.expect("there are more than two"));
     }
 
-    /// The last kept moment that lies before something; the first one if none does.
+    /// Returns the last checkpoint for which `is_before` is true, or else the first checkpoint.
     pub(super) fn last(&self, is_before: impl Fn(&World) -> bool) -> &Arc<World> {
         let place = self.moments.partition_point(|moment| is_before(moment));
         &self.moments[place.saturating_sub(1)]
     }
 
-    /// Forgets what lies after a moment of the run.
+    /// Discards the history after this world's event.
     pub(super) fn cut(&mut self, last: &World) {
         self.moments.retain(|moment| moment.event() <= last.event());
         self.marks.retain(|mark| mark.event <= last.event());
@@ -132,7 +132,7 @@ impl History {
     }
 }
 
-/// How many moments of such a world are kept.
+/// Returns the limit on checkpoints for a world of this size.
 fn moments_max(world: &World) -> usize {
     let bytes: u64 = world.machines().iter().map(|machine| machine.disk.used_bytes()).sum();
     let most = (DISK_BYTES_MAX / bytes.max(1)).max(MOMENTS_MIN);
@@ -145,6 +145,6 @@ fn mark_of(violation: &Violation) -> Mark {
         at_ns: violation.virtual_ns,
         kind: MarkKind::Violation,
         node: violation.nodes.first().copied(),
-        text: say!("breaks {}: {}", violation.promise.id(), violation.detail),
+        text: say!("violates {}: {}", violation.promise.id(), violation.detail),
     }
 }

@@ -1,10 +1,10 @@
-//! A run that can be looked at at any of its moments, and that goes on otherwise from there.
+//! Time travel: shows a run at any point in time, and branches from there.
 //!
-//! A moment is an event number. A branch is one run: its newest world, which goes on, and its [`History`]. While an
-//! earlier moment is shown, [`Timeline::step`] does again what happened then, up to the newest one; whoever acts
-//! there begins a branch, and the run that was stays as it is.
+//! A point in time is an event number. A branch is one run, consisting of its latest world and its [`History`]. While
+//! an earlier point is shown, [`Timeline::step`] replays the recorded events up to the latest event. An action at an
+//! earlier point starts a new branch and leaves the original run unchanged.
 //!
-//! Nothing of this is part of a run: the same scenario has the same fingerprint with and without a timeline.
+//! A timeline does not affect the run: a scenario has the same fingerprint with and without it.
 
 mod beside;
 mod compare;
@@ -24,50 +24,50 @@ use crate::scenario::{Scenario, Statement};
 pub use crate::trace::{Mark, MarkKind};
 use crate::world::World;
 
-/// What the first branch is called until somebody gives it another name.
+/// The default name of the first branch.
 pub const MAIN: &str = "main";
 
-/// One run.
+/// One run in a timeline.
 #[derive(Clone)]
 pub struct Branch {
-    /// Its own for as long as the timeline lives.
+    /// An ID that is unique for the lifetime of the timeline.
     pub id: u32,
-    /// What the visitor calls it.
+    /// The name shown to the user.
     pub name: String,
-    /// The moment at which it left another one.
+    /// The event at which the branch diverged from another branch.
     pub began: Option<u64>,
-    /// The event up to which it was played, and its time: a branch that was kept as lines begins at 0 again.
+    /// The furthest event reached, and its time. A branch restored from its scenario restarts at event 0.
     pub left_at: (u64, u64),
     newest: World,
     history: History,
 }
 
-/// A branch as it is kept: its lines say everything.
+/// The stored form of a branch. Its scenario fully determines it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptBranch {
-    /// What the visitor calls it.
+    /// The name shown to the user.
     pub name: String,
-    /// The moment at which it left another one.
+    /// The event at which the branch diverged from another branch.
     pub began: Option<u64>,
     /// The run as a scenario.
     pub lines: String,
-    /// How far it was played: the event and its time.
+    /// The furthest event reached, and its time.
     pub left_at: (u64, u64),
 }
 
-/// See the module.
+/// The branches of a run, and the point in time that is shown.
 pub struct Timeline {
     branches: Vec<Branch>,
     on: usize,
     next_id: u32,
-    /// The moment that is looked at, if it is not the newest one.
+    /// The displayed world, if it is not the latest.
     earlier: Option<World>,
-    /// The run of before the world was resumed, played again from its actions.
+    /// The replay of the run from before the world was resumed.
     recalled: Option<World>,
 }
 
 impl Timeline {
-    /// A timeline that begins with this world, and before it as far as the world knows its actions.
+    /// Creates a timeline for this world. It extends into the past if the world has its earlier actions.
     pub fn new(mut world: World) -> Timeline {
         world.begin_timeline();
         let mut recalled = None;
@@ -87,41 +87,41 @@ impl Timeline {
         timeline
     }
 
-    // ---- what there is ----
+    // ---- accessors ----
 
-    /// The newest moment of the branch: what a store keeps.
+    /// Returns the branch's latest world, which is the world that gets saved.
     pub fn newest(&self) -> &World {
         &self.branch().newest
     }
 
-    /// The same, for the store that follows its disks.
+    /// Returns the latest world, so that the store can collect its disk changes.
     pub fn newest_mut(&mut self) -> &mut World {
         &mut self.branches[self.on].newest
     }
 
-    /// The moment that is looked at.
+    /// Returns the displayed world.
     pub fn shown(&self) -> &World {
         self.earlier.as_ref().unwrap_or(self.newest())
     }
 
-    /// Whether that is an earlier one.
+    /// Whether the displayed world is earlier than the latest.
     pub fn is_earlier(&self) -> bool {
         self.earlier.is_some()
     }
 
-    /// All branches, in the order in which they began.
+    /// Returns all branches in creation order.
     pub fn branches(&self) -> &[Branch] {
         &self.branches
     }
 
-    /// The one that is looked at.
+    /// Returns the current branch.
     pub fn branch(&self) -> &Branch {
         &self.branches[self.on]
     }
 
     // ---- time ----
 
-    /// The next event after the moment that is looked at: it happens, or happens again.
+    /// Runs or replays the next event after the displayed world.
     pub fn step(&mut self) -> Option<u64> {
         let Branch { newest, history, .. } = &mut self.branches[self.on];
         let Some(world) = &mut self.earlier else {
@@ -137,8 +137,8 @@ impl Timeline {
         event
     }
 
-    /// Looks at a moment from which [`Timeline::step`] leads to the wanted one, the nearest that is there. Gives what
-    /// to wait for on the way, or nothing if there was no such moment.
+    /// Jumps to the nearest checkpoint from which [`Timeline::step`] reaches the target. Returns the target to step to,
+    /// or `None` if there is no such point.
     pub fn look_for(&mut self, wanted: Wanted) -> Option<Wanted> {
         let Branch { newest, history, .. } = &self.branches[self.on];
         let wanted = if let Wanted::Words(words) = &wanted {
@@ -162,13 +162,13 @@ impl Timeline {
         Some(wanted)
     }
 
-    /// Looks at the newest moment.
+    /// Shows the latest world.
     pub fn look_at_newest(&mut self) {
         self.earlier = None;
     }
 
-    /// Plays on with the run of before the world was resumed, so that its moments and marks are at hand; whether
-    /// there is more of it.
+    /// Continues replaying the run from before the resume, to rebuild its checkpoints and marks. Returns whether more
+    /// remains.
     pub fn recall(&mut self) -> bool {
         let branch = self.branches.iter_mut().find(|branch| branch.id == 0);
         let (Some(world), Some(Branch { history, .. })) = (&mut self.recalled, branch) else {
@@ -182,15 +182,15 @@ impl Timeline {
         !is_over
     }
 
-    /// Whether there is more of that.
+    /// Whether the replay from before the resume is unfinished.
     pub fn is_recalling(&self) -> bool {
         self.recalled.is_some()
     }
 
     // ---- acting ----
 
-    /// Does something at the moment that is looked at. If that is an earlier one and something was done, a branch
-    /// begins there.
+    /// Applies `act` to the displayed world. If that world is in the past and an action was performed, a new branch
+    /// starts there.
     pub fn act<T>(&mut self, act: impl FnOnce(&mut World) -> T) -> T {
         let Some(earlier) = &self.earlier else { return act(self.newest_mut()) };
         let mut world = earlier.clone();
@@ -216,7 +216,7 @@ impl Timeline {
         self.branches.push(Branch { id, name, began, left_at, newest, history });
     }
 
-    /// The branches beside the one that is looked at, to keep them. Not those whose beginning nobody knows.
+    /// Returns the other branches for saving. Skips branches whose actions are not known from the start.
     pub fn kept(&self) -> Vec<KeptBranch> {
         let on = self.branch().id;
         let others = self.branches.iter().filter(|one| one.id != on && one.newest.remembers_all());
@@ -229,7 +229,7 @@ impl Timeline {
         others.map(kept).collect()
     }
 
-    /// Brings back what was kept, as far as it still reads.
+    /// Restores saved branches, skipping those that no longer parse.
     pub fn bring_back(&mut self, kept: Vec<KeptBranch>) {
         for KeptBranch { name, began, lines, left_at } in kept {
             let Ok(scenario) = Scenario::parse(&lines) else { continue };
@@ -241,8 +241,8 @@ impl Timeline {
         }
     }
 
-    /// What differs between the moment that is looked at and the same event of another branch, or its newest one if that
-    /// is earlier.
+    /// Compares the displayed world with another branch at the same event, or at that branch's latest event if it is
+    /// earlier.
     pub fn compare(&self, id: u32) -> Option<(u64, Vec<Difference>)> {
         let branch = self.branches.iter().find(|branch| branch.id == id)?;
         let there = branch.history.last(|world| world.event() <= self.shown().event());
@@ -253,7 +253,7 @@ impl Timeline {
         Some((there.event(), compare(self.shown(), &there)))
     }
 
-    /// Looks at the newest moment of another branch, if there is such a one.
+    /// Switches to the latest world of another branch. Returns false if there is no such branch.
     pub fn switch(&mut self, id: u32) -> bool {
         let place = self.branches.iter().position(|branch| branch.id == id);
         if let Some(place) = place {
@@ -262,19 +262,19 @@ impl Timeline {
         place.is_some()
     }
 
-    /// Says again what the branch that is looked at is called, and where it began.
+    /// Restores the current branch's name and starting event.
     pub fn call(&mut self, name: String, began: Option<u64>) {
         let branch = &mut self.branches[self.on];
         (branch.name, branch.began) = (name, began);
     }
 
-    /// Gives a branch another name, if there is such a one.
+    /// Renames a branch. Returns false if there is no such branch.
     pub fn rename(&mut self, id: u32, name: String) -> bool {
         let branch = self.branches.iter_mut().find(|branch| branch.id == id);
         branch.map(|branch| branch.name = name).is_some()
     }
 
-    /// Forgets a branch; the one that is looked at stays.
+    /// Deletes a branch. The current branch cannot be deleted.
     pub fn delete(&mut self, id: u32) -> bool {
         let (on, branches) = (self.branch().id, self.branches.len());
         self.branches.retain(|branch| branch.id != id || id == on);
@@ -283,7 +283,7 @@ impl Timeline {
     }
 }
 
-/// The next event after this one whose mark has the words; the first of all if none comes later.
+/// Returns the next event after `event` whose mark contains the text, wrapping around to the start.
 fn mark_with(marks: &[Arc<Mark>], words: &str, event: u64) -> Option<u64> {
     let has_words = |mark: &&Arc<Mark>| mark.says(words);
     let mut found = marks.iter().filter(has_words).map(|mark| mark.event);
@@ -292,28 +292,28 @@ fn mark_with(marks: &[Arc<Mark>], words: &str, event: u64) -> Option<u64> {
 }
 
 impl Branch {
-    /// Its newest moment.
+    /// Returns the branch's latest world.
     pub fn newest(&self) -> &World {
         &self.newest
     }
 
-    /// How far it was ever played: the event and its time.
+    /// Returns the furthest event reached, and its time.
     pub fn reached(&self) -> (u64, u64) {
         self.left_at.max((self.newest.event(), self.newest.now_ns()))
     }
 
-    /// Actions that it consists of, those that wait for their time among them.
+    /// Returns the number of actions, including scheduled actions.
     pub fn actions(&self) -> usize {
         let lines = self.newest.recorded().lines;
         lines.iter().filter(|line| matches!(line.statement, Statement::At(..))).count()
     }
 
-    /// What happened in it, oldest first.
+    /// Returns the branch's marks, oldest first.
     pub fn marks(&self) -> &[Arc<Mark>] {
         self.history.marks()
     }
 
-    /// The first moment that can be looked at.
+    /// Returns the earliest world that can be shown.
     pub fn first(&self) -> &World {
         self.history.first()
     }

@@ -1,4 +1,4 @@
-//! Marks: what happened in a run that people want to go back to.
+//! Marks: notable events in a run, which users can jump to on the timeline.
 
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
@@ -6,31 +6,31 @@ use serde::{Deserialize, Serialize};
 use super::{Record, TraceEvent};
 use crate::scenario::{Action, Fault, Node};
 
-/// One of them.
+/// A notable event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mark {
-    /// The moment.
+    /// The event number.
     pub event: u64,
-    /// Its virtual time.
+    /// The event's virtual time.
     pub at_ns: u64,
-    /// Its kind.
+    /// The kind of event.
     pub kind: MarkKind,
-    /// The server that it is about.
+    /// The server involved, if any.
     pub node: Option<Node>,
-    /// In words, without the server.
+    /// A description, without the server's name.
     pub text: Phrase,
 }
 
-/// What happened.
+/// The kinds of notable events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MarkKind {
-    /// Somebody acted: the visitor, a line of the scenario, a plan.
+    /// An action by the user, a scenario line or a fault plan.
     Act,
-    /// A server leads, or serves alone.
+    /// A server became leader, or a standalone server began serving.
     Leader,
-    /// A server lost its power or ended.
+    /// A server lost power or exited.
     Crash,
-    /// It came back.
+    /// A server restarted.
     Start,
     /// The network was cut.
     Cut,
@@ -38,12 +38,12 @@ pub enum MarkKind {
     Compaction,
     /// A snapshot was taken or installed.
     Snapshot,
-    /// A promise was broken.
+    /// An invariant was violated.
     Violation,
 }
 
 impl MarkKind {
-    /// As scripts read it.
+    /// Returns the name that scripts see.
     pub fn name(self) -> &'static str {
         match self {
             MarkKind::Act => "act",
@@ -59,7 +59,7 @@ impl MarkKind {
 }
 
 impl Mark {
-    /// The mark of what happened, if it is worth one.
+    /// Returns the mark for a record, if the record is notable.
     pub(crate) fn of(record: &Record) -> Option<Mark> {
         let kind = kind(&record.what)?;
         let (node, text) = if let TraceEvent::Acted(action) = &record.what {
@@ -70,7 +70,7 @@ impl Mark {
         Some(Mark { event: record.event, at_ns: record.at_ns, kind, node, text })
     }
 
-    /// Whether it has these words, which are in lower case.
+    /// Whether the mark contains this text, which must be in lower case.
     pub(crate) fn says(&self, words: &str) -> bool {
         let node = self.node.map_or_else(String::new, |node| format!("{node} "));
         format!("{node}{}", self.text).to_ascii_lowercase().contains(words)

@@ -1,9 +1,9 @@
-//! What happened, as data, and the fingerprint over it.
+//! The trace of a run, and its fingerprint.
 //!
-//! Every event of a run is one or more [`Record`]s. The fingerprint is a chain: each record's
-//! postcard form, with event number and time, is hashed by xxh3 with the hash so far as seed. It
-//! covers every record of the run from its beginning; the records themselves are kept only as
-//! far back as [`RECORDS_KEPT`], and not at all where nobody looks at them.
+//! Each event produces one or more [`Record`]s. The fingerprint is a hash chain: xxh3 hashes each record's postcard
+//! encoding, including its event number and time, with the previous hash as the seed. The fingerprint covers every
+//! record since the start of the run. Only the latest [`RECORDS_KEPT`] records are stored, and none if the caller does
+//! not need them.
 
 mod mark;
 
@@ -24,17 +24,17 @@ use crate::scenario::{Action, Node};
 
 const CHUNK_RECORDS: usize = 512;
 const CHUNKS_KEPT: usize = 64;
-/// Records that are worth a line to people are kept for longer than others: this many.
+/// The number of notable records kept for the event log. They outlive ordinary records.
 const NOTABLE_KEPT: usize = 64;
 /// At least this many of the latest records are kept.
 pub const RECORDS_KEPT: usize = CHUNK_RECORDS * (CHUNKS_KEPT - 1);
 
-/// Something that happened.
+/// One entry in the trace.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Record {
-    /// The event that it belongs to.
+    /// The number of the event that produced the record.
     pub event: u64,
-    /// Its virtual time.
+    /// The event's virtual time.
     pub at_ns: u64,
     /// What happened.
     pub what: TraceEvent,
@@ -49,99 +49,99 @@ pub enum TraceEvent {
     Booted(Node, u32),
     /// A server's clock ticked.
     Ticked(Node),
-    /// A server told something.
+    /// A server reported an event.
     Told(Node, ServerEvent),
-    /// A server issued a sync that ends at this time.
+    /// A server issued an fsync that completes at this time.
     SyncIssued(Node, Ticket, u64),
-    /// A sync is complete.
+    /// An fsync completed.
     Synced(Node, Ticket),
-    /// A message left, with the time at which it arrives.
+    /// A message was sent.
     Sent {
-        /// Its flight.
+        /// The message number.
         flight: u64,
         /// Sender.
         from: Node,
         /// Receiver.
         to: Node,
-        /// What it says.
+        /// The payload.
         message: Message,
-        /// When it arrives.
+        /// The scheduled arrival time.
         arrives_ns: u64,
     },
     /// A message arrived.
     Delivered {
-        /// Its flight.
+        /// The message number.
         flight: u64,
         /// Sender.
         from: Node,
         /// Receiver.
         to: Node,
     },
-    /// A message was lost, on sending (no flight) or on arrival.
+    /// A message was lost, when it was sent or on arrival.
     Lost {
-        /// Its flight; 0 when it never left.
+        /// The message number, or 0 if it was never sent.
         flight: u64,
         /// Sender.
         from: Node,
         /// Receiver.
         to: Node,
-        /// Why.
+        /// Why the message was lost.
         reason: LossReason,
     },
-    /// A transport noticed that a peer does not answer.
+    /// A transport detected that a peer is unreachable.
     Unreachable(Node, Node),
     /// A client sent a request.
     Requested {
         /// Request id.
         request: u64,
-        /// The operation's first request, if this one tries it again.
+        /// The operation's first request, if this request is a retry.
         retry_of: Option<u64>,
-        /// Client.
+        /// The client number.
         client: u32,
-        /// The server it goes to.
+        /// The destination server.
         node: Node,
-        /// What is asked.
+        /// The command in the request.
         command: Arc<Command>,
     },
-    /// A request arrived at a server that runs.
+    /// A request arrived at a running server.
     Received(Node, u64),
     /// A server replied.
     Replied(Node, u64),
-    /// A client knows how its request ended, as far as it ever will.
+    /// A request ended for its client.
     Ended {
         /// Request id.
         request: u64,
-        /// How.
+        /// The outcome, as far as the client can tell.
         outcome: Outcome,
         /// The revision in the reply.
         revision: Option<i64>,
     },
-    /// The power of a machine went: so many un-synced things survived, so many are lost.
+    /// A machine lost power.
     PowerCut {
         /// The machine.
         node: Node,
-        /// Un-synced things that survived.
+        /// The number of unsynced writes that survived.
         survived: u64,
-        /// Un-synced things that are gone.
+        /// The number of unsynced writes that were lost.
         lost: u64,
     },
-    /// A bit on a disk was turned over, if the file was there.
+    /// A bit flip was attempted on a disk.
     Flipped {
-        /// Whose disk.
+        /// The affected machine.
         node: Node,
-        /// Whether there was such a byte.
+        /// Whether the byte existed.
         ok: bool,
     },
-    /// A process died by itself.
+    /// A process exited on its own.
     Died(Node, String),
-    /// An expectation was judged, of those that are not about promises or watches.
+    /// An expectation was evaluated. Expectations about invariants or watches are not traced.
     Judged {
-        /// Its number.
+        /// The expectation's index.
         expectation: u64,
         /// Whether it was true.
         ok: bool,
     },
-    /// A watcher asks a server to watch, on a new stream.
+    /// A watcher opened a new stream to a server.
     WatchOpened {
         /// The watcher.
         watcher: u64,
@@ -149,31 +149,31 @@ pub enum TraceEvent {
         stream: u64,
         /// The server.
         node: Node,
-        /// The first revision that it wants; 0 for whatever comes next.
+        /// The start revision, or 0 to start at the next change.
         from_revision: i64,
     },
-    /// A client heard something on a watch stream.
+    /// A client received a response on a watch stream.
     WatchHeard {
         /// The stream.
         stream: u64,
-        /// What.
+        /// The server's response.
         answer: Arc<WatchAnswer>,
     },
-    /// A watch stream broke off.
+    /// A watch stream was disconnected.
     WatchBroken {
         /// The watcher.
         watcher: u64,
     },
-    /// A sector or page of a disk was touched by hand or by plan, if it was there.
+    /// A fault targeted a sector or page on a disk.
     DiskTouched {
-        /// Whose disk.
+        /// The affected machine.
         node: Node,
-        /// Whether there was such a place.
+        /// Whether the sector or page existed.
         ok: bool,
     },
 }
 
-/// Collects a record's postcard form; of the flavours that keep a buffer, the quick one.
+/// Collects a record's postcard encoding. This is the fastest postcard flavor that reuses a buffer.
 struct Bytes(Vec<u8>);
 
 impl Flavor for Bytes {
@@ -197,24 +197,24 @@ impl Flavor for Bytes {
     }
 }
 
-/// The recent records, and the fingerprint over all.
+/// The recent records, and the fingerprint over all records.
 #[derive(Clone, Debug)]
 pub struct Trace {
     fingerprint: u64,
     chunks: VecDeque<Arc<Vec<Record>>>,
     notable: VecDeque<Arc<Record>>,
-    /// For a timeline that has not taken them yet.
+    /// Marks that the timeline has not collected yet.
     marks: Vec<Mark>,
     buffer: Vec<u8>,
     keeps: Keeps,
 }
 
-/// What is kept beside the fingerprint.
+/// What the trace stores besides the fingerprint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Keeps {
     /// The latest records.
     Records,
-    /// Those for people, and marks.
+    /// Only notable records and marks.
     Marks,
     Nothing,
 }
@@ -231,14 +231,14 @@ impl Trace {
         }
     }
 
-    /// Keeps no record from now on; the fingerprint is the same.
+    /// Stops storing records. The fingerprint is unaffected.
     pub(crate) fn forget(&mut self) {
         self.keeps = Keeps::Nothing;
         self.chunks.clear();
         self.notable.clear();
     }
 
-    /// Keeps the records for people alone from now on, and marks until they are taken.
+    /// Stores only notable records from now on, and marks until they are collected.
     pub(crate) fn keep_marks(&mut self) {
         self.keeps = Keeps::Marks;
         self.chunks.clear();
@@ -296,22 +296,22 @@ impl Trace {
         xxh3_64_with_seed(&self.buffer, self.fingerprint)
     }
 
-    /// The chain over every record so far.
+    /// Returns the hash chain over all records so far.
     pub fn fingerprint(&self) -> u64 {
         self.fingerprint
     }
 
-    /// The records that are kept, newest first.
+    /// Returns the stored records, newest first.
     pub fn latest(&self) -> impl Iterator<Item = &Record> {
         self.chunks.iter().rev().flat_map(|chunk| chunk.iter().rev())
     }
 
-    /// The latest records that are worth a line to people, oldest first.
+    /// Returns the latest notable records, oldest first.
     pub fn notable(&self) -> impl ExactSizeIterator<Item = &Record> {
         self.notable.iter().map(Arc::as_ref)
     }
 
-    /// The records of one event, in order, as far as they are kept.
+    /// Returns the stored records of one event, in order.
     pub fn of_event(&self, event: u64) -> Vec<&Record> {
         let mut records: Vec<&Record> = self
             .latest()

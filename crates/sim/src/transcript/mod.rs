@@ -1,4 +1,4 @@
-//! A run as text: who leads when, what breaks, what clients are answered, and what came of it.
+//! Renders a run as text: elections, faults, client responses and results.
 //!
 //! ```text
 //!   391ms   n2 is elected leader in term 2
@@ -8,12 +8,12 @@
 //!   4s      n2 loses power; 2 disk writes had not been synced
 //! ```
 //!
-//! A [`Transcript`] looks at a world after each event and keeps what people want to read; [`Transcript::lines`]
-//! prints it. `quorarium run` and the tests that keep the text of each scenario's run share it.
+//! A [`Transcript`] inspects the world after each event and keeps the notable parts, and [`Transcript::lines`] prints
+//! them. `quorarium run` and the golden tests both use it.
 //!
-//! The text stays short however long the run is. Routine work of servers and operations of loads are left out. A fault,
-//! compaction or snapshot that comes again and again is printed three times, and then counted. So is each step of a
-//! retry loop, until the next fault or repair.
+//! The text stays short for any length of run. It omits routine server work and workload operations. A recurring fault,
+//! compaction or snapshot is printed three times and then only counted. The same applies to each step of a retry loop,
+//! until the next fault or repair.
 
 mod text;
 
@@ -30,66 +30,66 @@ use crate::world::{Delivery, World};
 
 pub use text::remarks;
 
-/// Events of one kind that are printed; later ones are counted.
+/// The number of events of one kind that are printed. Later events are only counted.
 const SHOWN: usize = 3;
 
-/// See the module's head.
+/// The notable events of a run.
 #[derive(Default)]
 pub struct Transcript {
     entries: Vec<Entry>,
-    /// The newest operation that is among them.
+    /// The latest operation that is already in the transcript.
     last_answer: Option<Arc<Ended>>,
-    /// What the console watches, by the streams that carry the responses.
+    /// The console's watches, by stream.
     watches: Map<u64, Watch>,
     /// The entries of each step of a retry loop since the last fault or repair, by server and retry key.
     retries: Map<(Node, String), Vec<usize>>,
 }
 
-/// Something that happened.
+/// One event in a transcript.
 #[derive(Debug)]
 pub struct Entry {
     /// Virtual time.
     pub at_ns: u64,
     /// What happened.
     pub what: What,
-    /// How often it happened, if later ones are counted here.
+    /// The number of occurrences, if this entry counts later repetitions.
     pub times: u64,
 }
 
 /// What happened.
 #[derive(Debug)]
 pub enum What {
-    /// An operation of the console or of a program ended.
+    /// An operation from the console or an external client ended.
     Answered(Arc<Ended>),
-    /// A watch of one of them received a response.
+    /// A watch from the console or an external client received a response.
     Received {
-        /// The command to which it belongs.
+        /// The command that started the watch.
         command: String,
         /// The response.
         answer: Arc<WatchAnswer>,
     },
     /// A server exited with this message.
     Exited(Node, String),
-    /// A server wrote warnings of one kind to its log, this one first.
+    /// A server logged warnings of one kind. This is the first.
     Warned(Node, Warning),
-    /// Somebody acted, or a server did something.
+    /// An action ran, or a server did something notable.
     Happened {
         /// The server.
         node: Option<Node>,
-        /// In words.
+        /// A description, without the server's name.
         text: String,
-        /// Its kind, if it is counted after a while.
+        /// The kind of event, if repetitions are counted instead of printed.
         counted: Option<&'static str>,
     },
 }
 
 impl Transcript {
-    /// Everything so far, by time.
+    /// Returns all entries in time order.
     pub fn entries(&self) -> &[Entry] {
         &self.entries
     }
 
-    /// Takes what came with the world's last event.
+    /// Records the world's last event.
     pub fn take(&mut self, world: &World) {
         for record in world.trace().of_event(world.event()) {
             self.take_record(world, record);
@@ -98,7 +98,7 @@ impl Transcript {
         self.take_deliveries(world);
     }
 
-    /// What programs were answered, and what their watches received.
+    /// Records the responses and watch events delivered to external clients.
     fn take_deliveries(&mut self, world: &World) {
         for delivery in world.deliveries() {
             match delivery {
@@ -138,7 +138,7 @@ impl Transcript {
                 None if is_routine(event) || self.count_retry(*node, event) => {}
                 None => self.happen(record),
             },
-            // Clients find out one by one that a server is gone, and a cluster begins with starts.
+            // Skip noise: each client noticing that a server is gone, and the initial startups.
             TraceEvent::Ended { .. } | TraceEvent::WatchBroken { .. } => {}
             TraceEvent::Booted(_, 1) if at_ns == 0 => {}
             _ => self.happen(record),
@@ -213,12 +213,12 @@ impl Transcript {
     }
 }
 
-/// Whether it is part of a server's usual work, and nothing to go back to.
+/// Whether the event is routine server work that has no mark.
 fn is_routine(event: &ServerEvent) -> bool {
     event.mark().is_none() && event.words().is_none_or(|(tone, _)| tone == Tone::Plain)
 }
 
-/// The kind of what is counted after a while: faults, compactions, snapshots.
+/// Returns the kind of a repeatable event: a fault, a compaction or a snapshot.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the rest is printed each time")]
 fn counted(what: &TraceEvent) -> Option<&'static str> {
     match what {

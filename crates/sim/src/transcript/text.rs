@@ -1,4 +1,4 @@
-//! The lines of a transcript.
+//! Formats a transcript as lines of text.
 
 use ordered::sort_by_key;
 use phrase::Phrase;
@@ -14,10 +14,10 @@ use crate::scenario::{
 };
 use crate::world::{World, program_of};
 
-/// Characters of a binary value that are printed.
+/// The maximum number of characters printed for a binary value.
 const BINARY_CHARS_MAX: usize = 200;
 
-/// What a scenario has said up to a time, each with its time.
+/// Returns the scenario's remarks up to a time, each with the time at which it was shown.
 pub fn remarks<'a>(
     scenario: &'a Scenario,
     world: &World,
@@ -31,7 +31,7 @@ pub fn remarks<'a>(
 }
 
 impl Transcript {
-    /// Prints the run of a scenario that has come to its end: its figures, what happened by time, what was expected.
+    /// Formats a finished run: its summary, its events in time order, and its expectations.
     pub fn lines(&self, scenario: &Scenario, world: &World, until_ns: u64) -> Vec<String> {
         let entries = self.entries.iter().enumerate();
         let entries = entries.map(|(place, entry)| (entry.at_ns, self.entry(place, entry)));
@@ -51,7 +51,8 @@ impl Transcript {
         lines
     }
 
-    /// Nothing for an exit with the same message as one before: a server may be started again and again.
+    /// Formats one entry. A repeated exit with the same message gives no lines, because a server may be in a crash
+    /// loop.
     fn entry(&self, place: usize, entry: &Entry) -> Vec<String> {
         match &entry.what {
             What::Answered(ended) => answered(ended),
@@ -79,7 +80,7 @@ impl Transcript {
     }
 }
 
-/// Puts the time, to the millisecond, before the first of some lines, and the others below it.
+/// Prefixes the first line with the time in whole milliseconds, and indents the other lines.
 fn timed(at_ns: u64, texts: Vec<String>) -> impl Iterator<Item = String> {
     let time = print_time(at_ns / MILLISECOND_NS * MILLISECOND_NS);
     texts.into_iter().enumerate().map(move |(place, text)| match place {
@@ -104,26 +105,26 @@ fn figures(world: &World) -> Vec<String> {
     ];
     lines.extend(
         last_error_of_load(world)
-            .map(|error| format!("    the last operation of a load failed: {error}")),
+            .map(|error| format!("    the last workload operation failed: {error}")),
     );
     lines.push(promises(world));
     lines.extend(reasons(world));
     let names = |faults: &FaultNames| faults.iter().collect::<Vec<_>>().join(", ");
     if !world.faults_drawn().is_empty() {
-        lines.push(format!("  faults in play: {}", names(world.faults_drawn())));
-        lines.push(format!("  faults that did something: {}", names(&world.faults_fired())));
+        lines.push(format!("  faults injected: {}", names(world.faults_drawn())));
+        lines.push(format!("  faults that took effect: {}", names(&world.faults_fired())));
     }
     lines
 }
 
-/// Operations of loads are not listed, so a load that ends with a refusal would give no reason.
+/// Returns the error of the last workload operation, if it failed. Workload operations are not listed otherwise.
 fn last_error_of_load(world: &World) -> Option<Phrase> {
     let is_load = |client: u32| client != CONSOLE && program_of(client).is_none();
     let last = world.clients().ended().rfind(|ended| is_load(ended.operation.client))?;
     console::answer_of(last).error.filter(|_| last.outcome == Outcome::Failed)
 }
 
-/// Counts the promises that were kept, and names the others: a promise that is unknown was never put to the test.
+/// Counts the invariants that hold, and lists those that are violated or unknown.
 fn promises(world: &World) -> String {
     let checks = world.checks();
     let (mut kept, mut broken, mut unknown) = (0, String::new(), String::new());
@@ -137,10 +138,10 @@ fn promises(world: &World) -> String {
     let of = |what: &str, ids: String| {
         if ids.is_empty() { String::new() } else { format!("; {what}:{ids}") }
     };
-    format!("  promises: {kept} kept{}{}", of("broken", broken), of("unknown", unknown))
+    format!("  invariants: {kept} hold{}{}", of("violated", broken), of("unknown", unknown))
 }
 
-/// Why invariants are unknown: one line for each reason. The last line stands for all that the run did not exercise.
+/// Explains why invariants are unknown, one line per reason. The last line covers all that the run did not exercise.
 fn reasons(world: &World) -> Vec<String> {
     let (checks, found) = (world.checks(), world.checks().found());
     let mut groups: Vec<(String, &Phrase)> = Vec::new();
@@ -156,7 +157,7 @@ fn reasons(world: &World) -> Vec<String> {
         let State::Unknown { why } = found.state(promise) else { return None };
         found.undecided_ones().all(|(other, _)| other != promise).then_some(why)
     });
-    let which = if lines.is_empty() { "unknown" } else { "the other unknown ones" };
+    let which = if lines.is_empty() { "unknown" } else { "other unknown invariants" };
     lines.extend(unexercised.map(|why| format!("    {which}: {why}")));
     lines
 }
@@ -173,8 +174,8 @@ fn answered(ended: &Ended) -> Vec<String> {
 
 /// Returns a command and the lines of its output, with binary data shortened.
 ///
-/// The output does not mark where a value ends, and a binary value may contain line breaks. So consecutive binary lines
-/// count as one value.
+/// The output does not mark where a value ends, and a binary value may contain line breaks. Consecutive binary lines
+/// therefore count as one value.
 fn exchange(command: &str, output: &str) -> Vec<String> {
     let is_binary = |line: &str| {
         line.contains(|one: char| {
@@ -182,7 +183,7 @@ fn exchange(command: &str, output: &str) -> Vec<String> {
         })
     };
     let words: Vec<&str> = command.split(' ').collect();
-    // A `call` has its message in base64.
+    // A `call` contains its message in base64.
     let mut lines = vec![if words.contains(&"call") {
         words.into_iter().map(shortened).collect::<Vec<_>>().join(" ")
     } else {
@@ -218,7 +219,7 @@ fn received(command: &str, answer: &WatchAnswer) -> Vec<String> {
     lines
 }
 
-/// What the scenario says, as a comment; nothing for what it says on the way to the next stop.
+/// Formats a remark as a comment. `meanwhile` remarks are omitted.
 fn remark(remark: &Remark) -> Option<String> {
     Some(match remark {
         Remark::Note(text) => format!("# {text}"),

@@ -1,4 +1,4 @@
-//! Making pictures of the world.
+//! Builds views of the world.
 
 use files::report::Piece;
 
@@ -23,19 +23,19 @@ const LOG_LINES_SHOWN: usize = 40;
 const WATCHERS_SHOWN: usize = 64;
 const EVENTS_SHOWN: usize = 16;
 
-/// Makes pictures; keeps decoded log records from one to the next.
+/// Builds views, and caches decoded log records between them.
 #[derive(Clone, Debug, Default)]
 pub struct Viewer {
     caches: Caches,
 }
 
 impl Viewer {
-    /// A viewer that has seen nothing.
+    /// Creates a viewer with an empty cache.
     pub fn new() -> Viewer {
         Viewer::default()
     }
 
-    /// One picture.
+    /// Builds the view that the query asks for.
     pub fn view(&mut self, world: &World, query: &Query) -> View {
         let cluster = cluster(world);
         let node = query.node.filter(|node| (1..=world.spec().nodes).contains(&node.0));
@@ -48,7 +48,7 @@ impl Viewer {
         View { cluster, logs, sides: Vec::new(), server, trail, whole_trail: None }
     }
 
-    /// Outlines a run.
+    /// Builds the summary of a comparison run.
     pub fn side(&mut self, world: &World, branch: Option<String>) -> SideView {
         let operations = world.operations();
         let is_broken = |promise: &PromiseView| matches!(promise.state, State::Broken { .. });
@@ -91,7 +91,7 @@ impl Viewer {
         None
     }
 
-    /// Outlines all logs. Who votes is known to the server that has applied most.
+    /// Summarizes all logs. The list of voters comes from the server with the highest applied index.
     fn logs(&mut self, world: &World) -> Vec<LogView> {
         let Some(outline) = world.spec().engine.engine().log else { return Vec::new() };
         let voters = voters(world);
@@ -115,7 +115,7 @@ fn voters(world: &World) -> Vec<Node> {
     world.machines().iter().filter(is_voter).map(Machine::node).collect()
 }
 
-/// All servers and what travels between them.
+/// Builds the view of all servers and in-flight messages.
 pub fn cluster(world: &World) -> ClusterView {
     let groups = world.network().groups();
     ClusterView {
@@ -188,9 +188,9 @@ fn node(world: &World, node: Node) -> NodeView {
     view
 }
 
-/// Between servers, then between clients and servers, each oldest first.
+/// Returns the peer messages, then the client messages, each oldest first.
 fn messages(world: &World) -> Vec<MessageView> {
-    // Of what waits on a connection only the first is shown, and nothing that waits for a server that does not run.
+    // Show only the first segment that waits on a connection, and none that waits for a stopped server.
     let mut stalled = Vec::new();
     let is_shown = |(_, flight): &(u64, &Flight)| {
         let Some(segment) =
@@ -236,12 +236,13 @@ fn losses(world: &World) -> Vec<LossView> {
     world.network().losses().map(loss).collect()
 }
 
-/// A message that is held is shown half-way.
+/// Returns a fake arrival time that places a held message halfway along its link.
 fn held_until(world: &World, flight: &Flight) -> u64 {
     world.now_ns() + (world.now_ns() - flight.sent_ns) + 1
 }
 
-/// Ids of clients' messages lie above those of flights: request times two, plus one for replies.
+/// The first ID for client messages, above all peer message numbers. The offset is twice the request ID, plus one for a
+/// response.
 const CLIENT_MESSAGES: u64 = 1 << 62;
 
 fn travelling(clients: &Clients, operation: &Operation) -> Option<MessageView> {

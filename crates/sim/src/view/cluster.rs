@@ -1,4 +1,4 @@
-//! The stage: servers, messages in flight, clients, the recent past.
+//! The cluster view: servers, in-flight messages, clients and recent events.
 
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
@@ -11,87 +11,87 @@ use crate::engine::Tone;
 use crate::machine::{Role, Timer};
 use crate::scenario::{Condition as Awaited, Expected, Look, Node};
 
-/// The cluster at one moment.
+/// The cluster at one point in time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterView {
     /// Virtual time.
     pub now_ns: u64,
-    /// Events that have happened.
+    /// The number of events so far.
     pub event: u64,
     /// The run's fingerprint up to here.
     pub fingerprint: u64,
-    /// Length of a server's tick.
+    /// The tick interval.
     pub tick_ns: u64,
-    /// In the order of their numbers.
+    /// The servers, ordered by number.
     pub nodes: Vec<NodeView>,
     /// The names of the injected bugs.
     pub bugs: Vec<String>,
-    /// Who leads with the highest term, of those that are up.
+    /// The running leader with the highest term.
     pub leader: Option<Node>,
-    /// The groups that hear each other; one group when the network is whole.
+    /// The groups of connected servers. There is one group unless the network is partitioned.
     pub groups: Vec<Vec<Node>>,
-    /// The members that have a vote; empty unless the network is partitioned.
+    /// The voting members. Empty unless the network is partitioned.
     pub voters: Vec<Node>,
     /// Loss and delay rules as scenario lines.
     pub network_rules: Vec<String>,
-    /// In flight, oldest first.
+    /// The in-flight messages, oldest first.
     pub messages: Vec<MessageView>,
-    /// The last ones that were lost, oldest first.
+    /// Recently lost messages, oldest first.
     pub losses: Vec<LossView>,
-    /// Clients.
+    /// The clients and their operations.
     pub clients: ClientsView,
-    /// What the scenario tells of this moment.
+    /// The story's text for this point in time.
     pub narration: Option<NarrationView>,
-    /// The recent past, newest last.
+    /// Recent events, newest last.
     pub log: Vec<LogLine>,
     /// Every `expect` so far.
     pub expectations: Vec<ExpectationView>,
-    /// Every promise, in the order of their table.
+    /// Every invariant, in table order.
     pub promises: Vec<PromiseView>,
-    /// What broke promises, in the order in which it was found.
+    /// The invariant violations, in the order in which they were found.
     pub violations: Vec<Violation>,
 }
 
-/// What the scenario says of a moment.
+/// A story's text for one point in time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NarrationView {
     /// The scenario's title.
     pub title: String,
-    /// What it says here.
+    /// The text of the current step.
     pub text: String,
-    /// The number of this stop, from 1; 0 for what the scenario says of itself.
+    /// The step number, from 1, or 0 for the story's introduction.
     pub number: u32,
-    /// How many stops there are. At the last one the story is over.
+    /// The number of steps. The story ends at the last step.
     pub of: u32,
-    /// What to watch on the way to the next stop.
+    /// The text to show on the way to the next step.
     pub meanwhile: String,
-    /// Where it can be seen.
+    /// The panel to highlight.
     pub look: Option<LookView>,
-    /// What can be answered to the question that it ends with, until one of these was.
+    /// The choices for the step's question, until the user has answered.
     pub answers: Vec<String>,
     /// The position of the right answer, if the question has one.
     pub right: Option<usize>,
-    /// What became of the question before it.
+    /// The result of the previous step's question.
     pub guess: Option<GuessView>,
 }
 
-/// A place in the page.
+/// A location in the web app.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LookView {
-    /// The panel, by its name in the page's markup.
+    /// The panel's name in the web app's markup.
     pub panel: String,
-    /// Whose.
+    /// The server that the panel shows.
     pub node: Node,
-    /// The entry or transaction, if it is about one.
+    /// The log entry or transaction to highlight, if any.
     pub index: Option<u64>,
-    /// The servers whose log must have that entry at this stop.
+    /// The servers whose log must have that entry at this step.
     pub holders: Vec<Node>,
-    /// The first key that the stop waits for.
+    /// The first key that the step waits for.
     pub key: Option<String>,
 }
 
 impl LookView {
-    /// Adds what the conditions of the stop name, so that the page highlights what was checked.
+    /// Adds the servers and key from the step's conditions, so that the web app highlights what was checked.
     #[expect(clippy::wildcard_enum_match_arm, reason = "other conditions name no entry or key")]
     pub(crate) fn of(look: &Look, when: &[Awaited]) -> LookView {
         let Look { panel, node, index } = look.clone();
@@ -111,113 +111,113 @@ impl LookView {
     }
 }
 
-/// A prediction, and what is right.
+/// The user's prediction and the correct answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuessView {
-    /// The visitor's answer.
+    /// The user's answer.
     pub said: String,
-    /// The right one.
+    /// The correct answer.
     pub right: String,
 }
 
-/// How a promise of the cluster stands.
+/// The status of one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PromiseView {
-    /// `R1`.
+    /// The ID, such as `R1`.
     pub id: String,
-    /// The promise.
+    /// The invariant as one sentence.
     pub says: Phrase,
-    /// Kept, broken, or unknown and why.
+    /// Whether it holds, is violated or is unknown.
     pub state: State,
 }
 
-/// One server on the stage.
+/// One server in the cluster view.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeView {
-    /// Its number.
+    /// The server number.
     pub node: Node,
-    /// `n1`.
+    /// The name, such as `n1`.
     pub name: String,
-    /// Its member id.
+    /// The member ID.
     pub id: u64,
-    /// Whether it runs.
+    /// Whether the server is running.
     pub condition: Condition,
-    /// Its part in raft; of a server that does not run, the last one.
+    /// The Raft role, or the last role if the server is not running.
     pub role: Role,
-    /// It is a learner: it follows, and has no vote until it is promoted.
+    /// Whether it is a learner, which has no vote until it is promoted.
     pub is_learner: bool,
-    /// How far a member of an ensemble has come since its last election.
+    /// The phase that an ensemble member has reached since its last election.
     pub phase: Option<ZabPhase>,
     /// Raft term, or `currentEpoch`.
     pub term: u64,
-    /// Whom it takes for the leader.
+    /// The leader, as far as this server knows.
     pub leader: Option<Node>,
-    /// Whom it voted for in this term.
+    /// The candidate that it voted for in this term.
     pub vote: Option<Node>,
-    /// Last index of its raft log.
+    /// The index of the last Raft log entry.
     pub last_index: u64,
     /// Raft commit index.
     pub commit: u64,
     /// Raft applied index.
     pub applied: u64,
-    /// Revision of its key-value store.
+    /// The current store revision.
     pub revision: i64,
-    /// Ticks since it heard from a leader, of how many it waits.
+    /// The election timer, which contact with a leader resets.
     pub election: Timer,
-    /// Ticks since its last heartbeat (leaders).
+    /// The heartbeat timer of a leader.
     pub heartbeat: Timer,
-    /// When its clock ticks next; 0 when it does not run.
+    /// The time of the next tick, or 0 if the server is not running.
     pub next_tick_ns: u64,
-    /// Syncs that it waits for.
+    /// The number of pending fsyncs.
     pub syncs: u32,
-    /// Times that it was started.
+    /// The number of startups.
     pub boots: u32,
 }
 
-/// Whether a server runs.
+/// The state of a server's process.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Condition {
-    /// It runs and reads its disk.
+    /// The server is reading its disk at startup.
     Booting,
-    /// It runs.
+    /// The server is running.
     #[default]
     Up,
-    /// It has no power.
+    /// The machine is off.
     Down,
-    /// It stopped by itself.
+    /// The process has exited.
     Failed {
-        /// The message that it died with.
+        /// The exit message.
         reason: String,
     },
 }
 
-/// Where a message comes from or goes to.
+/// The source or destination of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Endpoint {
     /// A server.
     Node(Node),
-    /// A client: 0 is the console, loads count from 1.
+    /// A simulated client. 0 is the console, and workload clients are numbered from 1.
     Client(u32),
-    /// A connection of a program, by its place in [`ClientsView::programs`].
+    /// An external client's connection, as an index into [`ClientsView::programs`].
     Program(u32),
 }
 
-/// What a message is about, for its colour and shape.
+/// The class of a message, which determines its color and shape.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MessageClass {
     /// Votes and pre-votes.
     Vote,
-    /// Entries.
+    /// Appends.
     Append,
-    /// Answers to entries.
+    /// Responses to appends.
     AppendResponse,
     /// A snapshot, for a follower whose entries are gone from the leader's log.
     Snapshot,
-    /// Heartbeats and their answers.
+    /// Heartbeats and their responses.
     Heartbeat,
-    /// Proposals on their way to the leader.
+    /// Proposals forwarded to the leader.
     Proposal,
-    /// Reads that ask the leader where the log stands.
+    /// Read index requests and responses.
     Read,
     /// A client's request.
     Request,
@@ -230,40 +230,40 @@ pub enum MessageClass {
 /// A message in flight.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageView {
-    /// Unique in a run.
+    /// An ID that is unique within a run.
     pub id: u64,
     /// Sender.
     pub from: Endpoint,
     /// Receiver.
     pub to: Endpoint,
-    /// What it is about.
+    /// The message class.
     pub class: MessageClass,
-    /// Whether it answers another one.
+    /// Whether the message is a response.
     pub is_response: bool,
-    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    /// The key in the table of upstream functions (`www/sources.txt`), or empty.
     pub source: String,
-    /// `MsgApp`, or the client's verb.
+    /// The message type, such as `MsgApp`, or the client's verb.
     pub kind: String,
     /// Raft term; 0 for clients.
     pub term: u64,
-    /// What it says, in a few words.
+    /// A short summary of the content.
     pub label: Phrase,
-    /// Its letter and what is written next to it on the stage, if its class does not say enough.
+    /// A letter and a caption to draw, if the class is not specific enough.
     pub sign: Option<(char, Phrase)>,
-    /// When it left.
+    /// The send time.
     pub sent_ns: u64,
-    /// When it arrives, if nothing stops it.
+    /// The scheduled arrival time.
     pub arrives_ns: u64,
-    /// It waits until somebody lets it go.
+    /// Whether the message is held until it is released.
     pub is_held: bool,
 }
 
 /// A message that did not arrive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LossView {
-    /// When.
+    /// When the message was lost.
     pub at_ns: u64,
-    /// Its [`MessageView::id`]; 0 if it never left.
+    /// The [`MessageView::id`], or 0 if the message was never sent.
     pub id: u64,
     /// Sender.
     pub from: Node,
@@ -271,49 +271,49 @@ pub struct LossView {
     pub to: Node,
 }
 
-/// Clients and what they wait for.
+/// The clients and their operations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClientsView {
-    /// Operations without an answer so far, oldest first; at most 64.
+    /// Up to 64 pending operations, oldest first.
     pub pending: Vec<OperationView>,
-    /// The last ones that ended, newest last; at most 32.
+    /// Up to 32 recently completed operations, newest last.
     pub ended: Vec<OperationView>,
-    /// Operations under way.
+    /// The number of pending operations.
     pub in_flight: u64,
-    /// Operations that were acknowledged.
+    /// The number of acknowledged operations.
     pub acknowledged: u64,
-    /// Operations that certainly did not happen.
+    /// The number of operations that definitely had no effect.
     pub failed: u64,
-    /// Operations that may have happened.
+    /// The number of operations with an unknown outcome.
     pub unknown: u64,
-    /// The first connections of programs.
+    /// The first few connections of external clients.
     pub programs: Vec<ProgramView>,
-    /// The first leases.
+    /// The first few leases.
     pub leases: Vec<LeaseView>,
-    /// Loads that run.
+    /// The running workloads.
     pub loads: Vec<LoadView>,
-    /// Watches of the console and of loads, oldest first; at most 64.
+    /// Up to 64 watches of the console and workloads, oldest first.
     pub watchers: Vec<WatcherView>,
 }
 
-/// A watch of a client.
+/// One watch of one client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatcherView {
-    /// Its number, unique in a run.
+    /// The watcher number, unique within a run.
     pub watcher: u64,
-    /// Whose: 0 is the console.
+    /// The client number. 0 is the console.
     pub client: u32,
-    /// The server that it is connected to, or tries.
+    /// The server that the watcher is connected or connecting to.
     pub node: Node,
     /// Whether it is connected.
     pub connected: bool,
     /// What it watches, as a scenario command.
     pub command: String,
-    /// The next revision that it wants to hear of.
+    /// The revision at which the watch would resume.
     pub next_revision: i64,
-    /// Events so far.
+    /// The number of events received.
     pub events: u64,
-    /// The last of them as etcdctl prints them, oldest first; at most 16.
+    /// Up to 16 recent events as etcdctl prints them, oldest first.
     pub latest: Vec<String>,
     /// Why it ended.
     pub ended: Option<Phrase>,
@@ -324,56 +324,56 @@ pub struct WatcherView {
 pub struct OperationView {
     /// Request id.
     pub id: u64,
-    /// Whose: 0 is the console.
+    /// The client number. 0 is the console.
     pub client: u32,
-    /// The server that it went to.
+    /// The destination server.
     pub node: Node,
-    /// What was asked, as a scenario command.
+    /// The request, as a scenario command.
     pub command: String,
     /// When it began.
     pub started_ns: u64,
-    /// When it ended, and how.
+    /// The end time and the outcome, once the operation has ended.
     pub ended: Option<(u64, Outcome)>,
-    /// The revision that the reply carried.
+    /// The revision in the response.
     pub revision: Option<i64>,
 }
 
-/// A load that runs.
+/// A running workload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoadView {
-    /// Its client number.
+    /// The workload's client number.
     pub client: u32,
-    /// As a scenario command.
+    /// The workload, as a scenario command.
     pub command: String,
-    /// Operations begun.
+    /// The number of operations started.
     pub begun: u64,
 }
 
-/// A line about the recent past.
+/// One line in the event log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogLine {
-    /// The event.
+    /// The event number.
     pub event: u64,
-    /// Its time.
+    /// The event's virtual time.
     pub at_ns: u64,
-    /// The server that it is about.
+    /// The server involved, if any.
     pub node: Option<Node>,
-    /// What it means.
+    /// The tone, which determines the line's color.
     pub tone: Tone,
-    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    /// The key in the table of upstream functions (`www/sources.txt`), or empty.
     pub source: String,
-    /// In words.
+    /// The description.
     pub text: Phrase,
 }
 
-/// An `expect` and what came of it.
+/// An `expect` and its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExpectationView {
-    /// Its line in the scenario, from 1; 0 when it was typed.
+    /// The scenario line number, from 1, or 0 for a console command.
     pub line: u32,
-    /// As a scenario command.
+    /// The workload, as a scenario command.
     pub text: String,
-    /// `None` while it may still become true.
+    /// Whether it passed, or `None` while it is pending.
     pub ok: Option<bool>,
     /// What was found instead, or when it became true.
     pub detail: Phrase,

@@ -1,19 +1,20 @@
-//! The data directory as one picture: what the log's segments have, the snapshots that they name, the database.
+//! An overview of a data directory: the records in each WAL segment, the snapshots that they refer to, and the
+//! database.
 
 use serde::{Deserialize, Serialize};
 
-/// A record in the picture of its segment.
+/// A record, drawn as a tick in its segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TickView {
-    /// Its offset.
+    /// The offset in the segment.
     pub offset: u64,
-    /// What it is.
+    /// The record type.
     pub kind: TickKind,
-    /// Whether it survives a power cut now.
+    /// Whether the record would survive a power cut now.
     pub synced: bool,
 }
 
-/// Records that look different.
+/// The record types that are drawn differently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TickKind {
     /// An entry.
@@ -24,55 +25,54 @@ pub enum TickKind {
     Other,
 }
 
-/// What lies beside the segments.
+/// The files other than WAL segments.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DirectoryView {
-    /// Snapshots that the log names.
+    /// The snapshots that the WAL refers to.
     pub snapshots: Vec<SnapshotMark>,
-    /// Length of the file that becomes the next segment.
+    /// The size of the preallocated file that becomes the next segment.
     pub prepared_bytes: Option<u64>,
-    /// The database.
+    /// The database pages.
     pub pages: Option<PagesView>,
 }
 
-/// A record that names a snapshot.
+/// A WAL record that refers to a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotMark {
-    /// Sequence number of its segment.
+    /// The sequence number of the record's segment.
     pub segment: u64,
-    /// Its offset.
+    /// The offset in the segment.
     pub offset: u64,
     /// The last entry that the snapshot covers.
     pub index: u64,
-    /// Whether the `.snap` file is there.
+    /// Whether the `.snap` file exists.
     pub has_file: bool,
 }
 
-/// The pages of a database, as a start would find them.
+/// The pages of a database, as a starting server would read them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PagesView {
-    /// How many there are.
+    /// The number of pages.
     pub total: u64,
-    /// So many stand for one cell.
+    /// The number of pages per cell.
     pub per_cell: u64,
-    /// In the order of the file: what it is for, and the number of its first page among those that continue no
-    /// other one.
+    /// The cells in file order. Each has its use, and the ordinal of its first page, not counting overflow pages.
     pub cells: Vec<(PageUse, u64)>,
-    /// How many pages there are of each use, in the order of the uses.
+    /// The number of pages for each [`PageUse`], in declaration order.
     pub counts: [u64; 5],
 }
 
 /// What a page is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum PageUse {
-    /// One of the two that everything begins with, or a list of free pages.
+    /// A meta page or a freelist page.
     Meta,
-    /// It leads to others.
+    /// A branch page.
     Branch,
-    /// It has revisions of keys.
+    /// A leaf page with key revisions.
     Revisions,
-    /// It has something else: leases, members, the consistent index.
+    /// A leaf page with other data: leases, members or the consistent index.
     Other,
-    /// Nothing leads to it.
+    /// An unreachable page.
     Free,
 }

@@ -1,34 +1,34 @@
-//! The protocol of a ZooKeeper ensemble as a few tables.
+//! The protocol state of a ZooKeeper ensemble, as a few tables.
 //!
-//! The tables are ready to be drawn, since every visitor loads the page, and only those of an ensemble load the program that
-//! fills them. Cells contain names, numbers and terms alone; titles and sentences are the page's.
+//! The tables are ready to draw. Every user downloads the web app, but only users of an ensemble download the worker
+//! that fills the tables. Cells contain only names, numbers and protocol terms; the web app adds titles and sentences.
 
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use crate::engine::Tone;
 
-/// The phases that a member of an ensemble passes after each election, in their order.
+/// The phases that an ensemble member goes through after each election, in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ZabPhase {
-    /// It votes.
+    /// The member votes in a leader election.
     Election,
     /// Leader and learners agree on an epoch.
     Discovery,
     /// Learners get the leader's history.
     Synchronization,
-    /// It serves clients.
+    /// The member serves clients.
     Broadcast,
 }
 
-/// A table, and what follows from it.
+/// A table with explanatory remarks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sheet {
-    /// What it shows.
+    /// What the table shows.
     pub kind: SheetKind,
-    /// The first cell of a row names it.
+    /// The rows. The first cell of each row is its label.
     pub rows: Vec<Vec<(Tone, Phrase)>>,
-    /// Sentences below it, each with the names and numbers in it.
+    /// The remarks below the table, each with its arguments.
     pub remarks: Vec<(Remark, Vec<Phrase>)>,
     /// For [`SheetKind::Logs`], the zxid of each column after the first.
     pub zxids: Vec<u64>,
@@ -37,18 +37,19 @@ pub struct Sheet {
 /// What a table shows, and its columns after the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SheetKind {
-    /// A row for each server, a column for each phase: whom it votes for, its epoch, how it was synchronised, and its last
-    /// applied transaction. The phase that it is in is undecided, those that it has passed are agreed.
+    /// One row per server and one column per phase: its vote, its epoch, how it was synchronized, and its last applied
+    /// transaction. The current phase has the tone `Undecided`, and completed phases have `Agreed`.
     Phases,
-    /// While there is a leader: a row for each voter that elected it, with the epoch, zxid and id of its initial vote. The
-    /// winner is agreed, and the field that made another vote lose is broken.
+    /// Shown while there is a leader. One row per voter that elected it, with the epoch, zxid and ID of its initial
+    /// vote. The winner has the tone `Agreed`, and the field that made another vote lose has `Broken`.
     LastElection,
-    /// While there is none: the same columns for each running voter. Only the remarks predict the winner.
+    /// Shown while there is no leader, with the same columns for each running voter. Only the remarks predict the
+    /// winner.
     NextElection,
-    /// A row for each server, with the counters of the newest transactions in any log. Committed ones are agreed, the
-    /// others undecided, and broken if the leader's history does not have them.
+    /// One row per server, with the counters of the newest transactions in any log. The tone is `Agreed` if a
+    /// transaction is committed, `Broken` if the leader's history lacks it, and `Undecided` otherwise.
     Logs,
-    /// A row for each learner of the leader: its phase, how it was synchronised, and its last `ACK`.
+    /// One row per learner of the leader: its phase, how it was synchronized, and its last `ACK`.
     Learners,
     /// A row for each proposal that waits for a quorum: what it does, and who has acknowledged it.
     Proposals,
@@ -56,58 +57,58 @@ pub enum SheetKind {
     Configuration,
 }
 
-/// A sentence about a table. Each says which values it has, in their order.
+/// A sentence that explains a table. Each variant lists its arguments in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Remark {
-    /// Server, round, its vote, and who has cast the same one.
+    /// The server, the round, its vote, and the servers that cast the same vote.
     Votes,
     /// An observer that looks for the leader.
     Listens,
     /// Server, its `acceptedEpoch` and its `currentEpoch`.
     Discovers,
-    /// A leader that waits for a quorum to have its history.
+    /// A leader that waits for a quorum to synchronize.
     Synchronizes,
-    /// Learner and its last zxid: it was up to date.
+    /// A learner that was up to date, and its last zxid.
     DiffOfNothing,
-    /// Learner, its last zxid, and the number of transactions that come from the leader's memory.
+    /// A learner, its last zxid, and the number of transactions sent from the leader's memory.
     DiffFromMemory,
-    /// The same from the leader's disk.
+    /// Like `DiffFromMemory`, but the transactions come from the leader's disk.
     DiffFromDisk,
-    /// Learner and its last zxid, which is not in the leader's history.
+    /// A learner and its last zxid, which is not in the leader's history.
     Trunc,
-    /// The same, where the leader's next transaction has another epoch.
+    /// Like `Trunc`, but the leader's next transaction has another epoch.
     SnapAcrossEpochs,
-    /// Learner and its last zxid: it was too far behind.
+    /// A learner that was too far behind, and its last zxid.
     SnapIsSmaller,
-    /// Learner and its last zxid, which the leader's log does not have.
+    /// A learner and its last zxid, which is not in the leader's log.
     SnapOfUnknown,
-    /// Winner and runner-up of the last election: the epoch decided.
+    /// The winner and runner-up of the last election, which the epoch decided.
     WonByEpoch,
-    /// The same: the zxid decided.
+    /// Like `WonByEpoch`, but the zxid decided.
     WonByZxid,
-    /// The same: the id decided.
+    /// Like `WonByEpoch`, but the server ID decided.
     WonById,
-    /// A leader that a reconfiguration named.
+    /// A leader that a reconfiguration designated.
     Designated,
     /// An injected bug leaves the epochs out of the comparison.
     IgnoresEpochs,
-    /// The best and the second best vote for the next election: the epoch decides.
+    /// The best and second-best votes for the next election, which the epoch decides.
     LaterEpoch,
-    /// The same: the zxid decides.
+    /// Like `LaterEpoch`, but the zxid decides.
     LaterZxid,
-    /// The same: the id decides.
+    /// Like `LaterEpoch`, but the server ID decides.
     HigherId,
-    /// The number of voters that run and reach each other, and of all voters: they are no quorum.
+    /// The number of running, connected voters, which is less than a quorum, and the total number of voters.
     NoQuorum,
-    /// Voters that are not compared, since the others do not reach them.
+    /// The voters that are not compared because they are unreachable.
     CutOff,
-    /// What the cells of the logs mean.
+    /// The legend for the table of logs.
     Logs,
     /// The last zxid in any log that was committed, but is not in the leader's history.
     Lost,
     /// All logs are empty.
     NoTransaction,
-    /// No server leads.
+    /// There is no leader.
     NoLeader,
     /// The leader, which has no learner.
     NoLearner,
@@ -115,8 +116,8 @@ pub enum Remark {
     NoProposal,
     /// The leader, and the number of its outstanding proposals.
     Outstanding,
-    /// Server, version of its configuration, size of a quorum, number of voters.
+    /// The server, its configuration version, the quorum size, and the number of voters.
     Quorum,
-    /// The version of a configuration that is proposed.
+    /// The version of a proposed configuration.
     Reconfigures,
 }

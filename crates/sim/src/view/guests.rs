@@ -1,4 +1,4 @@
-//! What is on the stage besides servers and loads: connections of programs, and leases.
+//! The parts of the cluster view that show external clients' connections and leases.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,32 +7,32 @@ use crate::machine::Leased;
 use crate::scenario::{MILLISECOND_NS, Node, PROGRAMS_MAX};
 use crate::world::World;
 
-/// Connections that are shown, and leases.
+/// The maximum number of connections shown, and of leases shown.
 const SHOWN: usize = 8;
 
-/// A connection of a program.
+/// An external client's connection.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProgramView {
-    /// Its number in the recording.
+    /// The client number in the recording.
     pub number: u32,
-    /// Its server.
+    /// The server that the client is connected to.
     pub node: Node,
-    /// Whether it is a stream on which the program listens.
+    /// Whether the connection is a stream.
     pub is_stream: bool,
-    /// Its newest request, if that was recent.
+    /// The latest request, if it was recent.
     pub request: Option<String>,
 }
 
-/// A lease as the leader has it.
+/// A lease, as seen by the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaseView {
-    /// Its id.
+    /// The lease ID.
     pub id: i64,
-    /// Milliseconds that are left …
+    /// The remaining time in milliseconds.
     pub left_ms: u64,
-    /// … of its time to live.
+    /// The granted TTL in milliseconds.
     pub ttl_ms: u64,
-    /// The first of its keys, and their number.
+    /// The first attached key, and the number of attached keys.
     pub keys: (String, u64),
 }
 

@@ -1,36 +1,36 @@
-//! Keys × revisions, the compaction that walks over them, and the database that they are in.
+//! The MVCC history view: a grid of keys and revisions, compaction progress, and database usage.
 
 use serde::{Deserialize, Serialize};
 
-/// The revisions of the keys that a picture has.
+/// The revisions of the displayed keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryView {
-    /// The revision at which a compaction is considered, or was done; 0 for none.
+    /// The revision of the previewed or completed compaction, or 0 for none.
     pub at: i64,
-    /// Revisions that changed one of the keys, ascending.
+    /// The revisions that changed a displayed key, in ascending order.
     pub columns: Vec<i64>,
-    /// Whether there are earlier ones.
+    /// Whether there are earlier revisions.
     pub has_earlier: bool,
-    /// A row for each key, in the same order.
+    /// One row per displayed key, in the order of the key list.
     pub rows: Vec<KeyHistory>,
-    /// The compaction that runs, or the last one.
+    /// The running or most recent compaction.
     pub compaction: Option<CompactionView>,
-    /// The database's file.
+    /// The space used by the database file.
     pub room: RoomView,
 }
 
 /// One key: etcd's `keyIndex`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyHistory {
-    /// Those in the columns, ascending.
+    /// The key's changes within the displayed columns, in ascending order.
     pub changes: Vec<ChangeView>,
-    /// How many lives it had, this one included.
+    /// The number of generations, including the current generation.
     pub generations: u64,
-    /// The revision at or below the compaction's that stays.
+    /// The revision at or below the compact revision that compaction keeps.
     pub stays: Option<i64>,
-    /// How many go.
+    /// The number of revisions that compaction removes.
     pub goes: u64,
-    /// Whether the revision that stays is a tombstone.
+    /// Whether the kept revision is a tombstone.
     pub keeps_tombstone: bool,
     /// The position in `generations` that `doCompact` picks.
     pub generation: u64,
@@ -45,66 +45,66 @@ pub struct ChangeView {
     pub revision: i64,
     /// It deletes the key, which ends a generation.
     pub is_tombstone: bool,
-    /// What the compaction does to it.
+    /// What the compaction does to this revision.
     pub fate: Fate,
 }
 
 /// What a compaction does to a revision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fate {
-    /// Nothing: it is newer.
+    /// Kept, because it is newer than the compact revision.
     Later,
-    /// A reader at the compaction's revision needs it.
+    /// Kept, because a read at the compact revision needs it.
     Stays,
-    /// It was overwritten before.
+    /// Removed, because it was superseded by then.
     Goes,
-    /// The index has lost it, the database's file not yet.
+    /// Removed from the index, but still in the database file.
     Deleted,
 }
 
-/// A compaction.
+/// The progress of a compaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompactionView {
-    /// The lowest revision that can be read from then on.
+    /// The lowest revision that stays readable.
     pub revision: i64,
-    /// How far it has come.
+    /// The current phase.
     pub stage: CompactionStage,
-    /// How many wait for it.
+    /// The number of compactions queued behind it.
     pub waiting: u64,
-    /// Revisions at or below that one which stay.
+    /// The number of kept revisions at or below the compact revision.
     pub kept: u64,
-    /// Batches of deletions so far.
+    /// The number of deletion batches so far.
     pub batches: u32,
-    /// Revisions that they deleted.
+    /// The number of revisions deleted so far.
     pub deleted: u64,
-    /// Bytes of the database that were in use before.
+    /// The database bytes in use before the compaction.
     pub in_use_before: u64,
 }
 
-/// What a compaction does.
+/// The phases of a compaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CompactionStage {
-    /// It waits.
+    /// Waiting to start.
     Queued,
-    /// It walks over the index.
+    /// Compacting the in-memory index.
     Index,
-    /// It deletes revisions from the database, and has come to this one.
+    /// Deleting revisions from the database. Holds the revision reached so far.
     Backend(i64),
-    /// It is complete.
+    /// Complete.
     Finished,
 }
 
-/// The room that a database takes.
+/// The space that a database uses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoomView {
-    /// All its pages.
+    /// The total size of all pages.
     pub size_bytes: u64,
-    /// Those that are in use.
+    /// The size of the pages in use.
     pub in_use_bytes: u64,
-    /// How many are not.
+    /// The number of free pages.
     pub free_pages: u64,
-    /// From this size on writes are refused.
+    /// The quota. Writes are rejected once the database reaches this size.
     pub quota_bytes: u64,
-    /// Changes that are not in the file yet.
+    /// The number of changes that are not in the file yet.
     pub batch: u64,
 }

@@ -1,4 +1,4 @@
-//! The picture of one server in depth.
+//! Builds the detailed view of one server.
 
 use disk::{Disk, DiskError, EntryKind};
 
@@ -9,7 +9,7 @@ use crate::engine::Caches;
 use crate::scenario::Node;
 use crate::world::World;
 
-/// Files that are shown.
+/// The maximum number of files shown.
 const FILES_SHOWN: usize = 256;
 
 pub(super) fn server(
@@ -26,8 +26,8 @@ pub(super) fn server(
     ServerView { node, summary, wal, disk, inside }
 }
 
-/// What is on the disk of a server, by path below its data directory: each file's length, and its bytes up to the last
-/// one that was written.
+/// Returns the files on a server's disk: each file's path relative to the data directory, its length, and its bytes up
+/// to the last written byte.
 pub fn contents(world: &World, node: Node) -> Result<Vec<(String, u64, Vec<u8>)>, DiskError> {
     let (disk, below) = (&world.machine(node).disk, world.spec().engine.engine().layout.data_dir);
     let read = |file: FileView| {
@@ -42,7 +42,7 @@ pub fn contents(world: &World, node: Node) -> Result<Vec<(String, u64, Vec<u8>)>
     files(disk).into_iter().map(read).collect()
 }
 
-/// All files by path.
+/// Lists all files, sorted by path.
 fn files(disk: &Disk) -> Vec<FileView> {
     let mut files = Vec::new();
     let mut directories = vec![String::new()];

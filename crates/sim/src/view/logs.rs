@@ -1,25 +1,25 @@
-//! The log of each server in outline: small enough to show all of them in every picture, however long they are.
+//! A summary of each server's log, small enough to include in every view regardless of the log's length.
 
 use serde::{Deserialize, Serialize};
 
-/// The log of one server. One that does not run has what a start would read from its disk.
+/// A summary of one server's log. For a stopped server, it shows what startup would read from disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogView {
-    /// Index and term of the entry before the first one.
+    /// The index and term of the entry before the first entry.
     pub sentinel: (u64, u64),
     /// Index and term of the last entry of each term, ascending.
     pub terms: Vec<(u64, u64)>,
-    /// The last entry that is on the disk.
+    /// The index of the last entry on disk.
     pub stable: u64,
-    /// The last entry that the server knows to be committed.
+    /// The server's commit index.
     pub committed: u64,
-    /// The last entry that it applied; 0 if it does not run.
+    /// The applied index, or 0 if the server is not running.
     pub applied: u64,
-    /// Index and term of the first entries that it overwrote last.
+    /// The index and term of the first entries that were overwritten most recently.
     pub overwritten: Vec<(u64, u64)>,
-    /// Whether the log on the disk goes on with a record that cannot be read.
+    /// Whether the on-disk log continues with an unreadable record.
     pub is_damaged: bool,
-    /// Whether the server is a member with a vote.
+    /// Whether the server is a voting member.
     pub is_voter: bool,
 }
 
@@ -29,7 +29,7 @@ impl LogView {
         self.terms.last().copied().unwrap_or(self.sentinel)
     }
 
-    /// Returns the term of an entry, from the sentinel to the last one.
+    /// Returns the term of an entry between the sentinel and the last entry.
     pub fn term(&self, index: u64) -> Option<u64> {
         if index <= self.sentinel.0 {
             return (index == self.sentinel.0).then_some(self.sentinel.1);
@@ -37,7 +37,7 @@ impl LogView {
         self.terms.get(self.terms.partition_point(|(last, _)| *last < index)).map(|(_, term)| *term)
     }
 
-    /// Appends an entry, in place of one with its index and all after that.
+    /// Appends an entry, replacing any entries at or after its index.
     pub fn append(&mut self, index: u64, term: u64) {
         let before = index.checked_sub(1).filter(|before| *before > self.sentinel.0);
         let before = before.and_then(|before| Some((before, self.term(before)?)));

@@ -1,9 +1,9 @@
-//! The world as plain data: what panels draw and tests read. No logic of a panel lives here, no
-//! logic of the world lives in a panel.
+//! The world as plain data, for the web app's panels and for tests.
 //!
-//! A [`View`] is one picture: the cluster always, one server in depth when asked for, and the
-//! trail of the last console request. Building one costs as much as it shows: long lists come as
-//! a [`Window`], and decoded log records are kept by a [`Viewer`] from one picture to the next.
+//! This module has no presentation logic, and panels have no simulation logic. A [`View`] always contains the cluster,
+//! and can contain one server in detail and the trace of the last console request. The cost of building a view is
+//! proportional to what it shows: long lists are limited to a [`Window`], and a [`Viewer`] caches decoded log records
+//! between views.
 
 mod build;
 mod cluster;
@@ -61,54 +61,54 @@ pub use text::{message_words, said_of};
 pub use trail::{Ending, Trail, TrailKind, TrailStep};
 pub use turns::{LoopView, MemberView, ProgressView, TurnView};
 
-/// One picture of the world.
+/// A view of the world at one point in time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct View {
-    /// All servers and what travels between them.
+    /// All servers and in-flight messages.
     pub cluster: ClusterView,
-    /// The logs of all servers, if they were asked for.
+    /// The logs of all servers, if the query asked for them.
     pub logs: Vec<LogView>,
-    /// This run and another one, while they are compared.
+    /// This run and the comparison run, during a comparison.
     pub sides: Vec<SideView>,
     /// The selected server.
     pub server: Option<ServerView>,
-    /// How the last console request travelled.
+    /// The trace of the last console request.
     pub trail: Option<Trail>,
-    /// How it travels on after an earlier moment of a run; the first request's way if none was sent by then.
+    /// At an earlier point in a run, that request's complete trace. Uses the first request if none was sent by then.
     pub whole_trail: Option<Trail>,
 }
 
-/// Which server to show, and which part of its long lists.
+/// Selects the server to show, and a window of each long list.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Query {
-    /// The server; `None` for the cluster alone.
+    /// The server, or `None` for only the cluster.
     pub node: Option<Node>,
-    /// Whether the logs of all servers are wanted; of an ensemble, all its tables.
+    /// Whether to include the logs of all servers or, for an ensemble, all tables.
     pub has_logs: bool,
-    /// Whether the server's loop is wanted.
+    /// Whether to include the server's Ready loop.
     pub has_loop: bool,
-    /// Entries of the raft log.
+    /// The window of Raft log entries.
     pub log: Window,
-    /// The index of one of them; the newest when there is none.
+    /// The index of the selected entry. The default is the newest entry.
     pub entry: Option<u64>,
-    /// Records of the write-ahead log.
+    /// The window of WAL records.
     pub wal: Window,
-    /// A byte of one of them, as the segment's sequence number and the offset. Without it, the record of `entry`
-    /// is shown, or else the newest.
+    /// A byte in the selected record, as segment sequence number and offset. The default is the record for `entry`, or
+    /// else the newest record.
     pub record: Option<(u64, u64)>,
-    /// Keys, in key order.
+    /// The window of keys, in key order.
     pub keys: Window,
-    /// Steps of its last start.
+    /// The window of steps in the server's last startup.
     pub steps: Window,
-    /// The number of one of them; the last one when there is none.
+    /// The selected startup step. The default is the last step.
     pub step: Option<u64>,
-    /// The revision at which a compaction is considered; the one that was done when there is none.
+    /// The revision at which to preview a compaction. The default is the last compact revision.
     pub cut: Option<i64>,
-    /// The last revision of their history that is shown; the newest when there is none.
+    /// The last revision shown in the key history. The default is the newest revision.
     pub until: Option<i64>,
 }
 
-/// A part of a long list.
+/// A range of rows in a long list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Window {
     /// First row, from 0.
@@ -117,21 +117,21 @@ pub struct Window {
     pub rows: u32,
 }
 
-/// Rows that may stand in one line of a list: a window begins with a line.
+/// The number of rows that may share one line of a list. A window starts at the beginning of a line.
 const LINE: u64 = 8;
 
 impl Window {
-    /// The newest rows, however many there will be.
+    /// Creates a window that follows the end of the list.
     pub const fn newest(rows: u32) -> Window {
         Window { first: u32::MAX, rows }
     }
 
-    /// Whether it has the newest rows, however many there are.
+    /// Whether the window follows the end of the list.
     pub const fn is_newest(self) -> bool {
         self.first == u32::MAX
     }
 
-    /// The rows in it, of a list that has so many: the last ones when it begins behind them.
+    /// Resolves the window against a list of `total` rows. A window past the end gives the last rows.
     pub fn of(self, total: u64) -> Range<u64> {
         let last = total.saturating_sub(self.rows.into());
         let start = last.min(self.first.into()) / LINE * LINE;

@@ -1,4 +1,4 @@
-//! What a server of ZooKeeper has: transactions, nodes, sessions and snapshots.
+//! The ZooKeeper-specific view of a server: transactions, znodes, sessions and snapshots.
 
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
@@ -8,83 +8,83 @@ use super::recovery::RecoveryView;
 use super::server::EntryView;
 use crate::scenario::Node;
 
-/// What a server of ZooKeeper has.
+/// The state of a ZooKeeper server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ZookeeperView {
     /// The transactions in its log.
     pub transactions: TransactionsView,
-    /// Its nodes.
+    /// The data tree.
     pub tree: TreeView,
-    /// The sessions of its clients; of an ensemble, those of all servers.
+    /// The client sessions. In an ensemble, this includes the sessions on all servers.
     pub sessions: SessionsView,
     /// The snapshots on its disk.
     pub snapshots: SnapshotsView,
-    /// Transactions on their way to the disk.
+    /// The transactions waiting to be written or synced.
     pub queue: QueueView,
-    /// How it started last, if that is known.
+    /// The last startup, if it was recorded.
     pub recovery: Option<RecoveryView>,
-    /// The tables of its ensemble, if they were asked for.
+    /// The ensemble's tables, if the query asked for them.
     pub ensemble: Vec<Sheet>,
 }
 
 /// Transactions that are prepared and not yet applied.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueueView {
-    /// Number of those that wait for the next batch.
+    /// The number of transactions waiting for the next batch.
     pub queued: u64,
-    /// Number of those that are written and wait for their sync.
+    /// The number of written transactions waiting for their fsync.
     pub written: u64,
 }
 
 /// The transactions in a server's log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TransactionsView {
-    /// Zxid of the first one …
+    /// The zxid of the first transaction.
     pub oldest: u64,
-    /// … and of the last one.
+    /// The zxid of the last transaction.
     pub newest: u64,
-    /// The part that was asked for, in log order.
+    /// The requested window, in log order.
     pub rows: Vec<EntryView>,
-    /// Number of its first row, from 0.
+    /// The index of the window's first row, from 0.
     pub first: u64,
-    /// How many transactions there are.
+    /// The total number of transactions.
     pub total: u64,
-    /// The transaction that was asked for, or the newest: its number, and all of it.
+    /// The selected transaction, or else the newest: its row index and its details.
     pub shown: Option<(u64, EntryView)>,
 }
 
-/// The nodes of a server.
+/// A server's data tree.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TreeView {
-    /// The last transaction that was applied to them.
+    /// The last transaction applied to the tree.
     pub zxid: u64,
-    /// The part that was asked for: children follow their parents.
+    /// The requested window. Children follow their parents.
     pub nodes: Vec<ZnodeView>,
-    /// Number of its first node, from 0.
+    /// The index of the window's first znode, from 0.
     pub first: u64,
-    /// How many nodes there are.
+    /// The total number of znodes.
     pub total: u64,
 }
 
 /// The sessions of a server's clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionsView {
-    /// By number; at most 64.
+    /// Up to 64 sessions, ordered by ID.
     pub shown: Vec<SessionView>,
-    /// The server that counts their time. While none does, no session ends.
+    /// The server that tracks session expiry. While there is none, no session expires.
     pub clock: Option<Node>,
-    /// How many there are in all.
+    /// The total number of sessions.
     pub total: u64,
 }
 
 /// The snapshots on a server's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotsView {
-    /// Their files, newest last.
+    /// The snapshot files, newest last.
     pub files: Vec<SnapshotView>,
-    /// Transactions since the last one began.
+    /// The number of transactions since the last snapshot began.
     pub since: u64,
-    /// So many begin the next one, at most: `snapCount`.
+    /// `snapCount`: the maximum number of transactions between snapshots.
     pub count: u64,
 }
 
@@ -93,7 +93,7 @@ pub struct SnapshotsView {
 pub enum SessionClient {
     /// The console.
     Console,
-    /// The load of this number.
+    /// The workload client with this number.
     Load(u32),
 
     /// The client with this name after `as`.
@@ -103,45 +103,45 @@ pub enum SessionClient {
 /// A client's session.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionView {
-    /// Its number.
+    /// The session ID.
     pub id: i64,
-    /// Whose it is, if its client has been heard of since the server started.
+    /// The owning client, if it has contacted the server since startup.
     pub client: Option<SessionClient>,
-    /// Whether the client is connected. If not, the server waits for it.
+    /// Whether the client is connected. If not, the server waits for it to reconnect.
     pub is_connected: bool,
-    /// The server that it is connected to, or was last, if that is known.
+    /// The client's current or last server, if known.
     pub server: Option<Node>,
-    /// Its whole timeout in milliseconds.
+    /// The session timeout in milliseconds.
     pub timeout_ms: u64,
-    /// So many of them are left, if the client is not heard of. The server ends it with its next tick.
+    /// The time left without contact from the client. At 0, the server expires the session on its next tick.
     pub left_ms: u64,
-    /// The nodes that end with it; at most 32.
+    /// Up to 32 of the session's ephemeral nodes.
     pub ephemerals: Vec<String>,
-    /// How many there are in all.
+    /// The total number of sessions.
     pub ephemerals_total: u64,
-    /// What its client watches, as path and kind; at most 32.
+    /// Up to 32 of the client's watches, as path and kind.
     pub watches: Vec<(String, String)>,
-    /// How many there are in all.
+    /// The total number of sessions.
     pub watches_total: u64,
 }
 
 /// A snapshot file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotView {
-    /// The last transaction that it certainly contains.
+    /// The last transaction that the snapshot is guaranteed to contain.
     pub zxid: u64,
-    /// Bytes so far.
+    /// The bytes written so far.
     pub bytes: u64,
-    /// It is being written.
+    /// Whether the snapshot is still being written.
     pub is_under_way: bool,
 }
 
-/// A node.
+/// A znode.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ZnodeView {
-    /// Its path.
+    /// The absolute path.
     pub path: String,
-    /// Its data as text; bytes that are not text as `\xNN`.
+    /// The data as text, with other bytes escaped as `\xNN`.
     pub data: String,
     /// The transaction that created it.
     pub czxid: u64,
@@ -151,20 +151,20 @@ pub struct ZnodeView {
     pub pzxid: u64,
     /// When it was created, in milliseconds since 1970.
     pub ctime: i64,
-    /// When its data were set.
+    /// When the data was last set, in milliseconds since 1970.
     pub mtime: i64,
-    /// How often its data were set.
+    /// The number of changes to the data.
     pub version: i32,
-    /// How often a child was created or deleted.
+    /// The number of times a child was created or deleted.
     pub cversion: i32,
-    /// How often its access list was set.
+    /// The number of changes to the ACL.
     pub aversion: i32,
-    /// The session that it ends with; 0 for none.
+    /// The session that owns an ephemeral node, or 0.
     pub ephemeral_owner: i64,
-    /// Bytes of its data.
+    /// The data length in bytes.
     pub bytes: i32,
-    /// How many children it has.
+    /// The number of children.
     pub children: i32,
-    /// When the server deletes it by itself: a container, or a node with a time to live.
+    /// For a container or TTL node, describes when the server deletes it.
     pub ends: Option<Phrase>,
 }

@@ -1,4 +1,4 @@
-//! How a server started last: what it read, step by step, and what it had after each of them.
+//! A server's last startup, step by step: what it read, and its state after each step.
 
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
@@ -6,28 +6,29 @@ use serde::{Deserialize, Serialize};
 use super::Query;
 use super::server::{EntryState, WalRow};
 
-/// The steps of a start.
+/// The steps of a startup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecoveryView {
-    /// The part that was asked for.
+    /// The requested window.
     pub steps: Vec<StepView>,
-    /// Number of its first step, from 0.
+    /// The index of the window's first step, from 0.
     pub first: u64,
-    /// How many there are.
+    /// The total number of steps.
     pub total: u64,
-    /// The step that was asked for, or else the cut of a torn record, or else the last step: its number, and what the server has after it.
+    /// The selected step's index and resulting state. The default is the truncation of a torn record, or else the last
+    /// step.
     pub shown: Option<(u64, Recovered)>,
-    /// The next step after that one which does more than read a record.
+    /// The next step after the selected step that does more than read a record.
     pub next_decision: Option<u64>,
 }
 
-/// A start of a server of any engine.
+/// An engine-independent interface to the steps of a startup.
 pub(crate) trait Steps {
     /// Returns the number of steps.
     fn total(&self) -> usize;
     /// Describes a step.
     fn step(&self, number: usize) -> StepView;
-    /// Returns what the server has after a step.
+    /// Returns the server's state after a step.
     fn after(&self, number: usize) -> Recovered;
     /// Returns whether a step does more than read one more record.
     fn decides(&self, number: usize) -> bool;
@@ -36,7 +37,7 @@ pub(crate) trait Steps {
         None
     }
 
-    /// Shows the part that is asked for.
+    /// Builds the view of the requested window.
     fn view(&self, query: &Query) -> RecoveryView {
         let total = self.total() as u64;
         let shown = query.steps.of(total);
@@ -54,23 +55,23 @@ pub(crate) trait Steps {
     }
 }
 
-/// A step.
+/// One step of a startup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepView {
-    /// What kind of step.
+    /// The kind of step.
     pub kind: StepKind,
     /// What was read and decided.
     pub says: Phrase,
 }
 
-/// Steps that look different.
+/// The kinds of steps that are drawn differently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StepKind {
     /// A file was found, or a decision made.
     Found,
-    /// A record of the log was read.
+    /// A log record was read.
     Record,
-    /// Something was let go.
+    /// Data was discarded.
     Gone,
     /// The server exits.
     Refused,
@@ -79,29 +80,29 @@ pub enum StepKind {
 /// A step in detail.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recovered {
-    /// What the step says.
+    /// The step's description.
     pub says: Phrase,
-    /// Its key in the table of the real server's functions (`www/sources.txt`); empty if it has none.
+    /// The key in the table of upstream functions (`www/sources.txt`), or empty.
     pub source: String,
     /// The record that was read, as it was then.
     pub record: Option<WalRow>,
-    /// What the server has in memory.
+    /// The server's in-memory state after the step.
     pub rebuilt: Rebuilt,
 }
 
-/// What a start builds in memory.
+/// The in-memory state that startup rebuilds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Rebuilt {
     /// A raft log.
     Log(RebuiltLog),
-    /// A tree of nodes.
+    /// A data tree.
     Tree(RebuiltTree),
 }
 
-/// A tree of nodes, as far as it was read.
+/// A data tree, as far as it has been restored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RebuiltTree {
-    /// The transaction in the name of the snapshot that was read.
+    /// The zxid in the name of the snapshot that was loaded.
     pub snapshot: Option<u64>,
     /// The last transaction that was applied.
     pub zxid: u64,
@@ -111,17 +112,17 @@ pub struct RebuiltTree {
     pub sessions: u64,
 }
 
-/// A raft log, as far as it was read.
+/// A Raft log, as far as it has been restored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RebuiltLog {
     /// Index and term of the sentinel.
     pub sentinel: (u64, u64),
-    /// The last entries of its log: index, term, and how far each has come.
+    /// The last log entries, each as index, term and state.
     pub entries: Vec<(u64, u64, EntryState)>,
-    /// The term that it is in.
+    /// The current term.
     pub term: u64,
-    /// The last entry that it knows to be committed.
+    /// The commit index.
     pub commit: u64,
-    /// The last entry whose effect is in its database, once that is known.
+    /// The database's consistent index, once it has been read.
     pub consistent_index: Option<u64>,
 }

@@ -1,4 +1,4 @@
-//! One server in depth: its log on the disk, its files, and what only servers of its engine have.
+//! The detailed view of one server: its on-disk log, its files and its engine-specific state.
 
 use files::report::Piece;
 use phrase::Phrase;
@@ -12,36 +12,36 @@ use super::recovery::RecoveryView;
 use super::turns::LoopView;
 use crate::scenario::Node;
 
-/// One server in depth. A server without power shows its disk and its write-ahead log alone.
+/// One server in detail. If the machine is off, only the disk and the WAL are shown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServerView {
-    /// Which.
+    /// The server number.
     pub node: Node,
-    /// As on the stage.
+    /// The summary from the cluster view.
     pub summary: NodeView,
-    /// The log as it stands on the disk: records, and what their bytes mean.
+    /// The on-disk log, with decoded records.
     pub wal: WalView,
-    /// Files.
+    /// The files on the disk.
     pub disk: DiskView,
-    /// What only servers of its engine have.
+    /// The engine-specific state.
     pub inside: Inside,
 }
 
-/// What only servers of one engine have: a variant for each.
+/// The engine-specific state of a server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[allow(
     clippy::large_enum_variant,
     reason = "there is one in a picture, and it is moved a few times"
 )]
 pub enum Inside {
-    /// A server of etcd.
+    /// An etcd server.
     Etcd(EtcdView),
-    /// A server of ZooKeeper.
+    /// A ZooKeeper server.
     Zookeeper(ZookeeperView),
 }
 
 impl Inside {
-    /// Gives keys or paths that are shown, each with its value if it has one.
+    /// Returns the displayed keys or paths, each with its value if it has one.
     pub fn values(&self) -> Vec<(&str, Option<&str>)> {
         match self {
             Inside::Etcd(etcd) => {
@@ -55,27 +55,27 @@ impl Inside {
     }
 }
 
-/// What a server of etcd has in memory, and how it started.
+/// An etcd server's in-memory state and last startup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EtcdView {
     /// The raft log.
     pub raft: RaftView,
-    /// Its loop, if that was asked for.
+    /// The Ready loop, if the query asked for it.
     pub turns: LoopView,
-    /// Keys.
+    /// The key-value store.
     pub store: StoreView,
-    /// How it started last, if that is known.
+    /// The last startup, if it was recorded.
     pub recovery: Option<RecoveryView>,
 }
 
-/// The raft log as a strip.
+/// The in-memory Raft log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RaftView {
-    /// Index of the sentinel: the entry before the first one.
+    /// The index of the sentinel, which is the entry before the first entry.
     pub sentinel_index: u64,
-    /// Its term.
+    /// The sentinel's term.
     pub sentinel_term: u64,
-    /// First index that is there.
+    /// The index of the first available entry.
     pub first_index: u64,
     /// Last index.
     pub last_index: u64,
@@ -83,52 +83,52 @@ pub struct RaftView {
     pub committed: u64,
     /// Applied index.
     pub applied: u64,
-    /// The last entry whose effect the key-value store has.
+    /// The last entry that was applied to the key-value store.
     pub consistent_index: u64,
-    /// First index that raft has not handed to storage for good.
+    /// The first index that is not yet in stable storage.
     pub unstable_offset: u64,
     /// Last entry that the last snapshot covers; 0 for none.
     pub snapshot_index: u64,
-    /// The same of a snapshot that is being saved.
+    /// The index of a snapshot that is being saved.
     pub being_saved: Option<u64>,
-    /// So many entries after the last snapshot there is the next one; 0 where raft has none.
+    /// The number of entries between snapshots, or 0 if Raft takes no snapshots.
     pub snapshot_count: u64,
-    /// What went last.
+    /// The most recently removed entries.
     pub dropped: Option<DroppedView>,
-    /// The part that was asked for, in log order.
+    /// The requested window, in log order.
     pub entries: Vec<EntryView>,
-    /// The entry that was asked for, or the newest.
+    /// The selected entry, or else the newest.
     pub entry: Option<EntryView>,
 }
 
-/// Entries that left the raft log in memory together.
+/// Entries that were removed from the in-memory Raft log together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DroppedView {
-    /// How.
+    /// Why they were removed.
     pub by: DroppedBy,
-    /// The first of them …
+    /// The first removed index.
     pub first: u64,
-    /// … and the last.
+    /// The last removed index.
     pub last: u64,
-    /// A few of them, as index and term.
+    /// A few of the entries, as index and term.
     pub entries: Vec<(u64, u64)>,
 }
 
-/// What made them go.
+/// Why entries were removed from the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DroppedBy {
-    /// Entries of a leader took their place.
+    /// A leader's entries overwrote them.
     Append,
     /// A snapshot covers them.
     Compact,
-    /// A leader's snapshot took the place of the whole log.
+    /// A leader's snapshot replaced the whole log.
     Snapshot,
 }
 
-/// How far an entry has come on this server.
+/// The progress of an entry on this server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EntryState {
-    /// In memory alone.
+    /// In memory only.
     Unstable,
     /// On this server's disk.
     Appended,
@@ -136,11 +136,11 @@ pub enum EntryState {
     Committed,
     /// Applied to the key-value store.
     Applied,
-    /// In the log of a member of an ensemble, and not committed; its tree may have it all the same.
+    /// In an ensemble member's log but not committed. The member's tree may contain it anyway.
     Uncommitted,
 }
 
-/// An entry of the raft log.
+/// A Raft log entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EntryView {
     /// Index.
@@ -149,11 +149,11 @@ pub struct EntryView {
     pub term: u64,
     /// `put`, `empty`, `conf change` …
     pub kind: Phrase,
-    /// What it does.
+    /// A summary of the entry's effect.
     pub summary: Phrase,
-    /// Length of its data.
+    /// The data length in bytes.
     pub bytes: u64,
-    /// How far it has come.
+    /// The entry's progress on this server.
     pub state: EntryState,
 }
 
@@ -162,26 +162,26 @@ pub struct EntryView {
 pub struct WalView {
     /// All segments, oldest first.
     pub segments: Vec<SegmentView>,
-    /// The part that was asked for, in file order, without bytes and fields.
+    /// The requested window, in file order, without bytes and fields.
     pub rows: Vec<WalRow>,
-    /// Number of its first row, from 0.
+    /// The index of the window's first row, from 0.
     pub first: u64,
-    /// How many records there are.
+    /// The total number of records.
     pub total: u64,
-    /// The record that was asked for, or the newest: its number, and all of it.
+    /// The selected record, or else the newest: its row index and its details.
     pub record: Option<(u64, WalRow)>,
-    /// Where reading ended, when it was not the end of the log.
+    /// The damage that stopped reading before the end of the log.
     pub damage: Option<DamageView>,
-    /// What lies beside the log, of an etcd server.
+    /// For an etcd server, the other files in the data directory.
     pub directory: Option<DirectoryView>,
 }
 
-/// Where reading a log ended before its end.
+/// The location at which reading a log failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DamageView {
     /// The file.
     pub file: String,
-    /// The offset in it.
+    /// The offset in the file.
     pub offset: u64,
     /// What is wrong there.
     pub why: Phrase,
@@ -194,20 +194,20 @@ pub struct SegmentView {
     pub name: String,
     /// Sequence number.
     pub seq: u64,
-    /// First index that it may hold.
+    /// The first index that the segment may contain.
     pub first_index: u64,
     /// Length of the file, preallocated part included.
     pub bytes: u64,
     /// Bytes that hold records.
     pub used_bytes: u64,
-    /// Some of its records, evenly over those bytes.
+    /// A sample of the records, spread evenly over the used bytes.
     pub ticks: Vec<TickView>,
 }
 
-/// A record of a log.
+/// A log record.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WalRow {
-    /// Sequence number of its segment.
+    /// The sequence number of the record's segment.
     pub segment: u64,
     /// Raft index (entries, snapshots).
     pub index: Option<u64>,
@@ -215,13 +215,13 @@ pub struct WalRow {
     pub term: Option<u64>,
     /// Whether it is a file's header, which has no checksum.
     pub is_header: bool,
-    /// The checksum that the record carries.
+    /// The checksum stored in the record.
     pub crc: u32,
-    /// Whether it fits the records before it.
+    /// Whether the checksum is valid, given the preceding records.
     pub crc_ok: bool,
-    /// Whether it survives a power cut now.
+    /// Whether the record would survive a power cut now.
     pub synced: bool,
-    /// Its frame: length field, record, padding; of the bytes at most 4 KiB.
+    /// The frame: length field, record and padding. Includes at most 4 KiB of raw bytes.
     pub piece: Piece,
 }
 
@@ -232,22 +232,22 @@ pub struct StoreView {
     pub revision: i64,
     /// Revision of the last compaction.
     pub compact_revision: i64,
-    /// The part that was asked for, in key order, deleted keys with history included.
+    /// The requested window, in key order. Includes deleted keys that still have history.
     pub keys: Vec<KeyView>,
-    /// Number of its first key, from 0.
+    /// The index of the window's first key, from 0.
     pub first: u64,
-    /// How many keys there are in all, deleted ones with history included.
+    /// The total number of keys, including deleted keys that still have history.
     pub total: u64,
-    /// How many of them are deleted.
+    /// The number of deleted keys in `total`.
     pub deleted: u64,
-    /// Their revisions, where a store keeps them.
+    /// The revisions of the displayed keys, if the store keeps history.
     pub history: Option<HistoryView>,
 }
 
-/// A key and the history of it that is held.
+/// A key and its retained history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyView {
-    /// As text; bytes that are not text as `\xNN`.
+    /// The key as text, with other bytes escaped as `\xNN`.
     pub key: String,
     /// The current value; `None` when it is deleted.
     pub value: Option<String>,
@@ -257,9 +257,9 @@ pub struct KeyView {
     pub mod_revision: i64,
     /// Changes since it was created; 0 when it is deleted.
     pub version: i64,
-    /// The lease that it hangs on; 0 for none.
+    /// The attached lease, or 0.
     pub lease: i64,
-    /// Earlier revisions that a read can still ask for, newest first.
+    /// Earlier revisions that can still be read, newest first.
     pub earlier: Vec<KeyRevision>,
 }
 
@@ -277,7 +277,7 @@ pub struct KeyRevision {
 pub struct DiskView {
     /// Every file, by path.
     pub files: Vec<FileView>,
-    /// Syncs under way.
+    /// The number of pending fsyncs.
     pub syncs: u32,
 }
 

@@ -1,4 +1,4 @@
-//! A run in outline, to be shown beside another one.
+//! A summary of a run, for side-by-side comparison.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,16 +8,16 @@ use super::logs::LogView;
 /// One of two runs at the same virtual time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SideView {
-    /// Name of its branch; none for the run that leaves out the known bugs of the other.
+    /// The branch name, or `None` for the run without the other run's injected bugs.
     pub branch: Option<String>,
-    /// Whether it is still on its way to that time.
+    /// Whether the run is still catching up to that time.
     pub is_behind: bool,
-    /// Its servers.
+    /// The run's servers.
     pub nodes: Vec<NodeView>,
-    /// Their logs.
+    /// The servers' logs.
     pub logs: Vec<LogView>,
-    /// Operations that were acknowledged, that failed, and whose outcome is unknown.
+    /// The numbers of acknowledged, failed and unknown operations.
     pub operations: [u64; 3],
-    /// Ids of the promises that are broken.
+    /// The IDs of the violated invariants.
     pub broken: Vec<String>,
 }

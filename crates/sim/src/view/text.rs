@@ -1,4 +1,4 @@
-//! The world in words: messages and events.
+//! Text descriptions of events and messages.
 
 use phrase::{Phrase, Text, say};
 
@@ -9,14 +9,14 @@ use crate::network::MessageKind;
 use crate::scenario::{Action, Fault, Node};
 use crate::trace::{Record, Trace, TraceEvent};
 
-/// The newest events that are worth a line, oldest first.
+/// Returns the latest notable events, oldest first.
 pub(super) fn log_lines(trace: &Trace, lines: usize, engine: &Engine) -> Vec<LogLine> {
     let notable = trace.notable();
     let skipped = notable.len().saturating_sub(lines);
     notable.skip(skipped).filter_map(|record| line(record, engine)).collect()
 }
 
-/// Whether people want to read of it.
+/// Whether the event appears in the event log.
 pub(crate) fn is_notable(what: &TraceEvent) -> bool {
     words(what, Text::of("")).is_some()
 }
@@ -27,7 +27,7 @@ fn line(record: &Record, engine: &Engine) -> Option<LogLine> {
     Some(LogLine { event: record.event, at_ns: record.at_ns, node, tone, source, text })
 }
 
-/// Returns the key of the real server's function for an event. No function cuts the power or the network.
+/// Returns the key of the upstream function for an event. Power and network faults have none.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the other events happen outside of servers")]
 fn source_of(what: &TraceEvent) -> &'static str {
     match what {
@@ -38,12 +38,12 @@ fn source_of(what: &TraceEvent) -> &'static str {
     }
 }
 
-/// Who it is about and what people read of it.
+/// Returns the server involved and a description of the event.
 pub fn said_of(what: &TraceEvent) -> Option<(Option<Node>, Phrase)> {
     words(what, Text::of("")).map(|Words { node, text, .. }| (node, text))
 }
 
-/// What a message is called, and a few words about it.
+/// Returns a message's name and a short summary.
 pub fn message_words(message: &Message) -> (String, Phrase) {
     let (name, _, says) = message.words();
     (name, says)
@@ -60,7 +60,8 @@ fn of(node: Node, tone: Tone, text: Phrase) -> Option<Words> {
     Some(Words { node: Some(node), tone, text })
 }
 
-/// What people want to read of an event; most are for the fingerprint alone. A client listens on a `stream`.
+/// Describes an event for the event log. Most events have no description and only enter the fingerprint. `stream` is
+/// the engine's word for a client stream.
 fn words(what: &TraceEvent, stream: Text) -> Option<Words> {
     match what {
         TraceEvent::Acted(action) => acted(action),
@@ -68,9 +69,7 @@ fn words(what: &TraceEvent, stream: Text) -> Option<Words> {
             event.words().and_then(|(tone, text)| of(*node, tone, text))
         }
         TraceEvent::Booted(node, 1) => of(*node, Tone::Plain, say!("a server" => "starts")),
-        TraceEvent::Booted(node, boots) => {
-            of(*node, Tone::Plain, say!("starts again, boot {boots}"))
-        }
+        TraceEvent::Booted(node, boots) => of(*node, Tone::Plain, say!("restarts (boot {boots})")),
         TraceEvent::PowerCut { node, survived, lost } => {
             of(*node, Tone::Broken, power_cut(*survived, *lost))
         }
@@ -79,10 +78,10 @@ fn words(what: &TraceEvent, stream: Text) -> Option<Words> {
             of(*node, Tone::Broken, say!("a bit flips on the disk"))
         }
         TraceEvent::DiskTouched { node, ok: false } => {
-            of(*node, Tone::Plain, say!("there is no such place on the disk"))
+            of(*node, Tone::Plain, say!("disk fault skipped: no such location"))
         }
         TraceEvent::Flipped { node, ok: false } => {
-            of(*node, Tone::Plain, say!("there is no such byte to flip"))
+            of(*node, Tone::Plain, say!("bit flip skipped: no such byte"))
         }
         TraceEvent::Ended { request, outcome: Outcome::Unknown, .. } => Some(Words {
             node: None,
@@ -92,7 +91,7 @@ fn words(what: &TraceEvent, stream: Text) -> Option<Words> {
         TraceEvent::WatchBroken { watcher } => Some(Words {
             node: None,
             tone: Tone::Plain,
-            text: say!("{stream} {watcher} has lost its server and looks for another"),
+            text: say!("{stream} {watcher} lost its connection and is reconnecting"),
         }),
         TraceEvent::Ticked(_)
         | TraceEvent::SyncIssued(..)
@@ -118,7 +117,7 @@ fn power_cut(survived: u64, lost: u64) -> Phrase {
         (0, 1) => say!("loses power; 1 disk write had not been synced"),
         (0, lost) => say!("loses power; {lost} disk writes had not been synced"),
         (survived, lost) => {
-            say!("loses power; {lost} of {} unsynced disk writes are gone", survived + lost)
+            say!("loses power; {lost} of {} unsynced disk writes are lost", survived + lost)
         }
     }
 }
@@ -134,7 +133,7 @@ fn acted(action: &Action) -> Option<Words> {
     Some(Words { node: None, tone, text: action.to_string().into() })
 }
 
-/// Class, kind, term and a few words.
+/// Returns a message's class, name, term and summary.
 pub(super) fn message(message: &Message) -> (MessageClass, String, u64, Phrase) {
     let (name, term, label) = message.words();
     let class = match message.part() {

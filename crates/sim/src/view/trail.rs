@@ -1,4 +1,4 @@
-//! How one request travelled: the causal chain from the console to the reply, as it happened.
+//! The trace of one request: its causal chain from the console to the response.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,54 +6,55 @@ use crate::client::Outcome;
 use crate::engine::{RecordPlace, RequestKind};
 use crate::scenario::Node;
 
-/// The chain of one request, in the order of events.
+/// The trace of one request, in event order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trail {
     /// Request id.
     pub request: u64,
-    /// As a scenario command.
+    /// The request, as a scenario command.
     pub command: String,
-    /// What it is to the cluster.
+    /// How the cluster handles the request.
     pub kind: RequestKind,
-    /// The sync of its log record commits it: a server alone that asks nobody has no later stage for that.
+    /// Whether the fsync of its log record commits the request, as on a standalone server, which has no separate commit
+    /// step.
     pub is_committed_by_sync: bool,
-    /// The revision up to which it discards history.
+    /// For a compaction request, the compact revision.
     pub compacts: Option<i64>,
     /// The number of revisions deleted in each [`TrailKind::Deleted`] step.
     pub deleted: Vec<u64>,
-    /// Members of the cluster when it was sent; of an ensemble, its voters.
+    /// The number of members, or of an ensemble's voters, when the request was sent.
     pub servers: usize,
-    /// The entry that it became.
+    /// The index of the request's log entry.
     pub index: Option<u64>,
     /// That entry's term.
     pub term: Option<u64>,
-    /// The term of the entry that was committed at that index in its place, or the epoch that began without it.
+    /// The term of the entry that was committed at that index instead, or the epoch that began without the request.
     pub overwritten_in: Option<u64>,
-    /// The revision that it became.
+    /// The revision that the request created.
     pub revision: Option<i64>,
     /// What happened so far.
     pub steps: Vec<TrailStep>,
-    /// What the client knows, once it waits no longer.
+    /// The outcome for the client, once it has stopped waiting.
     pub outcome: Option<Outcome>,
 }
 
-/// What became of a request.
+/// The final result of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// The client was told that it took effect.
+    /// The client received a success response.
     Acknowledged,
-    /// The client was told that it did not.
+    /// The client received a definite failure.
     Failed,
-    /// The client was told nothing, and nobody can tell yet.
+    /// The client got no response, and the request may still take effect.
     Unknown,
-    /// The client was told nothing, and it took effect.
+    /// The client got no response, but the request took effect.
     Committed,
-    /// The client was told nothing, and it never takes effect: another entry is in its place.
+    /// The client got no response, and the request will never take effect because its entry was overwritten.
     Overwritten,
 }
 
 impl Ending {
-    /// In a word.
+    /// Returns a one-word name.
     pub fn name(self) -> &'static str {
         match self {
             Ending::Acknowledged => "acknowledged",
@@ -66,7 +67,7 @@ impl Ending {
 }
 
 impl Trail {
-    /// What became of the request, once its client waits no longer.
+    /// Returns the final result, once the client has stopped waiting.
     pub fn ending(&self) -> Option<Ending> {
         Some(match self.outcome? {
             Outcome::Acknowledged => Ending::Acknowledged,
@@ -82,18 +83,18 @@ impl Trail {
     }
 }
 
-/// One step of the chain.
+/// One step in a request trace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrailStep {
-    /// The event.
+    /// The event number.
     pub event: u64,
-    /// Its time.
+    /// The event's virtual time.
     pub at_ns: u64,
     /// Where it happened; `None` for the client.
     pub node: Option<Node>,
     /// What happened.
     pub kind: TrailKind,
-    /// The other server of a message.
+    /// For a message, the server at the other end.
     pub peer: Option<Node>,
     /// The record in the write-ahead log (appended, synced).
     pub record: Option<RecordPlace>,
@@ -102,36 +103,36 @@ pub struct TrailStep {
 /// What happened in a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TrailKind {
-    /// The client sent it.
+    /// The client sent the request.
     Sent,
-    /// A server received it.
+    /// A server received the request.
     Received,
-    /// A learner of an ensemble passed it on to the leader.
+    /// An ensemble's learner forwarded the request to the leader.
     Forwarded,
-    /// The leader made it an entry.
+    /// The leader created a log entry for the request.
     Proposed,
     /// A server wrote the entry to its log; a power cut could still lose it.
     Appended,
-    /// The entry is safe on that server's disk.
+    /// The entry is durable on that server's disk.
     Synced,
     /// The leader sent the entry to a peer.
     Replicated,
-    /// A peer's answer that it holds the entry arrived.
+    /// A peer's acknowledgment of the entry arrived.
     Acked,
     /// A server learned that the entry is committed.
     Committed,
-    /// A server applied it.
+    /// A server applied the entry.
     Applied,
     /// The server replied.
     Replied,
     /// The reply reached the client.
     Ended,
-    /// The server has noted on its disk that the compaction began.
+    /// The server recorded the start of the compaction on disk.
     Scheduled,
-    /// Its index has lost what goes.
+    /// The compacted revisions were removed from the index.
     Walked,
-    /// A batch of the revisions that go is deleted on the disk, and it is not the last one.
+    /// A batch of revisions was deleted on disk, and more batches follow.
     Deleted,
-    /// It has noted on its disk that the compaction is complete.
+    /// The server recorded the end of the compaction on disk.
     Finished,
 }

@@ -1,24 +1,24 @@
-//! The loop of an etcd server: its last turns, and what it knows of the members.
+//! The Ready loop of an etcd server: its latest iterations, and its view of the members.
 
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::Node;
 
-/// See the module.
+/// The state of an etcd server's Ready loop.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoopView {
-    /// The newest turn, and before it the last ones that saved or applied something.
+    /// The latest iteration, preceded by recent iterations that saved or applied something.
     pub turns: Vec<TurnView>,
-    /// The members as far as the server has applied their changes, in the order of their machines.
+    /// The members according to the applied membership changes, ordered by machine.
     pub members: Vec<MemberView>,
 }
 
 /// One `Ready`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TurnView {
-    /// Its number since the server started, from 1.
+    /// The iteration number since startup, from 1.
     pub number: u64,
-    /// Whether the server led: a leader sends before it saves.
+    /// Whether the server was the leader. A leader sends messages before it saves.
     pub is_leader: bool,
     /// Term, vote and commit index, if they changed.
     pub hard_state: Option<(u64, Option<Node>, u64)>,
@@ -30,14 +30,14 @@ pub struct TurnView {
     pub committed: Option<(u64, u64)>,
     /// Kinds of messages, each with its receivers.
     pub messages: Vec<(String, Vec<Node>)>,
-    /// Whether the log must be synced before the turn ends.
+    /// Whether the log must be synced before the iteration ends.
     pub must_sync: bool,
     /// Whether `Advance` was called.
     pub has_ended: bool,
 }
 
 impl TurnView {
-    /// Returns whether it commits entries that it also has to save: etcd's `shouldWaitWALSync`.
+    /// Whether this `Ready` commits entries that it also has to save: etcd's `shouldWaitWALSync`.
     pub fn commits_unsaved(&self) -> bool {
         self.committed.zip(self.entries).is_some_and(|((_, last), (first, _))| last >= first)
     }
@@ -46,13 +46,13 @@ impl TurnView {
 /// A member of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberView {
-    /// Its id.
+    /// The member ID.
     pub id: u64,
-    /// Its machine, if it has one.
+    /// The member's machine, if it has one.
     pub node: Option<Node>,
-    /// Whether it has no vote.
+    /// Whether the member is a non-voting learner.
     pub is_learner: bool,
-    /// What a leader knows of it.
+    /// The member's replication progress, if this server is the leader.
     pub progress: Option<ProgressView>,
 }
 
@@ -65,6 +65,6 @@ pub struct ProgressView {
     pub next: u64,
     /// `StateProbe`, `StateReplicate` or `StateSnapshot`.
     pub state: String,
-    /// Whether the leader sends no more entries before it gets an answer.
+    /// Whether the leader waits for a response before it sends more entries.
     pub is_paused: bool,
 }

@@ -1,18 +1,18 @@
-//! Workloads: clients that work on their own, one file a kind.
+//! Workloads, which generate client traffic. Each kind has its own file.
 //!
-//! A kind has a payload, which is the rest of its `load` line as data (`Workload`), and what runs
-//! of it (`Running`): whose turn it is and what it then does to the world. A new kind is one file and
-//! a row of the table below (at the end: heads hold its place, and fingerprints take it in). One that
-//! speaks an engine's own language is in the engine's folder, and named in its row as well.
+//! A kind consists of a payload, which is the parsed `load` line (`Workload`), and its running state (`Running`), which
+//! schedules the clients' turns and acts on the world. To add a kind, add a file and a row to the table below. Append
+//! the row at the end, because its position enters saved metadata and fingerprints. An engine-specific workload lives
+//! in the engine's folder and is also listed in the engine's row.
 //!
 //! ```text
-//! load KIND … ─→ start ─→ turn at some time ─→ asks ─→ ended ─→ next turn …
-//!                                             └ asks nothing: says when its next turn is
+//! load KIND … ─→ start ─→ scheduled turn ─→ request ─→ ended ─→ next turn …
+//!                                         └ no request: schedules its next turn
 //! ```
 //!
-//! A workload has one client number or several in a row. It ends by itself (`Quota`) or by `load
-//! stop`; requests under way are still answered. After a reload, which answers nothing any more,
-//! every client of it gets a turn again (`Running::wake`).
+//! A workload has one client number or several consecutive numbers. It ends at its limit (`Quota`) or on `load stop`;
+//! pending requests still get their responses. A reload drops all pending requests, so every client then gets a new
+//! turn (`Running::wake`).
 
 mod put;
 mod quota;
@@ -43,66 +43,66 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::Words;
 use crate::world::World;
 
-/// Workloads that run at a time; a further one does not start.
+/// The maximum number of concurrent workloads. Further workloads do not start.
 pub const LOADS_MAX: usize = 64;
 
-/// What a kind's line says.
+/// The parsed `load` line of one kind of workload.
 pub(crate) trait Workload: fmt::Display + Sized {
-    /// What runs of it.
+    /// The state of the running workload.
     type Running: Stored;
 
-    /// Reads what stands after the kind's name.
+    /// Parses the arguments after the kind's name.
     fn parse(words: &mut Words) -> Result<Self, Problem>;
 
-    /// How many clients it has.
+    /// Returns the number of clients.
     fn clients(&self) -> u32 {
         1
     }
 
-    /// Begins to run, with this client number and those after it, and says when its turns are.
+    /// Starts the workload with consecutive client numbers from `client`, and schedules the first turns.
     fn start(self, world: &mut World, client: u32) -> Self::Running;
 }
 
-/// A workload that runs.
+/// A running workload.
 pub(crate) trait Running {
-    /// What it was started with.
+    /// Returns the command that started the workload.
     fn payload(&self) -> LoadCommand;
 
-    /// Its own end, and how far it is from it.
+    /// Returns the workload's limit and progress.
     fn quota(&self) -> &Quota;
 
-    /// Its clients: the first number, and how many there are.
+    /// Returns the first client number and the number of clients.
     fn clients(&self) -> (u32, u32);
 
-    /// A client's turn has come.
+    /// Runs one client's turn.
     fn turn(&mut self, world: &mut World, client: u32);
 
-    /// A request of one of its clients came back. Who is `careless` (a known bug) also sends again
-    /// what may have taken effect.
+    /// Handles the end of a client's request. With `careless`, an injected bug, the client also resends writes that may
+    /// have taken effect.
     fn ended(&mut self, _world: &mut World, _ended: &Ended, _careless: bool) {}
 
-    /// Whether its clients themselves send again what found no server.
+    /// Whether the workload's clients have their own retry logic for when a request reaches no server.
     fn tries_again(&self) -> bool {
         false
     }
 
-    /// What its clients draw from, if they have streams of their own.
+    /// Returns the clients' own random streams, if they have any.
     fn streams(&mut self) -> Vec<&mut Stream> {
         Vec::new()
     }
 
-    /// After a reload: when each of its clients has a turn, by client.
+    /// Returns each client's next turn after a reload, ordered by client.
     fn wake(&mut self, now_ns: u64) -> Vec<(u32, u64)>;
 }
 
-/// What a head keeps of a workload that runs.
+/// A running workload that can be saved and resumed.
 pub(crate) trait Stored: Running + Clone {
-    /// Plain data.
+    /// The workload's state in the saved metadata.
     type Head: Serialize + DeserializeOwned;
 
     fn head(&self) -> Self::Head;
 
-    /// Goes on from a head.
+    /// Restores the workload from its saved state.
     fn resume(seed: u64, head: Self::Head) -> Self;
 }
 
@@ -116,12 +116,12 @@ macro_rules! workloads {
             $variant:ident($payload:ident) = $module:ident $usage:literal,
         )*
     ) => {
-        /// Starts or stops load.
+        /// Starts or stops workloads.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         pub enum LoadCommand {
             $(#[doc = $first_doc])* $first($first_payload),
-            /// Stops them all; requests under way are still answered. Second, since recorded
-            /// fingerprints take in its place.
+            /// Stops all workloads; pending requests still get their responses. Must stay the second variant, because
+            /// its position enters fingerprints.
             Stop,
             $($(#[doc = $doc])* $variant($payload),)*
         }
@@ -148,14 +148,14 @@ macro_rules! workloads {
             let is_known = NAMES.contains(&word.text.as_str());
             if is_known && !is_of_any && !context.engine.loads.contains(&word.text.as_str()) {
                 let expected = or_stop(concat!("`", stringify!($first_module), "`"));
-                return Err(word.problem(text!("these servers have no such load"), expected));
+                return Err(word.problem(text!("this engine has no workload"), expected));
             }
             let command = match word.text.as_str() {
                 "stop" => LoadCommand::Stop,
                 stringify!($first_module) => LoadCommand::$first(Workload::parse(words)?),
                 $(stringify!($module) => LoadCommand::$variant(Workload::parse(words)?),)*
                 _ => {
-                    let problem = word.problem(text!("problem" => "unknown load"), or_stop(LOADS));
+                    let problem = word.problem(text!("problem" => "unknown workload"), or_stop(LOADS));
                     return Err(problem.suggest(&word.text, NAMES.iter().copied()));
                 }
             };
@@ -196,7 +196,7 @@ macro_rules! workloads {
             $($variant(Box<<$payload as Workload>::Running>),)*
         }
 
-        /// What of a workload goes into the head.
+        /// A workload's state in the saved metadata.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         pub(crate) enum WorkloadHead {
             $first(<<$first_payload as Workload>::Running as Stored>::Head),
@@ -235,18 +235,18 @@ macro_rules! workloads {
     };
 }
 
-/// The table. Loads of an engine that a program may be built without come last.
+/// The table of workloads. Workloads for optional engines come last.
 macro_rules! table {
     (help: $help:expr, $($last:tt)*) => {
         workloads! {
             help: $help,
-            /// Starts one more load beside those that run.
+            /// Starts a workload that puts keys at a constant rate.
             Start(Load) = put "key=PATTERN value=SIZE rate=N/s [for=T | count=N]",
-            /// Starts one more mixed load beside those that run.
+            /// Starts a workload of mixed operations.
             Mix(Mix) = mix "[clients=N] [key=PATTERN] [keys=even|zipf] [value=SIZE] [think=T..T | rate=N/s] \
                 [timeout=T] [retries=N] [put=W] [get=W] [stale=W] [old=W] [range=W] [del=W] [txn=W] [lease=W] \
                 [compact=W] [replace=W] [watches=N] [slow=N] [future=N] [silence=T] [for=T | count=N]",
-            /// Lets one more operator change the cluster.
+            /// Starts a simulated operator who changes the membership.
             Operator(Operator) = operator "[think=T..T] [hurry=true] [defrag=true] [for=T | count=N]",
             $($last)*
         }
@@ -256,18 +256,17 @@ macro_rules! table {
 #[cfg(feature = "zookeeper")]
 table! {
     help: text!(
-        "works on its own: puts at an even rate; clients that each do a mix of operations; \
-        an operator who changes members; clients that read, watch and write nodes, and come and go"
+        "runs a workload: `put` (steady writes), `mix` (mixed operations), `operator` (membership changes) or \
+         `sessions` (ZooKeeper clients that come and go)"
     ),
-    /// Starts one more load of clients with sessions.
+    /// Starts a workload of clients with sessions.
     Sessions(Sessions) = sessions "[clients=N] [key=PATTERN] [value=SIZE] [think=T..T] [for=T | count=N]",
 }
 
 #[cfg(not(feature = "zookeeper"))]
 table! {
     help: text!(
-        "works on its own: puts at an even rate; clients that each do a mix of operations; \
-        an operator who changes members"
+        "runs a workload: `put` (steady writes), `mix` (mixed operations) or `operator` (membership changes)"
     ),
 }
 
@@ -275,20 +274,20 @@ fn or_stop(loads: &str) -> Phrase {
     say!("expected" => "{loads} or `stop`")
 }
 
-/// All workloads that run, by their first client.
+/// All running workloads, keyed by their first client.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Workloads {
     running: Map<u32, AnyRunning>,
 }
 
-/// A workload that runs, as panels and tests see it.
+/// A summary of a running workload, for panels and tests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shown {
-    /// Its first client.
+    /// The first client number.
     pub client: u32,
-    /// What it was started with.
+    /// Returns the command that started the workload.
     pub load: LoadCommand,
-    /// Operations begun.
+    /// The number of operations started.
     pub begun: u64,
 }
 
@@ -307,19 +306,19 @@ impl Workloads {
         streams.for_each(|stream| stream.move_to(stretch));
     }
 
-    /// When every client has a turn, after a reload.
+    /// Returns every client's next turn after a reload.
     pub(crate) fn wake(&mut self, now_ns: u64) -> Vec<(u32, u64)> {
         self.running.values_mut().flat_map(|one| one.get_mut().wake(now_ns)).collect()
     }
 
-    /// The first client of the workload that a client is of.
+    /// Returns the first client of the workload that a client belongs to.
     pub(crate) fn first_of(&self, client: u32) -> Option<u32> {
         let (_, one) = self.running.range(..=client).next_back()?;
         let (first, clients) = one.get().clients();
         (client - first < clients).then_some(first)
     }
 
-    /// Whether a client itself sends again what found no server.
+    /// Whether a client has its own retry logic for when a request reaches no server.
     pub(crate) fn tries_again(&self, client: u32) -> bool {
         let first = self.first_of(client).and_then(|first| self.running.get(&first));
         first.is_some_and(|one| one.get().tries_again())
@@ -333,9 +332,9 @@ impl Workloads {
     }
 }
 
-/// How the world and its workloads meet.
+/// The world's interface to its workloads.
 impl World {
-    /// `load …`: one more workload, unless there are [`LOADS_MAX`]; or the end of all.
+    /// Executes `load`: starts a workload unless [`LOADS_MAX`] are running, or stops all workloads.
     pub(crate) fn load(&mut self, command: LoadCommand) {
         if command == LoadCommand::Stop {
             self.workloads_mut().running.clear();
@@ -349,7 +348,7 @@ impl World {
         }
     }
 
-    /// A client's turn has come. A workload at its end is gone with it.
+    /// Runs a client's turn, and removes the workload if it has finished.
     pub(crate) fn work(&mut self, client: u32) {
         let now_ns = self.now_ns();
         self.with_workload_of(client, |one, world| {
@@ -361,7 +360,7 @@ impl World {
         });
     }
 
-    /// A request of a client came back.
+    /// Notifies a workload that a client's request has ended.
     pub(crate) fn work_ended(&mut self, ended: &Ended, careless: bool) {
         self.with_workload_of(ended.operation.client, |one, world| {
             one.ended(world, ended, careless);
@@ -369,8 +368,8 @@ impl World {
         });
     }
 
-    /// The workload acts on the world, and so is outside of it meanwhile; it stays out if `act`
-    /// says so.
+    /// Takes the workload out of the world while `act` runs, so that it can mutate the world. The result of `act`
+    /// decides whether it is put back.
     fn with_workload_of(
         &mut self,
         client: u32,

@@ -1,4 +1,5 @@
-//! Puts at an even rate, whatever comes back (an open loop), each value the number of its operation.
+//! The `put` workload: an open loop that writes at a constant rate, regardless of responses. Each value is the
+//! operation's number.
 //!
 //! ```text
 //! load put key=user/{0..99} value=16B rate=200/s [for=10s | count=500]
@@ -17,23 +18,23 @@ use crate::scenario::word::{Word, Words, quoted};
 use crate::scenario::{KeyPattern, SECOND_NS, VALUE_BYTES_MAX, print_size, small};
 use crate::world::World;
 
-/// Largest rate, in operations a second.
+/// The maximum rate, in operations per second.
 pub const RATE_MAX: u64 = 100_000;
-/// A load holds back while it has this many operations under way, or operations with this many
-/// bytes: each lies in the servers' queues and logs too.
+/// A workload pauses at this many pending operations, or at the byte limit below, because each also occupies the
+/// servers' queues and logs.
 const PENDING_MAX: usize = 1_000;
 const PENDING_BYTES_MAX: usize = 16 << 20;
 
-/// See the module's head.
+/// The settings of a `put` workload.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Load {
-    /// Where keys are drawn from.
+    /// The pattern from which keys are drawn.
     pub key: KeyPattern,
-    /// Length of each value; its text is the number of the operation.
+    /// The length of each value. Its content is the operation's number.
     pub value_bytes: u32,
-    /// Operations a second, from 1 to [`RATE_MAX`].
+    /// Operations per second, from 1 to [`RATE_MAX`].
     pub rate: u32,
-    /// When it ends.
+    /// When the workload ends.
     pub until: LoadEnd,
 }
 
@@ -69,13 +70,13 @@ impl Workload for Load {
     }
 }
 
-/// Operations a second: `200/s`.
+/// Parses a rate such as `200/s`.
 pub(crate) fn parse_rate(word: &Word) -> Result<u32, Problem> {
     let number = Word {
         text: word.text.strip_suffix("/s").unwrap_or(&word.text).to_owned(),
         column: word.column,
     };
-    number.number_in(1, RATE_MAX, text!("operations a second")).map(small)
+    number.number_in(1, RATE_MAX, text!("operations per second")).map(small)
 }
 
 impl Load {
@@ -94,7 +95,7 @@ impl fmt::Display for Load {
     }
 }
 
-/// A load that runs: all of it goes into the head.
+/// A running `put` workload. All of it is part of the saved metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RunningLoad {
     client: u32,
@@ -151,7 +152,7 @@ impl Stored for RunningLoad {
     }
 }
 
-/// The operation's number, filled with zeros on the left or cut there.
+/// Formats the operation's number, zero-padded or truncated on the left to `bytes`.
 pub(crate) fn value_text(number: u64, bytes: usize) -> String {
     let digits = number.to_string();
     match bytes.checked_sub(digits.len()) {
@@ -160,7 +161,7 @@ pub(crate) fn value_text(number: u64, bytes: usize) -> String {
     }
 }
 
-/// A key of the pattern.
+/// Draws a key from the pattern.
 pub(crate) fn fill(pattern: &KeyPattern, stream: &mut Stream) -> String {
     let Some((low, high)) = pattern.range else { return pattern.prefix.clone() };
     let width = (high - low).saturating_add(1);

@@ -1,4 +1,4 @@
-//! When a workload ends by itself.
+//! Limits that end a workload: a duration or an operation count.
 
 use std::fmt;
 
@@ -9,23 +9,23 @@ use crate::scenario::error::Problem;
 use crate::scenario::print_time;
 use crate::scenario::word::Word;
 
-/// How long a load goes on.
+/// When a workload ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LoadEnd {
-    /// Until it is stopped.
+    /// Only on `load stop`.
     Never,
-    /// This long.
+    /// After this many nanoseconds.
     For(u64),
-    /// This many operations.
+    /// After this many operations.
     Count(u64),
 }
 
 impl LoadEnd {
-    /// Takes `for=` or `count=`, one of them.
+    /// Parses `for=` or `count=`, and rejects a second limit.
     pub(crate) fn set(&mut self, name: &str, value: &Word, word: &Word) -> Result<(), Problem> {
         if *self != LoadEnd::Never {
             return Err(word.problem(
-                text!("a second end:"),
+                text!("duplicate limit"),
                 text!("expected" => "either `for=` or `count=`"),
             ));
         }
@@ -47,7 +47,7 @@ impl LoadEnd {
     }
 }
 
-/// What a workload has begun, and what it may.
+/// A workload's limit and its progress toward it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Quota {
     begun: u64,
@@ -65,13 +65,13 @@ impl Quota {
         Quota { begun: 0, count, ends_ns }
     }
 
-    /// One more operation begins; gives its number, from 1.
+    /// Counts a new operation, and returns its number, from 1.
     pub(crate) fn begin(&mut self) -> u64 {
         self.begun += 1;
         self.begun
     }
 
-    /// Operations begun.
+    /// Returns the number of operations started.
     pub(super) fn begun(&self) -> u64 {
         self.begun
     }

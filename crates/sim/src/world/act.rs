@@ -1,4 +1,4 @@
-//! Actions: what a visitor or a scenario does to the world.
+//! Executes the actions of a user or scenario.
 
 use super::{Asking, World};
 use crate::client::{CONSOLE, PATIENCE_NS};
@@ -35,7 +35,7 @@ impl World {
         }
     }
 
-    /// A watch and its end are no requests.
+    /// Executes a console command. Starting or ending a watch does not count as a request.
     fn console(&mut self, action: u64, node: Node, is_named: bool, command: Command) {
         if let Some(watch) = command.watch() {
             if self.has_connections() {
@@ -57,8 +57,8 @@ impl World {
         }
     }
 
-    /// Whom a command of the console goes to. Only a leader hands over, knows how far learners are,
-    /// and has the clock that counts for leases.
+    /// Picks the server for a console command. Only the leader can transfer leadership, judge a learner's progress, or
+    /// report lease times.
     pub(crate) fn addressee(&self, on: Option<Target>, command: &Command) -> Node {
         let first = || self.up().next().unwrap_or(Node(1));
         match on {
@@ -71,8 +71,8 @@ impl World {
         }
     }
 
-    /// The leader, if a voter that was named would ask it in the client's place and the two reach each
-    /// other. That hop takes no time.
+    /// Returns the leader, if the named voter would forward the command and the two are connected. The extra hop takes
+    /// no time.
     pub(super) fn passed_on(&self, node: Node, command: &Command) -> Option<Node> {
         let leader =
             self.leader().filter(|_| command.is_passed_on() && self.machine(node).is_up())?;
@@ -81,7 +81,7 @@ impl World {
         (is_voter && reaches(node, leader) && reaches(leader, node)).then_some(leader)
     }
 
-    /// A plan is recorded without its power to draw: what it draws stands beside it.
+    /// Expands a plan. Records it as `drawn`, followed by the concrete faults.
     fn plan(&mut self, plan: Chaos, line: u32) {
         let action = Action::Fault(plan.drawn().into());
         let statement = Statement::At(self.now_ns, action.clone());
@@ -90,12 +90,12 @@ impl World {
         self.fault(plan.into());
     }
 
-    /// A fault is in play, by the name that reports have for it.
+    /// Records a fault as injected, under its name in reports.
     pub(crate) fn note_drawn(&mut self, name: &'static str) {
         self.drawn.insert(name);
     }
 
-    /// Breaks or mends, and keeps count of what came into play.
+    /// Applies a fault or repair, and records injected faults.
     fn fault(&mut self, fault: Fault) {
         let leader = self.leader();
         self.checks.struck(&fault, leader);
@@ -142,7 +142,7 @@ impl World {
                 self.fired.insert("crash");
                 self.cut_power(node, survivors);
             }
-            // A power cut cancels a crash that waits for an operation, also without power.
+            // A power cut cancels an armed disk-operation crash, even if the machine is already off.
             None => self.machine_mut(node).disk.disarm_crash(),
         }
     }
@@ -161,7 +161,8 @@ impl World {
         }
     }
 
-    /// Clients lose their connections at once. A process that stands still hears of it when it goes on.
+    /// Stops a server gracefully. Clients lose their connections immediately. A paused process sees the request when it
+    /// resumes.
     pub(crate) fn stop(&mut self, node: Node) {
         self.boot_if_due(node);
         let machine = self.machine(node);
@@ -181,7 +182,7 @@ impl World {
         self.machine_mut(node).pause();
     }
 
-    /// A paused process takes what waited for it, as far as it lives.
+    /// Feeds a paused process its buffered input, until the input ends or the process exits.
     pub(crate) fn resume_process(&mut self, node: Node) {
         for input in self.machine_mut(node).unpause() {
             if self.machine(node).is_up() {
@@ -190,7 +191,7 @@ impl World {
         }
     }
 
-    /// Moves all streams of chance to another stretch.
+    /// Switches all random streams to another stretch.
     pub(crate) fn reseed(&mut self, stretch: u32) {
         self.network.reseed(stretch);
         self.clients.reseed(stretch);
@@ -207,7 +208,7 @@ impl World {
         self.machine_mut(node).jump(now_ns, by_ns, is_back);
     }
 
-    /// Power cut of all and restart of all. Depends on nothing but what a head and disks hold.
+    /// Power-cycles all servers. Depends only on the saved metadata and the disks.
     pub(crate) fn reload(&mut self) {
         self.fired.insert("reload");
         self.network.clear();
@@ -234,7 +235,7 @@ impl World {
         for (client, at_ns) in self.clients.workloads.wake(self.now_ns) {
             self.turn_at(client, at_ns.max(self.now_ns + 1));
         }
-        // Also of what is settled: that may depend on what checks found, and no event may.
+        // Include settled expectations. Their state may depend on the checker, and events must not.
         for (expectation, judgement) in self.judgements.iter().enumerate() {
             let deadline_ns = judgement.deadline_ns();
             if deadline_ns >= self.now_ns {
@@ -243,13 +244,13 @@ impl World {
         }
     }
 
-    /// Whether a machine is part of the cluster's story: it began with it, or was started since.
+    /// Whether a machine is an initial member or was started later.
     fn has_begun(&self, node: Node) -> bool {
         node.0 <= self.founders || self.machine(node).boots() > 0
     }
 
-    /// The servers that a command means now. All are those that ever began, and members whose
-    /// machines are still to be started for the first time.
+    /// Resolves a target to servers. `all` means every server that has ever started, plus members that have yet to
+    /// start for the first time.
     pub(crate) fn targets(&self, target: Target) -> Vec<Node> {
         match target {
             Target::Node(node) => vec![node],
@@ -262,7 +263,7 @@ impl World {
         }
     }
 
-    /// Begins to look for something that should be true.
+    /// Starts polling an expectation.
     pub(super) fn expect(&mut self, line: u32, expectation: Expectation) {
         let judgement = Judgement::new(line, expectation, self.now_ns);
         let (place, deadline_ns) = (self.judgements.len(), judgement.deadline_ns());
@@ -280,7 +281,7 @@ impl World {
         }
     }
 
-    /// Looks once; at its deadline for the last time.
+    /// Polls an expectation once. `is_over` marks the last poll, at its deadline.
     pub(super) fn look(&mut self, place: usize, is_over: bool) {
         if !self.open.contains(&place) {
             return;

@@ -1,7 +1,7 @@
-//! Segments of connections between servers: sent, arriving, and what ends a connection.
+//! Sends and delivers the segments of connections between servers, and ends connections.
 //!
-//! The servers dial, accept and close by themselves. The world adds what their operating systems do: it closes the
-//! connections of a process that ends, and rejects what comes for a process that does not run.
+//! Servers dial, accept and close by themselves. The world adds the behavior of their operating systems: it closes the
+//! connections of a process that exits, and rejects segments for a process that is not running.
 
 use super::World;
 use crate::engine::{Ending, Flag, Message};
@@ -45,7 +45,7 @@ impl World {
         }
     }
 
-    /// All that is on the connection of a message is lost, and both ends are notified.
+    /// Drops everything on a message's connection, and notifies both ends.
     pub(super) fn break_connection(
         &mut self,
         one: Node,
@@ -66,7 +66,7 @@ impl World {
         self.settle_connections();
     }
 
-    /// A process has ended, and its machine closes what it had open.
+    /// Closes the open connections of a process that has exited.
     pub(super) fn close_connections(&mut self, node: Node) {
         for (peer, dial) in self.network.open_at(node) {
             if let Some(close) = dial.ending(Ending::Close, node) {
@@ -75,7 +75,7 @@ impl World {
         }
     }
 
-    /// After anything that may keep segments back or let them go.
+    /// Must be called after any change that may block or release segments.
     pub(super) fn settle_connections(&mut self) {
         let has_power = |node: Node| self.machines[node.index()].has_power();
         let settled = self.network.settle(self.now_ns, &has_power);

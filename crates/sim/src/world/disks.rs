@@ -1,4 +1,4 @@
-//! What is done to disks: bytes turned over, sectors spoiled, pages written early or never.
+//! Applies disk faults: bit flips, bad sectors, and pages that are written early or never.
 
 use disk::{DiskError, Faults};
 
@@ -18,7 +18,7 @@ impl World {
         self.tell(TraceEvent::Flipped { node, ok: flipped.is_ok() });
     }
 
-    /// Changes the standing faults of a disk: of some nothing is left when it is mended.
+    /// Updates a disk's active faults. Some of them leave no damage after a repair.
     pub(crate) fn set_disk_faults(
         &mut self,
         node: Node,
@@ -37,7 +37,7 @@ impl World {
         self.checks.mended(node);
     }
 
-    /// A sector cannot be read any more. Counted once somebody reads there.
+    /// Makes a sector unreadable. The fault counts as fired once the sector is read.
     pub(crate) fn spoil(&mut self, node: Node, path: &str, sector: u64) {
         let path = self.path(node, path);
         let ok = self.machine_mut(node).disk.spoil(&path, sector) == Ok(true);
@@ -47,7 +47,7 @@ impl World {
         self.tell(TraceEvent::DiskTouched { node, ok });
     }
 
-    /// A record of the newest file of the log does not read back as it was written.
+    /// Applies bit rot to a record in the newest log file.
     pub(crate) fn rot(&mut self, node: Node, record: u32) {
         let ok = self.machine_mut(node).rot(record);
         if ok {
@@ -71,7 +71,7 @@ impl World {
         self.touched(node, "disk forget", &forgotten);
     }
 
-    /// Deletes a file for good.
+    /// Deletes a file permanently.
     pub(crate) fn remove_file(&mut self, node: Node, path: &str) {
         let path = self.path(node, path);
         let disk = &mut self.machine_mut(node).disk;
@@ -97,8 +97,7 @@ impl World {
         self.checks.wiped(node);
     }
 
-    /// A machine with an empty disk takes the place of one whose server was removed: it starts
-    /// only as a member that was added since.
+    /// Replaces a removed server's machine with an empty machine, which can start only as a newly added member.
     pub(crate) fn replace(&mut self, node: Node) {
         self.machine_mut(node).forget_identity();
         self.cut_power(node, Survivors::Nothing);
@@ -106,7 +105,7 @@ impl World {
         self.checks.wiped(node);
     }
 
-    /// Absolute; `wal` is the newest file of the log and `wal~1` the one before.
+    /// Resolves a path to an absolute path. `wal` is the newest log file, and `wal~1` the previous one.
     fn path(&self, node: Node, path: &str) -> String {
         let layout = &self.spec.engine.engine().layout;
         let back = match path {

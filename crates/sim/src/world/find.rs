@@ -1,4 +1,4 @@
-//! Finding out: who is up, who leads, whether something is true.
+//! Queries on a world: which servers are running, which is the leader, and whether a condition is true.
 
 use phrase::{Phrase, say, text};
 
@@ -10,21 +10,21 @@ use crate::machine::{Power, Role, ServerStatus};
 use crate::network::{Flight, MessageKind};
 use crate::scenario::{Expected, Node};
 
-/// Steps of the search for the servers that all hear each other: enough for any partition of ten.
+/// The step limit for the search for fully connected servers. It is enough for any partition of ten servers.
 const CLIQUE_STEPS_MAX: u32 = 1_000;
 
 impl World {
-    /// Servers that run, by number.
+    /// Returns the running servers, ordered by number.
     pub fn up(&self) -> impl Iterator<Item = Node> {
         self.machines.iter().filter(|machine| machine.is_up()).map(super::Machine::node)
     }
 
-    /// What a server that runs says of itself.
+    /// Returns the status of a running server.
     pub fn status(&self, node: Node) -> Option<ServerStatus> {
         self.machine(node).server().map(|server| server.status())
     }
 
-    /// Finds the running server that leads in the highest term.
+    /// Returns the running leader with the highest term.
     pub fn leader(&self) -> Option<Node> {
         self.up()
             .filter_map(|node| self.status(node).map(|status| (node, status)))
@@ -33,15 +33,15 @@ impl World {
             .map(|(node, _)| node)
     }
 
-    /// The server whose store is asked: the leader, else the one that applied most.
+    /// Returns the server whose store is queried: the leader, or else the server with the highest applied index.
     pub(crate) fn witness(&self) -> Option<Node> {
         let most =
             || self.up().max_by_key(|node| self.status(*node).map_or(0, |status| status.applied));
         self.leader().or_else(most)
     }
 
-    /// Finds the server that answers one without a log when it asks for the members: etcd's asks the peers that it
-    /// reaches one after the other until one answers. One that still reads its disk does not.
+    /// Returns the peer from which a server without a log gets the member list. etcd queries the reachable peers in
+    /// turn until one responds. A peer that is still reading its disk does not respond.
     pub(super) fn answering(&self, asking: Node) -> Option<&Server> {
         let is_reached = |other: &Node| {
             self.network.connected(asking, *other) && self.network.connected(*other, asking)
@@ -55,8 +55,7 @@ impl World {
         self.machine(best?).server()
     }
 
-    /// The members of the cluster as the best server knows them; before anybody does, those that it
-    /// begins with.
+    /// Returns the members according to the most up-to-date server, or else the initial members.
     pub(crate) fn members(&self) -> Vec<Node> {
         let witness = self.witness().and_then(|witness| self.machine(witness).server());
         let mut members: Vec<Node> = witness
@@ -73,8 +72,8 @@ impl World {
         members
     }
 
-    /// Whether nothing happens that a visitor would want to see: no server starts, no vote, snapshot or read is on its
-    /// way, and neither a request of the console nor, unless there is a load, an entry.
+    /// Whether nothing of interest to a user is happening. No server is starting, and no vote, snapshot, read or
+    /// console request is in flight. Log entries count only if no workload is running.
     pub fn is_quiet(&self) -> bool {
         let is_loaded = self.clients.workloads().next().is_some();
         let is_routine = |flight: &Flight| match flight.message.kind() {
@@ -93,18 +92,22 @@ impl World {
             && self.clients.all_pending().all(|operation| operation.client != CONSOLE)
     }
 
-    /// Whether it is true now; if not, what is the case instead.
+    /// Checks a condition now. The error describes what was found instead.
     pub(crate) fn find(&self, expected: &Expected) -> Result<(), Phrase> {
         match expected {
             Expected::Leader(wanted) => self.find_leader(*wanted),
             Expected::Value { key, value } => match self.value(key)? {
                 Some(found) if found == value.as_bytes() => Ok(()),
-                Some(found) => Err(say!("value" => "it is {:?}", String::from_utf8_lossy(&found))),
-                None => Err(say!("there is no such key")),
+                Some(found) => {
+                    Err(say!("value" => "the value is {:?}", String::from_utf8_lossy(&found)))
+                }
+                None => Err(say!("key not found")),
             },
             Expected::Absent { key } => match self.value(key)? {
                 None => Ok(()),
-                Some(found) => Err(say!("value" => "it is {:?}", String::from_utf8_lossy(&found))),
+                Some(found) => {
+                    Err(say!("value" => "the value is {:?}", String::from_utf8_lossy(&found)))
+                }
             },
             Expected::Revision(wanted) => self.find_revision(*wanted),
             Expected::Up(node) => self.find_power(*node, &|power| matches!(power, Power::On(_))),
@@ -124,19 +127,19 @@ impl World {
             Expected::Log { node, index, term } => {
                 match self.checks.term_of(*node, *index).filter(|term| *term > 0) {
                     Some(found) if found == *term => Ok(()),
-                    Some(found) => Err(say!("entry {index} of {node} is of term {found}")),
+                    Some(found) => Err(say!("entry {index} on {node} has term {found}")),
                     None => Err(say!("{node} has no entry {index}")),
                 }
             }
             Expected::Committed { node, index } => match self.status(*node) {
                 Some(status) if status.commit >= *index => Ok(()),
                 Some(status) => Err(say!("{node} has committed up to {}", status.commit)),
-                None => Err(say!("{node} does not run")),
+                None => Err(say!("{node} is not running")),
             },
             Expected::Campaigning(node) => {
                 let role = self.status(*node).map(|status| status.role);
                 let asks = matches!(role, Some(Role::Candidate | Role::PreCandidate));
-                if asks { Ok(()) } else { Err(say!("{node} does not ask for votes")) }
+                if asks { Ok(()) } else { Err(say!("{node} is not campaigning")) }
             }
             Expected::Apart(node) => {
                 let is_cut = |other: Node| other != *node && !self.hear(*node, other);
@@ -144,49 +147,51 @@ impl World {
                 if others.into_iter().any(is_cut) {
                     Ok(())
                 } else {
-                    Err(say!("{node} hears every other server"))
+                    Err(say!("{node} can reach every other server"))
                 }
             }
-            Expected::Together if !self.network.is_whole() => Err(say!("the network is cut")),
+            Expected::Together if !self.network.is_whole() => {
+                Err(say!("the network is partitioned"))
+            }
             Expected::Together => Ok(()),
             Expected::Acknowledged(wanted) => match self.clients.operations().acknowledged {
                 found if found >= *wanted => Ok(()),
-                found => Err(say!("{found} were acknowledged")),
+                found => Err(say!("{found} operations were acknowledged")),
             },
             Expected::Synced { .. } | Expected::Epoch(_) | Expected::SameTree => {
                 self.find_in_ensemble(expected)
             }
             Expected::Ready(node) => match self.status(*node) {
                 Some(status) if !status.is_booting => Ok(()),
-                Some(_) => Err(say!("{node} still reads its disk")),
+                Some(_) => Err(say!("{node} is still loading")),
                 None => self.find_power(*node, &|power| matches!(power, Power::On(_))),
             },
         }
     }
 
     fn find_in_ensemble(&self, expected: &Expected) -> Result<(), Phrase> {
-        let find = self.spec.engine.engine().find.ok_or(text!("this is no ensemble"))?;
+        let find = self.spec.engine.engine().find.ok_or(text!("not a ZooKeeper ensemble"))?;
         find(&self.machines, expected)
     }
 
     fn find_violation(&self, check: &str) -> Result<(), Phrase> {
-        let promise = Promise::find(check).ok_or(text!("there is no such check"))?;
+        let promise = Promise::find(check).ok_or(text!("no such invariant"))?;
         match self.checks.found().state(promise) {
             State::Broken { .. } => Ok(()),
-            State::Holds { .. } => Err(say!("promise" => "it holds")),
+            State::Holds { .. } => Err(say!("promise" => "the invariant holds")),
             State::Unknown { why } => Err(why),
         }
     }
 
-    /// The server that a client turns to which has the choice: the first one that hears a majority, and
-    /// the leader for what only a leader does. If there is none, the first one that is up.
+    /// Picks the server for a client that can choose: the leader for leader-only commands, else the first server that
+    /// reaches a majority, else the first running server.
     pub fn contact(&self, command: &Command) -> Node {
         let leader = self.leader().filter(|_| command.is_for_leader());
         let able = || self.up().find(|node| self.hears_majority(*node));
         leader.or_else(able).or_else(|| self.up().next()).unwrap_or(Node(1))
     }
 
-    /// Whether a server is a voter and reaches a majority of the voters that it knows, itself included.
+    /// Whether a server is a voter and can reach a majority of its known voters, including itself.
     fn hears_majority(&self, node: Node) -> bool {
         let Some(server) = self.machine(node).server().filter(|server| !server.is_booting()) else {
             return false;
@@ -202,10 +207,12 @@ impl World {
         runs(node) && voters.contains(&node) && heard > voters.len() / 2
     }
 
-    /// The servers that are to make progress: those that hear the leader, and without a leader the most
-    /// that all hear each other; none if something disturbs them, or if chance alone decides who
-    /// leads. While only some ask before they campaign, one of another term than the rest can stay
-    /// ahead of them, or be behind and unheard, as long as chance has it.
+    /// Returns the servers that must make progress: those connected to the leader or, without a leader, the largest
+    /// fully connected set.
+    ///
+    /// Returns none if a fault affects them, or if only chance decides the election. That is the case when only some
+    /// servers use pre-vote: a server with a different term can then stay ahead of the others, or stay behind and be
+    /// ignored, for an unbounded time.
     pub(super) fn calm_quorum(&self) -> Vec<Node> {
         let quorum = if self.network.is_quiet() { self.in_touch() } else { Vec::new() };
         let reaches = |node: &Node| {
@@ -221,7 +228,7 @@ impl World {
         if is_calm { quorum } else { Vec::new() }
     }
 
-    /// Whether no server that runs can depose a leader that a quorum hears.
+    /// Whether no running server can depose a leader that a quorum can reach.
     pub(super) fn keeps_leader(&self) -> bool {
         self.up().all(|node| self.machine(node).is_undisturbed())
     }
@@ -242,19 +249,19 @@ impl World {
         }
     }
 
-    /// Whether all of these servers hear each other.
+    /// Whether all of these servers can reach each other.
     pub(super) fn is_clique(&self, servers: &[Node]) -> bool {
         let hears_all = |one: &Node| servers.iter().all(|other| self.hear(*one, *other));
         self.network.is_whole() || servers.iter().all(hears_all)
     }
 
-    /// Whether two servers hear each other.
+    /// Whether two servers can reach each other.
     fn hear(&self, one: Node, other: Node) -> bool {
         one == other || self.network.connected(one, other) && self.network.connected(other, one)
     }
 
-    /// The most of these servers that all hear each other. The one that hears the fewest either is not
-    /// among them, or those that it does not hear are not. After so many steps it never is.
+    /// Returns the largest fully connected subset. Branches on the least connected server: either it is excluded, or
+    /// the servers that it cannot reach are. Once `steps` runs out, it is always excluded.
     fn largest_clique(&self, servers: Vec<Node>, steps: &mut u32) -> Vec<Node> {
         let unheard = |one: &Node| servers.iter().filter(|other| !self.hear(*one, **other)).count();
         let loneliest = servers.iter().copied().max_by_key(unheard);
@@ -274,8 +281,8 @@ impl World {
         match (self.leader(), wanted) {
             (Some(_), None) => Ok(()),
             (Some(leader), Some(wanted)) if leader == wanted => Ok(()),
-            (Some(leader), Some(_)) => Err(say!("{leader} leads")),
-            (None, _) => Err(say!("nobody leads")),
+            (Some(leader), Some(_)) => Err(say!("{leader} is the leader")),
+            (None, _) => Err(say!("there is no leader")),
         }
     }
 

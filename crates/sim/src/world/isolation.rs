@@ -1,4 +1,4 @@
-//! Simulated clients that are cut off: they lose their connection at once, and try in vain to get another one.
+//! Isolates simulated clients. They lose their connection immediately, and their attempts to reconnect fail.
 
 use super::{World, program_of};
 use crate::client::{CONSOLE, Operation, Who};

@@ -1,4 +1,4 @@
-//! Messages between servers: sent, arriving, lost, held and let go.
+//! Sends, delivers, drops, holds and releases messages between servers.
 
 use super::World;
 use crate::engine::{Message, Part};
@@ -30,7 +30,7 @@ impl World {
         self.depart(departed);
     }
 
-    /// A message that is not held has a time at which it arrives.
+    /// Schedules a message's arrival, unless it is held.
     pub(super) fn depart(&mut self, Departed { flight, arrives_ns }: Departed) {
         if arrives_ns != HELD_NS {
             self.queue.push(arrives_ns, Due::Arrival { flight });
@@ -38,7 +38,7 @@ impl World {
     }
 
     pub(super) fn arrive(&mut self, flight: u64) {
-        // It may have been held, delivered or lost by hand meanwhile.
+        // A command may have held, delivered or dropped the message in the meantime.
         let Some(arrived) = self.network.arrive(self.now_ns, flight) else { return };
         let (from, to) = (arrived.from, arrived.to);
         if self.has_connections() {
@@ -59,8 +59,8 @@ impl World {
         }
     }
 
-    /// A message is gone. A transport that finds nobody there tells its server. So does one whose
-    /// request, or the response to it, is lost in whatever way: who asked waits for its end.
+    /// Handles a lost message. The transport notifies its server if the peer is unreachable. It also does so if a
+    /// request or its response is lost for any reason, because the sender waits for the outcome.
     fn lost(&mut self, flight: u64, from: Node, to: Node, message: &Message, reason: LossReason) {
         self.note_lost(flight, from, to, reason);
         let is_silent = matches!(reason, LossReason::Chance | LossReason::ByHand);
@@ -82,7 +82,7 @@ impl World {
         }
     }
 
-    /// A server starts again: whoever had a connection to its last life finds it broken.
+    /// Breaks the connections that peers had to a restarting server's previous process.
     pub(super) fn break_connections(&mut self, node: Node) {
         let peers: Vec<Node> = self.up().filter(|peer| *peer != node).collect();
         for peer in peers {
@@ -92,9 +92,9 @@ impl World {
         }
     }
 
-    // ---- by hand ----
+    // ---- network commands ----
 
-    /// Every cut and every rule ends.
+    /// Clears all cuts and rules.
     pub(crate) fn heal_network(&mut self) {
         self.clients.cuts.clear();
         for departed in self.network.heal(self.now_ns) {
@@ -102,7 +102,7 @@ impl World {
         }
     }
 
-    /// One kind of cut or rule ends.
+    /// Clears one kind of cut or rule.
     pub(crate) fn end_network_fault(&mut self, name: &str, links: Links) {
         for departed in self.network.end(self.now_ns, name, links) {
             self.depart(departed);

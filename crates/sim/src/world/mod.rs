@@ -1,14 +1,13 @@
-//! One deterministic world, told event by event.
+//! The deterministic world and its event loop.
 //!
-//! [`World::step`] is the story: the next event of the queue happens, a machine gets an input, and
-//! what it does (syncs, messages, replies) becomes later events. Time is virtual and moves only
-//! from event to event; a moment is an event number. Nothing that happens takes place in zero
-//! time: whatever an event causes is due at least a nanosecond later.
+//! [`World::step`] runs the next event in the queue. Typically a machine gets an input, and its effects (fsyncs,
+//! messages and responses) are scheduled as later events. Time is virtual and advances only between events; a point in
+//! time is identified by its event number. Every effect is scheduled at least one nanosecond after its cause.
 //!
-//! Everything that a visitor does is an [`Action`], stamped at the next nanosecond and ahead of
-//! everything else that is due then, so that the recorded times alone replay the run.
+//! Everything that a user does is an [`Action`]. An action is scheduled for the next nanosecond, ahead of all other
+//! events at that time, so the recorded times are enough to replay the run.
 //!
-//! The world is a function of its [`ClusterSpec`] and its actions: see [`World::fingerprint`].
+//! A world is a pure function of its [`ClusterSpec`] and its actions; see [`World::fingerprint`].
 
 mod act;
 mod connections;
@@ -48,11 +47,11 @@ use crate::scenario::{
 use crate::trace::{Record, Trace, TraceEvent};
 use crate::trails::Trails;
 
-/// Servers, network, clients, and what will happen to them.
+/// The servers, network and clients, and their pending events.
 #[derive(Clone)]
 pub struct World {
     spec: Arc<ClusterSpec>,
-    /// How many servers the cluster began with.
+    /// The number of initial members.
     founders: u32,
     now_ns: u64,
     event: u64,
@@ -60,45 +59,45 @@ pub struct World {
     machines: Vec<Machine>,
     network: Network,
     clients: Clients,
-    /// Faults that came into play, and those that did something.
+    /// The faults that were injected, and the faults that took effect.
     drawn: FaultNames,
     fired: FaultNames,
     judgements: Vec<Judgement>,
-    /// Places of those that may still become true.
+    /// The indexes of pending expectations.
     open: Vec<usize>,
     trace: Trace,
     trails: Trails,
     checks: Checks,
     bugs: Set<Toggle>,
     next_action: u64,
-    /// What reached programs, with the last event or since it was taken.
+    /// Deliveries to external clients, from the last event or since they were last collected.
     deliveries: Vec<Delivery>,
     keeps_deliveries: bool,
-    /// What was done from outside, in order.
+    /// The actions performed from outside, in order.
     given: Vec<Given>,
-    /// Actions that have run; those of before a resume are only counted.
+    /// The actions that have run. Actions from before a resume are only counted.
     recorded: Vec<Line>,
     forgotten: u64,
-    /// The comments at the head of the scenario that it began with …
+    /// The heading comments of the initial scenario.
     heading: Arc<[String]>,
-    /// … the other comments …
+    /// The initial scenario's other comments and remarks.
     narration: Narration,
-    /// … and what is judged at the end.
+    /// The initial scenario's untimed expectations.
     tail: Arc<[Line]>,
 }
 
-/// The sender of a request, and its reason.
+/// The sender and origin of a request.
 #[derive(Clone, Copy)]
 pub(crate) struct Asking {
     pub(crate) client: u32,
-    /// The action that it came from; 0 for a workload.
+    /// The action that caused the request, or 0 for a workload.
     pub(crate) action: u64,
-    /// The first request for the same operation, if this is another try.
+    /// The operation's first request, if this request is a retry.
     pub(crate) retry_of: Option<u64>,
     pub(crate) patience_ns: u64,
 }
 
-/// An action that was done from outside, and after which event.
+/// An action performed from outside, and the event after which it was performed.
 #[derive(Clone, Debug)]
 pub(crate) struct Given {
     event: u64,
@@ -106,17 +105,17 @@ pub(crate) struct Given {
     action: Action,
 }
 
-/// An action that was taken up.
+/// A handle to a scheduled action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Performed {
-    /// When it runs.
+    /// When the action runs.
     pub at_ns: u64,
-    /// Its number; see [`World::fate`].
+    /// The action's number; see [`World::fate`].
     pub action: u64,
 }
 
 impl World {
-    /// A fresh world at time 0; all servers boot with the first events.
+    /// Creates a world at time 0. Its first events boot the servers.
     pub fn new(spec: ClusterSpec) -> World {
         let (nodes, founders) = (spec.nodes, spec.founders());
         let machines: Vec<Machine> =
@@ -158,7 +157,7 @@ impl World {
         }
     }
 
-    /// A fresh world with all timed lines of a scenario ahead of it.
+    /// Creates a world and schedules all timed lines of a scenario.
     pub fn of_scenario(scenario: &Scenario) -> World {
         let mut world = World::new(scenario.cluster.clone());
         let is_tail = |line: &&Line| matches!(line.statement, Statement::AtEnd(_));
@@ -175,13 +174,13 @@ impl World {
 
     // ---- acting ----
 
-    /// Does something now: at the next nanosecond, before everything else.
+    /// Schedules an action for the next nanosecond, ahead of all other events.
     pub fn perform(&mut self, action: Action) -> Performed {
         let at_ns = if self.event == 0 { 0 } else { self.now_ns + 1 };
         self.give(Given { event: self.event, at_ns, action })
     }
 
-    /// Does something at the time at which another world did it; earlier moments do it again on their way.
+    /// Performs an action at the time at which another world performed it. Replays from earlier points repeat it.
     pub fn perform_at(&mut self, at_ns: u64, action: Action) {
         self.give(Given { event: self.event, at_ns, action });
     }
@@ -190,12 +189,12 @@ impl World {
         let at_ns = given.at_ns;
         let action = self.schedule(at_ns, given.action.clone(), 0);
         self.given.push(given);
-        // From now on the scenario's comments may be wrong.
+        // The scenario's narration may no longer apply.
         self.narration = Narration::default();
         Performed { at_ns, action }
     }
 
-    /// Does something at a later time; gives the action's number.
+    /// Schedules an action for a later time, and returns its number.
     pub fn schedule(&mut self, at_ns: u64, action: Action, line: u32) -> u64 {
         assert!(at_ns >= self.now_ns, "the past does not change");
         let id = self.next_action;
@@ -204,7 +203,7 @@ impl World {
         id
     }
 
-    /// Judges the lines of a scenario that stand without a time, from that time on.
+    /// Schedules a scenario's untimed expectations, starting at `at_ns`.
     pub fn judge_at_end(&mut self, scenario: &Scenario, at_ns: u64) {
         self.now_ns = self.now_ns.max(at_ns);
         for line in &scenario.lines {
@@ -214,9 +213,9 @@ impl World {
         }
     }
 
-    // ---- the story of one event ----
+    // ---- running one event ----
 
-    /// The next event happens; gives its number.
+    /// Runs the next event, and returns its number.
     pub fn step(&mut self) -> Option<u64> {
         let (at_ns, due) = self.queue.pop()?;
         assert!(at_ns >= self.now_ns, "time does not go back");
@@ -256,7 +255,7 @@ impl World {
         Some(self.event)
     }
 
-    /// The next event, as it happened on the way to a later moment of the same run.
+    /// Replays the next event as it happened in `later`, a later state of the same run.
     pub(crate) fn step_again(&mut self, later: &World) -> Option<u64> {
         while let Some(given) = later.given.get(self.given.len())
             && given.event == self.event
@@ -266,7 +265,7 @@ impl World {
         self.step()
     }
 
-    /// A sync has ended, well or not; the process that asked for it may be gone.
+    /// Completes an fsync, successfully or not. The process that issued it may have exited.
     fn synced(&mut self, node: Node, ticket: Ticket, boot: u32) {
         self.tell(TraceEvent::Synced(node, ticket));
         let ended = self.machine_mut(node).complete(ticket);
@@ -281,7 +280,7 @@ impl World {
         }
     }
 
-    /// One input for one running machine, and what comes of it.
+    /// Passes one input to a running machine, and handles the result.
     pub(super) fn feed(&mut self, node: Node, input: Input) {
         let now_ns = self.now_ns;
         let Some(input) = self.machine_mut(node).take_in(input) else { return };
@@ -306,7 +305,7 @@ impl World {
         }
     }
 
-    /// For the trails: what a server writes to its log may be what a console request proposed.
+    /// Matches newly written log entries to the console requests that are being traced.
     fn place_proposals(&mut self, node: Node, event: &ServerEvent) {
         if let Some(written) = self.trails.to_look_at(event) {
             let server = self.machine(node).server();
@@ -315,7 +314,7 @@ impl World {
         }
     }
 
-    /// Syncs, messages and replies of a step become events.
+    /// Schedules a step's fsyncs, messages and responses as events.
     fn take_effects(&mut self, node: Node, effects: Effects) {
         for event in effects.trace {
             self.place_proposals(node, &event);
@@ -387,7 +386,7 @@ impl World {
         let boots = machine.boots();
         self.checks.booted(&self.machines[node.index()]);
         if self.machine(node).disk.faults().is_full {
-            // Also a new member, of which nothing was known when the disk filled up.
+            // This also covers a new member, which was unknown when the disk filled up.
             self.checks.excuse(node, Excuse::Full);
         }
         self.tell(TraceEvent::Booted(node, boots));
@@ -417,8 +416,7 @@ impl World {
         self.feed(node, Input::Timers);
     }
 
-    /// Ticks are raft's, and may be far apart; whatever else a server does at intervals does not wait for
-    /// them.
+    /// Schedules a timer check. Raft ticks may be far apart, and a server's other periodic work must not wait for them.
     fn expect_timers(&mut self, node: Node) {
         if !self.has_connections()
             && let Some(next_ns) = self.machine(node).timers_after(self.now_ns)
@@ -427,8 +425,8 @@ impl World {
         }
     }
 
-    /// A member of an ensemble is woken for its next timer. An alarm that has become too early stays: most timers move
-    /// with every message.
+    /// Schedules a wake-up for an ensemble member's next timer. An alarm that is now too early is kept, because most
+    /// timers move with every message.
     pub(super) fn set_alarm(&mut self, node: Node) {
         let machine = self.machine(node);
         let Some(at_ns) = self.has_connections().then(|| machine.due_ns(self.now_ns)).flatten()
@@ -443,7 +441,7 @@ impl World {
         self.machine_mut(node).alarm = Some(self.queue.push(at_ns, Due::Timers(node)));
     }
 
-    /// Whether the servers are an ensemble, which talks over connections.
+    /// Whether the cluster is an ensemble, whose servers communicate over TCP connections.
     pub fn has_connections(&self) -> bool {
         self.spec.context().has_connections()
     }
@@ -461,7 +459,7 @@ impl World {
         self.drop_connections(node);
     }
 
-    /// A process that ended takes nothing with it but itself: the machine goes on.
+    /// Handles a process exit. The machine keeps running.
     pub(super) fn died(&mut self, node: Node, fatal: Fatal) {
         self.queue.forget_process(node);
         self.checks.died(&self.machines[node.index()], &fatal);
@@ -502,7 +500,8 @@ impl World {
         self.ask_of(asking, node, false, command);
     }
 
-    /// A session begins at this server. One of an ensemble stays at its own, unless a line has named this one.
+    /// Sends a command to this server, where a new session starts. An existing ensemble session stays on its own server
+    /// unless the command names this server.
     fn ask_of(&mut self, asking: Asking, node: Node, is_named: bool, command: Command) {
         let Asking { client, action, .. } = asking;
         if let Some(session) = command.session()
@@ -513,7 +512,7 @@ impl World {
         self.send_to(asking, node, is_named, &Arc::new(command));
     }
 
-    /// Sends a request; one that asks again for what an earlier one asked for names it.
+    /// Sends a request. A retry refers to the operation's first request.
     pub(crate) fn send_request(&mut self, asking: Asking, node: Node, command: &Arc<Command>) {
         self.send_to(asking, node, false, command);
     }
@@ -554,16 +553,15 @@ impl World {
         }
     }
 
-    /// Tells a server which others it cannot reach. Real servers notice it by the heartbeats of their
-    /// connections, also where they have nothing to say to each other, and judge by it whether the
-    /// cluster can bear a change of its members.
+    /// Notifies a server of the peers that it cannot reach. Real servers detect this through connection heartbeats,
+    /// even on idle links, and use it to decide whether a membership change is safe.
     fn tell_broken_links(&mut self, node: Node) {
         let is_broken = |peer: &Node| {
             *peer != node && (!self.machine(*peer).is_up() || self.network.is_cut(node, *peer))
         };
         let broken: Vec<Node> = self.machines.iter().map(Machine::node).filter(is_broken).collect();
         for peer in broken {
-            // What it does then may be what a crash waits for.
+            // Handling the notification may trigger an armed crash.
             if self.machine(node).is_up() {
                 self.feed(node, Input::Unreachable(peer));
             }
@@ -614,7 +612,7 @@ impl World {
             self.send_waiting(watcher);
         }
         let careless = bugs::retries(&self.bugs);
-        // Programs try again by themselves, if they do.
+        // External clients handle their own retries.
         let is_program = ended.operation.client >= PROGRAMS_MAX;
         self.deliver_answer(ended);
         if careless && !is_program && !self.clients.workloads.tries_again(ended.operation.client) {
@@ -623,8 +621,7 @@ impl World {
         self.work_ended(ended, careless);
     }
 
-    /// A known bug of clients that do not try again by themselves: a write that may have happened is
-    /// sent again as if it had not.
+    /// Implements the injected bug for clients without their own retries: resends a write that may have taken effect.
     fn ask_again(&mut self, ended: &Ended) {
         let Operation { request, client, action, command, .. } = &ended.operation;
         if ended.answer.certainty != Certainty::Unknown || command.is_read() {
@@ -637,7 +634,7 @@ impl World {
         }
     }
 
-    /// A client renews what it keeps alive, if it still does.
+    /// Sends a keep-alive, if a client still keeps this resource alive.
     fn keep_alive(&mut self, kept: i64) {
         let Some(client) = self.clients.keeper(kept) else { return };
         let Some(renewal) = self.spec.engine.engine().renewal else { return };
@@ -646,23 +643,23 @@ impl World {
         self.ask(client, 0, node, command, PATIENCE_NS);
     }
 
-    /// The servers that are up, in turn.
+    /// Picks the next running server, round robin.
     pub(crate) fn next_server(&mut self) -> Option<Node> {
         let up: Vec<Node> = self.up().collect();
         self.clients.next_of(&up)
     }
 
-    /// A client of a workload does something then.
+    /// Schedules a workload client's turn.
     pub(crate) fn turn_at(&mut self, client: u32, at_ns: u64) {
         self.queue.push(at_ns, Due::Turn { client });
     }
 
-    /// For the promise of progress: the servers that are left alone, if they are a quorum.
+    /// Reports the fault-free servers to the liveness check.
     fn look_at_quorum(&mut self) {
         let ClusterSpec { tick_ns, election_ticks, latency, sync, .. } = &*self.spec;
         let election_ns = tick_ns * u64::from(*election_ticks);
-        // A vote is asked for once it is durable, and answered once that is: where this takes longer
-        // than anyone waits, no election need ever end.
+        // A vote request and its response each need an fsync. If a round trip exceeds the election timeout, no election
+        // has to succeed.
         let may_elect = 2 * (latency.high_ns + sync.high_ns) < election_ns;
         let quorum = if may_elect { self.calm_quorum() } else { Vec::new() };
         let (keeps_leader, patience_ns) = (self.keeps_leader(), election_ns * PATIENCE_ELECTIONS);
@@ -686,7 +683,7 @@ impl World {
     }
 }
 
-/// The checks of a world that begins with these machines.
+/// Creates the checker for a world that starts with these machines.
 fn checks_of(spec: &ClusterSpec, machines: &[Machine]) -> Checks {
     let mut checks = (spec.engine.engine().checks)(machines);
     if !spec.logs.is_empty() {

@@ -1,8 +1,8 @@
-//! The story that a scenario tells beside its run, as a list of stops.
+//! Tracks a scenario's story as a list of stops, which the web app shows as steps.
 //!
-//! A stop is due at a time, or after the first event from that time on after which all that it waits for is true. Stops
-//! are reached in their order, at most one after an event. A comment belongs to the time of the line after it. The last
-//! stop is the end of the story.
+//! A stop is due at its time or, if it has conditions, after the first event from that time on at which all of them are
+//! true. Stops are reached in order, at most one per event. A comment takes the time of the line after it. The last
+//! stop ends the story.
 
 use std::sync::Arc;
 
@@ -12,34 +12,34 @@ use crate::scenario::{
 };
 use crate::view::{GuessView, LookView, NarrationView};
 
-/// Virtual time after its line for which a stop's conditions are awaited by a jump to that stop.
+/// How long after its line a jump to a stop waits for the stop's conditions, in virtual time.
 const PATIENCE_NS: u64 = 120_000_000_000;
 
-/// Where a story stops.
+/// One step of a story.
 #[derive(Clone, Debug, Default)]
 struct Stop {
     at_ns: u64,
     when: Vec<Condition>,
     look: Option<Look>,
-    /// The sentence for the way to it, and the time from which it applies.
+    /// The text to show on the way to this stop, and the time from which it applies.
     meanwhile: Option<(u64, String)>,
     text: String,
     question: Option<Question>,
-    /// Numbers of the notes and questions in it.
+    /// The line numbers of the stop's notes and questions.
     lines: Vec<u32>,
 }
 
-/// See the module's head.
+/// A story's stops, and the progress through them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Narration {
     stops: Arc<[Stop]>,
-    /// When the conditions of each stop that has some were met, as far as the run has come.
+    /// For each conditional stop reached so far, when its conditions were met.
     met_ns: Vec<u64>,
-    /// The lines that all of it comes from, each with its time.
+    /// The source lines of the narration, each with its time.
     lines: Arc<[(u64, Line)]>,
 }
 
-/// What a visitor answered to the question of a stop, by the stop's place; nothing if the question was skipped.
+/// A stop's index and the user's answer to its question, or `None` if the user skipped the question.
 pub type Guess = (usize, Option<usize>);
 
 impl Stop {
@@ -54,7 +54,7 @@ impl Stop {
         self.text.push_str(text);
     }
 
-    /// How the answer compares with the right one, if both are known.
+    /// Returns the user's answer and the correct answer, if both are known.
     fn outcome(&self, answer: usize) -> Option<GuessView> {
         let Question { answers, right, .. } = self.question.as_ref()?;
         Some(GuessView {
@@ -64,19 +64,19 @@ impl Stop {
     }
 }
 
-/// Stops as they are read from a scenario.
+/// Collects stops from a scenario's lines.
 #[derive(Default)]
 struct Reader {
     has_bug: bool,
     stops: Vec<Stop>,
     lines: Vec<(u64, Line)>,
-    /// Comments whose time is that of the next line.
+    /// Comments that will take the time of the next line.
     comments: Vec<Line>,
     meanwhile: Option<(u64, String)>,
 }
 
 impl Reader {
-    /// The stop at this time; what is due at the same time is one stop.
+    /// Returns the stop at this time, creating it if needed. Remarks at the same time share a stop.
     fn timed(&mut self, at_ns: u64) -> &mut Stop {
         let is_new = self.stops.last().is_none_or(|last| !last.is_timed() || last.at_ns != at_ns);
         if is_new {
@@ -92,7 +92,7 @@ impl Reader {
         self.stops.last_mut().expect("there is one now")
     }
 
-    /// Gives the comments so far their time.
+    /// Assigns a time to the pending comments.
     fn comment(&mut self, at_ns: u64) {
         for line in std::mem::take(&mut self.comments) {
             if let Statement::Comment(text) = &line.statement
@@ -142,7 +142,7 @@ impl Narration {
             }
         }
         reader.comment(scenario.ends_ns());
-        // A story whose last words wait for an event is over with them, unless they ask for something.
+        // A story ends at its last conditional stop, unless that stop asks a question.
         let has_end = |last: &Stop| !last.is_timed() && last.question.is_none();
         if reader.stops.last().is_some_and(|last| !has_end(last)) {
             reader.timed(scenario.ends_ns());
@@ -150,17 +150,17 @@ impl Narration {
         Narration { stops: reader.stops.into(), met_ns: Vec::new(), lines: reader.lines.into() }
     }
 
-    /// Says nothing from now on; the lines stay with the run.
+    /// Removes all stops. The source lines stay in the recording.
     pub(super) fn fall_silent(&mut self) {
         self.stops = [].into();
     }
 
-    /// Whether nothing is told.
+    /// Whether the story has no stops.
     pub(super) fn is_empty(&self) -> bool {
         self.stops.is_empty()
     }
 
-    /// When each stop was reached, or will be; up to the first one whose conditions were not met so far.
+    /// Returns the time of each stop, up to the first stop whose conditions have not been met yet.
     fn times(&self) -> impl Iterator<Item = u64> {
         let (mut met, mut last_ns) = (self.met_ns.iter().copied(), 0);
         let time = move |stop: &Stop| {
@@ -171,12 +171,12 @@ impl Narration {
         self.stops.iter().map_while(time)
     }
 
-    /// How many stops are reached at a time.
+    /// Returns the number of stops reached at a time.
     pub(super) fn reached(&self, now_ns: u64) -> usize {
         self.times().take_while(|at_ns| *at_ns <= now_ns).count()
     }
 
-    /// When the next stop is due, if that is a matter of time alone.
+    /// Returns when the next stop is due, if it has no conditions.
     pub(super) fn next_ns(&self, now_ns: u64) -> Option<u64> {
         self.stops.get(self.reached(now_ns)).filter(|stop| stop.is_timed()).map(|stop| stop.at_ns)
     }
@@ -185,7 +185,7 @@ impl Narration {
         self.stops.get(place)?.meanwhile.as_ref()
     }
 
-    /// When the next question is due: now for an open one, nothing if an event decides it.
+    /// Returns when the next question is due: now if a question is open, or `None` if it depends on a condition.
     pub(super) fn next_question_ns(&self, now_ns: u64, guesses: &[Guess]) -> Option<u64> {
         if self.question(now_ns, guesses).is_some() {
             return Some(now_ns);
@@ -195,13 +195,13 @@ impl Narration {
         questions.next().map(|stop| stop.at_ns)
     }
 
-    /// When a line of the scenario was said, if it was.
+    /// Returns when a scenario line's remark was shown, if it was.
     pub(super) fn said_ns(&self, line: u32) -> Option<u64> {
         let place = self.stops.iter().position(|stop| stop.lines.contains(&line))?;
         self.times().nth(place)
     }
 
-    /// The question at which the run stands, if it was not answered.
+    /// Returns the unanswered question at which the run is stopped.
     pub(super) fn question(&self, now_ns: u64, guesses: &[Guess]) -> Option<(usize, &Question)> {
         let place = self.reached(now_ns).checked_sub(1)?;
         let is_answered = guesses.iter().any(|(answered, _)| *answered == place);
@@ -210,8 +210,7 @@ impl Narration {
         question.filter(|_| stands && !is_answered).map(|question| (place, question))
     }
 
-    /// What is said at a time to a visitor who has answered earlier questions; before the first stop that is the
-    /// heading.
+    /// Returns the narration at a time, given the user's earlier answers. Before the first stop, this is the heading.
     pub(super) fn at(
         &self,
         now_ns: u64,
@@ -242,7 +241,7 @@ impl Narration {
         })
     }
 
-    /// The lines of a scenario with what is said in its places again.
+    /// Merges the narration's lines back into a scenario's lines, by time.
     pub(super) fn told_with(&self, lines: impl Iterator<Item = Line>) -> Vec<Line> {
         let mut said = self.lines.iter().peekable();
         let mut all = Vec::new();
@@ -264,8 +263,8 @@ impl Narration {
 }
 
 impl World {
-    /// Returns whether more events must run to reach a stop, counted from 1. A stop whose conditions are never met is
-    /// given up after two minutes.
+    /// Whether more events must run to reach a stop, counted from 1. Gives up after two minutes if the stop's
+    /// conditions are never met.
     pub fn is_before_stop(&self, number: usize) -> bool {
         let until_ns = self.next_event_ns().map_or(u64::MAX, |next_ns| next_ns.saturating_sub(1));
         let reached = self.narration.reached(until_ns.max(self.now_ns));
@@ -273,7 +272,7 @@ impl World {
         next.is_some_and(|stop| self.now_ns < stop.at_ns.saturating_add(PATIENCE_NS))
     }
 
-    /// Returns the time of a stop, counted from 1, if no open condition comes before it.
+    /// Returns the time of a stop, counted from 1, unless an unmet condition precedes it.
     pub fn stop_ns(&self, number: usize) -> Option<u64> {
         self.narration.times().nth(number.checked_sub(1)?)
     }
@@ -283,11 +282,11 @@ impl World {
         self.narration.meanwhile(number.checked_sub(1)?).map(|(at_ns, _)| *at_ns)
     }
 
-    /// Looks after an event whether the next stop of the story is reached.
+    /// Checks after an event whether the story has reached its next stop.
     pub(super) fn look_at_story(&mut self) {
         let place = self.narration.reached(self.now_ns);
         let stops = Arc::clone(&self.narration.stops);
-        // What is due by the clock is said first, also if an event of the same time makes the next stop true.
+        // A timed stop is shown first, even if an event at the same time satisfies the next stop.
         let is_saying = self.narration.times().take(place).last() == Some(self.now_ns)
             && stops[place - 1].is_timed();
         let is_due = |stop: &&Stop| !is_saying && !stop.is_timed() && stop.at_ns <= self.now_ns;

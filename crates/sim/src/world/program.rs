@@ -1,8 +1,8 @@
-//! Programs that are connected to the servers from outside: what they send comes in as actions, and what servers answer
-//! is kept until the next event, or until whoever feeds the world takes it.
+//! External clients. Their requests enter the world as actions. Responses are kept until the next event, or until the
+//! caller that drives the world collects them.
 //!
-//! Their watch streams are not those of [`Watcher`](crate::client::Watcher): such a program speaks the protocol itself
-//! and finds another server on its own.
+//! Their watch streams do not use [`Watcher`](crate::client::Watcher), because an external client speaks the protocol
+//! itself and reconnects by itself.
 
 use std::sync::Arc;
 
@@ -14,44 +14,44 @@ use crate::queue::Due;
 use crate::scenario::{Does, MILLISECOND_NS, Node, PROGRAMS_MAX, Program, SECOND_NS, TIME_MAX_NS};
 use crate::trace::TraceEvent;
 
-/// What reaches a program.
+/// A message for an external client.
 #[derive(Clone, Debug)]
 pub enum Delivery {
-    /// The end of a request, with its answer or why there is none.
+    /// The end of a request, with its response or error.
     Answer(Arc<Ended>),
-    /// A message on the watch stream of a client.
+    /// A message on a client's watch stream.
     Watch(u32, Arc<WatchAnswer>),
-    /// The end of that stream, with the server's reason if it gave one.
+    /// The end of a client's watch stream, with the server's reason if it gave one.
     StreamEnd(u32, Option<String>),
 }
 
-/// A server looks for a leader that answers in its place for as long as a request may take.
+/// How long a server looks for a leader to forward a request to. This equals the request timeout.
 const LEADER_PATIENCE_NS: u64 = 7 * SECOND_NS;
-/// How often.
+/// The interval between attempts to find a leader.
 const LEADER_LOOK_NS: u64 = 100 * MILLISECOND_NS;
 
-/// Number of a program among all clients.
+/// Maps an external client's number to its number among all clients.
 fn client_of(program: u32) -> u32 {
     PROGRAMS_MAX + program
 }
 
-/// The program behind a client's number, if it is one.
+/// Maps a client number to the external client's number, if the client is external.
 pub fn program_of(client: u32) -> Option<u32> {
     client.checked_sub(PROGRAMS_MAX)
 }
 
 impl World {
-    /// From now on keeps what reaches programs until it is taken.
+    /// Keeps deliveries to external clients from now on, until they are collected.
     pub fn keep_deliveries(&mut self) {
         self.keeps_deliveries = true;
     }
 
-    /// What has reached programs since the last call, in order.
+    /// Collects the deliveries since the last call, in order.
     pub fn take_deliveries(&mut self) -> Vec<Delivery> {
         std::mem::take(&mut self.deliveries)
     }
 
-    /// What reached programs with the last event.
+    /// Returns the deliveries from the last event.
     pub fn deliveries(&self) -> &[Delivery] {
         &self.deliveries
     }
@@ -86,7 +86,7 @@ impl World {
         }
     }
 
-    /// Whether a server leaves a request of a program to the leader, instead of answering so.
+    /// Whether a server forwards an external client's request to the leader instead of sending this response.
     pub(super) fn leaves_to_leader(&mut self, request: u64, answer: &Answer) -> bool {
         let now_ns = self.now_ns;
         let is_left = |one: &Operation| {
@@ -101,7 +101,7 @@ impl World {
         is_left
     }
 
-    /// The server that was asked for another one is gone; that one looks for the next leader.
+    /// Handles the loss of the server that a request was forwarded to. The forwarding server looks for the next leader.
     pub(super) fn asks_next_leader(&mut self, request: u64) -> bool {
         let home = self.clients.home_of(request);
         let is_there = home.is_some_and(|home| self.machine(home).is_up());
@@ -111,7 +111,7 @@ impl World {
         is_there
     }
 
-    /// Sends a request from the server that has it to the leader, or back to itself for a while.
+    /// Forwards a request to the leader. Without a leader, the server retries it after a delay.
     fn ask_leader(&mut self, request: u64) {
         let Some(operation) = self.clients.pending(request) else { return };
         let home = self.clients.home_of(request).unwrap_or(operation.node);
@@ -122,7 +122,7 @@ impl World {
         self.queue.push(arrives_ns, Due::RequestArrival { request });
     }
 
-    /// A client gives up a request; the server that has it is notified.
+    /// Abandons a request, and notifies the server that holds it.
     pub(super) fn stop_waiting(&mut self, request: u64, why: &str) {
         let server = self.clients.server_of(request);
         self.give_up(request, Certainty::Unknown, why);
@@ -139,14 +139,14 @@ impl World {
         }
         if let Some((stream, node)) = self.clients.close_stream(client) {
             let said = WatchSaid::Close;
-            // The end of a connection does not overtake what was sent on it.
+            // A close does not overtake earlier messages on its connection.
             let last_ns = self.clients.last_arrival_ns(client, node).max(self.now_ns);
             self.queue.push(last_ns + 1, Due::WatchArrival { stream, node, said });
         }
         self.clients.forget_connections(client);
     }
 
-    /// The first message opens the stream.
+    /// Sends a message on a client's stream. The first message opens the stream.
     pub(super) fn say_on_stream(&mut self, client: u32, node: Node, command: Command) {
         let (stream, arrives_ns) = self.clients.say_on_stream(self.now_ns, client, node);
         if HAS_ENSEMBLES && let Some(kind) = command.stream_operation() {
@@ -156,7 +156,7 @@ impl World {
         self.queue.push(arrives_ns, Due::WatchArrival { stream, node, said });
     }
 
-    /// Takes what a server said on a stream that no watcher listens to.
+    /// Delivers a server's message on a stream that belongs to no watcher.
     pub(super) fn program_hears(&mut self, stream: u64, answer: Arc<WatchAnswer>) {
         let Some((client, node)) = self.clients.stream_owner(stream) else { return };
         if HAS_ENSEMBLES && let Some((kind, has_succeeded)) = answer.ended_operation() {
@@ -168,7 +168,7 @@ impl World {
         self.queue.push(self.now_ns + 1, Due::WatchArrival { stream, node, said });
     }
 
-    /// A server ended a stream, or refused it.
+    /// Handles a stream that a server has ended or rejected.
     pub(super) fn program_stream_ended(&mut self, stream: u64, why: Option<String>) {
         if let Some((client, _)) = self.clients.stream_owner(stream) {
             self.clients.close_stream(client);

@@ -1,4 +1,4 @@
-//! Running a world, looking at it, putting it away and taking it up again.
+//! The public interface for running, inspecting, saving and resuming a world.
 
 use std::sync::Arc;
 
@@ -21,33 +21,32 @@ use crate::trails::Trails;
 use crate::view::NarrationView;
 use crate::workload::Workloads;
 
-/// What became of a client command.
+/// The state of a client command.
 #[derive(Clone, Debug)]
 pub enum Fate {
-    /// It has not run, or waits for its answer.
+    /// The command has not run yet, or is waiting for its response.
     Waiting,
-    /// It ended.
+    /// The command has completed.
     Ended(Arc<Ended>),
-    /// Nothing is known of it any more, or it was no client command.
+    /// The command is no longer tracked, or was not a client command.
     Gone,
 }
 
 impl World {
-    /// All events up to a time, this time included.
+    /// Runs all events up to and including a time.
     pub fn run_until(&mut self, until_ns: u64) {
         self.run_while(until_ns, |_| true);
     }
 
-    /// The same, for as long as something is so.
+    /// Like `run_until`, but stops early once `is_so` returns false.
     pub fn run_while(&mut self, until_ns: u64, is_so: impl Fn(&World) -> bool) {
         while is_so(self) && self.next_event_ns().is_some_and(|next_ns| next_ns <= until_ns) {
             self.step();
         }
     }
 
-    /// Runs a scenario to its end, or to another time: then its lines without a time are judged,
-    /// and it goes on until nothing that is expected is open. `look` sees the world after every
-    /// event.
+    /// Runs a scenario to its end or to another time, then evaluates its untimed expectations and continues until none
+    /// is pending. Calls `look` after every event.
     pub fn run_scenario(
         &mut self,
         scenario: &Scenario,
@@ -65,50 +64,49 @@ impl World {
         }
     }
 
-    /// Looks at what can only be told at the end of a run.
+    /// Runs the checks that need the complete run.
     pub fn finish_checks(&mut self) {
         self.checks.finish(&self.machines);
     }
 
-    /// Lets checks forget committed entries as soon as there are so many newer ones: what they find
-    /// does not depend on it.
+    /// Lets the checker forget a committed entry once this many newer entries exist. This does not affect its results.
     pub fn remember_entries(&mut self, entries: u64) {
         self.checks.remember_entries(entries.max(1));
     }
 
-    /// How operations ended, at the end of a run: what is under way then is unknown, or a read that
-    /// failed.
+    /// Counts operations by outcome at the end of a run. Pending writes count as unknown, and pending reads as failed.
     pub fn operations_at_end(&self) -> Operations {
         self.clients.operations_at_end()
     }
 
-    /// The promises of the cluster, and what was found of them.
+    /// Returns the invariant checker and its results.
     pub fn checks(&self) -> &Checks {
         &self.checks
     }
 
-    /// All events up to this one.
+    /// Runs all events up to this event number.
     pub fn run_to_event(&mut self, event: u64) {
         while self.event < event && self.step().is_some() {}
     }
 
-    /// Time passes up to here, or to just before the next event: what is done then is done now.
+    /// Advances the clock to `now_ns`, or to just before the next event, so that later actions are stamped with that
+    /// time.
     pub fn wait_until(&mut self, now_ns: u64) {
         let before_next_ns = self.next_event_ns().map_or(u64::MAX, |next| next.saturating_sub(1));
         self.now_ns = self.now_ns.max(now_ns.min(before_next_ns));
     }
 
-    /// The rest of the current nanosecond, so that a head can be taken.
+    /// Runs the remaining events of the current nanosecond, so that the world can be saved.
     pub fn settle(&mut self) {
         self.run_until(self.now_ns);
     }
 
-    /// Whether nothing is left at the current nanosecond.
+    /// Whether no event is left at the current nanosecond.
     pub fn is_at_rest(&self) -> bool {
         self.next_event_ns().is_none_or(|next_ns| next_ns > self.now_ns)
     }
 
-    /// The next nanosecond for which no action waits.
+    /// Returns the next nanosecond at which no action is scheduled.
     pub(crate) fn free_ns(&self) -> u64 {
         let mut at_ns = self.now_ns + 1;
         while self.queue.actions().any(|(due_ns, _)| due_ns == at_ns) {
@@ -117,7 +115,7 @@ impl World {
         at_ns
     }
 
-    /// The stream of a consumer that begins to draw.
+    /// Creates the random stream for a new consumer.
     pub(crate) fn stream(&self, consumer: Consumer) -> Stream {
         Stream::at(self.spec.seed, consumer, self.network.stretch())
     }
@@ -127,45 +125,45 @@ impl World {
         self.queue.next_ns()
     }
 
-    /// The cluster.
+    /// Returns the cluster specification.
     pub fn spec(&self) -> &ClusterSpec {
         &self.spec
     }
 
-    /// Virtual time: of the last event, or later when time has passed without one.
+    /// Returns the virtual time of the last event, or a later time if the clock has advanced since.
     pub fn now_ns(&self) -> u64 {
         self.now_ns
     }
 
-    /// Events so far: the moment.
+    /// Returns the number of events so far, which identifies the current point in time.
     pub fn event(&self) -> u64 {
         self.event
     }
 
-    /// A number for everything that happened so far; equal for equal runs on every machine.
+    /// Returns a hash of everything that has happened. Equal runs have equal fingerprints on every machine.
     pub fn fingerprint(&self) -> u64 {
         self.trace.fingerprint()
     }
 
-    /// Keeps no record of what happens: for runs that nobody looks at.
+    /// Stops storing trace records, for runs that are not displayed.
     pub fn forget_trace(&mut self) {
         self.trace.forget();
         self.narration.fall_silent();
     }
 
-    /// A timeline begins here: it needs marks, the servers' starts, and no more than the latest lines of what happened.
+    /// Prepares the world for a timeline, which needs marks, server startups and only the latest notable records.
     pub(crate) fn begin_timeline(&mut self) {
         self.trace.keep_marks();
         self.machines.iter_mut().for_each(Machine::keep_starts);
         self.given.clear();
     }
 
-    /// What happened since the last call that is worth a mark.
+    /// Collects the marks since the last call.
     pub(crate) fn take_marks(&mut self) -> Vec<Mark> {
         self.trace.take_marks()
     }
 
-    /// What was done from outside.
+    /// Returns the actions performed from outside.
     pub(crate) fn given(&self) -> &[Given] {
         &self.given
     }
@@ -175,12 +173,12 @@ impl World {
         self.bugs.iter().map(ToString::to_string).collect()
     }
 
-    /// What happened lately.
+    /// Returns the recent trace records.
     pub fn trace(&self) -> &Trace {
         &self.trace
     }
 
-    /// How recent console requests travelled.
+    /// Returns the traces of recent console requests.
     pub fn trails(&self) -> &Trails {
         &self.trails
     }
@@ -194,13 +192,13 @@ impl World {
         &mut self.network
     }
 
-    /// Faults that came into play so far, typed or drawn by a plan.
+    /// Returns the faults injected so far, by a command or by a plan.
     pub fn faults_drawn(&self) -> &FaultNames {
         &self.drawn
     }
 
-    /// Faults that did something: lost a message, cut the power of a server that was up, failed
-    /// a sync.
+    /// Returns the faults that took effect, for example by dropping a message, crashing a running server or failing an
+    /// fsync.
     pub fn faults_fired(&self) -> FaultNames {
         let mut fired = self.fired.clone();
         fired.extend(self.network.fired());
@@ -223,12 +221,12 @@ impl World {
         &mut self.clients.workloads
     }
 
-    /// How many servers the cluster began with.
+    /// Returns the number of initial members.
     pub(crate) fn founders(&self) -> u32 {
         self.founders
     }
 
-    /// How operations ended.
+    /// Counts the completed operations by outcome.
     pub fn operations(&self) -> Operations {
         self.clients.operations()
     }
@@ -238,7 +236,7 @@ impl World {
         &self.judgements
     }
 
-    /// Whether the scenario expects this promise to be broken.
+    /// Whether the scenario expects this invariant to be violated.
     pub fn announces(&self, promise: Promise) -> bool {
         let id = promise.id();
         let is_it = |expected: &Expected| matches!(expected, Expected::Violation(one) if one == id);
@@ -259,12 +257,12 @@ impl World {
         &mut self.machines[node.index()]
     }
 
-    /// A disk, for the store that follows what changes on it.
+    /// Returns a disk, so that the store can collect its changes.
     pub fn disk_mut(&mut self, node: Node) -> &mut Disk {
         &mut self.machine_mut(node).disk
     }
 
-    /// What became of a client command that was performed.
+    /// Returns the state of a performed client command.
     pub fn fate(&self, performed: Performed) -> Fate {
         let action = performed.action;
         let mut answered = self.clients.console_ended().rev();
@@ -283,68 +281,68 @@ impl World {
         &self.recorded
     }
 
-    /// How many actions have run in all.
+    /// Returns the total number of actions that have run.
     pub fn recorded_count(&self) -> u64 {
         self.forgotten + self.recorded.len() as u64
     }
 
-    /// Gives a resumed world the actions of before, so that it can be shared.
+    /// Restores the actions from before a resume, so that the run can be shared.
     pub fn remember(&mut self, mut lines: Vec<Line>) {
         self.forgotten = self.forgotten.saturating_sub(lines.len() as u64);
         lines.append(&mut self.recorded);
         self.recorded = lines;
     }
 
-    /// Gives up the actions of the run so far, of which there are too many for a scenario.
+    /// Discards the recorded actions, for runs that have too many to fit in a scenario.
     pub fn forget_recorded(&mut self) {
         self.forgotten += self.recorded.len() as u64;
         self.recorded.clear();
         self.given.clear();
     }
 
-    /// Whether every action of the run is known: without them there is no link.
+    /// Whether all actions of the run are known. A link requires them.
     pub fn remembers_all(&self) -> bool {
         self.forgotten == 0
     }
 
-    /// What the scenario says of this moment.
+    /// Returns the story's text for the current time.
     pub fn narration(&self) -> Option<NarrationView> {
         self.narrate(self.now_ns, &[])
     }
 
-    /// What it says at a time, to a visitor who has answered these questions.
+    /// Returns the story's text for a time, given the user's answers.
     pub fn narrate(&self, now_ns: u64, guesses: &[Guess]) -> Option<NarrationView> {
         self.narration.at(now_ns, &self.heading, guesses)
     }
 
-    /// How many stops of the scenario's story are reached at a time.
+    /// Returns the number of story stops reached at a time.
     pub fn stops(&self, now_ns: u64) -> usize {
         self.narration.reached(now_ns)
     }
 
-    /// When the next stop is due, if no event decides that.
+    /// Returns when the next stop is due, unless it depends on a condition.
     pub fn next_stop_ns(&self, now_ns: u64) -> Option<u64> {
         self.narration.next_ns(now_ns)
     }
 
-    /// When the next question is due, if no event decides that; now, if one is open.
+    /// Returns when the next question is due, unless it depends on a condition. An open question is due now.
     pub fn next_question_ns(&self, now_ns: u64, guesses: &[Guess]) -> Option<u64> {
         self.narration.next_question_ns(now_ns, guesses)
     }
 
-    /// When a note or question of the scenario was due, by the number of its line.
+    /// Returns when the note or question on a scenario line was due.
     pub fn said_ns(&self, line: u32) -> Option<u64> {
         self.narration.said_ns(line)
     }
 
-    /// The place of the stop whose question is open at a time, and the number of its answers.
+    /// Returns the index of the stop whose question is open at a time, and the number of answers.
     pub fn question(&self, now_ns: u64, guesses: &[Guess]) -> Option<(usize, usize)> {
         let open = self.narration.question(now_ns, guesses);
         open.map(|(place, question)| (place, question.answers.len()))
     }
 
-    /// The run so far, with what still waits for its time, and what the scenario that it began
-    /// with says of itself and of the end.
+    /// Returns the run so far as a scenario, including scheduled actions and the initial scenario's narration and
+    /// untimed expectations.
     pub fn recorded(&self) -> Scenario {
         let waiting = self.queue.actions().map(|(at_ns, scheduled)| Line {
             number: scheduled.line,
@@ -355,9 +353,9 @@ impl World {
         Scenario { heading, cluster, lines: self.narration.told_with(lines) }
     }
 
-    // ---- putting away and taking up again ----
+    // ---- saving and resuming ----
 
-    /// What must be kept beside the disks. The world must be at rest.
+    /// Returns the metadata to save along with the disks. The world must be at rest.
     pub fn head(&self) -> Head {
         assert!(self.is_at_rest(), "a head is taken at rest: call settle first");
         Head {
@@ -385,7 +383,8 @@ impl World {
         }
     }
 
-    /// A world without power from a head and its disks, by number. `reload` is its first action.
+    /// Restores a world from its metadata and its disks, ordered by server. All machines are off, and the first action
+    /// must be `reload`.
     pub fn resume(head: Head, disks: Vec<Disk>) -> Result<World, HeadError> {
         head.fits_disks(disks.len())?;
         let mut queue = Queue::default();

@@ -1,11 +1,12 @@
-//! Sessions that move between the servers of an ensemble, as ZooKeeper's Java client has them.
+//! Sessions that move between the servers of an ensemble, as in ZooKeeper's Java client.
 //!
-//! - Requests leave in their order, on the connection of their session. While it has none they wait in the client; one
-//!   that is given up there was certainly not done.
-//! - With a connection, all requests that are on it end without an answer. The client tries the next server.
-//! - A client pings after a third of its timeout without a request, and gives up a server that is silent for two thirds.
-//! - A request that names another server moves the session there, once the earlier requests have ended. If that server
-//!   does not accept it within a third of the timeout, the request fails and the session goes on elsewhere.
+//! - Requests are sent in order on their session's connection. Without a connection they wait in the client, and a
+//!   request that times out there definitely had no effect.
+//! - When a connection ends, all requests on it end without a response, and the client tries the next server.
+//! - A client sends a ping after a third of its timeout without a request. It abandons a server that is silent for two
+//!   thirds of the timeout.
+//! - A request that names another server moves the session there, after earlier requests have ended. If that server
+//!   does not accept the session within a third of the timeout, the request fails and the session continues elsewhere.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ use crate::scenario::Node;
 use crate::trace::TraceEvent;
 
 impl World {
-    /// The session in which a client asks this, if it is one that can move.
+    /// Returns the session in which a client sends this command, if the session can move between servers.
     pub(crate) fn session_for(&self, client: u32, command: &Command) -> Option<&Watcher> {
         let session = self.has_connections().then(|| command.session())??;
         self.clients.session_of(client, &session)
@@ -47,7 +48,7 @@ impl World {
         self.send_waiting(watcher);
     }
 
-    /// Sends the requests of a session that can leave now.
+    /// Sends a session's queued requests that are ready.
     pub(super) fn send_waiting(&mut self, watcher: u64) {
         let Some(session) = self.clients.watcher(watcher) else { return };
         let (node, is_connected) = (session.node, session.is_connected());
@@ -68,7 +69,7 @@ impl World {
         }
     }
 
-    /// The client says something that arrives after all that it has sent on its connection.
+    /// Sends a message that arrives after everything else on the client's connection.
     fn say_last(&mut self, watcher: u64, said: WatchSaid) {
         if let Some(&Watcher { client, node, stream: Some(stream), .. }) =
             self.clients.watcher(watcher)
@@ -78,7 +79,7 @@ impl World {
         }
     }
 
-    /// A client has heard something of its session.
+    /// Handles a server's message for a session.
     pub(super) fn session_hears(&mut self, watcher: u64, answer: &WatchAnswer) {
         if self.clients.heard_in_session(self.now_ns, watcher, Some(answer)) {
             self.plan_look(watcher);
@@ -89,7 +90,7 @@ impl World {
         }
     }
 
-    /// A server is gone, and the connections of its sessions with it.
+    /// Breaks the session connections to a server that went down.
     pub(super) fn break_sessions(&mut self, node: Node) {
         let there = self.clients.watchers().filter(|one| one.node == node && one.stream.is_some());
         for watcher in there.map(|one| one.watcher).collect::<Vec<_>>() {
@@ -97,7 +98,7 @@ impl World {
         }
     }
 
-    /// The connection of a session is broken, refused or given up.
+    /// Handles a session's connection being broken, refused or abandoned.
     pub(super) fn lose_connection(&mut self, watcher: u64) {
         let Some(session) = self.clients.watcher(watcher) else { return };
         let (node, was_connected, now_ns) = (session.node, session.is_connected(), self.now_ns);
@@ -115,7 +116,8 @@ impl World {
         self.fail_requests(watcher, &is_lost);
     }
 
-    /// All leave the session before the first one ends: else one of them could be next for a moment, and move it.
+    /// Fails the matching requests. All are detached first; otherwise one could briefly become the next request and
+    /// move the session.
     fn fail_requests(&mut self, watcher: u64, fails: &dyn Fn(&Operation) -> bool) {
         for request in self.clients.take_from_session(watcher, fails) {
             self.give_up(request, Certainty::Unknown, self.no_answer().broken);
@@ -128,7 +130,7 @@ impl World {
         }
     }
 
-    /// A client looks whether it has to ping, or to give its server up.
+    /// Checks whether a client must send a ping or abandon its server.
     pub(super) fn look_at_session(&mut self, watcher: u64) {
         let Some(duty) = self.clients.look(self.now_ns, watcher) else { return };
         match duty {

@@ -1,4 +1,4 @@
-//! Watches of clients: connecting, hearing, breaking off.
+//! Connects client watches, delivers their responses and handles disconnects.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::scenario::Node;
 use crate::trace::TraceEvent;
 
 impl World {
-    /// A client begins to watch; gives the watcher's number, unless there are too many.
+    /// Starts a watch and returns the watcher number, or `None` if there are too many watches.
     pub(crate) fn watch(
         &mut self,
         client: u32,
@@ -25,7 +25,7 @@ impl World {
         Some(watcher)
     }
 
-    /// The console's watches end, or the session that is named.
+    /// Ends the console's watches, or only the given session.
     pub(crate) fn unwatch(&mut self, session: Option<&Watch>) {
         for (stream, node) in self.clients.stop_watches(CONSOLE, session) {
             self.checks.watch_closed(stream);
@@ -61,7 +61,7 @@ impl World {
             && watch.is_session()
             && self.clients.listening(stream).is_none()
         {
-            // The connection broke before the server heard of it: nobody would hear an answer.
+            // The connection broke before the message arrived, so no client would receive a response.
             return;
         }
         let is_cut_off = matches!(&said, WatchSaid::Open { watch, client, .. } if self.is_cut_off(*client, watch, node));
@@ -72,7 +72,7 @@ impl World {
         }
     }
 
-    /// A server did not take a stream, or ended it.
+    /// Handles a stream that a server has rejected or ended.
     pub(super) fn watch_ended(&mut self, stream: u64, why: Option<String>) {
         self.program_stream_ended(stream, why);
         if self.has_connections() {
@@ -102,7 +102,7 @@ impl World {
         self.queue.push(self.now_ns + 1, Due::WatchArrival { stream, node, said });
     }
 
-    /// A server went away, and all its streams with it.
+    /// Breaks all streams to a server that went down.
     pub(super) fn break_streams(&mut self, node: Node) {
         for stream in self.clients.streams_to(node) {
             self.program_stream_ended(stream, None);

@@ -173,10 +173,7 @@ fn a_client_that_dies_has_not_ended_its_session() {
     typed(world, "as worker vanish");
     run_for(world, 2);
     let ended = world.clients().watchers().next().and_then(|one| one.ended.clone());
-    assert_eq!(
-        ended.as_deref(),
-        Some("the client is gone: its server ends the session after the timeout")
-    );
+    assert_eq!(ended.as_deref(), Some("the client is gone; its session expires after the timeout"));
     let query = sim::view::Query { node: Some(sim::Node(1)), ..sim::view::Query::default() };
     let view = sim::view::Viewer::new().view(world, &query);
     let Some(Inside::Zookeeper(inside)) = view.server.map(|server| server.inside) else {

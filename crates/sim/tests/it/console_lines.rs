@@ -132,7 +132,7 @@ fn laboratory_commands_say_what_they_did() {
     assert_eq!(typed(&mut world, flip).output, flip, "that is the name of a file");
     assert_eq!(typed(&mut world, "crash leader").output, format!("crash leader ({leader})"));
     assert_eq!(world.leader(), None);
-    assert_eq!(typed(&mut world, "crash leader").output, "crash leader: no leader, nothing done");
+    assert_eq!(typed(&mut world, "crash leader").output, "crash leader: skipped, no leader");
     assert_eq!(typed(&mut world, "restart all").output, "restart all");
 }
 

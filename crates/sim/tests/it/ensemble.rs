@@ -365,7 +365,7 @@ fn expectations_name_how_a_server_was_synchronised() {
         ("expect synced n3 snap", "n3 was synchronised by TRUNC"),
         ("expect synced n2 diff", "n2 leads"),
     ] {
-        assert_eq!(told(world, line), format!("{line}: it does not hold, {found}"));
+        assert_eq!(told(world, line), format!("{line}: failed, {found}"));
     }
     assert!(world.status(Node(4)).unwrap().is_learner);
 }
@@ -428,14 +428,14 @@ fn what_an_ensemble_does_not_have_is_refused_with_its_place() {
         ("zookeeper nodes=3\n1s duplicate 5%", 2, 14, "once and in order"),
         ("zookeeper nodes=3\n1s reorder 5%", 2, 12, "once and in order"),
         ("zookeeper nodes=3\n1s chaos for=5s faults=loss,reorder", 2, 29, "once and in order"),
-        ("zookeeper nodes=3\n1s restart n1 force-new-cluster", 2, 15, "one word too many"),
+        ("zookeeper nodes=3\n1s restart n1 force-new-cluster", 2, 15, "unexpected argument"),
         ("zookeeper nodes=3\n1s reconfig", 2, 12, "no change"),
         ("zookeeper nodes=3\n1s reconfig -add n1,n4", 2, 21, "from n1 to n3"),
         ("zookeeper nodes=3\n1s reconfig -add n1 -members n2", 2, 13, "two kinds"),
         ("zookeeper nodes=3\n1s on n1 as a on n2 ls /", 2, 10, "named twice"),
         ("zookeeper nodes=3\n1s expect synced n1 fast", 2, 21, "diff, trunc, snap"),
-        ("zookeeper\n1s expect epoch 1", 2, 11, "only an ensemble"),
-        ("etcd\n1s when same-tree note x", 2, 9, "only an ensemble"),
+        ("zookeeper\n1s expect epoch 1", 2, 11, "needs a ZooKeeper ensemble"),
+        ("etcd\n1s when same-tree note x", 2, 9, "needs a ZooKeeper ensemble"),
     ] {
         let error = Scenario::parse(&format!("cluster {text}\n")).expect_err(text);
         assert_eq!((error.line, error.column), (line, column), "{text}: {error}");

@@ -45,7 +45,7 @@ fn a_watch_of_compacted_history_is_cancelled_with_the_compact_revision() {
         3s expect watch compacted 3 within 1s\n\
         4s expect watch compacted 2\n";
     let judged = judged(lines);
-    assert_eq!(judged[0], (false, "there is no watch".to_owned()));
+    assert_eq!(judged[0], (false, "no watch was opened".to_owned()));
     assert!(judged[1].0, "{judged:?}");
     let found = "watch --rev 2 a: 0 received, compacted up to revision 3";
     assert_eq!(judged[2], (false, found.to_owned()));
@@ -58,8 +58,8 @@ fn the_watches_of_a_load_are_not_the_scenarios() {
         4s expect watch revision 2\n\
         4s expect value a nothing\n";
     let judged = judged(lines);
-    assert_eq!(judged[0], (false, "there is no watch".to_owned()));
-    assert!(judged[1].1.starts_with("it is "), "it writes: {judged:?}");
+    assert_eq!(judged[0], (false, "no watch was opened".to_owned()));
+    assert!(judged[1].1.starts_with("the value is "), "it writes: {judged:?}");
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn the_console_answers_at_once_what_a_watch_received() {
     run_for(&mut world, 1);
     typed(&mut world, "put a 1");
     run_for(&mut world, 1);
-    assert_eq!(typed(&mut world, "expect watch put a 1").output, "expect watch put a 1: it holds");
+    assert_eq!(typed(&mut world, "expect watch put a 1").output, "expect watch put a 1: passed");
     let wrong = typed(&mut world, "expect watch put a 2").error.expect("there was none");
-    assert!(wrong.ends_with("it does not hold, watch a: 1 received"), "{wrong}");
+    assert!(wrong.ends_with("failed, watch a: 1 received"), "{wrong}");
 }

@@ -28,6 +28,20 @@ fn run_on(world: &mut World, until_ns: u64) -> Vec<Record> {
     records
 }
 
+#[test]
+fn repair_and_mend_give_the_same_run_and_the_same_canonical_text() {
+    let run = |word: &str| {
+        let lines =
+            format!("1s cut n1->n2\n1s disk full n3\n2s {word} n1->n2\n2s disk {word} n3\n");
+        let (world, _) = told("nodes=3 seed=2", &lines, 3);
+        let scenario = sim::Scenario::parse(&format!("cluster etcd nodes=3\n{lines}")).unwrap();
+        (world.fingerprint(), scenario.to_string())
+    };
+    let (fingerprint, text) = run("repair");
+    assert!(text.contains(" mend n1->n2\n") && text.contains(" disk mend n3\n"), "{text}");
+    assert_eq!((fingerprint, text), run("mend"));
+}
+
 /// When messages of a link arrived, with their numbers.
 fn arrivals(records: &[Record], from: u32, to: u32) -> Vec<(u64, u64)> {
     let of_link = |record: &Record| match record.what {

@@ -13,7 +13,7 @@ fn a_server_that_is_ended_at_time_zero_stays_down_until_its_restart() {
             let printed = transcript(&format!(
                 "{cluster}\n0s {fault} n3\n3s expect {state} n3\n3s expect leader\n3s restart n3\n5s expect up n3\n5s end"
             ));
-            assert!(printed.contains(&format!("did something: {fault}")), "{printed}");
+            assert!(printed.contains(&format!("took effect: {fault}")), "{printed}");
         }
     }
 }

@@ -98,14 +98,14 @@ fn what_cannot_be_a_log_is_refused_where_it_stands() {
     for (text, place, part) in [
         ("log n1 1 2 1", (2, 12), "from 2 to"),
         ("log n1 0", (2, 8), "from 1 to"),
-        ("log n1 1 x", (2, 10), "not a number"),
+        ("log n1 1 x", (2, 10), "invalid number"),
         ("log n1", (2, 7), "the line ends too early"),
         ("log n4 1", (2, 5), "from n1 to n3"),
-        ("log n1 1\nlog n1 1", (3, 5), "a second log of `n1`"),
+        ("log n1 1\nlog n1 1", (3, 5), "duplicate `log` line for `n1`"),
         (&many, (2, 206), "at most 99"),
-        ("log n1 1 2 2\nlog n2 1 1 2", (3, 12), "n1 has entries of term 2 after others"),
+        ("log n1 1 2 2\nlog n2 1 1 2", (3, 12), "n1 differs from another log before term 2"),
         ("put a b\nlog n1 1", (3, 1), "before the first command"),
-        ("1s log n1 1", (2, 4), "without a time"),
+        ("1s log n1 1", (2, 4), "untimed"),
     ] {
         let error = Scenario::parse(&format!("cluster etcd nodes=3 seed=1\n{text}\n"));
         let error = error.expect_err(text);
@@ -113,7 +113,7 @@ fn what_cannot_be_a_log_is_refused_where_it_stands() {
         assert!(error.to_string().contains(part), "{text}: {error}");
     }
     let drawn = Scenario::parse("cluster etcd nodes=3 members=1..3\nlog n2 1\n");
-    assert!(drawn.expect_err("n2 may be no member").to_string().contains("the beginning"));
+    assert!(drawn.expect_err("n2 may be no member").to_string().contains("an initial member"));
     let other = Scenario::parse("cluster zookeeper\nlog n1 1\n").expect_err("it has none");
-    assert!(other.to_string().contains("only etcd's servers"), "{other}");
+    assert!(other.to_string().contains("only etcd supports"), "{other}");
 }

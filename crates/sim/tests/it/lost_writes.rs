@@ -89,7 +89,7 @@ fn the_text_of_a_run_has_the_loss_and_the_reason_of_every_unknown_invariant() {
     let mut world = World::of_scenario(&scenario);
     world.run_scenario(&scenario, scenario.ends_ns(), &mut |_| {});
     let text = Transcript::default().lines(&scenario, &world, scenario.ends_ns()).join("\n");
-    let loss = "the disk of n2 was wiped, and then n1 leads without acknowledged writes: `create /a`, `multi /a`";
+    let loss = "the disk of n2 was wiped, and then n1 became leader without these acknowledged writes: `create /a`, `multi /a`";
     for part in [
         format!("! data loss: {loss}"),
         format!("    unknown W1: {loss}"),

@@ -140,16 +140,16 @@ fn a_question_that_cannot_be_answered_is_refused_where_it_stands() {
     for (text, column, part) in [
         ("1s ask", 7, "a question in quotes"),
         ("1s ask 'Is it?' yes", 20, "at least two answers"),
-        ("1s ask 'Is it?' yes yes", 21, "the same answer twice"),
-        ("1s ask 'Is it?' yes no answer=y", 24, "none of the answers"),
-        ("1s ask 'Is it?' yes no answer=no x", 34, "one word too many"),
+        ("1s ask 'Is it?' yes yes", 21, "duplicate answer"),
+        ("1s ask 'Is it?' yes no answer=y", 24, "unlisted answer"),
+        ("1s ask 'Is it?' yes no answer=no x", 34, "unexpected argument"),
         ("1s ask 'Is it?' 1 2 3 4 5 6 7", 29, "at most 6 answers"),
         ("1s note", 8, "a sentence"),
         ("1s when leader n4 note a", 16, "n4"),
         ("1s when leader", 15, "`note`, `ask` or `meanwhile`"),
-        ("1s if broken crash n1", 14, "a cue without words"),
-        ("1s look stage n1 note a", 9, "there is no panel"),
-        ("1s when leader meanwhile a", 1, "waits for nothing"),
+        ("1s if broken crash n1", 14, "a cue cannot precede"),
+        ("1s look stage n1 note a", 9, "unknown panel"),
+        ("1s when leader meanwhile a", 1, "takes no cue"),
         ("1s ask a b c\nask a b c", 1, "one question at a time"),
     ] {
         let error = Scenario::parse(&format!("cluster etcd nodes=3\n{text}\n")).expect_err(text);

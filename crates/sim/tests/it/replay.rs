@@ -247,7 +247,7 @@ fn what_watches_received_before_a_reload_is_no_part_of_the_run() {
     }
     let of = |world: &World| (world.judgements()[0].ok, world.judgements()[0].detail.to_string());
     assert_eq!(of(&lived).0, Some(true));
-    let found = "watch a: 1 received; only the last 0 events are known";
+    let found = "watch a: 1 received; only the last 0 events are kept";
     assert_eq!(of(&resumed), (Some(false), found.to_owned()));
     assert_eq!((lived.event(), lived.fingerprint()), (resumed.event(), resumed.fingerprint()));
 }

@@ -84,7 +84,7 @@ fn errors_name_the_place_and_the_nearest_word() {
     assert_eq!(error.suggestions, ["crash"]);
     assert_eq!(
         error.to_string(),
-        "line 2, column 5: unknown command `crsh`; expected one that `help` lists; did you mean `crash`?"
+        "line 2, column 5: unknown command `crsh`; expected a command listed by `help`; did you mean `crash`?"
     );
 }
 
@@ -94,27 +94,27 @@ fn every_kind_of_mistake_is_named_where_it_stands() {
         ("crash n4", 7, "from n1 to n3"),
         ("crash", 6, "the line ends too early"),
         ("heal now", 6, "cannot heal"),
-        ("reload now", 8, "one word too many"),
+        ("reload now", 8, "unexpected argument"),
         ("partition n1 n2", 11, "n1 | n2 n3"),
-        ("partition n1 | n1", 16, "named twice"),
-        ("put 'a b", 5, "not closed"),
+        ("partition n1 | n1", 16, "listed twice"),
+        ("put 'a b", 5, "unclosed quote"),
         ("put a", 6, "a value"),
         ("get a --revision 2", 7, "did you mean"),
-        ("get a --rev x", 13, "not a number"),
+        ("get a --rev x", 13, "invalid number"),
         ("get a b --prefix", 7, "range end"),
         ("on n2 crash n1", 7, "not a client command"),
         ("load put rate=0/s", 15, "out of range"),
         ("load put colour=red", 10, "unknown setting"),
-        ("load put rate=5/s rate=6/s", 19, "given twice"),
-        ("load mix put=1 put=2", 16, "given twice"),
+        ("load put rate=5/s rate=6/s", 19, "duplicate setting"),
+        ("load mix put=1 put=2", 16, "duplicate setting"),
         ("load mix put=0 get=0", 10, "nothing to do"),
         ("load mix timeout=30m", 18, "from 1ms to 60s"),
         ("load mix think=1s rate=9/s", 19, "either `think=` or `rate=`"),
         ("loss 101%", 6, "percentage"),
-        ("5x put a b", 1, "not a time"),
+        ("5x put a b", 1, "invalid time"),
         ("expect ledger", 8, "did you mean `leader`"),
         ("expect failed", 14, "a server"),
-        ("expect failed n1 a b", 20, "one word too many"),
+        ("expect failed n1 a b", 20, "unexpected argument"),
         ("expect watch", 13, "one of put, del, revision, compacted"),
         ("expect watch putt a 1", 14, "did you mean `put`"),
         ("expect watch put a", 19, "a value"),
@@ -125,10 +125,10 @@ fn every_kind_of_mistake_is_named_where_it_stands() {
         ("member update n2", 17, "`--peer-urls=http://n2:2380`"),
         ("member update n2 --peer-urls=", 30, "`--peer-urls=http://n2:2380`"),
         ("member update n2 --peer-url=a", 18, "did you mean `--peer-urls`"),
-        ("restart n1 new", 12, "one word too many"),
-        ("cluster etcd nodes=3 seed=1", 1, "second cluster"),
+        ("restart n1 new", 12, "unexpected argument"),
+        ("cluster etcd nodes=3 seed=1", 1, "duplicate `cluster` line"),
         ("flip n1 member/wal/x 0x1a8 8", 28, "out of range"),
-        ("2s put a b\n1s put a b", 1, "do not go backwards"),
+        ("2s put a b\n1s put a b", 1, "must be in time order"),
         ("put a\u{7}b c", 6, "control character"),
     ] {
         let error = refused(text);
@@ -140,15 +140,15 @@ fn every_kind_of_mistake_is_named_where_it_stands() {
 #[test]
 fn the_cluster_comes_first_and_has_bounds() {
     for (text, part) in [
-        ("", "there is no cluster"),
-        ("put a b", "no cluster before"),
+        ("", "missing `cluster` line"),
+        ("put a b", "missing `cluster` line before"),
         ("cluster etcd nodes=102 seed=1", "from 1 to 101"),
         ("cluster etc nodes=3", "unknown engine"),
-        ("cluster etcd nodes=3 nodes=5", "given twice"),
-        ("cluster etcd latency=3ms..1ms", "span of time"),
+        ("cluster etcd nodes=3 nodes=5", "duplicate setting"),
+        ("cluster etcd latency=3ms..1ms", "time range"),
         ("cluster etcd pre-vote=maybe", "`true`, `false`, `mixed` or `any`"),
         ("cluster etcd nodes=3 members=2..4", "4 members on 3 machines"),
-        ("cluster etcd nodes=3 members=3..1", "an empty range"),
+        ("cluster etcd nodes=3 members=3..1", "empty range"),
         ("cluster etcd version=3.5.1", "3.4.0 to 3.4.45 are known"),
     ] {
         let error = Scenario::parse(text).expect_err(text).to_string();
@@ -169,7 +169,9 @@ fn one_endless_line_is_read_in_no_time() {
     let error = refused(&format!("put {words}"));
     assert_eq!((error.line, error.column), (2, 9));
     assert!(refused(&"partition ".repeat(90_000)).column == 11);
-    assert!(refused(&format!("put {}", "'".repeat(900_001))).to_string().contains("not closed"));
+    assert!(
+        refused(&format!("put {}", "'".repeat(900_001))).to_string().contains("unclosed quote")
+    );
 }
 
 #[test]
@@ -371,12 +373,12 @@ fn the_line_of_every_fault_prints_as_it_was() {
 #[test]
 fn what_is_wrong_with_a_fault_is_said_with_the_nearest_words() {
     for (text, column, part) in [
-        ("loss 5% n1->n1", 9, "no link to itself"),
+        ("loss 5% n1->n1", 9, "from a server to itself"),
         ("loss 5% n1->n9", 13, "from n1 to n3"),
         ("loss 5% kinds=apend", 15, "did you mean `append`"),
-        ("loss 5% kinds=append,append", 22, "named twice"),
-        ("loss 5% knds=append", 9, "no such server"),
-        ("delay tail:fast", 12, "not a time"),
+        ("loss 5% kinds=append,append", 22, "listed twice"),
+        ("loss 5% knds=append", 9, "unknown server"),
+        ("delay tail:fast", 12, "invalid time"),
         ("crash n1 during wal-apend", 17, "did you mean `wal-append`"),
         ("heal losss", 6, "did you mean `loss`"),
         ("skew n1 11/0", 12, "from 1 to 1000"),

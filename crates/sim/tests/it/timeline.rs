@@ -75,7 +75,7 @@ fn who_acts_at_an_earlier_moment_begins_a_branch() {
     let key = of("key instead").unwrap();
     assert_eq!((key.here.english(), key.there.english()), ("1", ""));
     assert!(of("n1").is_some() && of("clients").is_some());
-    assert!(differences.iter().any(|one| one.here.contains("other bytes from")));
+    assert!(differences.iter().any(|one| one.here.contains("differs from")));
     assert!(timeline.compare(1).unwrap().1.is_empty(), "nothing differs from itself");
 
     assert!(timeline.switch(0));
@@ -143,7 +143,7 @@ fn marks_name_what_people_go_back_to() {
     assert_eq!(of(MarkKind::Cut).text, "isolate leader");
     assert_eq!(of(MarkKind::Crash).text, "crash n2");
     assert!(of(MarkKind::Leader).text.starts_with("is elected leader"));
-    assert_eq!(of(MarkKind::Start).text, "starts again, boot 2");
+    assert_eq!(of(MarkKind::Start).text, "restarts (boot 2)");
     assert!(marks.iter().any(|mark| mark.text == "put a 1"));
     of(MarkKind::Snapshot);
     of(MarkKind::Compaction);
@@ -178,7 +178,7 @@ fn one_field_finds_a_moment_by_whatever_is_known_of_it() {
     assert_eq!(crash.1, 7_000_000_000);
     assert_eq!(find("revision 999999"), None);
     assert_eq!(find("no such words"), None);
-    assert!(find("n2 starts again").unwrap().0 > crash.0);
+    assert!(find("n2 restarts").unwrap().0 > crash.0);
 }
 
 #[test]
@@ -188,7 +188,7 @@ fn a_revision_is_found_before_a_crash_from_a_moment_at_which_the_server_starts()
     while timeline.newest().now_ns() < 9_000_000_000 {
         timeline.step().unwrap();
     }
-    for text in ["n1 starts again", "revision 2"] {
+    for text in ["n1 restarts", "revision 2"] {
         let wanted = timeline.look_for(Wanted::read(text)).unwrap();
         while wanted.is_ahead_of(timeline.shown()) {
             timeline.step().unwrap();

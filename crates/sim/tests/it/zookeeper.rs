@@ -94,7 +94,7 @@ fn a_client_that_finds_no_server_is_worth_one_line() {
     typed(world, "crash n1");
     run_for(world, 3);
     let log = sim::view::cluster_view(world).log;
-    let lines = log.iter().filter(|line| line.text.contains("has lost its server"));
+    let lines = log.iter().filter(|line| line.text.contains("lost its connection"));
     assert_eq!(lines.count(), 1, "{log:?}");
 }
 

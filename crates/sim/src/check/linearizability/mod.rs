@@ -1,17 +1,15 @@
-//! Whether some order of concurrent operations explains all that they returned.
+//! A linearizability checker for histories of concurrent operations.
 //!
-//! A self-standing search over a history: it knows when each operation was invoked and returned,
-//! what it saw and what it wrote, and nothing of any server. An order explains the history if every
-//! operation sees what those before it wrote, and none is moved before one that had returned when
-//! it was invoked (Herlihy and Wing 1990). An operation of unknown outcome never returned: it takes
-//! effect at some later time, at most once, or not at all.
+//! The checker is independent of any server. Its input is each operation's invocation time, return time, reads and
+//! writes. An order explains the history if every operation reads what the operations before it wrote, and no operation
+//! precedes one that returned before it was invoked (Herlihy and Wing 1990). An operation with an unknown outcome never
+//! returns: it takes effect at most once, at any later time.
 //!
-//! The search is Wing and Gong's (1993) in Lowe's form (2017, *just-in-time linearization*): it goes
-//! through the history once and keeps every configuration that explains it so far, which is the
-//! state and the open operations that have already taken effect; an operation takes effect only
-//! when the return of one needs it. Keys that no operation joins are searched apart.
-//! Configurations that another one makes superfluous are dropped. Both memory and steps are
-//! bounded; a history beyond the bounds is *unknown*, never *ok*.
+//! The algorithm is Wing and Gong's (1993) in Lowe's form (2017, *just-in-time linearization*). It makes one pass over
+//! the history and keeps every configuration that explains the history so far. A configuration is a state plus the set
+//! of open operations that have already taken effect. An operation takes effect only when some return requires it.
+//! Independent keys are searched separately, and redundant configurations are dropped. Memory and steps are bounded. A
+//! history that exceeds the bounds is *unknown*, never *ok*.
 //!
 //! ```
 //! use sim::check::linearizability::{Bounds, Branch, Operation, Verdict, decide};
@@ -31,37 +29,37 @@ use phrase::Phrase;
 pub(super) use search::Start;
 use search::{Search, Stop};
 
-/// A key, by number.
+/// A key, represented by a number.
 pub type Key = u32;
 
-/// A value, by number; 0 is the absence of the key.
+/// A value, represented by a number. 0 means that the key is absent.
 pub type Value = u32;
 
-/// What an operation saw of a key.
+/// What an operation observed about a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sees {
-    /// This value.
+    /// The key had this value.
     Is(Value),
-    /// Any other than this.
+    /// The key had any value but this.
     Not(Value),
 }
 
-/// One way in which an operation can have gone.
+/// One possible execution of an operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Branch {
-    /// What must be the case before.
+    /// The preconditions.
     pub sees: Vec<(Key, Sees)>,
-    /// What is the case after.
+    /// The values that the operation writes.
     pub writes: Vec<(Key, Value)>,
 }
 
 impl Branch {
-    /// Sees one key.
+    /// Creates a branch that reads one key.
     pub fn read(key: Key, value: Value) -> Branch {
         Branch { sees: vec![(key, Sees::Is(value))], writes: Vec::new() }
     }
 
-    /// Sets one key, whatever was there.
+    /// Creates a branch that writes one key unconditionally.
     pub fn write(key: Key, value: Value) -> Branch {
         Branch { sees: Vec::new(), writes: vec![(key, value)] }
     }
@@ -72,25 +70,23 @@ impl Branch {
     }
 }
 
-/// An operation of a history. Times are any numbers that order invocations and returns; no two of
-/// them are equal.
+/// An operation in a history. Times are distinct numbers that order all invocations and returns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operation {
-    /// The caller's name for it.
+    /// An ID chosen by the caller.
     pub id: u64,
-    /// When it was invoked.
+    /// The invocation time.
     pub invoked: u64,
-    /// When it returned; `None` when nobody knows how it ended.
+    /// The return time, or `None` if the outcome is unknown.
     pub returned: Option<u64>,
-    /// The ways in which it can have gone; one of them did.
+    /// The possible executions. One of them happened.
     pub branches: Vec<Branch>,
-    /// Where it says that it stands in the order, if it says so: equal ones in any order. It is a
-    /// suggestion and proves nothing.
+    /// The position in the order that the response suggests, if any. Ties are unordered. A hint is never trusted.
     pub hint: Option<u64>,
 }
 
 impl Operation {
-    /// An operation that can have gone one way only.
+    /// Creates an operation with a single branch.
     pub fn new(id: u64, invoked: u64, returned: Option<u64>, branch: Branch) -> Operation {
         Operation { id, invoked, returned, branches: vec![branch], hint: None }
     }
@@ -104,12 +100,12 @@ impl Operation {
     }
 }
 
-/// How much a search may use.
+/// Resource limits for a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bounds {
-    /// Memory for configurations, those that wait for their turn included.
+    /// Memory for configurations, including queued configurations.
     pub bytes: usize,
-    /// Attempts to let an operation take effect.
+    /// The number of attempts to apply an operation.
     pub steps: u64,
 }
 
@@ -119,32 +115,32 @@ impl Default for Bounds {
     }
 }
 
-/// A part of the history that no order explains, whatever was the case before it.
+/// A part of the history that is not linearizable from any initial state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Window {
-    /// Its operations, by return.
+    /// The operation IDs, ordered by return time.
     pub operations: Vec<u64>,
     /// The operation whose return cannot be explained.
     pub last: u64,
 }
 
-/// What a search came to.
+/// The result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// There is such an order.
+    /// The history is linearizable.
     Ok,
-    /// There is none.
+    /// The history is not linearizable.
     Broken(Window),
-    /// The bounds did not suffice.
+    /// The search exceeded its bounds.
     Unknown(Phrase),
 }
 
-/// Decides a history that begins with no key.
+/// Checks a history that starts from an empty store.
 pub fn decide(operations: &[Operation], bounds: Bounds) -> Verdict {
     decide_from(Start::Empty, operations, bounds)
 }
 
-/// Decides a history.
+/// Checks a history from the given initial state.
 pub(super) fn decide_from(start: Start, operations: &[Operation], bounds: Bounds) -> Verdict {
     let mut unknown = None;
     for part in parts(operations) {
@@ -161,8 +157,7 @@ pub(super) fn decide_from(start: Start, operations: &[Operation], bounds: Bounds
     unknown.map_or(Verdict::Ok, Verdict::Unknown)
 }
 
-/// Operations on keys that others join, directly or not; those without any effect that is known or
-/// seen are left out.
+/// Splits the operations into groups with disjoint keys. Omits operations with no known or observed effect.
 fn parts(operations: &[Operation]) -> Vec<Vec<&Operation>> {
     let mut joined = Joined::default();
     for operation in operations {
@@ -180,7 +175,7 @@ fn parts(operations: &[Operation]) -> Vec<Vec<&Operation>> {
     parts.into_values().map(without_useless).collect()
 }
 
-/// An operation that never returned matters only if somebody may have seen what it wrote.
+/// Drops operations that never returned, unless another operation may have read their writes.
 fn without_useless(mut part: Vec<&Operation>) -> Vec<&Operation> {
     let mut seen: Set<(Key, Option<Value>)> = Set::new();
     for (key, sees) in part.iter().flat_map(|one| &one.branches).flat_map(|branch| &branch.sees) {
@@ -196,7 +191,7 @@ fn without_useless(mut part: Vec<&Operation>) -> Vec<&Operation> {
     part
 }
 
-/// The shortest run of operations up to `last` that nothing before it can explain.
+/// Finds the shortest sequence of operations, ending at `last`, that no initial state explains.
 fn shortest(part: &[&Operation], last: u64, bounds: Bounds) -> Window {
     let end = part.iter().find(|one| one.id == last).and_then(|one| one.returned);
     let end = end.expect("an operation that cannot be explained has returned");
@@ -214,7 +209,7 @@ fn shortest(part: &[&Operation], last: u64, bounds: Bounds) -> Window {
         matches!(search.run(), Err(Stop::Broken(_)))
     };
     let (mut good, mut bad) = (0, returned.len());
-    // What is broken stays broken with more before it.
+    // Binary search works because a failing window still fails when it starts earlier.
     while good + 1 < bad {
         let middle = usize::midpoint(good, bad);
         if is_broken(middle) {
@@ -226,7 +221,7 @@ fn shortest(part: &[&Operation], last: u64, bounds: Bounds) -> Window {
     Window { operations: returned[good..].iter().map(|one| one.id).collect(), last }
 }
 
-/// Sets of keys, each with one of its keys as its name.
+/// A union-find structure over keys.
 #[derive(Default)]
 struct Joined(Map<Key, Key>);
 

@@ -1,4 +1,4 @@
-//! The search over one part of a history: see the module above.
+//! The linearizability search over one independent part of a history. The parent module describes the algorithm.
 
 use ordered::Map;
 use phrase::{Phrase, say};
@@ -6,25 +6,25 @@ use std::collections::VecDeque;
 
 use super::{Branch, Key, Operation, Sees, Value};
 
-/// What is known of the state before the first operation.
+/// The state before the first operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::check) enum Start {
-    /// No key is there.
+    /// The store is empty.
     Empty,
-    /// Anything may be the case.
+    /// The state is unknown.
     Any,
 }
 
 /// Why a search ended early.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Stop {
-    /// Nothing explains the return of this operation.
+    /// No order explains the return of this operation.
     Broken(u64),
-    /// It would use too much.
+    /// The search exceeded its bounds.
     OutOfBounds(Phrase),
 }
 
-/// A value that may be anything.
+/// Marks an unknown value.
 const ANY: Value = Value::MAX;
 
 /// Open operations that have taken effect, by slot.
@@ -63,8 +63,8 @@ impl Slots {
 /// The state, and the open operations with a return that have taken effect.
 type Place = (Vec<Value>, Slots);
 
-/// For each place, the operations of unknown outcome that were used up to get there. One that needs
-/// fewer of them can do whatever one that needs more can.
+/// For each place, the sets of unknown-outcome operations that were consumed to reach it. A set makes its supersets
+/// redundant.
 #[derive(Default)]
 struct Configurations {
     places: Map<Place, Vec<Slots>>,
@@ -72,7 +72,7 @@ struct Configurations {
 }
 
 impl Configurations {
-    /// False if it is there already, or something better.
+    /// Returns false if the configuration is already present or is redundant.
     fn insert(&mut self, place: Place, used: Slots) -> bool {
         let all = self.places.get_or_default(place);
         if all.iter().any(|one| one.is_subset(&used)) {
@@ -90,7 +90,7 @@ impl Configurations {
     }
 }
 
-/// Configurations that were reached, and those of them that wait to be gone on from.
+/// The configurations reached so far, and the queue of configurations still to expand.
 #[derive(Default)]
 struct Reached {
     seen: Configurations,
@@ -109,22 +109,21 @@ impl Reached {
     }
 }
 
-/// What a configuration takes beside the numbers in it: its rows, and its place in a table that has
-/// room to grow.
+/// The overhead per configuration: its vectors, and its slot in a table with spare capacity.
 const CONFIGURATION_BYTES: usize = 384;
 
-/// One search.
+/// The state of one search.
 pub(super) struct Search<'a> {
     operations: &'a [&'a Operation],
-    /// Invocations and returns in time.
+    /// Invocations and returns, in time order.
     moments: Vec<(u64, Moment)>,
     keys: Map<Key, usize>,
     start: Start,
     bytes_max: usize,
     steps_left: &'a mut u64,
-    /// Open operations that will return, by slot; slots are used again.
+    /// Open operations that will return, by slot. Slots are reused.
     open: Vec<Option<usize>>,
-    /// Operations of unknown outcome that were invoked.
+    /// Invoked operations whose outcome is unknown.
     unknown: Vec<usize>,
 }
 
@@ -185,7 +184,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// The configurations in which the operation has taken effect by now.
+    /// Returns the configurations in which the operation has taken effect by now.
     fn returned(&mut self, place: usize, now: &Configurations) -> Result<Configurations, Stop> {
         let slot = self.open.iter().position(|open| *open == Some(place));
         let slot = slot.expect("what returns was invoked");
@@ -223,20 +222,20 @@ impl<'a> Search<'a> {
         if done.count == 0 { Err(Stop::Broken(self.operations[place].id)) } else { Ok(done) }
     }
 
-    /// Whether there may be so many configurations.
+    /// Fails if this many configurations exceed the memory bound.
     fn has_room(&self, configurations: usize) -> Result<(), Stop> {
         let words = (self.open.len() + self.unknown.len()) / 64 + 2;
         let bytes = CONFIGURATION_BYTES + size_of::<Value>() * self.keys.len() + 8 * words;
         if configurations <= self.bytes_max / bytes {
             return Ok(());
         }
-        Err(Stop::OutOfBounds(say!("more than {} bytes of configurations", self.bytes_max)))
+        Err(Stop::OutOfBounds(say!("the search state exceeds {} bytes", self.bytes_max)))
     }
 
-    /// The states that an operation can leave behind.
+    /// Returns the states that can result from an operation.
     fn after(&mut self, state: &[Value], place: usize) -> Result<Vec<Vec<Value>>, Stop> {
         let Some(left) = self.steps_left.checked_sub(1) else {
-            return Err(Stop::OutOfBounds(say!("too many steps")));
+            return Err(Stop::OutOfBounds(say!("too many search steps")));
         };
         *self.steps_left = left;
         let branches = &self.operations[place].branches;
@@ -248,7 +247,7 @@ impl<'a> Search<'a> {
         for (key, sees) in &branch.sees {
             let value = &mut after[self.keys[key]];
             match sees {
-                // What was anything is now known to have been this.
+                // The read fixes a previously unknown value.
                 Sees::Is(seen) if *value == ANY => *value = *seen,
                 Sees::Is(seen) if value == seen => {}
                 Sees::Not(other) if *value == ANY || value != other => {}

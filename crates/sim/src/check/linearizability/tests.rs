@@ -1,4 +1,4 @@
-//! Hand-made histories, random ones against brute force, and a large one within its bounds.
+//! Tests the checker on small examples, on random histories against brute force, and on a large history within bounds.
 
 use super::*;
 use crate::rng::{Consumer, Stream};
@@ -108,7 +108,7 @@ fn a_history_beyond_the_bounds_is_unknown_and_never_ok() {
     assert_eq!(decide(&history, Bounds::default()), Verdict::Ok, "it can be decided");
 }
 
-/// Every order that respects returns, tried out.
+/// Tries every order that is consistent with the return times.
 fn brute_force(operations: &[Operation], taken: &mut Vec<usize>, value: Value) -> bool {
     let must = |place: &usize| operations[*place].returned.is_some();
     if (0..operations.len()).filter(must).all(|place| taken.contains(&place)) {
@@ -178,7 +178,7 @@ fn random_histories_are_decided_as_by_trying_every_order() {
     assert!(ok > 500 && broken > 500, "both kinds came up: {ok} and {broken}");
 }
 
-/// The same with hints as good or bad as chance has them: they decide nothing.
+/// Random hints must not change the verdict.
 #[test]
 fn hints_prove_orders_and_never_hide_that_there_is_none() {
     let mut stream = Stream::new(23, Consumer::Clients);
@@ -199,7 +199,7 @@ fn hints_prove_orders_and_never_hide_that_there_is_none() {
     assert!(proven > 100 && misled > 100, "{proven} proven by their hints, {misled} misled");
 }
 
-/// Ten keys, ten clients, one operation in twenty of unknown outcome: a real register decides.
+/// Generates a history from a real register: ten keys, ten clients, and 5% unknown outcomes.
 fn large_history(operations: u64) -> Vec<Operation> {
     let mut stream = Stream::new(1, Consumer::Clients);
     let mut values = [0_u32; 10];
@@ -207,7 +207,7 @@ fn large_history(operations: u64) -> Vec<Operation> {
     for id in 0..operations {
         let key = u32::try_from(stream.below(10)).unwrap();
         let value = &mut values[key as usize];
-        // It takes effect in the middle of its time, which overlaps those of its neighbours.
+        // Each operation takes effect midway through its interval, which overlaps the neighboring intervals.
         let effect = 1_000 * id + 500;
         let (invoked, returned) = (effect - stream.below(500), effect + stream.below(8_000));
         let (invoked, returned) = (invoked * 32_768 + 2 * id, returned * 32_768 + 2 * id + 1);

@@ -1,20 +1,17 @@
-//! An order that the answers themselves suggest, tried before any search.
+//! A fast path that tries the order suggested by the responses before any search.
 //!
-//! Clients are told revisions; operations in the order of their revisions are an order like any
-//! other, and one that explains the history proves it, whoever suggested it. Operations of unknown
-//! outcome take effect just before the first operation that sees what they wrote. If the suggested
-//! order explains nothing, that proves nothing: the search decides.
+//! Responses contain revisions, which suggest an order. If that order explains the history, the history is
+//! linearizable. An operation with an unknown outcome takes effect just before the first operation that reads its
+//! write. If the suggested order fails, nothing is proven and the full search decides.
 
 use ordered::Map;
 
 use super::{Branch, Key, Operation, Sees, Start, Value};
 
-/// Operations of unknown outcome that one operation may need, one after the other: a put, and its
-/// deletion with its lease.
+/// The longest chain of unknown-outcome operations that one read may need, such as a put and its deletion by a lease.
 const CHAIN_MAX: u32 = 3;
 
-/// Whether the suggested order explains the history. False when an operation that returned has no
-/// place in it.
+/// Whether the suggested order explains the history. False if a completed operation has no position in the order.
 pub(super) fn explains(start: Start, operations: &[&Operation]) -> bool {
     let mut order: Vec<&Operation> = Vec::new();
     let mut lost: Vec<(&Operation, bool)> = Vec::new();
@@ -34,10 +31,9 @@ pub(super) fn explains(start: Start, operations: &[&Operation]) -> bool {
 
 struct Witness<'a> {
     start: Start,
-    /// What is known of keys that were seen or written.
+    /// The known values of keys that were read or written.
     state: Map<Key, Value>,
-    /// The latest invocation of those that have taken effect: nobody who had returned by then may
-    /// follow.
+    /// The latest invocation time among applied operations. An operation that returned before it cannot come next.
     latest: u64,
     /// Operations of unknown outcome, and whether they have taken effect.
     lost: Vec<(&'a Operation, bool)>,
@@ -68,7 +64,7 @@ impl Witness<'_> {
         goes && operation.returned.is_none_or(|returned| returned >= self.latest)
     }
 
-    /// Goes that way, if what it sees is or can be made so.
+    /// Applies the branch if its preconditions hold or can be made to hold.
     fn goes(&mut self, branch: &Branch, chain: u32) -> bool {
         for &(key, sees) in &branch.sees {
             if !self.holds((key, sees)) && !self.make(key, sees, chain) {
@@ -87,7 +83,7 @@ impl Witness<'_> {
         true
     }
 
-    /// Lets an operation of unknown outcome take effect, so that this is seen.
+    /// Applies an unknown-outcome operation so that `sees` holds for `key`.
     fn make(&mut self, key: Key, sees: Sees, chain: u32) -> bool {
         let (Sees::Is(value), Some(chain)) = (sees, chain.checked_sub(1)) else { return false };
         let candidates = self.by_effect.get(&(key, value)).cloned().unwrap_or_default();
