@@ -26,8 +26,8 @@ fn inspect_begins_with_what_can_be_restored_and_which_transactions_are_there() {
     assert_eq!(
         text[..2],
         [
-            "restorable up to transaction 0x117, from the snapshot at 0xe4 and 51 transactions of the log",
-            "the log has transactions 0x1 to 0x117, without a gap",
+            "restorable up to transaction 0x117, from snapshot 0xe4 and 51 logged transactions",
+            "the log has transactions 0x1 to 0x117, with no gaps",
         ]
     );
     let summary = json(&quorarium(&["inspect", &path, "--json"]));
@@ -39,12 +39,14 @@ fn inspect_begins_with_what_can_be_restored_and_which_transactions_are_there() {
     assert!(report.status.success(), "it writes such a snapshot");
     let written = std::fs::metadata(out.join("version-2/snapshot.117")).unwrap().len();
     assert_eq!(summary["snapshot_bytes"], written);
-    let room =
-        format!("a start needs {written} bytes of free space: a server begins with a snapshot");
+    let room = format!("startup needs {written} bytes of free space to write a snapshot");
     assert!(text.contains(&room), "{text:?}");
     let gap = case("d30-corrupt/c14-missing-middle-log").unwrap();
     let text = lines(&["inspect", &gap]);
-    assert_eq!(text[1], "the log has GAPS: there are transactions 0x1 to 0xbb, then 0xe6 to 0x117");
+    assert_eq!(
+        text[1],
+        "the log has GAPS: it contains transactions 0x1 to 0xbb, then 0xe6 to 0x117"
+    );
     let broken = case("d30-corrupt/c24-no-snapshots").unwrap();
     let first = &lines(&["inspect", &broken])[0];
     assert!(
@@ -72,7 +74,7 @@ fn the_tree_is_that_of_the_server_now_and_at_an_older_transaction() {
     assert!(older[0].ends_with(" 138 bytes  version 1"), "{older:?}");
     assert_eq!(older[1..], ["/app/seq-0000000000  \"s3\"  version 0"]);
     let error = refusal(&quorarium(&["tree", &path, "--at", "0x200"]));
-    assert!(error.contains("the last transaction is 0x117"), "{error}");
+    assert!(error.contains("the last one is 0x117"), "{error}");
 }
 
 #[test]
@@ -107,7 +109,7 @@ fn verify_fails_on_damage_and_names_the_record() {
     assert_eq!(found["damage"][0]["offset"], 3802);
     assert_eq!(found["lost"][0]["zxid"], "0x102");
     let error = refusal(&quorarium(&["verify", &path, "--as", "3.4"]));
-    assert!(error.contains("not a release of ZooKeeper 3.8 or 3.9"), "{error}");
+    assert!(error.contains("unsupported ZooKeeper release"), "{error}");
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn damage_is_named_with_its_file_and_offset_and_restored_if_it_is_one_bit() {
     let out = out.to_str().unwrap();
     assert_eq!(
         text(&["repair", &path, "--out", out], 0),
-        "version-2/log.a7: bit 0 of byte 978 was flipped, by the checksum; it is restored\n\
+        "restored flipped bit 0 of byte 978 in version-2/log.a7\n\
          a server will serve transaction 0xb1\n"
     );
 }

@@ -6,13 +6,13 @@ use phrase::Say;
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum DataDirError {
     /// There is neither a log nor a snapshot.
-    #[say("no version-2/log.* or snapshot.* among {files} files")]
+    #[say("no version-2/log.* or snapshot.* found in {files} files")]
     NotFound {
         /// How many files there are.
         files: usize,
     },
     /// There are several servers.
-    #[say("several data directories: {}; name one of them", folders.join(", "))]
+    #[say("found several data directories: {}; specify one", folders.join(", "))]
     Several {
         /// Their folders.
         folders: Vec<String>,

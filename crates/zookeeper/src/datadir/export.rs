@@ -56,7 +56,7 @@ fn read_back(files: &[DataFile], expected: Summary) -> Result<(), Phrase> {
 
 /// What it means that a node had no access list.
 pub(super) fn lost_acl(path: &String) -> Phrase {
-    say!("the access list of {path}, which is missing: now only the superuser has access")
+    say!("the missing ACL of {path}: only the superuser has access now")
 }
 
 /// The snapshot of a database that nothing changes meanwhile, as 3.8 writes it; 3.9 reads it too.

@@ -214,7 +214,7 @@ fn snapshots(directory: &DataDir, state: &Result<Restored, StateError>) -> Vec<S
     let summary = |file: &crate::snapshot::SnapshotFile| {
         let path = &file.file.path;
         let error = skipped.iter().find(|one| one.file == *path).map(|one| one.error.say());
-        let incomplete = || say!("it does not end as a snapshot does");
+        let incomplete = || say!("the end marker is missing");
         SnapshotSummary {
             file: path.clone(),
             zxid: file.zxid,

@@ -15,14 +15,14 @@ impl Inspection {
             [self.snapshot_bytes.map(room), purge_breaks(&self.purge_breaks), removed(self)];
         let topics = vec![
             (text!("overview" => "Tree"), tree(self)),
-            (text!("Member of an ensemble"), member(self)),
+            (text!("Ensemble member"), member(self)),
             (
                 text!("overview" => "Sessions"),
                 self.sessions.iter().flatten().map(session).collect(),
             ),
             (text!("overview" => "Snapshots"), self.snapshots.iter().map(snapshot).collect()),
             (text!("ZooKeeper's overview" => "Log"), self.logs.iter().map(log).collect()),
-            (text!("May be deleted"), self.purgeable_files().map(file).collect()),
+            (text!("Safe to delete"), self.purgeable_files().map(file).collect()),
             (text!("overview" => "Files"), self.files.iter().map(file).collect()),
         ];
         let summary = summary.into_iter().chain(warnings).flatten().collect();
@@ -37,16 +37,16 @@ impl Inspection {
 
 fn restorable(inspection: &Inspection) -> Phrase {
     if let Some(reason) = &inspection.reason {
-        return say!("NOT restorable: {reason} (`verify` has the cause and what to do)");
+        return say!("NOT restorable: {reason} (run `verify` for the cause and the fix)");
     }
     let zxid = inspection.restored_zxid.unwrap_or_default();
     let replayed = inspection.txns_replayed.unwrap_or_default();
     match inspection.snapshot_used {
         Some(snapshot) => say!(
-            "restorable up to transaction {zxid}, from the snapshot at {snapshot} and {replayed} transactions of the log"
+            "restorable up to transaction {zxid}, from snapshot {snapshot} and {replayed} logged transactions"
         ),
         None => say!(
-            "restorable up to transaction {zxid}, from nothing and {replayed} transactions of the log"
+            "restorable up to transaction {zxid}, from an empty tree and {replayed} logged transactions"
         ),
     }
 }
@@ -59,14 +59,16 @@ fn transactions(runs: &[Run]) -> Phrase {
     let one = |run: &Run| say!("range" => "{} to {}", run.first, run.last);
     match runs {
         [] => say!("the log has no transactions"),
-        [only] => say!("the log has transactions {}, without a gap", one(only)),
+        [only] => say!("the log has transactions {}, with no gaps", one(only)),
         _ => {
             let listed =
                 Phrase::join(runs.iter().take(RUNS_MAX).map(one), text!("list" => ", then "));
             match runs.len().saturating_sub(RUNS_MAX) {
-                0 => say!("the log has GAPS: there are transactions {listed}"),
+                0 => say!("the log has GAPS: it contains transactions {listed}"),
                 more => {
-                    say!("the log has GAPS: there are transactions {listed}, and {more} more runs")
+                    say!(
+                        "the log has GAPS: it contains transactions {listed}, and {more} more ranges"
+                    )
                 }
             }
         }
@@ -75,14 +77,14 @@ fn transactions(runs: &[Run]) -> Phrase {
 
 /// Why a server with a full disk does not start.
 fn room(bytes: u64) -> Phrase {
-    say!("a start needs {bytes} bytes of free space: a server begins with a snapshot")
+    say!("startup needs {bytes} bytes of free space to write a snapshot")
 }
 
 /// What autopurge would delete by mistake.
 fn purge_breaks(files: &[String]) -> Option<Phrase> {
     (!files.is_empty()).then(|| {
         say!(
-            "WARNING: autopurge would delete {}, from which the tree is restored: the newer snapshots are damaged",
+            "WARNING: autopurge would delete {}, which recovery needs because the newer snapshots are damaged",
             files.join(", ")
         )
     })
@@ -98,10 +100,10 @@ fn tree(inspection: &Inspection) -> Vec<Fact> {
         inspection.nodes.map(|NodeCounts { total, ephemeral, containers, ttl, data_bytes }| {
             vec![
                 fact(text!("overview" => "nodes"), total.to_string()),
-                fact(text!("bytes of data"), data_bytes.to_string()),
+                fact(text!("data bytes"), data_bytes.to_string()),
                 fact(text!("overview" => "ephemeral"), ephemeral.to_string()),
                 fact(text!("overview" => "containers"), containers.to_string()),
-                fact(text!("with a time to live"), ttl.to_string()),
+                fact(text!("with a TTL"), ttl.to_string()),
             ]
         });
     let digest = inspection
@@ -127,7 +129,7 @@ fn session(session: &SessionSummary) -> Fact {
 
 fn snapshot(snapshot: &SnapshotSummary) -> Fact {
     let state = if snapshot.is_used {
-        text!("overview" => "restored from")
+        text!("overview" => "used for recovery")
     } else {
         text!("overview" => "not used")
     };

@@ -47,7 +47,7 @@ impl Summary {
             return Ok(());
         }
         Err(say!(
-            "nodes or sessions differ: expected {} nodes after transaction {}, found {} after {}",
+            "znodes or sessions differ: expected {} znodes at transaction {}, found {} at {}",
             self.nodes,
             self.last,
             read.nodes,

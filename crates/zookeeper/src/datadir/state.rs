@@ -21,7 +21,7 @@ pub enum StateError {
     NoSnapshot(Phrase),
     /// The log is damaged.
     #[say(
-        "{file} is damaged at offset {}: {}. The tree before it can be read: `--at {last}`", end.offset, end.kind
+        "{file} is damaged at offset {}: {}. To read the tree before the damage, use `--at {last}`", end.offset, end.kind
     )]
     Log {
         /// Path of the file.
@@ -32,7 +32,7 @@ pub enum StateError {
         last: Zxid,
     },
     /// The log ends before it.
-    #[say("the last transaction is {last}, {zxid} was never logged here")]
+    #[say("transaction {zxid} is not in this directory; the last one is {last}")]
     Later {
         /// What was asked for.
         zxid: Zxid,
@@ -41,14 +41,14 @@ pub enum StateError {
     },
     /// Neither a snapshot nor the log goes back so far.
     #[say(
-        "the files begin later: {zxid} is before the oldest snapshot, and the log is not complete from the first transaction on"
+        "cannot restore {zxid}: it predates the oldest snapshot, and the log does not go back to the first transaction"
     )]
     Earlier {
         /// What was asked for.
         zxid: Zxid,
     },
     /// Transactions are missing on the way.
-    #[say("{zxid} cannot be reached: the transactions between {after} and {next} are missing")]
+    #[say("cannot restore {zxid}: the transactions between {after} and {next} are missing")]
     Gap {
         /// What was asked for.
         zxid: Zxid,
@@ -58,7 +58,7 @@ pub enum StateError {
         next: Zxid,
     },
     /// New files do not contain the tree that was to be written.
-    #[say("the new files were read back and are discarded: {0}")]
+    #[say("the new files failed the read-back check and were discarded: {0}")]
     ReadBack(Phrase),
 }
 
@@ -76,21 +76,21 @@ impl DataDir {
             return error.into();
         }
         let log = self.first_transaction().map_or_else(
-            || say!("there is no log that can be read"),
-            |first| say!("the log begins with transaction {first}"),
+            || say!("no log is readable"),
+            |first| say!("the log starts at transaction {first}"),
         );
         let Some(newest) = self.database.snapshots.last() else {
             return StateError::NoSnapshot(say!(
-                "there is no snapshot, and {log}. If this is a log directory (dataLogDir), the snapshots lie in dataDir: \
-                 name a folder that contains both"
+                "no snapshot was found, and {log}. If this is a dataLogDir, specify a folder that also contains \
+                 the dataDir"
             ));
         };
         let (count, path) = (self.database.snapshots.len(), &newest.file.path);
         StateError::NoSnapshot(match newest.read(i32::MAX) {
             Err(error) => {
-                say!("none of {count} snapshots can be read ({path}: {error}), and {log}")
+                say!("all {count} snapshots are unreadable ({path}: {error}), and {log}")
             }
-            Ok(_) => say!("none of {count} snapshots can be read, and {log}"),
+            Ok(_) => say!("all {count} snapshots are unreadable, and {log}"),
         })
     }
 

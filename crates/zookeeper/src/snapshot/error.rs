@@ -41,13 +41,13 @@ impl Say for SnapshotErrorKind {
         match self {
             SnapshotErrorKind::Field(kind) => kind.say(),
             SnapshotErrorKind::Magic(magic) => {
-                say!("it begins with {magic:#010x} instead of {MAGIC:#010x}, \"ZKSN\"")
+                say!("bad magic number {magic:#010x}, expected {MAGIC:#010x} (\"ZKSN\")")
             }
             SnapshotErrorKind::Parent(error) => {
-                say!("node {} comes before its parent {}", error.path, error.parent)
+                say!("znode {} appears before its parent {}", error.path, error.parent)
             }
             SnapshotErrorKind::Checksum { written, computed } => {
-                say!("Adler-32 {written:#x} was written, the bytes have {computed:#x}")
+                say!("checksum mismatch (stored {written:#x}, computed {computed:#x})")
             }
         }
     }

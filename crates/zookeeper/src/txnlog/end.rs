@@ -140,24 +140,26 @@ impl fmt::Display for EndKind {
 impl Say for EndKind {
     fn say(&self) -> Phrase {
         match self {
-            EndKind::File => say!("the file ends"),
-            EndKind::Zeros => say!("length 0: the unused rest of the file"),
-            EndKind::Cut { length: None } => say!("the file ends within an entry's header"),
+            EndKind::File => say!("end of file"),
+            EndKind::Zeros => say!("record length is 0, which marks the end of the log"),
+            EndKind::Cut { length: None } => say!("the file ends inside a record header"),
             EndKind::Cut { length: Some(length) } => {
-                say!("the file ends within an entry of {length} bytes")
+                say!("the file ends inside a record of {length} bytes")
             }
             EndKind::Partial { .. } => {
-                say!("the entry was not written completely: it does not end with 0x42")
+                say!("incomplete record (no 0x42 end marker)")
             }
             EndKind::Checksum { written, computed, .. } => {
-                say!("Adler-32 {written:#x} was written, the bytes have {computed:#x}")
+                say!("checksum mismatch (stored {written:#x}, computed {computed:#x})")
             }
-            EndKind::Length(length) => say!("an entry cannot have {length} bytes"),
-            EndKind::Undecodable { error, .. } => say!("the checksum matches, but: {error}"),
+            EndKind::Length(length) => say!("invalid record length {length}"),
+            EndKind::Undecodable { error, .. } => {
+                say!("valid checksum but invalid transaction: {error}")
+            }
             EndKind::Magic(magic) => {
-                say!("the file begins with {magic:#010x} instead of {MAGIC:#010x}, \"ZKLG\"")
+                say!("bad magic number {magic:#010x}, expected {MAGIC:#010x} (\"ZKLG\")")
             }
-            EndKind::Header => say!("the file is shorter than its header of 16 bytes"),
+            EndKind::Header => say!("the file is shorter than its 16-byte header"),
             EndKind::Unreadable(error) => error.say(),
         }
     }

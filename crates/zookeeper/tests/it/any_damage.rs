@@ -55,3 +55,41 @@ fn a_log_that_was_cut_anywhere_keeps_every_complete_transaction() {
         assert_eq!(usize::try_from(kept), Ok(complete), "{len} bytes");
     }
 }
+
+/// Returns the losses that `repair` lists after `change` has damaged the last record, which starts at the given offset.
+fn losses(whole: &DataDir, bytes: &[u8], change: impl FnOnce(&mut Vec<u8>, usize)) -> Vec<String> {
+    let last = usize::try_from(whole.records().last().unwrap().offset).unwrap();
+    let mut bytes = bytes.to_vec();
+    change(&mut bytes, last);
+    let repaired = with_log(whole, bytes).repair(None).unwrap();
+    repaired.given_up.iter().map(ToString::to_string).collect()
+}
+
+#[test]
+fn a_corrupt_last_record_is_a_loss_and_a_torn_one_is_not() {
+    let Some((whole, bytes)) = whole() else { return };
+    let offset = whole.records().last().unwrap().offset;
+    let lost = [format!(
+        "the damaged record in {LOG} at offset {offset}, which may have held an acknowledged transaction"
+    )];
+    let overwritten = |at: usize, new: [u8; 4]| {
+        losses(&whole, &bytes, |bytes, last| bytes[last + at..][..4].copy_from_slice(&new))
+    };
+    assert_eq!(overwritten(4, *b"oops"), lost, "wrong checksum");
+    assert_eq!(overwritten(8, [0xf0; 4]), lost, "negative length");
+    assert_eq!(overwritten(8, [0x70; 4]), lost, "length above the limit");
+    let truncated = losses(&whole, &bytes, |bytes, last| bytes.truncate(last + 20));
+    assert!(truncated.is_empty(), "{truncated:?}");
+    let zeroed = losses(&whole, &bytes, |bytes, last| bytes[last + 20..].fill(0));
+    assert!(zeroed.is_empty(), "{zeroed:?}");
+}
+
+#[test]
+fn a_corrupt_last_record_is_no_loss_if_a_snapshot_contains_it() {
+    let Some((whole, bytes)) = whole() else { return };
+    let files = whole.files().iter().cloned().chain(whole.export(None).unwrap().files);
+    let whole = DataDir::from_files(files).unwrap();
+    let lost =
+        losses(&whole, &bytes, |bytes, last| bytes[last + 4..][..4].copy_from_slice(b"oops"));
+    assert!(lost.is_empty(), "{lost:?}");
+}

@@ -10,7 +10,7 @@ use crate::corpus;
 const REPAIRED: [(&str, i64, &str); 24] = [
     ("c01-bitflip-txn-last-log", 0x117, ""),
     ("c02-bitflip-old-log", 0x117, ""),
-    ("c03-wrong-adler-last-txn", 0x116, ""),
+    ("c03-wrong-adler-last-txn", 0x116, "damaged record in version-2/log.e6 at offset 7727"),
     ("c04-truncated-tail", 0x116, ""),
     ("c05-torn-zeros", 0x116, ""),
     ("c06-missing-0x42-middle", 0x100, "22 intact transactions, 0x102 to 0x117"),
@@ -31,7 +31,7 @@ const REPAIRED: [(&str, i64, &str); 24] = [
     ("c26-newest-snapshot-missing", 0x117, ""),
     ("c27-bad-snapshot-magic", 0x117, ""),
     ("c28-duplicate-last-txn", 0x117, ""),
-    ("c29-garbage-after-last-txn", 0x117, ""),
+    ("c29-garbage-after-last-txn", 0x117, "damaged record in version-2/log.e6 at offset 7838"),
 ];
 
 #[test]

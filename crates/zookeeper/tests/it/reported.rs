@@ -64,7 +64,7 @@ fn nodes_that_a_damaged_snapshot_calls_ephemeral_are_lost_at_the_start() {
         let lost: Vec<_> = found.lost.iter().map(|lost| (lost.what, &*lost.detail)).collect();
         let [(LostKind::Nodes, detail)] = lost[..] else { panic!("{lost:?}") };
         assert!(
-            detail.starts_with("/brokers/topics and 20 nodes below it are deleted"),
+            detail.starts_with("/brokers/topics and 20 znodes below it will be deleted"),
             "{detail}"
         );
         assert!(cure(&found).contains("`repair` restores the flipped bit"));
@@ -120,7 +120,7 @@ fn a_hole_in_the_log_ends_it_for_releases_that_exit_there() {
         Zxid(0xb1),
         "an older server has them, and repair lists the others"
     );
-    assert_eq!(repaired.given_up, ["transactions 0xaa to 0xab: no file contains them"]);
+    assert_eq!(repaired.given_up, ["transactions 0xaa to 0xab: missing from every file"]);
 }
 
 /// The same directory without a file.
@@ -210,7 +210,7 @@ fn a_member_with_an_epoch_file_that_is_no_number_does_not_start() {
     let found = directory.verify(None);
     assert_eq!(found.reason, "java.io.IOException: Found null in version-2/currentEpoch");
     let (_, repaired) = repair(&directory, "3.8.0");
-    assert_eq!(repaired.done, ["wrote 2 to currentEpoch, which had nothing"]);
+    assert_eq!(repaired.done, ["set currentEpoch to 2 (it had no valid value)"]);
 }
 
 #[test]
@@ -250,7 +250,7 @@ fn a_log_directory_alone_is_not_a_lost_tree() {
         directory.repair(None).unwrap_err().to_string(),
     ];
     for error in errors {
-        assert!(error.contains("the snapshots lie in dataDir"), "{error}");
+        assert!(error.contains("a folder that also contains the dataDir"), "{error}");
     }
 }
 
@@ -259,12 +259,12 @@ fn snapshots_of_zeros_are_there_and_were_not_written() {
     let Some(directory) = report("snapshots-of-zeros-called-deleted") else { return };
     let found = directory.verify(None);
     let advice = found.advice.as_ref().unwrap();
-    assert_eq!(advice.cause, "there are 4 snapshots, and none can be read");
+    assert_eq!(advice.cause, "all 4 snapshots are unreadable");
     assert!(!advice.cure.contains("repair"), "it would refuse: {}", advice.cure);
     assert_eq!(found.damage.len(), 4);
     for damage in &found.damage {
         assert!(damage.kind == DamageKind::ZeroHole && damage.offset <= 200, "{damage:#?}");
-        assert!(damage.detail.contains("as after a power cut"), "{damage:#?}");
+        assert!(damage.detail.contains("because power failed"), "{damage:#?}");
     }
 }
 
@@ -275,7 +275,7 @@ fn a_member_that_the_ensemble_removed_does_not_start() {
     assert_eq!(found.verdict, Verdict::Refuses);
     assert_eq!(found.reason, "java.lang.RuntimeException: My id 1 not in the peer list");
     let cause = found.advice.as_ref().unwrap().cause.english();
-    assert!(cause.contains("removed member 1 with transaction 0x100000003"), "{cause}");
+    assert!(cause.contains("transaction 0x100000003 removed member 1"), "{cause}");
     let warnings = directory.repair(None).expect("its files are intact").warnings.concat();
     assert!(warnings.contains(cause) && warnings.contains(cure(&found)), "{warnings}");
     let inspection = directory.inspect();
@@ -316,7 +316,10 @@ fn members_in_step_are_equal() {
 fn damage_names_the_file_the_offset_and_the_last_tree_before_it() {
     let Some(directory) = report("damaged-record-tree-names-no-file") else { return };
     let error = directory.state().unwrap_err().to_string();
-    assert!(error.starts_with("version-2/log.a7 is damaged at offset 928: Adler-32"), "{error}");
+    assert!(
+        error.starts_with("version-2/log.a7 is damaged at offset 928: checksum mismatch"),
+        "{error}"
+    );
     assert!(error.ends_with("`--at 0xac`"), "{error}");
     assert!(directory.state_at(Zxid(0xac)).is_ok());
     let (_, repaired) = repair(&directory, "3.9.5");
@@ -328,7 +331,7 @@ fn zeros_over_a_record_are_named() {
     let Some(directory) = report("zeros-over-the-middle-of-a-record-not-said") else { return };
     let found = directory.verify(None);
     assert_eq!(found.damage[0].byte, Some(4096));
-    assert!(found.damage[0].detail.contains("8192 zeros from byte 4096 on"), "{found:#?}");
+    assert!(found.damage[0].detail.contains("8192 bytes from offset 4096 are zeros"), "{found:#?}");
 }
 
 #[test]
@@ -350,7 +353,7 @@ fn the_last_snapshot_is_restored_if_a_single_bit_was_flipped() {
     assert!(alone.state().is_err(), "nothing starts");
     let (result, repaired) = repair(&alone, "3.9.5");
     assert_eq!((repaired.served, nodes(&result)), (Zxid(0x96), 62));
-    assert!(repaired.done[0].contains("was flipped, by the checksum"), "{:?}", repaired.done);
+    assert!(repaired.done[0].contains("restored flipped bit"), "{:?}", repaired.done);
 }
 
 #[test]
@@ -461,9 +464,9 @@ fn a_log_that_begins_with_a_later_epoch_is_not_the_whole_history() {
     assert_eq!(member.verify(None).lost, []);
     for left in [&[][..], &[("version-2/snapshot.10000002b", &b"ZKSN"[..])]] {
         let directory = edited(&member, &["snapshot."], left);
-        assert!(cure(&directory.verify(None)).contains("copy a snapshot from a backup"));
+        assert!(cure(&directory.verify(None)).contains("restore a snapshot from a backup"));
         let error = directory.repair(None).unwrap_err().to_string();
-        assert!(error.starts_with("there is no tree to start from"), "{error}");
+        assert!(error.starts_with("cannot restore a data tree"), "{error}");
         assert!(directory.state_after(None).is_err());
         assert!(directory.state_at(Zxid(0x2_0000_0002)).is_err());
     }
@@ -478,7 +481,7 @@ fn transactions_that_are_missing_at_the_end_of_an_epoch_are_lost() {
         let directory = edited(&member, deleted, &[]);
         let found = verify(&directory, "3.9.5");
         let [lost] = &found.lost[..] else { panic!("{found:#?}") };
-        assert!(lost.detail.starts_with("the digest of 0x200000001"), "{lost:?}");
+        assert!(lost.detail.starts_with("digest mismatch at 0x200000001"), "{lost:?}");
         assert_eq!(repair(&directory, "3.9.5").1.given_up.len(), 1);
     }
 }
@@ -501,7 +504,7 @@ fn an_epoch_with_spaces_is_written_again() {
     let Some(member) = report("members-equal-n1") else { return };
     let directory = edited(&member, &[], &[("version-2/currentEpoch", b"2 \n")]);
     let (_, repaired) = repair(&directory, "3.8.0");
-    assert_eq!(&*repaired.done[0], "wrote 2 to currentEpoch again, without spaces");
+    assert_eq!(&*repaired.done[0], "rewrote currentEpoch as 2, without whitespace");
 }
 
 #[test]

@@ -127,5 +127,5 @@ fn the_tree_at_any_transaction_has_the_digest_that_was_logged_with_it() {
     }
     assert!(compared > 200, "{compared}");
     let later = directory.state_at(Zxid(0x118)).unwrap_err().to_string();
-    assert_eq!(later, "the last transaction is 0x117, 0x118 was never logged here");
+    assert_eq!(later, "transaction 0x118 is not in this directory; the last one is 0x117");
 }

@@ -33,7 +33,7 @@ pub(super) struct Flip {
 
 impl Say for Flip {
     fn say(&self) -> Phrase {
-        say!("bit {} of byte {} was flipped; `repair` restores it", self.bit, self.byte)
+        say!("bit {} of byte {} is flipped; `repair` restores it", self.bit, self.byte)
     }
 }
 
@@ -78,7 +78,7 @@ pub(super) fn restored(directory: &DataDir) -> (DataDir, Vec<Phrase>) {
         let Some(next) = next else { break };
         restored = next;
         done.extend(flips.iter().map(|(file, Flip { byte, bit })| {
-            say!("{file}: bit {bit} of byte {byte} was flipped, by the checksum; it is restored")
+            say!("restored flipped bit {bit} of byte {byte} in {file}")
         }));
     }
     (restored, done)

@@ -7,7 +7,7 @@ use phrase::{Phrase, Say, Text, say, text};
 use super::super::read_back::Summary;
 use super::super::{DataDir, export};
 use super::RepairError;
-use super::parts::{Before, Damage, Part, Parts};
+use super::parts::{Before, Damage, Part, Parts, Unreadable};
 use crate::database::{Database, Restored};
 use crate::jute::LENGTH_MAX;
 use crate::snapshot::SnapshotFile;
@@ -79,7 +79,7 @@ impl<'a> Intact<'a> {
                 Ok(snapshot) if file.is_candidate() => {
                     snapshots.push((file, snapshot.complete_until(file.zxid)));
                 }
-                Ok(_) => damaged.push((file, say!("it does not end as a snapshot does"))),
+                Ok(_) => damaged.push((file, say!("the end marker is missing"))),
                 Err(error) => damaged.push((file, error.say())),
             }
         }
@@ -110,8 +110,8 @@ impl<'a> Intact<'a> {
         let mut older = attempt.clone();
         for (SnapshotFile { file, .. }, _) in self.snapshots.iter().rev() {
             older.files.remove(&file.path);
-            let why = say!("it has parts of transactions after {last}, which are lost");
-            older.done.push(say!("left {} out: {why}", file.path));
+            let why = say!("it contains partial changes from lost transactions after {last}");
+            older.done.push(say!("omitted {}: {why}", file.path));
             if state(&older).is_some_and(|older| is_better(&older)) {
                 *attempt = older;
                 return;
@@ -132,12 +132,13 @@ impl<'a> Intact<'a> {
         attempt.given_up = continuous.given_up;
         attempt.tree = Some(Summary::of(&restored.database));
         let last = restored.database.last_processed;
-        attempt.done.push(say!("wrote the tree after transaction {last} to {}", snapshot.path));
+        attempt.done.push(say!("wrote the tree as of transaction {last} to {}", snapshot.path));
         attempt.given_up.extend(closed.iter().map(export::lost_acl));
         let long = self.log.intact.iter().filter(|part| part.is_too_long && part.first <= last);
         attempt.done.extend(long.map(|Part { log, first, .. }| {
             let path = &log.file.path;
-            say!("left {first} out of {path}: it is too long for a server, and that snapshot has its changes")
+            say!("removed transaction {first} from {path}: it exceeds jute.maxbuffer, and the new snapshot has its \
+                changes")
         }));
         let is_read = SnapshotFile::of(&snapshot).is_some_and(|file| file.read(LENGTH_MAX).is_ok());
         // Otherwise a server would take an older one without a message.
@@ -160,15 +161,15 @@ impl<'a> Intact<'a> {
         };
         attempt.files.retain(|path, _| !is_read(path));
         if let Some(folder) = &self.directory.log_folder {
-            attempt.done.push(say!("left no log among the snapshots: all of it is in {folder}"));
+            attempt.done.push(say!("moved all log files to {folder}"));
         }
         for path in &self.directory.misplaced_snapshots {
             attempt
                 .done
-                .push(say!("left {path} out: a server accepts no snapshot in the log directory"));
+                .push(say!("omitted {path}: ZooKeeper rejects snapshots in the log directory"));
         }
         for (file, why) in &self.damaged {
-            attempt.done.push(say!("left {} out: {why}", file.file.path));
+            attempt.done.push(say!("omitted {}: {why}", file.file.path));
         }
         attempt
     }
@@ -183,7 +184,7 @@ impl<'a> Intact<'a> {
             return Err(RepairError::NoTree(why.map_or_else(Phrase::new, |why| why.say())));
         }
         attempt.keep(self.snapshot(&Database::new()));
-        let done = text!("added the empty snapshot.0, from which a server replays the log");
+        let done = text!("added an empty snapshot.0 so that ZooKeeper replays the log");
         attempt.done.push(done.into());
         Ok(())
     }
@@ -203,9 +204,7 @@ impl<'a> Intact<'a> {
             let here = match part.before {
                 Before::Nothing => None,
                 Before::TornTail => (!is_next()).then_some(DAMAGE),
-                Before::Hole => {
-                    ends_at_holes.then_some(text!("break in a log" => "missing transactions"))
-                }
+                Before::Hole => ends_at_holes.then_some(text!("break in a log" => "a gap")),
                 Before::Damage => Some(DAMAGE),
             };
             let follows = |last: Zxid| last.next() >= part.first;
@@ -218,6 +217,11 @@ impl<'a> Intact<'a> {
             reached = reached.max(Some(part.last));
             kept.push(*part);
         }
+        // A damaged record is a loss unless it is a torn tail, or a snapshot or a later record has its transaction.
+        let lost = self.log.unreadable.iter();
+        let lost =
+            lost.filter(|record| !record.is_torn && reached.max(contained) < Some(record.zxid));
+        attempt.given_up.extend(lost.map(lost_record));
         self.log.damage.iter().for_each(|damage| attempt.done.push(cut(damage, &kept)));
         attempt.transactions = Some(transactions(&kept));
         self.write_log(attempt, &kept)
@@ -239,7 +243,9 @@ impl<'a> Intact<'a> {
             let cut = parts.last().filter(|last| damage.is_none() && Some(last.end) < end);
             if let Some(Part { last, end, .. }) = cut {
                 let path = &log.file.path;
-                attempt.done.push(say!("cut {path} at offset {end}, after transaction {last}"));
+                attempt
+                    .done
+                    .push(say!("truncated {path} at offset {end}, after transaction {last}"));
             }
             for piece in parts.chunk_by(|a, b| a.end == b.offset) {
                 let (first, last) = (piece[0], piece[piece.len() - 1]);
@@ -289,7 +295,14 @@ fn given_up(part: &Part<'_>, cause: Text) -> Phrase {
     let Part { first, last, transactions, offset, log, .. } = part;
     let path = &log.file.path;
     say!(
-        "{transactions} intact transactions, {first} to {last}, after {cause} ({path} from offset {offset} on)"
+        "{transactions} intact transactions, {first} to {last}, after {cause} ({path}, from offset {offset})"
+    )
+}
+
+fn lost_record(Unreadable { log, offset, .. }: &Unreadable<'_>) -> Phrase {
+    let path = &log.file.path;
+    say!(
+        "the damaged record in {path} at offset {offset}, which may have held an acknowledged transaction"
     )
 }
 
@@ -298,8 +311,8 @@ fn cut(Damage { log, offset, kind }: &Damage<'_>, kept: &[Part<'_>]) -> Phrase {
     let is_left_out = !kept.iter().any(|part| std::ptr::eq(part.log, *log));
     let path = &log.file.path;
     match (is_left_out, offset) {
-        (true, _) => say!("left out {path} at offset {offset}: {kind}"),
+        (true, _) => say!("omitted {path} (damaged at offset {offset}): {kind}"),
         (false, 0) => say!("wrote a new header for {path} at offset {offset}: {kind}"),
-        (false, _) => say!("cut {path} at offset {offset}: {kind}"),
+        (false, _) => say!("truncated {path} at offset {offset}: {kind}"),
     }
 }

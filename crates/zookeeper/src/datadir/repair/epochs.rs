@@ -30,10 +30,10 @@ impl Attempt {
                 self.keep(DataFile::new(path, text, len));
                 self.done.push(match written {
                     Some(before) if before == epoch => {
-                        say!("wrote {epoch} to {name} again, without spaces")
+                        say!("rewrote {name} as {epoch}, without whitespace")
                     }
-                    Some(before) => say!("wrote {epoch} to {name}, which had {before}"),
-                    None => say!("wrote {epoch} to {name}, which had nothing"),
+                    Some(before) => say!("changed {name} from {before} to {epoch}"),
+                    None => say!("set {name} to {epoch} (it had no valid value)"),
                 });
             }
         }

@@ -70,7 +70,7 @@ impl From<Repaired> for NewFiles {
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RepairError {
     /// No snapshot can be read, and the log does not begin with the first transaction.
-    #[say("there is no tree to start from: {0}")]
+    #[say("cannot restore a data tree: {0}")]
     NoTree(Phrase),
     /// A file cannot be read.
     #[say("{file}: {error}")]
@@ -81,10 +81,10 @@ pub enum RepairError {
         error: ReadError,
     },
     /// The result would not do.
-    #[say("the repaired directory would be refused too: {0}")]
+    #[say("ZooKeeper would also reject the repaired directory: {0}")]
     Refused(Phrase),
     /// The new files do not contain what was to be written.
-    #[say("the new files were read back and are discarded: {0}")]
+    #[say("the new files failed the read-back check and were discarded: {0}")]
     ReadBack(Phrase),
 }
 
@@ -135,8 +135,8 @@ impl Attempt {
         if source == Source::Tree && is_too_long {
             let longest = longest.unwrap_or_default();
             self.warnings.push(say!(
-                "a node has {longest} bytes: start the server with -Djute.maxbuffer={longest}, and its clients too. \
-                 Without it the server does not start"
+                "a znode has {longest} bytes: set -Djute.maxbuffer={longest} on the server and its clients, or the \
+                 server will not start"
             ));
         } else {
             check(&found, last, source).map_err(RepairError::Refused)?;
@@ -171,5 +171,5 @@ fn check(found: &Verification, last: Zxid, source: Source) -> Result<(), Phrase>
         return Err(say!("{} at offset {}: {}", damage.file, damage.offset, damage.detail));
     }
     let is_served = found.served == Some(Served::Transaction(last));
-    if is_served { Ok(()) } else { Err(say!("a server would not get to transaction {last}")) }
+    if is_served { Ok(()) } else { Err(say!("ZooKeeper would not reach transaction {last}")) }
 }

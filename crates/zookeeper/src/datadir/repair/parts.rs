@@ -3,7 +3,8 @@
 use super::super::state::is_unwritten;
 use super::super::{DataDir, Record, Records};
 use crate::Zxid;
-use crate::txnlog::{EndKind, LogFile};
+use crate::jute::LENGTH_MAX;
+use crate::txnlog::{EndKind, FRAME_BYTES, HEADER_BYTES, LogFile};
 
 /// What comes before a part.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,11 +43,24 @@ pub(super) struct Damage<'a> {
     pub(super) kind: EndKind,
 }
 
+/// A damaged record that may have held a transaction.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Unreadable<'a> {
+    pub(super) log: &'a LogFile,
+    pub(super) offset: u64,
+    /// The lowest zxid that the record can have held.
+    pub(super) zxid: Zxid,
+    /// Whether the record looks like an interrupted write at the end of its file. Such a write was never synced, so it
+    /// was never acknowledged.
+    pub(super) is_torn: bool,
+}
+
 /// Divides the whole log.
 #[derive(Debug, Default)]
 pub(super) struct Parts<'a> {
     pub(super) intact: Vec<Part<'a>>,
     pub(super) damage: Vec<Damage<'a>>,
+    pub(super) unreadable: Vec<Unreadable<'a>>,
     /// What comes before the next record.
     before: Option<Before>,
 }
@@ -71,6 +85,10 @@ impl<'a> Parts<'a> {
                 if self.damage.last().is_none_or(|damage| !std::ptr::eq(damage.log, log)) {
                     self.damage.push(Damage { log, offset, kind: kind.clone() });
                 }
+                // An unwritten file or a damaged file header holds no transaction.
+                if !is_unwritten && offset + record.length > HEADER_BYTES {
+                    self.add_unreadable(record, kind);
+                }
                 // With any other damage no server has started and written the next file.
                 let is_tail = is_unwritten || !kind.is_fatal();
                 let before = if is_tail { Before::TornTail } else { Before::Damage };
@@ -78,12 +96,31 @@ impl<'a> Parts<'a> {
                 return;
             }
         };
+        // A damaged record with an intact record after it is not the tail of its file.
+        if let Some(last) = self.unreadable.last_mut()
+            && std::ptr::eq(last.log, log)
+        {
+            last.is_torn = false;
+        }
         let before = match self.before.take() {
             // What follows in the same file was written before the damage.
             Some(Before::TornTail) if !is_first => Before::Damage,
             before => before.unwrap_or(Before::Nothing),
         };
         self.transaction(record, logged.header.zxid, before);
+    }
+
+    fn add_unreadable(&mut self, record: &Record<'a>, kind: &EndKind) {
+        let Record { log, offset, .. } = *record;
+        let previous = self.intact.last().filter(|part| std::ptr::eq(part.log, log));
+        // A log file is named after its first transaction.
+        let zxid = previous.map_or(log.zxid, |part| part.last.next());
+        // A server rejects a length above its limit before it notices that the file is too short.
+        let length_max = u64::from(LENGTH_MAX.unsigned_abs()) + FRAME_BYTES;
+        let is_torn =
+            matches!(kind, EndKind::Zeros | EndKind::Cut { .. } | EndKind::Partial { .. })
+                && kind.length().is_none_or(|length| length <= length_max);
+        self.unreadable.push(Unreadable { log, offset, zxid, is_torn });
     }
 
     fn transaction(&mut self, record: &Record<'a>, zxid: Zxid, before: Before) {

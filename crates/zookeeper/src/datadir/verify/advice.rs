@@ -13,14 +13,14 @@ use crate::txnlog::{End, EndKind, Entries, FRAME_BYTES};
 
 /// What helps a member of an ensemble whatever is wrong with its files.
 const COPY: Text = text!(
-    "if a majority of the other members is healthy, delete this one's `version-2` and start it: it \
-                    copies everything from the leader"
+    "if the other members have a healthy quorum, move this member's `version-2` aside and start it to resync from \
+     the leader"
 );
 /// What helps if there is a tree to start from.
-const REPAIR: Text = text!("`repair` writes a directory with everything that can still be read");
+const REPAIR: Text = text!("`repair` copies what is recoverable and lists any losses");
 /// What helps if there is none.
 const BACKUP: Text = text!(
-    "copy a snapshot from a backup next to the log; `log` shows the transactions that are left"
+    "restore a snapshot from a backup into `version-2`; `log` lists the remaining transactions"
 );
 
 pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
@@ -32,26 +32,26 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
                 "the log directory contains snapshots: {}",
                 directory.misplaced_snapshots.join(", ")
             ),
-            cure: say!("move them out of the log directory; `repair` leaves them out of a copy"),
+            cure: say!(
+                "move them out of the log directory, or use `repair` to write a copy without them"
+            ),
         },
         Refusal::Gap(..) => advice(
             text!(
-                "transactions are missing in the log; releases before 3.9.4 start without them and do not report it"
+                "the log has a gap; releases before 3.9.4 silently start without the missing transactions"
             ),
             cure(directory),
         ),
         Refusal::Acl(_) => advice(
-            text!(
-                "the snapshot lacks the access list of a node, and this release needs it to replay a transaction"
-            ),
+            text!("the snapshot lacks a znode's ACL, which this release needs to replay the log"),
             say!("`repair` writes the tree as a new snapshot, which needs no replay"),
         ),
         Refusal::Epoch(_) => advice(
             text!(
-                "the files currentEpoch and acceptedEpoch are not those of this log, as after a crash between two writes, on a \
-             full disk, or after a copy of some of the files"
+                "currentEpoch or acceptedEpoch does not match the log, typically after a crash, a full disk or an \
+                 incomplete copy"
             ),
-            say!("`repair` writes epochs that fit the log"),
+            say!("`repair` writes epoch files that match the log"),
         ),
         Refusal::Id(_) => advice(NO_ID, WRITE_ID.into()),
         Refusal::Removed(removed) => Advice { cause: removed.cause(), cure: removed.cure() },
@@ -61,7 +61,7 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
         Refusal::Restore(RestoreError::NoSnapshot | RestoreError::NoValidSnapshot(_)) => {
             let snapshots = directory.database.snapshots.len();
             long_node(directory).unwrap_or_else(|| {
-                let cause = say!("there are {snapshots} snapshots, and none can be read");
+                let cause = say!("all {snapshots} snapshots are unreadable");
                 Advice { cause, cure: cure(directory) }
             })
         }
@@ -76,15 +76,15 @@ pub(super) fn of_losses(directory: &DataDir, found: &Verification) -> Option<Adv
         let is_one_bit = damage.iter().any(|it| it.file == nodes.file && it.byte.is_some());
         let cure = if is_one_bit {
             say!(
-                "do not start a server with this directory: `repair` restores the flipped bit, and every node stays"
+                "do not start ZooKeeper on this directory; `repair` restores the flipped bit and keeps every znode"
             )
         } else {
             say!(
-                "do not start a server with this directory: `repair` leaves the damaged snapshot out, and every node stays"
+                "do not start ZooKeeper on this directory; `repair` omits the damaged snapshot and keeps every znode"
             )
         };
         return Some(Advice {
-            cause: say!("{} is damaged, and a server deletes nodes because of it", nodes.file),
+            cause: say!("{} is damaged in a way that makes ZooKeeper delete znodes", nodes.file),
             cure,
         });
     }
@@ -101,18 +101,18 @@ pub(super) fn of_damage(directory: &DataDir, found: &Verification) -> Option<Adv
     let mut damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::Order);
     if let Some(first) = damage.find(|damage| Some(&damage.file) != empty) {
         return Some(Advice {
-            cause: say!("{} is damaged, and the server starts despite it", first.file),
+            cause: say!("{} is damaged, but ZooKeeper still starts", first.file),
             cure: if found.lost.is_empty() { REPAIR.into() } else { cure(directory) },
         });
     }
     empty.filter(|_| found.lost.is_empty()).map(|path| Advice {
         cause: never_written(path),
-        cure: say!("start the server, which deletes the file. For a release before 3.9.3, delete {path} first"),
+        cure: say!("start the server, which deletes the file. On releases before 3.9.3, delete {path} first"),
     })
 }
 
 fn never_written(path: &str) -> Phrase {
-    say!("{path} was created and never written, as on a full disk; it has no transactions")
+    say!("{path} was created but never written (often a full disk), so it has no transactions")
 }
 
 fn cure(directory: &DataDir) -> Phrase {
@@ -133,9 +133,9 @@ fn misplaced(directory: &DataDir) -> Advice {
     let data = directory.path_of("version-2");
     let data = data.strip_suffix("version-2").unwrap_or_default();
     Advice {
-        cause: say!("the log is in {folder}, and older files of it are still in {data}"),
+        cause: say!("the log directory is {folder}, but {data} still contains log files"),
         cure: say!(
-            "move the files log.* from {data} to {folder}, except those that are there already; `repair` does it in a copy"
+            "move log.* from {data} to {folder} without overwriting any file, or use `repair` to do this in a copy"
         ),
     }
 }
@@ -145,27 +145,26 @@ fn without_snapshot(directory: &DataDir) -> Advice {
     if directory.begins_with_the_first() {
         return Advice {
             cause: say!(
-                "snapshots were deleted, or an old release never wrote one; the log is complete from the first \
-                    transaction on"
+                "the snapshots were deleted, or an old release never wrote one; the log still has every transaction"
             ),
-            cure: say!("`repair` adds the empty snapshot.0 from which a server replays the log"),
+            cure: say!("`repair` adds an empty snapshot.0 so that ZooKeeper replays the log"),
         };
     }
     if directory.is_member() {
         return Advice {
             cause: say!(
-                "all snapshots were deleted, and the log does not begin with the first transaction: the tree before it \
-                    is lost"
+                "all snapshots were deleted, and the log does not go back to the first transaction, so older data \
+                 is lost"
             ),
             cure: cure(directory),
         };
     }
     Advice {
         cause: say!(
-            "there is no snapshot here. This looks like a log directory (dataLogDir): the snapshots lie in dataDir"
+            "no snapshot was found. This looks like a log directory (dataLogDir); snapshots are in dataDir"
         ),
         cure: say!(
-            "name a folder or an archive that contains both directories. If the snapshots were deleted, {BACKUP}"
+            "specify a folder or archive that contains both directories. If the snapshots were deleted, {BACKUP}"
         ),
     }
 }
@@ -178,10 +177,8 @@ fn long_node(directory: &DataDir) -> Option<Advice> {
     let longest = longest.filter(|longest| Some(*longest) > usize::try_from(LENGTH_MAX).ok())?;
     let path = &newest.file.path;
     Some(Advice {
-        cause: say!(
-            "{path} is intact, and has a node of {longest} bytes, which is longer than jute.maxbuffer allows"
-        ),
-        cure: say!("start the server with -Djute.maxbuffer={longest}, and its clients too"),
+        cause: say!("{path} is intact, but a znode of {longest} bytes exceeds jute.maxbuffer"),
+        cure: say!("set -Djute.maxbuffer={longest} on the server and its clients"),
     })
 }
 
@@ -207,18 +204,16 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
         let longest = lengths.max().unwrap_or_default().saturating_sub(FRAME_BYTES);
         return Advice {
             cause: say!(
-                "the transaction at offset {offset} of {path} is intact and longer than jute.maxbuffer allows"
+                "the transaction in {path} at offset {offset} is intact but exceeds jute.maxbuffer"
             ),
             cure: say!(
-                "start the server with -Djute.maxbuffer={longest}, and its clients too, until this log is purged; or \
-                 `repair`, which writes the tree as a new snapshot"
+                "set -Djute.maxbuffer={longest} on the server and its clients until this log is purged, or use \
+                 `repair` to write a new snapshot"
             ),
         };
     }
     if *offset > 0 && flipped_bits::Search::new(directory, log).find(*offset).len() == 1 {
-        let cure = text!(
-            "`repair` restores the bit that was flipped in the record: nothing of it is lost"
-        );
+        let cure = text!("`repair` restores the flipped bit, so this record is not lost");
         return Advice { cause, cure: cure.into() };
     }
     Advice { cause, cure: cure(directory) }

@@ -33,13 +33,13 @@ fn of_snapshot(skipped: &Unreadable, restored: &Restored) -> Vec<Lost> {
         };
         let below = tree.below(path).count();
         let deleted = if is_at_start {
-            say!("{path} and {below} nodes below it are deleted at the start")
+            say!("{path} and {below} znodes below it will be deleted at startup")
         } else {
-            say!("{path} and {below} nodes below it are deleted as soon as it has no children")
+            say!("{path} ({below} znodes below it) will be deleted once it has no children")
         };
         let detail = say!(
-            "{deleted}: the damaged snapshot has {owner:#x} as the ephemeralOwner of {path}, and a server remembers that \
-             although it restores the tree from other files"
+            "{deleted}: the damaged snapshot gives {path} the ephemeralOwner {owner:#x}, which ZooKeeper keeps \
+             even though it skips that snapshot"
         );
         Some(Lost::new(LostKind::Nodes, file, detail))
     });

@@ -52,15 +52,15 @@ fn explained(mut damage: DamageAt, record: &Record<'_>, search: &mut Search<'_>)
             Some((first, length)) => {
                 damage.byte = Some(first);
                 say!(
-                    "{length} zeros from byte {first} on: they were written over it, as by a server whose preAllocSize is \
-                     smaller than a transaction, or the disk lost them"
+                    "{length} bytes from offset {first} are zeros (a lost write, or a preAllocSize smaller than \
+                     the transaction)"
                 )
             }
             None => return damage,
         },
-        _ => say!("several single flipped bits explain it, so `repair` restores none"),
+        _ => say!("several single-bit flips match the checksum, so `repair` cannot choose one"),
     };
-    damage.detail = say!("{}: {explanation}", damage.detail);
+    damage.detail = say!("{}; {explanation}", damage.detail);
     damage
 }
 
@@ -68,7 +68,7 @@ fn explained(mut damage: DamageAt, record: &Record<'_>, search: &mut Search<'_>)
 fn out_of_order(record: &Record<'_>, zxid: Zxid, last: Zxid, number: usize) -> DamageAt {
     let place = (record.offset, record.length);
     let name = format!("#{}, zxid {zxid}", number + 1);
-    let detail = say!("it follows {last}: transactions only grow");
+    let detail = say!("it follows {last}, but zxids must increase");
     let mut damage = DamageAt::new(&record.log.file.path, place, DamageKind::Order, name, detail);
     damage.zxid = Some(zxid);
     damage

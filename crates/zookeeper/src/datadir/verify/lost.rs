@@ -18,9 +18,9 @@ pub(super) fn find(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
             let file = file_of(directory, *next);
             let until = restored.complete_until;
             let detail = if (begin..=end).contains(&until) {
-                say!("no file contains them, but the snapshot has the changes up to {until}")
+                say!("missing from the log, but the snapshot has the changes up to {until}")
             } else {
-                say!("no file contains them")
+                say!("missing from every file")
             };
             lost.push(missing(&file, begin, end, &detail));
         }
@@ -38,8 +38,8 @@ fn before_epoch(directory: &DataDir, restored: &Restored) -> Option<Lost> {
     let zxid = *restored.mismatches.first().filter(|zxid| restored.snapshot != Some(**zxid))?;
     (zxid.epoch() > 0 && zxid.counter() == 1).then(|| {
         let detail = say!(
-            "the digest of {zxid}, the first transaction of its epoch, does not fit the tree: transactions before it \
-             are missing, unless this member has some that were never committed"
+            "digest mismatch at {zxid}, the first transaction of its epoch: earlier transactions are missing, or \
+             this member has uncommitted ones"
         );
         Lost::new(LostKind::Transactions, &file_of(directory, zxid), detail)
     })
@@ -55,7 +55,7 @@ fn after_damage(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
         let first = first.header.zxid;
         let last = beyond.last().map_or(first, |(_, logged)| logged.header.zxid);
         let detail =
-            text!("they are intact, after damage at which a server stops reading the file");
+            text!("intact, but ZooKeeper stops reading the file at the damage before them");
         Some(Lost { offset: Some(offset), ..missing(&log.file.path, first, last, &detail) })
     };
     directory.database.logs.iter().filter_map(of_file).collect()
@@ -70,11 +70,9 @@ fn in_snapshot(directory: &DataDir, restored: &Restored) -> Option<Lost> {
         return None;
     }
     let detail = if newest.read(i32::MAX).is_ok() {
-        text!(
-            "they are in this snapshot, which is intact, but has a longer node than jute.maxbuffer allows: a server skips it"
-        )
+        text!("ZooKeeper skips this intact snapshot because a znode exceeds jute.maxbuffer")
     } else {
-        text!("they were in this snapshot, which is damaged, and the log does not contain them")
+        text!("stored only in this damaged snapshot, not in the log")
     };
     Some(missing(&newest.file.path, first, newest.zxid, &detail))
 }

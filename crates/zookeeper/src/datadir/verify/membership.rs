@@ -11,7 +11,7 @@ use crate::{Zxid, epoch_files};
 pub(super) const NO_ID: Text = text!("the first line of myid is not a number");
 /// What helps. The files do not say which member this is, so `repair` cannot do it.
 pub(super) const WRITE_ID: Text =
-    text!("write the N of this member's line `server.N` in zoo.cfg to myid, without spaces");
+    text!("write this member's ID (the N of `server.N` in zoo.cfg) to myid, without spaces");
 
 /// The first line of `myid` as a server prints it, if it is not a number.
 pub(super) fn invalid_id(directory: &DataDir) -> Option<String> {
@@ -37,15 +37,13 @@ impl Removed {
     /// What happened.
     pub(super) fn cause(self) -> Phrase {
         let Removed { id, since } = self;
-        say!(
-            "the ensemble removed member {id} with transaction {since}: /zookeeper/config no longer lists it"
-        )
+        say!("transaction {since} removed member {id} from the ensemble (/zookeeper/config)")
     }
 
     /// What helps. No change of its files does.
     pub(super) fn cure(self) -> Phrase {
         say!(
-            "add it again with `reconfig -add server.{}=…` on another member, and give it a configuration that lists it",
+            "run `reconfig -add server.{}=…` on another member and list this member in its own configuration",
             self.id
         )
     }

@@ -118,7 +118,7 @@ impl DataDir {
             found.warnings = warnings::of(self, restored);
         }
         if release.is_unknown() {
-            let note = say!("{release} is newer than the rules that are known here");
+            let note = say!("{release} is newer than the releases Quorarium knows");
             found.not_checked.push(note);
         }
         (found, restored)

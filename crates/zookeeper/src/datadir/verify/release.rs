@@ -14,7 +14,7 @@ pub struct Release {
 
 /// A version whose rules are not known.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
-#[say("{0:?} is not a release of ZooKeeper 3.8 or 3.9, such as 3.8.4 or 3.9")]
+#[say("unsupported ZooKeeper release {0:?}: expected 3.8, 3.9 or a version such as 3.8.4")]
 pub struct UnknownRelease(String);
 
 impl Release {

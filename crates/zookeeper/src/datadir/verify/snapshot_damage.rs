@@ -18,7 +18,7 @@ fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
     let SnapshotError { offset, kind } = file.read(i32::MAX).err()?;
     let path = &file.file.path;
     if file.file.is_empty() {
-        let detail = text!("the file has no bytes, as after a full disk");
+        let detail = text!("the file is empty (often a full disk)");
         return Some(DamageAt::new(
             path,
             (0, 0),
@@ -31,7 +31,7 @@ fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
     let zeros = is_plain.then(|| tail_of_zeros(&file.file)).flatten();
     if let Some(first) = zeros {
         let detail = say!(
-            "all bytes from {first} on are zeros, as after a power cut: the file system had not written them yet"
+            "the file is all zeros from offset {first}, typically because power failed before it was synced"
         );
         let place = (first, file.file.len() - first);
         let mut damage = DamageAt::new(
@@ -54,14 +54,16 @@ fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
         SnapshotErrorKind::Field(_) => (DamageKind::Record, text!("part of a file" => "snapshot")),
         SnapshotErrorKind::Magic(_) => (DamageKind::Magic, text!("part of a file" => "header")),
         SnapshotErrorKind::Parent(_) => (DamageKind::Order, text!("part of a file" => "node")),
-        SnapshotErrorKind::Checksum { .. } => (DamageKind::Crc, text!("part of a file" => "seal")),
+        SnapshotErrorKind::Checksum { .. } => {
+            (DamageKind::Crc, text!("part of a file" => "checksum"))
+        }
     };
     let detail = SnapshotError { offset, kind }.say();
     let mut damage = DamageAt::new(path, (offset, 0), damage, record, detail);
     damage.zxid = Some(file.zxid);
     if let [flip] = *flipped_bits::in_snapshot(file) {
         (damage.byte, damage.bit) = (Some(flip.byte), u8::try_from(flip.bit).ok());
-        damage.detail = say!("{}: {flip}", damage.detail);
+        damage.detail = say!("{}; {flip}", damage.detail);
     }
     Some(damage)
 }
@@ -95,8 +97,8 @@ pub(super) fn missing_acls(directory: &DataDir, restored: &Restored) -> Vec<Dama
     let damage = tree.without_acl().map(|path| {
         let acl = tree.node(path).map_or(0, |node| node.acl.0);
         let detail = say!(
-            "its access list, number {acl}, is missing: get, set, getAcl and delete of {path} fail with MarshallingError. \
-             `repair` gives it one for the superuser alone"
+            "ACL {acl} is missing, so get, set, getAcl and delete on {path} fail with MarshallingError. `repair` \
+             sets a superuser-only ACL"
         );
         let record = say!("part of a file" => "node {path}");
         DamageAt::new(&file, (0, 0), DamageKind::Record, record, detail)

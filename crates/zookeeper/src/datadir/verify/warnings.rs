@@ -23,29 +23,28 @@ pub(super) fn of(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {
     let endangered = purge::endangered(directory, restored);
     if !endangered.is_empty() {
         warnings.push(say!(
-            "autopurge would delete {}, from which the tree is restored: it keeps the three newest snapshots although \
-             they are damaged. Switch it off, and do not run PurgeTxnLog, until a server has started and written a new \
-             snapshot",
+            "autopurge would delete {}, which recovery needs: it keeps the three newest snapshots even if they are \
+             damaged. Disable autopurge and do not run PurgeTxnLog until the server has written a new snapshot",
             endangered.join(", ")
         ));
     }
     if directory.database.logs.is_empty() && restored.snapshot.is_some() {
         warnings.push(say!(
-            "there is no log: the tree ends with the snapshot at {}, and later transactions are missing. They may lie in \
-             a directory of their own (dataLogDir)",
+            "no transaction log was found, so any transactions after snapshot {} are missing. Check for a separate \
+             dataLogDir",
             database.last_processed
         ));
     }
     if let Some(zxid) = restored.mismatches.first() {
         warnings.push(say!(
-            "from transaction {zxid} on the tree differs from that of the server that logged it (\"Digests are not \
-             matching\"); `diff` with another member shows the nodes"
+            "the tree does not match the logged digest at transaction {zxid} (\"Digests are not matching\"); run \
+             `diff` against another member to find the znodes"
         ));
     }
     if let Some(digest) = restored.digest.filter(|_| !restored.is_complete()) {
         warnings.push(say!(
-            "the snapshot contains parts of transactions up to {}, which the log lacks: the tree may be one that never \
-             was",
+            "the snapshot has partial changes from transactions up to {} that are missing from the log, so the \
+             tree may be inconsistent",
             digest.zxid
         ));
     }
@@ -53,23 +52,22 @@ pub(super) fn of(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {
         database.tree.owners().into_iter().filter(|owner| !database.sessions.contains_key(owner));
     let ended: usize = dead.map(|owner| database.tree.ephemerals(owner).count()).sum();
     if ended > 0 {
-        warnings.push(say!(
-            "{ended} ephemeral nodes of sessions that are gone are deleted at the start"
-        ));
+        warnings
+            .push(say!("{ended} ephemeral znodes of closed sessions will be deleted at startup"));
     }
     let is_ttl = |owner| matches!(owner, Owner::Ttl(_));
     let ttl = database.tree.nodes().filter(|(_, node)| is_ttl(node.stat.owner())).count();
     if ttl > 0 {
         warnings.push(say!(
-            "{ttl} nodes have a time to live: a server without -Dzookeeper.extendedTypesEnabled=true deletes them at the \
-             start"
+            "{ttl} znodes have a TTL; ZooKeeper deletes them at startup unless \
+             -Dzookeeper.extendedTypesEnabled=true is set"
         ));
     }
     warnings.extend(sequences(&database.tree));
     let counter = database.last_processed.counter();
     if counter > COUNTER_HIGH {
         warnings.push(say!(
-            "{} transactions are left in this epoch; then the leader resigns and another one is elected",
+            "this epoch has {} zxids left; when they run out, the leader steps down and forces an election",
             COUNTER_MAX - counter
         ));
     }
@@ -83,13 +81,13 @@ fn sequences(tree: &Tree) -> impl Iterator<Item = Phrase> {
         let left = i64::from(SEQUENCE_MAX - node.stat.cversion) + 1;
         if left == 1 {
             say!(
-                "{path}: `create -s` succeeds 1 more time, then gives `Node already exists` for ever. Create the nodes \
-                 below another parent"
+                "{path}: `create -s` succeeds 1 more time, then always fails with `Node already exists`. Switch to \
+                 a new parent znode"
             )
         } else {
             say!(
-                "{path}: `create -s` succeeds {left} more times, then gives `Node already exists` for ever. Create the \
-                 nodes below another parent"
+                "{path}: `create -s` succeeds {left} more times, then always fails with `Node already exists`. \
+                 Switch to a new parent znode"
             )
         }
     })
