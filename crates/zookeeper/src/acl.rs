@@ -1,4 +1,4 @@
-//! Access control lists.
+//! Access control lists (ACLs).
 
 use std::fmt;
 use std::io::Read;
@@ -7,32 +7,32 @@ use serde::Serialize;
 
 use crate::jute::{Error, Reader, Writer};
 
-/// Who may do what with a node.
+/// One ACL entry: the permissions that an identity has on a node.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Acl {
-    /// The sum of [`Acl::READ`], [`Acl::WRITE`] and so on.
+    /// A bit mask of [`Acl::READ`], [`Acl::WRITE`] and the other permissions.
     pub perms: i32,
     /// How the client is identified: `world`, `auth`, `digest`, `ip`, `x509`, `sasl`.
     pub scheme: String,
-    /// Who it is, in the words of the scheme.
+    /// The identity, in the format of the scheme.
     pub id: String,
 }
 
 impl Acl {
-    /// Reading data and children.
+    /// Permission to read data and list children.
     pub const READ: i32 = 1;
-    /// Writing data.
+    /// Permission to set data.
     pub const WRITE: i32 = 2;
-    /// Creating children.
+    /// Permission to create children.
     pub const CREATE: i32 = 4;
-    /// Deleting children.
+    /// Permission to delete children.
     pub const DELETE: i32 = 8;
-    /// Changing the list.
+    /// Permission to change the ACL.
     pub const ADMIN: i32 = 16;
-    /// All of it.
+    /// All permissions.
     pub const ALL: i32 = 31;
 
-    /// Permissions for everybody.
+    /// Returns an entry that grants `perms` to `world:anyone`.
     pub fn world(perms: i32) -> Acl {
         Acl { perms, scheme: "world".into(), id: "anyone".into() }
     }
@@ -46,7 +46,7 @@ impl Acl {
     }
 }
 
-/// As zkCli writes it: `world:anyone:cdrwa`.
+/// Uses zkCli's format: `world:anyone:cdrwa`.
 impl fmt::Display for Acl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}:", self.scheme, self.id)?;

@@ -1,25 +1,25 @@
-//! Why a request fails: the codes of `KeeperException`.
+//! The error codes of `KeeperException`.
 
 use std::fmt;
 
-/// Declares the codes, each with its number and the words of the server.
+/// Declares each error code with its number and ZooKeeper's message.
 macro_rules! codes {
     ($($(#[$doc:meta])* $code:ident = $number:literal $words:literal,)*) => {
-        /// A code. A failed write is a transaction too, which records it.
+        /// An error code. A failed write is logged as a transaction that records its code.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
         pub enum Code {
             $($(#[$doc])* #[error($words)] $code,)*
         }
 
         impl Code {
-            /// Its number.
+            /// Returns the number used on the wire and in the log.
             pub fn number(self) -> i32 {
                 match self {
                     $(Code::$code => $number,)*
                 }
             }
 
-            /// The code of a number.
+            /// Returns `None` for an unknown number.
             pub fn from_number(number: i32) -> Option<Code> {
                 match number {
                     $($number => Some(Code::$code),)*
@@ -31,13 +31,13 @@ macro_rules! codes {
 }
 
 codes! {
-    /// What a `multi` says of the operations after the one that failed.
+    /// The result of the operations that follow a failed operation in a `multi`.
     RuntimeInconsistency = -2 "RuntimeInconsistency",
-    /// A request that cannot be decoded, or contains what cannot be.
+    /// The request cannot be decoded, or refers to invalid data.
     MarshallingError = -5 "MarshallingError",
-    /// A type of request that the server does not know.
+    /// The request type is unknown.
     Unimplemented = -6 "Unimplemented",
-    /// An argument that cannot be.
+    /// An argument is invalid.
     BadArguments = -8 "BadArguments",
     /// No quorum of the new configuration follows the leader.
     NewConfigNoQuorum = -13 "NewConfigNoQuorum",
@@ -47,7 +47,7 @@ codes! {
     NoNode = -101 "NoNode",
     /// The client lacks the permission.
     NoAuth = -102 "NoAuth",
-    /// The node has another version.
+    /// The node's version is not the expected version.
     BadVersion = -103 "BadVersion",
     /// An ephemeral node cannot have children.
     NoChildrenForEphemerals = -108 "NoChildrenForEphemerals",
@@ -57,21 +57,21 @@ codes! {
     NotEmpty = -111 "Directory not empty",
     /// The session has ended.
     SessionExpired = -112 "Session expired",
-    /// The access list is not valid.
+    /// The ACL is invalid.
     InvalidAcl = -114 "InvalidACL",
     /// The client could not be authenticated.
     AuthFailed = -115 "AuthFailed",
-    /// The session is at another server.
+    /// The session has moved to another server.
     SessionMoved = -118 "Session moved",
-    /// The client does not watch this.
+    /// The client has no such watch.
     NoWatcher = -121 "NoWatcher",
-    /// The members cannot be changed.
+    /// Dynamic reconfiguration is disabled.
     ReconfigDisabled = -123 "Reconfig is disabled",
-    /// A node would be above its quota.
+    /// The write would exceed a quota.
     QuotaExceeded = -125 "Quota has exceeded",
 }
 
-/// The number of a code with its name, as far as it has one.
+/// Displays an error number with its name, if it has a name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Number(pub i32);
 

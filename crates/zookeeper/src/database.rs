@@ -1,4 +1,4 @@
-//! Tree and sessions, and how a server restores them: the newest snapshot that can be read, then the log.
+//! The in-memory database (tree and sessions) and its recovery: load the newest readable snapshot, then replay the log.
 
 use files::DataFile;
 use ordered::Map;
@@ -11,10 +11,10 @@ use crate::tree::{AclId, Applied, Change, Tree};
 use crate::txn::{Logged, Txn};
 use crate::txnlog::{End, Entry, LogFile, Replay};
 
-/// What a server has in memory.
+/// A server's in-memory state.
 #[derive(Debug, Clone, Default)]
 pub struct Database {
-    /// The nodes.
+    /// The data tree.
     pub tree: Tree,
     /// Sessions with their timeouts in milliseconds.
     pub sessions: Map<i64, i32>,
@@ -23,7 +23,7 @@ pub struct Database {
 }
 
 impl Database {
-    /// That of a server that starts without any file.
+    /// Returns the database of a server that starts with an empty directory.
     pub fn new() -> Database {
         Database { tree: Tree::new(), ..Database::default() }
     }
@@ -46,42 +46,42 @@ impl Database {
     }
 }
 
-/// The files from which a server restores its database, each kind by zxid.
+/// The files that a server restores its database from, sorted by zxid.
 #[derive(Debug, Clone, Default)]
 pub struct Files {
-    /// The snapshots.
+    /// Snapshots, oldest first.
     pub snapshots: Vec<SnapshotFile>,
-    /// The log.
+    /// Log files, oldest first.
     pub logs: Vec<LogFile>,
 }
 
-/// A database as a server has it when it has read its files.
+/// The result of recovery: the database, and the problems found while restoring it.
 #[derive(Debug, Clone)]
 pub struct Restored {
-    /// The database.
+    /// The restored tree and sessions.
     pub database: Database,
-    /// The snapshot that was used; nothing if there is neither snapshot nor log.
+    /// The snapshot that was loaded, or `None` if recovery started from an empty tree.
     pub snapshot: Option<Zxid>,
-    /// The last transaction that the snapshot contains completely. It may be later than the one in its name.
+    /// The last transaction that the snapshot fully contains. It may be later than the zxid in the file name.
     pub complete_until: Zxid,
     /// Snapshots that could not be read, newest first.
     pub skipped: Vec<Unreadable>,
-    /// Transactions that were replayed.
+    /// Number of replayed transactions.
     pub replayed: u64,
-    /// Where transactions are missing that the snapshot does not contain either: the last one before, the next one.
+    /// Log gaps that the snapshot does not cover, each as the zxids before and after the gap.
     pub gaps: Vec<(Zxid, Zxid)>,
-    /// The first two replayed transactions of an epoch between which others are missing. Since 3.9.4 a server exits there.
+    /// The zxids around the first gap between replayed transactions of one epoch. Since 3.9.4, ZooKeeper exits there.
     pub jump: Option<(Zxid, Zxid)>,
-    /// The first transaction that needs an access list that is missing, and the number of that list.
+    /// The first transaction that needs a missing ACL, and the ID of that ACL.
     pub missing_acl: Option<(Zxid, AclId)>,
-    /// The digest of the snapshot, if the log lacks its transaction.
+    /// The snapshot's digest, if the log never reaches the zxid that it applies to.
     pub digest: Option<ZxidDigest>,
-    /// Transactions after which the tree has another digest than when they were logged, which a server only reports.
+    /// Transactions whose logged digest differs from the digest of the replayed tree. ZooKeeper only logs a warning.
     pub mismatches: Vec<Zxid>,
 }
 
 impl Default for Restored {
-    /// A server that has no files.
+    /// Returns the state of a server with an empty directory.
     fn default() -> Restored {
         Restored {
             database: Database::new(),
@@ -99,7 +99,7 @@ impl Default for Restored {
 }
 
 impl Restored {
-    /// The state of a snapshot, whose file has this zxid in its name.
+    /// Starts recovery from a snapshot. `zxid` comes from its file name.
     pub fn from(zxid: Zxid, snapshot: Snapshot) -> Restored {
         let complete_until = snapshot.complete_until(zxid);
         let Snapshot { tree, sessions, digest, .. } = snapshot;
@@ -113,8 +113,8 @@ impl Restored {
         restored
     }
 
-    /// Applies the transactions of the log that follow, as far as `until` if that is given. The error names the place,
-    /// and everything before it is applied.
+    /// Replays the log, up to and including `until` if given. On error, every transaction before the damage has been
+    /// applied.
     pub fn replay(
         &mut self,
         logs: &[LogFile],
@@ -161,11 +161,11 @@ impl Restored {
         Ok(())
     }
 
-    /// Notes whether transactions are missing before the next one.
+    /// Records a gap if transactions are missing before `next`.
     fn compare_zxid(&mut self, next: Zxid) {
         let last = self.database.last_processed;
         let is_missing = |last: Zxid| next > last && !last.is_followed_by(next);
-        // A server compares with what it has replayed, not with the snapshot.
+        // ZooKeeper compares against the last replayed transaction, not against the snapshot.
         if self.replayed > 0 && is_missing(last) && last.epoch() == next.epoch() {
             self.jump.get_or_insert((last, next));
         }
@@ -174,17 +174,17 @@ impl Restored {
         }
     }
 
-    /// The last transaction whose changes the tree has.
+    /// Returns the last transaction reflected in the tree.
     pub fn last(&self) -> Zxid {
         self.database.last_processed.max(self.complete_until)
     }
 
-    /// Whether the tree is one that existed: it has no parts of later transactions that the log lacks.
+    /// Whether the tree is consistent, that is, free of partial changes from transactions that the log lacks.
     pub fn is_complete(&self) -> bool {
         self.digest.is_none_or(|digest| digest.zxid <= self.complete_until)
     }
 
-    /// Compares digests: that of the snapshot when its transaction is reached, from then on those of the log.
+    /// Checks the snapshot's digest once replay reaches its zxid, and the logged digests after that.
     fn compare_digest(&mut self, zxid: Zxid, logged: Option<i64>) {
         let digest = self.database.tree.digest();
         let expected = match self.digest {
@@ -204,15 +204,15 @@ impl Restored {
 /// A snapshot that cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unreadable {
-    /// Path of the file.
+    /// The file's path.
     pub file: String,
-    /// Why.
+    /// The read error.
     pub error: SnapshotError,
-    /// What a server keeps of it all the same.
+    /// The state that ZooKeeper retains from the failed read.
     pub remains: Remains,
 }
 
-/// Why a server does not start.
+/// Why recovery fails.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RestoreError {
     /// There is a log, but no snapshot.
@@ -224,15 +224,15 @@ pub enum RestoreError {
     /// The log cannot be read.
     #[say("{}", end.kind)]
     Log {
-        /// Path of the file.
+        /// The file's path.
         file: String,
-        /// Where.
+        /// The offset and kind of the damage.
         end: End,
     },
 }
 
 impl RestoreError {
-    /// What the server prints, whose directories lie in `folder`.
+    /// Returns ZooKeeper's error message. File paths are prefixed with `folder`.
     pub fn message(&self, folder: &str) -> String {
         match self {
             RestoreError::NoSnapshot => format!("java.io.IOException: {self}"),
@@ -248,11 +248,11 @@ impl RestoreError {
     }
 }
 
-/// As many snapshots as a server tries.
+/// The maximum number of snapshots that ZooKeeper tries.
 const SNAPSHOTS_MAX: usize = 100;
 
 impl Files {
-    /// Snapshots and logs among the files of a directory.
+    /// Selects the snapshots and logs from a directory's files.
     pub fn of(files: &[DataFile]) -> Files {
         let mut snapshots: Vec<SnapshotFile> = files.iter().filter_map(SnapshotFile::of).collect();
         let mut logs: Vec<LogFile> = files.iter().filter_map(LogFile::of).collect();
@@ -261,13 +261,14 @@ impl Files {
         Files { snapshots, logs }
     }
 
-    /// What a server makes of them.
+    /// Restores the database as ZooKeeper does at startup.
     pub fn restore(&self) -> Result<Restored, RestoreError> {
         self.restore_with(false, &mut |_| {})
     }
 
-    /// The same, perhaps with the mistake of [`ServerConfig::forgets_acls`](crate::server::ServerConfig::forgets_acls).
-    /// `observer` sees the state after the snapshot and after each transaction.
+    /// Restores the database, optionally with the bug
+    /// [`ServerConfig::forgets_acls`](crate::server::ServerConfig::forgets_acls). `observer` receives the state after
+    /// the snapshot and after each transaction.
     pub(crate) fn restore_with(
         &self,
         forgets_acls: bool,
@@ -281,7 +282,7 @@ impl Files {
         Ok(restored)
     }
 
-    /// The state of the newest snapshot that can be read, or of a server without any file.
+    /// Loads the newest readable snapshot. Returns an empty database if there are no files.
     pub fn newest_snapshot(&self, length_max: i32) -> Result<Restored, RestoreError> {
         let candidates = self.snapshots.iter().rev().filter(|file| file.is_candidate());
         let mut skipped = Vec::new();

@@ -1,21 +1,22 @@
-//! The files `acceptedEpoch` and `currentEpoch`, and when they stop a member of an ensemble.
+//! Reads `acceptedEpoch` and `currentEpoch`, and detects values that prevent an ensemble member from starting.
+//!
 //! Source: release-3.8, `QuorumPeer.loadDataBase`.
 
 use files::DataFile;
 
 use crate::Zxid;
 
-/// The file with the epoch in which a member last took part.
+/// The file that stores the epoch of the last leader that the member synchronized with.
 pub(crate) const CURRENT: &str = "currentEpoch";
-/// The file with the epoch that it last accepted.
+/// The file that stores the last epoch that the member accepted.
 pub(crate) const ACCEPTED: &str = "acceptedEpoch";
-/// The former, before it is renamed.
+/// The temporary file that is renamed to `currentEpoch`.
 pub(crate) const CURRENT_TMP: &str = "currentEpoch.tmp";
-/// All that a start reads.
+/// The epoch files that startup reads.
 pub(crate) const NAMES: [&str; 3] = [ACCEPTED, CURRENT, CURRENT_TMP];
 
-/// The accepted and the current epoch of a member that has restored its tree up to `last`, or the message with which it
-/// exits. `file` finds a file by its name; a missing one counts as the epoch of `last`.
+/// Returns the accepted and current epochs of a member restored up to `last`, or the error with which it exits. `file`
+/// looks up a file by name. A missing file defaults to the epoch of `last`.
 pub(crate) fn read(
     file: &dyn Fn(&str) -> Option<DataFile>,
     last: Zxid,
@@ -23,7 +24,7 @@ pub(crate) fn read(
     let epoch = |name: &str| number(file(name).as_ref());
     let mut current = epoch(CURRENT)?.unwrap_or(last.epoch());
     if last.epoch() > current {
-        // It was about to be renamed.
+        // The server stopped before it renamed the temporary file.
         current = epoch(CURRENT_TMP)?.ok_or_else(|| {
             format!("The current epoch, {current:x}, is older than the last zxid, {}", last.0)
         })?;
@@ -35,13 +36,13 @@ pub(crate) fn read(
     Err(format!("The accepted epoch, {accepted:x} is less than the current epoch, {current:x}"))
 }
 
-/// The number in a file; nothing if there is no such file.
+/// Parses an epoch file. Returns `None` if the file does not exist.
 pub(crate) fn number(file: Option<&DataFile>) -> Result<Option<i64>, String> {
     let Some(file) = file else { return Ok(None) };
     number_or_line(file).map(Some).map_err(|line| format!("Found {line} in {}", file.path))
 }
 
-/// The number in a file, or what a server finds instead. Like a server, this takes the first line as it is.
+/// Parses the first line without trimming it, as ZooKeeper does. The error is the unparsable line.
 pub(crate) fn number_or_line(file: &DataFile) -> Result<i64, String> {
     const SHOWN_BYTES_MAX: u64 = 40;
     let bytes = file.range(0, file.len().min(SHOWN_BYTES_MAX)).unwrap_or_default();

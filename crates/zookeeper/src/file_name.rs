@@ -1,18 +1,18 @@
-//! Names of logs and snapshots: `log.<zxid>`, `snapshot.<zxid>`, the latter perhaps with `.gz` or `.snappy`.
+//! Formats and parses the file names `log.<zxid>` and `snapshot.<zxid>`. A snapshot name may end in `.gz` or `.snappy`.
 
 use crate::Zxid;
 
-/// The files of which a directory has many.
+/// The kinds of file that are named after a zxid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FileKind {
-    /// A transaction log; its zxid is that of its first transaction.
+    /// A transaction log, named after its first transaction.
     Log,
-    /// A snapshot; its zxid is the last that was applied when writing it began.
+    /// A snapshot, named after the last transaction applied when the snapshot started.
     Snapshot,
 }
 
 impl FileKind {
-    /// What their names begin with.
+    /// Returns the file name prefix.
     pub fn prefix(self) -> &'static str {
         match self {
             FileKind::Log => "log",
@@ -25,7 +25,7 @@ impl FileKind {
         format!("{}.{:x}", self.prefix(), zxid.0)
     }
 
-    /// The zxid in a file's name, if it is of this kind. Like a server, this looks at nothing after the second point.
+    /// Parses the zxid from a file name of this kind. Like ZooKeeper, ignores everything after the second dot.
     pub fn zxid(self, name: &str) -> Option<Zxid> {
         let mut parts = name.split('.');
         let is_it = parts.next() == Some(self.prefix());

@@ -1,21 +1,21 @@
-//! A ZooKeeper server without an operating system.
+//! A deterministic reimplementation of the ZooKeeper server.
 //!
-//! Everything here is a function of its input, without threads, clocks or sockets. Files have ZooKeeper's exact bytes,
-//! as 3.8 and 3.9 write them. Readers return an error that names the place for any bytes; they never panic.
+//! The crate uses no threads, clocks or sockets: all output is a function of the input. Files match ZooKeeper 3.8 and
+//! 3.9 byte for byte. Readers never panic; on invalid input they return an error with the offset.
 //!
 //! | module | contents |
 //! |---|---|
 //! | [`jute`] | the encoding of all records |
 //! | [`txn`] | transactions |
 //! | [`txnlog`] | the transaction log |
-//! | [`snapshot`] | snapshots, compressed ones too |
-//! | [`tree`] | the nodes, and what transactions do to them |
-//! | [`database`] | tree and sessions, restored from snapshot and log |
-//! | [`datadir`] | data directories from any source: what is in them, damaged or lost, and new ones |
-//! | [`request`] | what clients ask and are answered, and by whom they are known |
-//! | [`session`] | sessions: their numbers, passwords and ends |
-//! | [`server`] | the server that joins them: alone, or a member of an ensemble |
-//! | [`wire`] | the client protocol as bytes |
+//! | [`snapshot`] | snapshots, plain and compressed |
+//! | [`tree`] | the data tree, and how transactions change it |
+//! | [`database`] | tree and sessions, and their recovery from snapshot and log |
+//! | [`datadir`] | inspecting, verifying, repairing and exporting data directories |
+//! | [`request`] | client requests, responses and authentication |
+//! | [`session`] | session IDs, passwords and expiry |
+//! | [`server`] | the server, standalone or as an ensemble member |
+//! | [`wire`] | the wire format of the client protocol |
 
 mod acl;
 mod code;

@@ -1,14 +1,14 @@
-//! The files of a directory on a [`Disk`], as readers of files take them.
+//! Loads a directory on a simulated [`Disk`] into the file type that the readers take.
 
 use disk::{Disk, DiskError, EntryKind};
 use files::DataFile;
 
-/// The files of a directory, by name. Zeros at their ends, such as the unused rest of a log, take no memory.
+/// Returns a directory's files, sorted by name. Trailing zeros, such as a log's preallocated space, use no memory.
 pub(crate) fn files(disk: &Disk, directory: &str) -> Result<Vec<DataFile>, DiskError> {
     files_named(disk, directory, &|_| true)
 }
 
-/// The same of those whose names are wanted.
+/// Like `files`, but filters by file name.
 pub(crate) fn files_named(
     disk: &Disk,
     directory: &str,
@@ -23,7 +23,7 @@ pub(crate) fn files_named(
     of_files.map(read).collect()
 }
 
-/// An empty file at a path, whatever was there.
+/// Creates an empty file, replacing any existing file.
 pub(crate) fn create(disk: &mut Disk, path: &str) -> Result<disk::FileId, DiskError> {
     if !disk.exists(path) {
         return disk.create(path);

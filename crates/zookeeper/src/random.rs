@@ -1,4 +1,4 @@
-//! The numbers of `java.util.Random`, from which a server makes passwords.
+//! A port of `java.util.Random`, which ZooKeeper uses to derive session passwords.
 
 /// A linear congruential generator of 48 bits.
 #[derive(Debug, Clone)]
@@ -14,7 +14,7 @@ impl Random {
         Random { state: (seed.cast_unsigned() ^ MULTIPLIER) & MASK }
     }
 
-    /// The next number with so many bits.
+    /// Returns the next `bits` random bits.
     fn next(&mut self, bits: u32) -> u32 {
         self.state = self.state.wrapping_mul(MULTIPLIER).wrapping_add(0xb) & MASK;
         u32::try_from(self.state >> (48 - bits)).expect("at most 32 bits")
@@ -27,7 +27,7 @@ impl Random {
         }
     }
 
-    /// A number below `bound`, which favours none by more than a 32nd of a billion.
+    /// Returns a number below `bound`, with negligible modulo bias.
     pub(crate) fn below(&mut self, bound: u64) -> u64 {
         let number = u64::from(self.next(32)) << 32 | u64::from(self.next(32));
         number % bound.max(1)

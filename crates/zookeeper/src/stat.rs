@@ -1,43 +1,43 @@
-//! What a server records of a node, besides its data.
+//! Node metadata: the stat.
 
 use std::io::Read;
 
 use crate::Zxid;
 use crate::jute::{Error, Reader, Writer};
 
-/// The record as files contain it.
+/// The stat as stored in snapshots.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Stat {
     /// The transaction that created the node.
     pub czxid: Zxid,
-    /// The last one that set its data.
+    /// The last transaction that set the node's data.
     pub mzxid: Zxid,
-    /// When it was created, in milliseconds since 1970.
+    /// Creation time, in milliseconds since the Unix epoch.
     pub ctime: i64,
-    /// When its data were set.
+    /// Time of the last data change, in milliseconds since the Unix epoch.
     pub mtime: i64,
-    /// How often its data were set.
+    /// Number of data changes.
     pub version: i32,
-    /// How many children were created: unlike what clients are shown, see [`Stat::shown_cversion`].
+    /// Number of children created. Clients see a different value; see [`Stat::shown_cversion`].
     pub cversion: i32,
-    /// How often its access list was set.
+    /// Number of ACL changes.
     pub aversion: i32,
-    /// Whose node it is; see [`Owner`].
+    /// The encoded [`Owner`].
     pub ephemeral_owner: i64,
     /// The last transaction that created or deleted a child.
     pub pzxid: Zxid,
 }
 
 impl Stat {
-    /// Bytes of the record.
+    /// The encoded size in bytes.
     pub const BYTES: usize = 60;
 
-    /// The version of the children as clients see it: creations and deletions.
+    /// Returns the `cversion` that clients see, which counts creations and deletions.
     pub fn shown_cversion(&self, children: i32) -> i32 {
         self.cversion.wrapping_mul(2).wrapping_sub(children)
     }
 
-    /// The stat that clients see of a node with so many bytes and children.
+    /// Returns the stat that clients see, given the data length and the number of children.
     pub fn for_client(&self, data_length: usize, children: i32) -> ClientStat {
         ClientStat {
             czxid: self.czxid,
@@ -57,7 +57,7 @@ impl Stat {
         }
     }
 
-    /// Whose node it is.
+    /// Decodes `ephemeral_owner`.
     pub fn owner(&self) -> Owner {
         Owner::decode(self.ephemeral_owner)
     }
@@ -91,29 +91,29 @@ impl Stat {
 pub struct ClientStat {
     /// The transaction that created the node.
     pub czxid: Zxid,
-    /// The last one that set its data.
+    /// The last transaction that set the node's data.
     pub mzxid: Zxid,
-    /// When it was created, in milliseconds since 1970.
+    /// Creation time, in milliseconds since the Unix epoch.
     pub ctime: i64,
-    /// When its data were set.
+    /// Time of the last data change, in milliseconds since the Unix epoch.
     pub mtime: i64,
-    /// How often its data were set.
+    /// Number of data changes.
     pub version: i32,
-    /// How often a child was created or deleted.
+    /// Number of child creations and deletions.
     pub cversion: i32,
-    /// How often its access list was set.
+    /// Number of ACL changes.
     pub aversion: i32,
-    /// The session with which it ends; 0 for other nodes, containers and those with a TTL too.
+    /// The owning session of an ephemeral node. 0 for all other nodes, including containers and TTL nodes.
     pub ephemeral_owner: i64,
-    /// Bytes of its data.
+    /// Data size in bytes.
     pub data_length: i32,
-    /// How many children it has.
+    /// Number of direct children.
     pub num_children: i32,
     /// The last transaction that created or deleted a child.
     pub pzxid: Zxid,
 }
 
-/// How long a node lives, which its field `ephemeralOwner` encodes.
+/// A node's lifetime, as encoded in `ephemeralOwner`.
 ///
 /// | value | owner |
 /// |---|---|
@@ -123,26 +123,26 @@ pub struct ClientStat {
 /// | any other | the session |
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Owner {
-    /// It stays until it is deleted.
+    /// A node that exists until it is deleted.
     Nobody,
-    /// It is deleted when its session ends.
+    /// A node that is deleted when its session ends.
     Session(i64),
-    /// The server deletes it when its last child is gone.
+    /// A node that the server deletes some time after its last child is deleted.
     Container,
-    /// The server deletes it when it has no children and was not changed for so many milliseconds.
+    /// A node that the server deletes once it has no children and is unchanged for this many milliseconds.
     Ttl(i64),
 }
 
 /// `ephemeralOwner` of a container.
 const CONTAINER: i64 = i64::MIN;
-/// The upper bytes of a TTL: an extended type, and the number of this one.
+/// The top byte that marks an extended type, such as a TTL.
 const EXTENDED: i64 = 0xff;
 
 impl Owner {
     /// The longest TTL in milliseconds: five bytes.
     pub const TTL_MS_MAX: i64 = 0xff_ffff_ffff;
 
-    /// What the field says, to a server that knows the extended types.
+    /// Decodes `ephemeralOwner` as a server with extended types enabled does.
     pub fn decode(field: i64) -> Owner {
         match field {
             0 => Owner::Nobody,
@@ -154,7 +154,7 @@ impl Owner {
         }
     }
 
-    /// The field.
+    /// Returns the `ephemeralOwner` value.
     pub fn encode(self) -> i64 {
         match self {
             Owner::Nobody => 0,

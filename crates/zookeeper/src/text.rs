@@ -1,4 +1,4 @@
-//! Bytes and transactions as people read them, a line each.
+//! Formats node data and transactions as single lines of text.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use crate::{Acl, ClientStat, Number};
 /// Characters of data that are shown.
 const SHOWN_MAX: usize = 60;
 
-/// Data of a node: text in quotes, other bytes as their beginning in hexadecimal digits.
+/// Displays node data: text in quotes, or a hexadecimal prefix for binary data.
 #[derive(Debug, Clone, Copy)]
 pub struct Data<'a>(pub Option<&'a [u8]>);
 
@@ -30,7 +30,7 @@ impl fmt::Display for Data<'_> {
     }
 }
 
-/// Line ends and tabs are text.
+/// Newlines and tabs count as text.
 fn is_unreadable(char: char) -> bool {
     char.is_control() && !matches!(char, '\n' | '\r' | '\t')
 }
@@ -57,7 +57,7 @@ impl fmt::Display for ClientStat {
     }
 }
 
-/// What it does, without who asked: `create /app "world" ephemeral`.
+/// Omits the session: `create /app "world" ephemeral`.
 impl fmt::Display for Txn {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())?;
@@ -100,7 +100,7 @@ impl fmt::Display for Create {
     }
 }
 
-/// An access list as zkCli takes it; null is that for everybody.
+/// Displays an ACL in zkCli's syntax. Null is the open ACL.
 #[derive(Debug, Clone, Copy)]
 pub struct Acls<'a>(pub Option<&'a [Acl]>);
 

@@ -1,15 +1,15 @@
-//! What differs between two trees: of two directories, or of one at two transactions.
+//! Compares two trees, either from two directories or from one directory at two zxids.
 
 use serde::Serialize;
 
 use crate::tree::{CONFIG, Node, Tree};
 
-/// A node that is not the same in both.
+/// A node that differs between the trees.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Difference {
-    /// Its path.
+    /// The node's path.
     pub path: String,
-    /// Where it is, and what differs.
+    /// Which trees contain the node, and which fields differ.
     #[serde(flatten)]
     pub what: Differs,
 }
@@ -18,19 +18,19 @@ pub struct Difference {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case", tag = "in")]
 pub enum Differs {
-    /// Only the first tree has it.
+    /// The node exists only in the first tree.
     First,
-    /// Only the second one has it.
+    /// The node exists only in the second tree.
     Second,
-    /// Both have it, with other fields.
+    /// The node exists in both trees, with different fields.
     Both {
-        /// The names of the fields.
+        /// The names of the fields that differ.
         fields: Vec<&'static str>,
     },
 }
 
-/// Every node that differs, in the order of paths. What servers write on their own is left out: nodes below
-/// `/zookeeper/quota`, and the `mtime` of `/zookeeper/config`, which each sets when it starts.
+/// Returns the nodes that differ, sorted by path. Ignores what each server writes locally: nodes below
+/// `/zookeeper/quota`, and the `mtime` of `/zookeeper/config`, which is set at startup.
 pub fn diff<'a>(first: &'a Tree, second: &'a Tree) -> impl Iterator<Item = Difference> + 'a {
     let (mut left, mut right) = (first.nodes().peekable(), second.nodes().peekable());
     let next = move || {

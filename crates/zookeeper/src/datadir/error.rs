@@ -1,20 +1,20 @@
-//! Why files are no data directory.
+//! Errors from locating a data directory in a set of files.
 
 use phrase::Say;
 
-/// No data directory, or several.
+/// The files contain no data directory, or more than one.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum DataDirError {
     /// There is neither a log nor a snapshot.
     #[say("no version-2/log.* or snapshot.* found in {files} files")]
     NotFound {
-        /// How many files there are.
+        /// Number of files searched.
         files: usize,
     },
-    /// There are several servers.
+    /// The files belong to several servers.
     #[say("found several data directories: {}; specify one", folders.join(", "))]
     Several {
-        /// Their folders.
+        /// The folder of each server.
         folders: Vec<String>,
     },
 }

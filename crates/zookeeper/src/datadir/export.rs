@@ -1,4 +1,4 @@
-//! New directories: one consistent snapshot, written in the bytes of a release.
+//! Exports a directory's state as one consistent snapshot in ZooKeeper's format.
 
 use files::report::Served;
 use files::{DataFile, NewFiles};
@@ -10,17 +10,17 @@ use crate::database::Database;
 use crate::snapshot::{SnapshotWriter, ZxidDigest};
 use crate::{FileKind, Zxid};
 
-/// Bytes of nodes that are written at a time.
+/// The snapshot is serialized in chunks of this many bytes.
 const PIECE_BYTES: usize = 1 << 20;
 
-/// A new directory with the state of another one.
+/// The result of an export.
 #[derive(Debug, Clone)]
 pub struct Exported {
-    /// Its files: one snapshot.
+    /// The new files: a single snapshot.
     pub files: Vec<DataFile>,
-    /// The last transaction in it.
+    /// The last transaction in the snapshot.
     pub last: Zxid,
-    /// What the source does not have.
+    /// Data that is missing from the source, and therefore from the export.
     pub given_up: Vec<Phrase>,
 }
 
@@ -32,8 +32,8 @@ impl From<Exported> for NewFiles {
 }
 
 impl DataDir {
-    /// The state after a transaction, or the last one, as a directory from which a server starts. It is read
-    /// back, and a difference is an error.
+    /// Exports the state after transaction `at` (default: the last transaction) as a bootable directory. Reads the
+    /// output back and fails on any mismatch.
     pub fn export(&self, at: Option<Zxid>) -> Result<Exported, StateError> {
         let mut restored = self.state_after(at)?;
         let closed = restored.database.tree.close_without_acl();
@@ -54,12 +54,12 @@ fn read_back(files: &[DataFile], expected: Summary) -> Result<(), Phrase> {
     expected.compare(&directory.state().map_err(|error| error.say())?.database)
 }
 
-/// What it means that a node had no access list.
+/// Describes the loss of a node's ACL.
 pub(super) fn lost_acl(path: &String) -> Phrase {
     say!("the missing ACL of {path}: only the superuser has access now")
 }
 
-/// The snapshot of a database that nothing changes meanwhile, as 3.8 writes it; 3.9 reads it too.
+/// Serializes a database as a non-fuzzy snapshot in the 3.8 format, which 3.9 also reads.
 pub fn snapshot(database: &Database) -> DataFile {
     let (last_processed, mut bytes) = (&database.last_processed, Vec::new());
     write(database, &mut |piece| bytes.extend(piece));
@@ -67,7 +67,7 @@ pub fn snapshot(database: &Database) -> DataFile {
     DataFile::new(format!("version-2/{}", FileKind::Snapshot.name(*last_processed)), bytes, len)
 }
 
-/// Length of that snapshot.
+/// Returns the size of the file that `snapshot` would write.
 pub(super) fn snapshot_bytes(database: &Database) -> u64 {
     let mut bytes = 0;
     write(database, &mut |piece| bytes += piece.len() as u64);

@@ -1,4 +1,4 @@
-//! Which bytes of a log's entry mean what, by the names of ZooKeeper's classes.
+//! Maps the bytes of a log record to fields, named as in ZooKeeper's classes.
 
 use files::report::Field;
 
@@ -14,7 +14,7 @@ const TXN_OFFSET: u64 = FRAME_BYTES - 1;
 /// Bytes of a `TxnHeader`.
 const TXN_HEADER_BYTES: u64 = 32;
 
-/// Names and reads one field after the other.
+/// Reads fields in order and records their names and byte ranges.
 struct Fields<'a> {
     reader: Reader<&'a [u8]>,
     /// Where the transaction begins in its file.
@@ -131,7 +131,7 @@ fn field(name: &str, bytes: std::ops::Range<u64>, text: String) -> Field {
 }
 
 impl Record<'_> {
-    /// The fields of the entry, as far as they can be read; of damage none.
+    /// Returns the record's fields. A damaged record has none.
     pub fn fields(&self) -> Vec<Field> {
         let (Ok(logged), Some(len)) = (&self.what, self.length.checked_sub(FRAME_BYTES)) else {
             return Vec::new();

@@ -1,4 +1,4 @@
-//! A summary of a directory.
+//! Builds the directory summary that `inspect` prints.
 
 use phrase::{Phrase, Say, say};
 use serde::Serialize;
@@ -15,98 +15,98 @@ use crate::{FileKind, Owner, Zxid};
 pub struct Inspection {
     /// Always `zookeeper`.
     pub kind: &'static str,
-    /// The transactions of the log, without a gap each.
+    /// The gap-free ranges of transactions in the log.
     pub transactions: Vec<Run>,
     /// Whether a server can restore a tree.
     pub is_restorable: bool,
-    /// Why it cannot.
+    /// Why the tree cannot be restored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<Phrase>,
     /// The last transaction of the restored tree.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restored_zxid: Option<Zxid>,
-    /// The snapshot from which it is restored.
+    /// The snapshot that recovery loads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_used: Option<Zxid>,
-    /// Transactions of the log that are applied to it.
+    /// Number of logged transactions replayed over the snapshot.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub txns_replayed: Option<u64>,
     /// The digest of the tree, as the log contains it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tree_digest: Option<i64>,
-    /// The nodes of the tree.
+    /// Node counts of the restored tree.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub nodes: Option<NodeCounts>,
-    /// Bytes of a snapshot of that tree without compression. A server writes one at each start, before it does anything
-    /// else: without so much room on its disk it exits.
+    /// Size of an uncompressed snapshot of the restored tree. ZooKeeper writes a snapshot first thing at startup, and
+    /// exits if the disk lacks this much space.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_bytes: Option<u64>,
-    /// Sessions that a server waits for.
+    /// Sessions that are still open after recovery.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sessions: Option<Vec<SessionSummary>>,
-    /// The number of the server in its ensemble (`myid`).
+    /// The server ID from `myid`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub server_id: Option<i64>,
-    /// The transaction with which the ensemble removed the server.
+    /// The transaction that removed this server from the ensemble.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub removed_zxid: Option<Zxid>,
-    /// The epoch in which the server last took part.
+    /// The contents of `currentEpoch`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub current_epoch: Option<i64>,
-    /// The epoch that it last accepted.
+    /// The contents of `acceptedEpoch`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub accepted_epoch: Option<i64>,
-    /// The files of the log.
+    /// Log files, oldest first.
     pub logs: Vec<LogSummary>,
-    /// The snapshots.
+    /// Snapshots, oldest first.
     pub snapshots: Vec<SnapshotSummary>,
-    /// What may be deleted: no server needs it, unless to go back further than three snapshots.
+    /// Files that are safe to delete, because they predate the third-newest readable snapshot.
     pub purgeable: Vec<String>,
-    /// What autopurge would delete although the tree is restored from it: it keeps damaged snapshots instead.
+    /// Files that recovery needs, but that autopurge would delete in favor of damaged snapshots.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub purge_breaks: Vec<String>,
-    /// Releases that the files name: none does.
+    /// Always empty, because ZooKeeper's files do not record a release.
     pub versions: [String; 0],
     /// All files.
     pub files: Vec<FileSummary>,
 }
 
-/// How many nodes of each kind there are.
+/// Node counts by kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct NodeCounts {
-    /// All of them, the server's own and the root included.
+    /// All nodes, including the root and `/zookeeper`.
     pub total: usize,
-    /// Those that end with a session.
+    /// Ephemeral nodes.
     pub ephemeral: usize,
     /// Containers.
     pub containers: usize,
-    /// Those with a time to live.
+    /// Nodes with a TTL.
     pub ttl: usize,
-    /// Bytes of data.
+    /// Total size of the nodes' data.
     pub data_bytes: u64,
 }
 
-/// A session of a client.
+/// A client session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct SessionSummary {
-    /// Its number in hexadecimal digits, as zkCli and the log have it.
+    /// The session ID in hexadecimal, as zkCli and the server log print it.
     pub id: String,
-    /// The same in decimal digits, as messages of clients have it.
+    /// The session ID in decimal, as client messages print it.
     pub decimal: String,
-    /// When it ends without a sign of its client.
+    /// The session timeout.
     pub timeout_ms: i32,
-    /// Nodes that end with it.
+    /// Number of ephemeral nodes that the session owns.
     pub ephemerals: usize,
 }
 
-/// One file.
+/// A file in the directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct FileSummary {
-    /// Its path.
+    /// The path relative to the directory.
     pub path: String,
-    /// Its length.
+    /// Size in bytes.
     pub size: u64,
-    /// What it is for.
+    /// `txnlog`, `snapshot`, `id`, `epoch`, `marker` or `other`.
     pub role: &'static str,
 }
 
@@ -141,8 +141,8 @@ pub(super) fn inspect(directory: &DataDir) -> Inspection {
 }
 
 impl DataDir {
-    /// The path of a file of the server, such as `version-2/currentEpoch`; of one that does not exist its path next to the
-    /// snapshots, or next to the log if there are none.
+    /// Resolves a standard path such as `version-2/currentEpoch`. A missing file is placed next to the snapshots, or
+    /// next to the log if there are no snapshots.
     pub(super) fn path_of(&self, path: &str) -> String {
         if let Some(file) = self.small_file(path) {
             return file.path.clone();
@@ -156,14 +156,14 @@ impl DataDir {
         format!("{folder}{name}")
     }
 
-    /// A file of the server by its usual path.
+    /// Finds a file by its standard path.
     pub(super) fn small_file(&self, path: &str) -> Option<&files::DataFile> {
         let is_it =
             |file: &&files::DataFile| file.path == path || file.path.ends_with(&format!("/{path}"));
         self.files.iter().find(is_it)
     }
 
-    /// The number that a small file consists of.
+    /// Parses a file that contains one number.
     pub(super) fn number_in(&self, path: &str) -> Option<i64> {
         const DIGITS_MAX: u64 = 32;
         let file = self.small_file(path)?;

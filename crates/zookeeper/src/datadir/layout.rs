@@ -1,4 +1,4 @@
-//! Where the directory lies among files.
+//! Locates the data directory and the log directory in a set of files.
 
 use ordered::Set;
 
@@ -12,7 +12,7 @@ const VERSION_2: &str = "version-2/";
 
 pub(super) fn find(mut files: Vec<DataFile>) -> Result<DataDir, DataDirError> {
     ordered::sort_by(&mut files, |a, b| a.path.cmp(&b.path));
-    // Other folders count only where nothing lies as a server has it.
+    // Other folders are considered only if no `version-2` folder has such files.
     let in_place = |kind| folders(&files, kind, VERSION_2);
     let (mut snapshots, mut logs) = (in_place(FileKind::Snapshot), in_place(FileKind::Log));
     if snapshots.is_empty() && logs.is_empty() {
@@ -22,7 +22,7 @@ pub(super) fn find(mut files: Vec<DataFile>) -> Result<DataDir, DataDirError> {
     let misplaced = log_with_snapshots(&files, &snapshots, &logs);
     snapshots.retain(|folder| Some(folder) != misplaced.as_ref());
     let data = outermost(&snapshots)?;
-    // A log next to the snapshots is the server's, unless a newer one lies in a log directory of its own.
+    // Use the log next to the snapshots, unless a separate log directory has a newer log.
     let own = data.as_ref().filter(|data| logs.contains(*data)).cloned();
     let apart = own.as_ref().and_then(|own| newer_log(&files, &logs, own));
     let stray = own.clone().filter(|_| apart.is_some());
@@ -61,8 +61,8 @@ pub(super) fn find(mut files: Vec<DataFile>) -> Result<DataDir, DataDirError> {
     Ok(DataDir { files, database, folder, log_folder, misplaced_snapshots })
 }
 
-/// The only folder with logs, if it is a log directory into which snapshots of the only other folder were copied. One
-/// that has the files of a member is another server's.
+/// Returns the only folder with logs if it is a log directory that contains copies of the other folder's snapshots. A
+/// folder with `myid` or epoch files belongs to another server.
 fn log_with_snapshots(
     files: &[DataFile],
     snapshots: &Set<String>,
@@ -76,28 +76,28 @@ fn log_with_snapshots(
     let of_member = [format!("{server}myid"), format!("{log}currentEpoch")];
     let [in_data, in_log] = [data, log].map(|folder| extent(files, FileKind::Snapshot, folder));
     let is_copy = in_data > in_log || (in_data.0 == in_log.0 && is_named_for_logs(log));
-    // A folder inside of a server's directory is a backup.
+    // A folder nested in a server's directory is a backup.
     (is_copy
         && !data.starts_with(server)
         && !files.iter().any(|file| of_member.contains(&file.path)))
     .then(|| log.clone())
 }
 
-/// The newest file of a kind in a folder, and how many there are.
+/// Returns the newest zxid and the number of files of a kind in a folder.
 fn extent(files: &[DataFile], kind: FileKind, folder: &str) -> (Option<Zxid>, usize) {
     let names = files.iter().filter(|file| parent(&file.path) == folder);
     let zxids = names.filter_map(|file| kind.zxid(name(&file.path)));
     (zxids.clone().max(), zxids.count())
 }
 
-/// Whether a folder has a usual name of a `dataLogDir`: `datalog`, `txnlogs`, `log`.
+/// Whether a folder has a typical `dataLogDir` name: `datalog`, `txnlogs`, `log`.
 fn is_named_for_logs(folder: &str) -> bool {
     let folder = folder.to_ascii_lowercase();
     ["log/version-2/", "logs/version-2/"].iter().any(|end| folder.ends_with(end))
 }
 
-/// A folder with logs alone that has newer or more log files than the server's own one, as when `dataLogDir` was set
-/// later. If it has the same files, or lies inside, only its name distinguishes it from a backup.
+/// Finds a log-only folder with newer or more log files than the data directory, as when `dataLogDir` was configured
+/// later. If it has the same files or is nested, only its name distinguishes it from a backup.
 fn newer_log(files: &[DataFile], logs: &Set<String>, own: &str) -> Option<String> {
     let of_logs = |folder: &str| extent(files, FileKind::Log, folder);
     let server = own.strip_suffix(VERSION_2)?;
@@ -111,7 +111,7 @@ fn newer_log(files: &[DataFile], logs: &Set<String>, own: &str) -> Option<String
     logs.iter().filter(is_log_directory).max_by_key(|folder| of_logs(folder)).cloned()
 }
 
-/// The folders that contain files of a kind, with their final `/`.
+/// Returns the folders that contain files of a kind, each with a trailing `/`.
 fn folders(files: &[DataFile], kind: FileKind, end: &str) -> Set<String> {
     let of_kind = files.iter().filter(|file| kind.zxid(name(&file.path)).is_some());
     let folders = of_kind.map(|file| parent(&file.path));
@@ -121,7 +121,7 @@ fn folders(files: &[DataFile], kind: FileKind, end: &str) -> Set<String> {
     folders.filter(is_home).map(str::to_string).collect()
 }
 
-/// The one that the others lie in, such as backups inside of a data directory.
+/// Returns the folder that contains all the others, such as a data directory with backups inside.
 fn outermost(folders: &Set<String>) -> Result<Option<String>, DataDirError> {
     let server = |folder: &str| folder.strip_suffix(VERSION_2).unwrap_or(folder).to_string();
     let Some(first) = folders.first() else { return Ok(None) };
@@ -131,7 +131,7 @@ fn outermost(folders: &Set<String>) -> Result<Option<String>, DataDirError> {
     Err(DataDirError::Several { folders: folders.iter().map(|folder| server(folder)).collect() })
 }
 
-/// The folder around all of these, without `version-2/`.
+/// Returns the common parent of the folders, without `version-2/`.
 fn around<'a>(mut folders: impl Iterator<Item = &'a str>) -> String {
     let first = folders.next().unwrap_or_default();
     let first = first.strip_suffix(VERSION_2).unwrap_or(first);
@@ -144,7 +144,7 @@ fn below(file: &DataFile, folder: &str) -> Option<DataFile> {
     Some(file.at(file.path.strip_prefix(folder)?.to_string()))
 }
 
-/// The folder of a file, with its final `/`; empty at the top.
+/// Returns a file's folder with a trailing `/`, or an empty string at the top level.
 fn parent(path: &str) -> &str {
     &path[..path.rfind('/').map_or(0, |slash| slash + 1)]
 }

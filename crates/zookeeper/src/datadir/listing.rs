@@ -1,4 +1,4 @@
-//! Nodes as commands and pages list them, and what takes the space.
+//! Node listings and subtree sizes for the CLI and the web app.
 
 use serde::Serialize;
 
@@ -6,48 +6,48 @@ use super::log_record::Base64;
 use crate::tree::{Node, Tree};
 use crate::{Acl, Owner, Zxid};
 
-/// One node with everything that is known of it, as clients see it.
+/// A node with its data, stat and ACL, as clients see it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct NodeSummary {
-    /// Its path.
+    /// The node's path.
     pub path: String,
-    /// Its data.
+    /// The node's data; `None` is null.
     pub data: Base64,
-    /// The transaction that created it.
+    /// The transaction that created the node.
     pub czxid: Zxid,
-    /// The last one that set its data.
+    /// The last transaction that set the node's data.
     pub mzxid: Zxid,
-    /// The last one that created or deleted a child.
+    /// The last transaction that created or deleted a child.
     pub pzxid: Zxid,
-    /// When it was created, in milliseconds since 1970.
+    /// Creation time, in milliseconds since the Unix epoch.
     pub ctime: i64,
-    /// When its data were set.
+    /// Time of the last data change, in milliseconds since the Unix epoch.
     pub mtime: i64,
-    /// How often its data were set.
+    /// Number of data changes.
     pub version: i32,
-    /// How often children were created or deleted.
+    /// Number of child creations and deletions.
     pub cversion: i32,
-    /// How often its access list was set.
+    /// Number of ACL changes.
     pub aversion: i32,
-    /// The session with which it ends, in hexadecimal digits.
+    /// The session ID that owns an ephemeral node, in hexadecimal.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ephemeral_owner: Option<String>,
-    /// Whether it ends with its last child.
+    /// Whether the node is a container.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_container: bool,
-    /// Its time to live.
+    /// The TTL, if the node has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ttl_ms: Option<i64>,
-    /// Bytes of its data.
+    /// Data size in bytes.
     pub data_length: usize,
-    /// How many children it has.
+    /// Number of direct children.
     pub num_children: i32,
-    /// Its access list; nothing if a damaged snapshot lacks it.
+    /// The ACL, or `None` if a damaged snapshot lacks it.
     pub acl: Option<Vec<Acl>>,
 }
 
 impl NodeSummary {
-    /// A node of a tree.
+    /// Summarizes a node of `tree`.
     pub fn of(tree: &Tree, path: &str, node: &Node) -> NodeSummary {
         let (stat, owner) = (&node.stat, node.stat.owner());
         NodeSummary {
@@ -77,18 +77,18 @@ impl NodeSummary {
     }
 }
 
-/// What a node takes together with everything below it.
+/// The size of a node and all its descendants.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Subtree {
-    /// Its path.
+    /// The node's path.
     pub path: String,
-    /// Nodes, itself included.
+    /// Number of nodes, including the subtree's root.
     pub nodes: u64,
     /// Bytes of data and paths, as the server counts them.
     pub bytes: u64,
 }
 
-/// The subtrees below a path, down to a depth, the largest first.
+/// Returns the subtrees under `path`, down to `depth_max`, largest first.
 pub fn largest(tree: &Tree, path: &str, depth_max: usize) -> Vec<Subtree> {
     let top = path.trim_end_matches('/');
     let depth = |path: &str| path[top.len()..].matches('/').count();

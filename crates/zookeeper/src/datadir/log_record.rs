@@ -1,4 +1,4 @@
-//! The records of the log as commands and pages list them.
+//! Log records in the form that the CLI and the web app list.
 
 use bytes::Bytes;
 use phrase::{Phrase, Say, say};
@@ -8,60 +8,60 @@ use super::Record;
 use crate::txn::{Create, CreateKind, Logged, Txn};
 use crate::{Acl, Zxid};
 
-/// One record.
+/// A transaction or a damaged region in a log file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct LogRecord {
-    /// Path of its file.
+    /// Path of the log file.
     pub file: String,
-    /// Where it begins.
+    /// Offset in the file.
     pub offset: u64,
-    /// Its bytes.
+    /// Size in bytes.
     pub length: u64,
     /// The type of the transaction, or `damage`.
     pub kind: &'static str,
-    /// The transaction's number.
+    /// The transaction ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub zxid: Option<Zxid>,
-    /// Who asked, in hexadecimal digits.
+    /// The session ID of the requester, in hexadecimal.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub session: Option<String>,
-    /// The client's number of the request.
+    /// The client's request ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cxid: Option<i32>,
-    /// When, in milliseconds since 1970.
+    /// Timestamp in milliseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time: Option<i64>,
-    /// What the transaction does, in words; of damage what is wrong.
+    /// A description of the transaction or of the damage.
     pub text: Phrase,
-    /// What it does, field by field.
+    /// The transaction's fields.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operation: Option<Operation>,
     /// The digest of the tree afterwards.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub digest: Option<i64>,
-    /// Whether a server that reads this file gets as far.
+    /// Whether ZooKeeper reaches this record when it reads the file.
     pub is_reached: bool,
 }
 
 /// The fields of a transaction, or of one operation of a `multi`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Operation {
-    /// Its type.
+    /// The transaction type.
     #[serde(rename = "type")]
     pub kind: &'static str,
-    /// The node.
+    /// The node's path.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub path: Option<String>,
-    /// Its data; null where the record has null.
+    /// The node's data, which may be null.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<Base64>,
-    /// Its access list.
+    /// The node's ACL.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub acl: Option<Vec<Acl>>,
-    /// The new version, or the one that was checked.
+    /// The new version, or the expected version of a `check`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<i32>,
-    /// Whether the node ends with its session.
+    /// Whether the node is ephemeral.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub ephemeral: bool,
     /// The node's time to live.
@@ -70,10 +70,10 @@ pub struct Operation {
     /// The session's timeout.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_ms: Option<i32>,
-    /// The code with which the request failed.
+    /// The error code of a failed request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<i32>,
-    /// The nodes that end with the session.
+    /// The ephemeral nodes that a `closeSession` deletes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub paths: Option<Vec<String>>,
     /// The operations of a `multi`.
@@ -81,7 +81,7 @@ pub struct Operation {
     pub operations: Vec<Operation>,
 }
 
-/// Bytes that JSON contains as base64, or null.
+/// Bytes that serialize as base64, or as null.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Base64(pub Option<Bytes>);
 
@@ -130,10 +130,10 @@ impl From<Record<'_>> for LogRecord {
     }
 }
 
-/// Bytes of a transaction's description that are shown.
+/// Maximum length of a transaction's description.
 const TEXT_BYTES_MAX: usize = 1000;
 
-/// The end of a session may list thousands of nodes.
+/// Truncates a description. A `closeSession` may list thousands of nodes.
 fn shortened(text: String) -> Phrase {
     let length = text.len();
     if length <= TEXT_BYTES_MAX {

@@ -1,10 +1,10 @@
-//! Data directories of real servers, from any source: what is in them, what a server makes of them, and new ones.
+//! Inspects, verifies, repairs and exports the data directories of real ZooKeeper servers.
 //!
-//! [`DataDir::from_files`] finds the directory among files. It is only read: whatever is written is a new file in
-//! memory, for the caller to store.
+//! [`DataDir::from_files`] locates the directory in a set of files. The source is never modified: output is returned as
+//! new in-memory files for the caller to store.
 //!
-//! Two questions come first for everybody who holds such a directory, and [`Inspection`] begins with their answers:
-//! which transactions are there without a gap, and can the tree be restored from them.
+//! [`Inspection`] starts with what an operator asks first: which transactions the log has without gaps, and whether the
+//! tree can be restored.
 
 mod diff;
 mod error;
@@ -46,7 +46,7 @@ use crate::on_disk;
 /// The files of one server.
 #[derive(Debug, Clone)]
 pub struct DataDir {
-    /// Paths are relative to the directory, or to the folder around data and log directory.
+    /// Paths are relative to the directory, or to the common parent of the data and log directories.
     files: Vec<DataFile>,
     database: Files,
     folder: String,
@@ -57,13 +57,13 @@ pub struct DataDir {
 }
 
 impl DataDir {
-    /// Finds the data directory among files at any depth. The log may lie in a directory of its own (`dataLogDir`). A
-    /// folder `version-2` alone will do, and so will a single log or snapshot.
+    /// Locates the data directory at any depth in `files`. The log may be in a separate `dataLogDir`. A bare
+    /// `version-2` folder or a single log or snapshot is also accepted.
     pub fn from_files(files: impl IntoIterator<Item = DataFile>) -> Result<DataDir, DataDirError> {
         layout::find(files.into_iter().collect())
     }
 
-    /// The directory of a server on a simulated disk: what its process would read now, `myid` included.
+    /// Reads a server's directory from a simulated disk, including `myid`, as the server process would see it now.
     pub fn from_disk(disk: &Disk, data_dir: &str) -> Result<DataDir, DataDirError> {
         let files = |folder: &str| on_disk::files(disk, folder).unwrap_or_default();
         DataDir::from_files([files(data_dir), files(&format!("{data_dir}/version-2"))].concat())
@@ -79,12 +79,12 @@ impl DataDir {
         &self.database
     }
 
-    /// The folder among the files in which it was found, with its `/`; empty if they are its own.
+    /// The folder where the directory was found, with a trailing `/`. Empty if the directory is the top level.
     pub fn folder(&self) -> &str {
         &self.folder
     }
 
-    /// Every record of the log, damaged ones too.
+    /// Returns every log record, including damaged records.
     pub fn records(&self) -> impl Iterator<Item = Record<'_>> {
         self.database.logs.iter().flat_map(Records::new)
     }

@@ -1,4 +1,4 @@
-//! The summary of a data directory in words: first whether a tree can be restored, and which transactions are there.
+//! Formats an inspection as text, starting with whether the tree is restorable and which transactions the log has.
 
 use files::report::{Fact, Overview, fact};
 use phrase::{Phrase, say, text};
@@ -8,7 +8,7 @@ use super::survey::{LogSummary, Run, SnapshotSummary};
 use super::verify::membership::Removed;
 
 impl Inspection {
-    /// The summary in words.
+    /// Returns the human-readable summary.
     pub fn overview(&self) -> Overview {
         let summary = [Some(restorable(self)), Some(transactions(&self.transactions))];
         let warnings =
@@ -29,7 +29,6 @@ impl Inspection {
         Overview::new(say!("ZooKeeper data directory"), summary, topics)
     }
 
-    /// What no server needs.
     fn purgeable_files(&self) -> impl Iterator<Item = &FileSummary> {
         self.files.iter().filter(|file| self.purgeable.contains(&file.path))
     }
@@ -51,10 +50,10 @@ fn restorable(inspection: &Inspection) -> Phrase {
     }
 }
 
-/// Runs of transactions that are listed.
+/// Maximum number of transaction ranges to list.
 const RUNS_MAX: usize = 20;
 
-/// Lists the runs, between which transactions are missing.
+/// Describes the log's transaction ranges and gaps.
 fn transactions(runs: &[Run]) -> Phrase {
     let one = |run: &Run| say!("range" => "{} to {}", run.first, run.last);
     match runs {
@@ -75,12 +74,12 @@ fn transactions(runs: &[Run]) -> Phrase {
     }
 }
 
-/// Why a server with a full disk does not start.
+/// Describes the free space that startup needs.
 fn room(bytes: u64) -> Phrase {
     say!("startup needs {bytes} bytes of free space to write a snapshot")
 }
 
-/// What autopurge would delete by mistake.
+/// Warns that autopurge would delete files that recovery needs.
 fn purge_breaks(files: &[String]) -> Option<Phrase> {
     (!files.is_empty()).then(|| {
         say!(
@@ -146,7 +145,7 @@ fn log(log: &LogSummary) -> Fact {
     fact(file, damaged(damage.as_ref(), text))
 }
 
-/// Text about a file, with its damage in front.
+/// Prefixes a file's description with its damage, if any.
 fn damaged(damage: Option<&Phrase>, text: Phrase) -> Phrase {
     match damage {
         Some(damage) => say!("DAMAGED: {damage}; {text}"),

@@ -1,7 +1,8 @@
-//! Which files may be deleted, and which ones autopurge would delete although they are needed.
+//! Determines which files are safe to delete, and which needed files autopurge would delete.
 //!
-//! `PurgeTxnLog`, which autopurge runs, keeps the three newest snapshots that end as a snapshot does, and the log from
-//! the oldest of them on. It reads none of them: if they are damaged, it deletes the last ones that can be read.
+//! Autopurge runs `PurgeTxnLog`, which keeps the three newest snapshots that have a valid end marker, and the log from
+//! the oldest of them onward. It does not read the snapshots, so if all three are damaged, it deletes the last readable
+//! snapshots.
 
 use ordered::Set;
 
@@ -10,11 +11,11 @@ use crate::Zxid;
 use crate::database::{Files, Restored};
 use crate::jute::LENGTH_MAX;
 
-/// Snapshots that autopurge keeps at least.
+/// The minimum number of snapshots that autopurge keeps.
 const SNAPSHOTS_KEPT: usize = 3;
 
-/// The files before the third newest snapshot that a server can read. Nothing in a directory that cannot be restored:
-/// whatever is left may be what repairs it.
+/// Returns the files older than the third-newest readable snapshot. Returns none if the tree cannot be restored,
+/// because any file may be needed for a repair.
 pub(super) fn purgeable(directory: &DataDir, restored: Option<&Restored>) -> Vec<String> {
     let Some(restored) = restored else { return Vec::new() };
     let files = &directory.database;
@@ -30,7 +31,7 @@ pub(super) fn purgeable(directory: &DataDir, restored: Option<&Restored>) -> Vec
     third(files, is_read).map_or(Vec::new(), |oldest| before(files, oldest))
 }
 
-/// The files that autopurge would delete although the tree is restored from them.
+/// Returns the files that recovery needs but autopurge would delete.
 pub(super) fn endangered(directory: &DataDir, restored: &Restored) -> Vec<String> {
     let files = &directory.database;
     let oldest = third(files, |_| true).filter(|oldest| restored.snapshot < Some(*oldest));
@@ -39,14 +40,15 @@ pub(super) fn endangered(directory: &DataDir, restored: &Restored) -> Vec<String
     before(files, oldest).into_iter().filter(|file| !unneeded.contains(file)).collect()
 }
 
-/// The third newest of the snapshots that pass the check of `PurgeTxnLog` and another one.
+/// Returns the third-newest snapshot that passes both `PurgeTxnLog`'s check and `is_wanted`.
 fn third(files: &Files, is_wanted: impl Fn(usize) -> bool) -> Option<Zxid> {
     let candidates = files.snapshots.iter().enumerate().rev();
     let candidates = candidates.filter(|(at, file)| file.is_candidate() && is_wanted(*at));
     candidates.map(|(_, file)| file.zxid).nth(SNAPSHOTS_KEPT - 1)
 }
 
-/// The snapshots and logs before a snapshot. The log that was written when that one was taken stays.
+/// Returns the snapshots and logs older than the snapshot `oldest`, except the log file that was open when it was
+/// taken.
 fn before(Files { snapshots, logs }: &Files, oldest: Zxid) -> Vec<String> {
     let older = snapshots.iter().filter(|file| file.zxid < oldest).map(|file| &file.file.path);
     let newer_logs = logs.iter().rposition(|log| log.zxid < oldest).unwrap_or(0);

@@ -1,7 +1,7 @@
-//! What new files must contain when they are read back.
+//! Checks that newly written files contain the intended state.
 //!
-//! A tree is reduced to a checksum of its fields, without the snapshot writer, so that only one tree is in memory at
-//! a time.
+//! Each tree is reduced to a checksum of its fields, independently of the snapshot writer, so only one tree is in
+//! memory at a time.
 
 use std::hash::Hash as _;
 
@@ -11,7 +11,7 @@ use crate::Zxid;
 use crate::database::Database;
 use crate::tree::CONFIG;
 
-/// The content of a database.
+/// A checksum of a database's contents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Summary {
     last: Zxid,
@@ -21,7 +21,7 @@ pub(super) struct Summary {
 }
 
 impl Summary {
-    /// Leaves out what a server sets when it starts, as [`super::diff`] does.
+    /// Ignores what a server sets at startup, as [`super::diff`] does.
     pub(super) fn of(Database { tree, sessions, last_processed }: &Database) -> Summary {
         let (mut sum, mut nodes) = (crc32fast::Hasher::new(), 0);
         for (path, node) in tree.nodes().filter(|(path, _)| !path.starts_with("/zookeeper/quota/"))
@@ -40,7 +40,7 @@ impl Summary {
         Summary { last: *last_processed, nodes, checksum: sum.finalize() }
     }
 
-    /// Describes the difference, if the database that was read back has one.
+    /// Returns an error that describes any difference from the database that was read back.
     pub(super) fn compare(self, read: &Database) -> Result<(), Phrase> {
         let read = Summary::of(read);
         if read == self {

@@ -1,33 +1,33 @@
-//! The records of one log file, damaged ones and those after them too.
+//! Reads every record of a log file, including damaged records and the records after them.
 
 use super::scan;
 use crate::jute::LENGTH_MAX;
 use crate::txn::Logged;
 use crate::txnlog::{End, EndKind, Entries, Entry, FRAME_BYTES, LogFile};
 
-/// A transaction, or a place where none can be read.
+/// A transaction or a damaged region.
 #[derive(Debug, Clone)]
 pub struct Record<'a> {
-    /// The file.
+    /// The log file that contains the record.
     pub log: &'a LogFile,
-    /// Where it begins.
+    /// Offset in the file.
     pub offset: u64,
-    /// Its bytes; of damage those up to the next intact record, or to the end of what was written.
+    /// Size in bytes. A damaged region extends to the next intact record, or to the end of the written data.
     pub length: u64,
-    /// The transaction, or what is wrong.
+    /// The transaction, or the kind of damage.
     pub what: Result<Logged, EndKind>,
-    /// Whether a server that reads this file gets as far.
+    /// Whether ZooKeeper reaches this record when it reads the file.
     pub is_reached: bool,
 }
 
 impl Record<'_> {
-    /// Whether it is a transaction that a server refuses for its length alone.
+    /// Whether this is an intact transaction that exceeds the default `jute.maxbuffer`.
     pub fn is_too_long(&self) -> bool {
         self.what.is_ok() && self.length > u64::from(LENGTH_MAX.unsigned_abs()) + FRAME_BYTES
     }
 }
 
-/// Reads a file of the log to its very end.
+/// Iterates over a log file, skipping past damage.
 #[derive(Debug, Clone)]
 pub struct Records<'a> {
     log: &'a LogFile,
@@ -37,19 +37,19 @@ pub struct Records<'a> {
 }
 
 impl<'a> Records<'a> {
-    /// The records of a file.
+    /// Starts at the beginning of the file.
     pub fn new(log: &'a LogFile) -> Records<'a> {
         let entries = log.entries().with_length_max(i32::MAX);
         Records { log, entries, is_reached: true, is_over: false }
     }
 
-    /// The records from `offset` on, where one begins. They are treated as records that a server reaches.
+    /// Starts at `offset`, which must be a record boundary that ZooKeeper is assumed to reach.
     pub fn from(log: &'a LogFile, offset: u64) -> Records<'a> {
         let entries = Entries::from(&log.file, offset).with_length_max(i32::MAX);
         Records { log, entries, is_reached: true, is_over: false }
     }
 
-    /// What comes after the place where a server stops reading: damage, unless the file just ends there.
+    /// Returns the damaged region at the point where ZooKeeper stops reading, or `None` at the normal end of the file.
     fn after(&mut self, End { offset, kind }: End) -> Option<Record<'a>> {
         let file = &self.log.file;
         let is_end =

@@ -1,19 +1,20 @@
-//! Looking for intact entries after damage.
+//! Scans a log file for intact records after damage.
 
 use files::DataFile;
 
 use crate::txnlog::{Entries, FRAME_BYTES, HEADER_BYTES};
 
-/// Bytes that are looked through at a time.
+/// Number of bytes scanned at a time.
 const WINDOW_BYTES: u64 = 1 << 20;
 /// Checksum and length.
 const HEAD_BYTES: usize = 12;
 /// The shortest transaction: a header without a record.
 const TXN_BYTES_MIN: usize = 32;
-/// How often the bytes of a file may be summed up in search of an entry; more takes a file that was made for it.
+/// Limits checksum work to this multiple of the file size. Only a crafted file reaches the limit.
 const PASSES_MAX: u64 = 16;
 
-/// Where the next intact entry begins, at `from` or later. A checksum of 32 bits distinguishes it from other bytes.
+/// Returns the offset of the first intact record at or after `from`. The 32-bit checksum tells records from other
+/// bytes.
 pub(super) fn next_entry(file: &DataFile, from: u64) -> Option<u64> {
     let mut budget = file.len().saturating_mul(PASSES_MAX);
     let mut at = from.max(HEADER_BYTES);
@@ -37,12 +38,12 @@ pub(super) fn next_entry(file: &DataFile, from: u64) -> Option<u64> {
     None
 }
 
-/// Whether the last byte of an entry is that of one that was written completely.
+/// Whether the byte before `end` is the record end marker.
 fn is_complete(file: &DataFile, end: u64) -> bool {
     file.range(end - 1, 1).is_ok_and(|byte| *byte == *b"B")
 }
 
-/// Whether nothing but zeros follows.
+/// Whether the file is all zeros from offset `from`.
 pub(super) fn is_unused(file: &DataFile, from: u64) -> bool {
     let (mut at, zeros) = (from, vec![0; 1 << 16]);
     if let Some(kept) = file.kept() {
@@ -59,18 +60,18 @@ pub(super) fn is_unused(file: &DataFile, from: u64) -> bool {
     true
 }
 
-/// Bytes of the blocks in which disks lose or overwrite data.
+/// The unit in which disks lose or overwrite data.
 const SECTOR_BYTES: u64 = 512;
 
-/// The first zeros between two places that fill at least one sector: where they begin, and how many there are. At most
-/// [`WINDOW_BYTES`] are looked at.
+/// Returns the offset and length of the first run of zeros in `from..to` that fills a sector. Examines at most
+/// [`WINDOW_BYTES`].
 pub(super) fn zeros(file: &DataFile, from: u64, to: u64) -> Option<(u64, u64)> {
     let bytes = file.range(from, WINDOW_BYTES.min(to.min(file.len()).checked_sub(from)?)).ok()?;
     let mut at = 0;
     for run in bytes.chunk_by(|a, b| (*a == 0) == (*b == 0)) {
         let (first, end) = (from + at, from + at + run.len() as u64);
         at += run.len() as u64;
-        // What was written there may have had zeros of its own before and after.
+        // The written data may have had zeros on either side of the lost sectors.
         let (begin, sectors) = (first.next_multiple_of(SECTOR_BYTES), end / SECTOR_BYTES);
         if run[0] == 0 && begin < sectors * SECTOR_BYTES {
             return Some((begin, end - begin));

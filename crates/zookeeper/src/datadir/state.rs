@@ -1,7 +1,7 @@
-//! The tree at any transaction that the files still allow.
+//! Restores the tree at any zxid that the files can still reach.
 //!
-//! What stops a server but is no damage does not matter here: a node or transaction that is longer than
-//! `jute.maxbuffer` allows, and a log file that was created and never written.
+//! Unlike ZooKeeper, this module accepts nodes and transactions that exceed `jute.maxbuffer`, and log files that were
+//! created but never written. Neither is damage.
 
 use phrase::{Phrase, Say, say};
 
@@ -10,7 +10,7 @@ use crate::Zxid;
 use crate::database::{Files, RestoreError, Restored, Unreadable};
 use crate::txnlog::{End, EndKind, HEADER_BYTES, LogFile};
 
-/// Why there is no tree at a transaction.
+/// Why the tree cannot be restored at a zxid.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum StateError {
     /// There is no snapshot to begin with.
@@ -24,37 +24,37 @@ pub enum StateError {
         "{file} is damaged at offset {}: {}. To read the tree before the damage, use `--at {last}`", end.offset, end.kind
     )]
     Log {
-        /// Path of the file.
+        /// The file's path.
         file: String,
-        /// Where.
+        /// The offset and kind of the damage.
         end: End,
         /// The last transaction before the damage.
         last: Zxid,
     },
-    /// The log ends before it.
+    /// The log ends before the requested zxid.
     #[say("transaction {zxid} is not in this directory; the last one is {last}")]
     Later {
-        /// What was asked for.
+        /// The requested zxid.
         zxid: Zxid,
-        /// The last one.
+        /// The last transaction.
         last: Zxid,
     },
-    /// Neither a snapshot nor the log goes back so far.
+    /// The requested zxid predates the snapshots and the log.
     #[say(
         "cannot restore {zxid}: it predates the oldest snapshot, and the log does not go back to the first transaction"
     )]
     Earlier {
-        /// What was asked for.
+        /// The requested zxid.
         zxid: Zxid,
     },
-    /// Transactions are missing on the way.
+    /// The log has a gap before the requested zxid.
     #[say("cannot restore {zxid}: the transactions between {after} and {next} are missing")]
     Gap {
-        /// What was asked for.
+        /// The requested zxid.
         zxid: Zxid,
-        /// The last one before the gap.
+        /// The last transaction before the gap.
         after: Zxid,
-        /// The first one after it.
+        /// The first transaction after the gap.
         next: Zxid,
     },
     /// New files do not contain the tree that was to be written.
@@ -63,14 +63,14 @@ pub enum StateError {
 }
 
 impl DataDir {
-    /// What a server restores.
+    /// Restores the latest state from the newest readable snapshot and the log.
     pub fn state(&self) -> Result<Restored, StateError> {
         let files = self.written();
         let snapshot = files.newest_snapshot(i32::MAX);
         replayed(snapshot.map_err(|error| self.without_snapshot(error))?, &files, None)
     }
 
-    /// Keeps the error if the log is complete, so that a tree can be replayed from it.
+    /// Passes the error through if the log is complete, so that the caller can replay from an empty tree.
     fn without_snapshot(&self, error: RestoreError) -> StateError {
         if self.begins_with_the_first() {
             return error.into();
@@ -94,8 +94,8 @@ impl DataDir {
         })
     }
 
-    /// The state after a transaction, or the last one. Without any snapshot that can be read, the last one is replayed
-    /// from the empty tree if the log is complete.
+    /// Restores the state after `at`, or the latest state. If no snapshot is readable but the log is complete, replays
+    /// from an empty tree.
     pub fn state_after(&self, at: Option<Zxid>) -> Result<Restored, StateError> {
         if let Some(zxid) = at {
             return self.state_at(zxid);
@@ -109,8 +109,8 @@ impl DataDir {
         }
     }
 
-    /// The state after a transaction: from the newest snapshot that contains nothing later, or from nothing if the log
-    /// begins with the very first transaction. Damage that comes later does not matter.
+    /// Restores the state after `zxid`. Starts from the newest snapshot with no later changes, or from an empty tree if
+    /// the log is complete. Damage after `zxid` is ignored.
     pub fn state_at(&self, zxid: Zxid) -> Result<Restored, StateError> {
         let mut restored = replayed(self.base_for(zxid)?, &self.written(), Some(zxid))?;
         if let Some((after, next)) = restored.gaps.first().copied() {
@@ -150,8 +150,8 @@ impl DataDir {
             .is_some_and(|first| Zxid::ZERO.is_followed_by(first) && !self.has_traces_before(first))
     }
 
-    /// Whether there were transactions before the first one of an epoch: a snapshot is named after one, or the digest
-    /// that was logged with `first` does not fit the empty tree.
+    /// Whether transactions preceded `first`, the first of its epoch. The evidence is a snapshot with an earlier zxid,
+    /// or a digest at `first` that does not match a replay from an empty tree.
     fn has_traces_before(&self, first: Zxid) -> bool {
         let mut named = self.database.snapshots.iter().map(|file| file.zxid);
         let differs = || {
@@ -161,14 +161,14 @@ impl DataDir {
         first.epoch() > 0 && (named.any(|zxid| zxid < first && zxid.counter() > 0) || differs())
     }
 
-    /// The transaction with which the log begins, if nothing is wrong there.
+    /// Returns the log's first zxid, unless the start of the log is damaged.
     fn first_transaction(&self) -> Option<Zxid> {
         let first = self.database.logs.iter().find(|log| !is_unwritten(log))?;
         let entry = first.entries().with_length_max(i32::MAX).read().ok()?;
         (entry.offset == HEADER_BYTES).then_some(entry.logged.header.zxid)
     }
 
-    /// The snapshots, and the files of the log that were written.
+    /// Returns the snapshots and logs, without log files that were never written.
     fn written(&self) -> Files {
         let mut files = self.database.clone();
         files.logs.retain(|log| !is_unwritten(log));
@@ -176,7 +176,7 @@ impl DataDir {
     }
 }
 
-/// Whether a file of the log was created and nothing was written, as on a full disk: it may have a part of its header.
+/// Whether a log file was created but never written, as on a full disk. It may contain a partial header.
 pub(super) fn is_unwritten(log: &LogFile) -> bool {
     match log.entries().read() {
         Err(End { kind: EndKind::Header, .. }) => true,

@@ -1,4 +1,4 @@
-//! What each file contributes.
+//! Summarizes each log file and snapshot.
 
 use phrase::{Phrase, say};
 use serde::Serialize;
@@ -7,18 +7,18 @@ use super::{DataDir, Record};
 use crate::Zxid;
 use crate::txnlog::LogFile;
 
-/// Transactions without a gap.
+/// A range of transactions without gaps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Run {
-    /// The first one.
+    /// The first transaction.
     pub first: Zxid,
-    /// The last one.
+    /// The last transaction.
     pub last: Zxid,
-    /// How many.
+    /// Number of transactions.
     pub transactions: u64,
 }
 
-/// Divides transactions, in the order of the log, where others are missing between two.
+/// Splits zxids, given in log order, into ranges at each gap.
 pub fn runs(zxids: impl IntoIterator<Item = Zxid>) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
     for zxid in zxids {
@@ -33,41 +33,41 @@ pub fn runs(zxids: impl IntoIterator<Item = Zxid>) -> Vec<Run> {
     runs
 }
 
-/// One file of the log.
+/// A log file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct LogSummary {
-    /// Its path.
+    /// The path relative to the directory.
     pub file: String,
-    /// The first transaction; nothing if none can be read.
+    /// The first transaction, or `None` if no transaction is readable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first: Option<Zxid>,
-    /// The last one.
+    /// The last transaction.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last: Option<Zxid>,
-    /// How many there are before damage.
+    /// Number of transactions before the first damage.
     pub transactions: u64,
-    /// Bytes with which they end; the rest of the file is reserved.
+    /// End offset of the last of these transactions. In an intact file, the rest is preallocated space.
     pub bytes_used: u64,
-    /// Why a server stops reading before the end of what was written.
+    /// The damage at which ZooKeeper stops reading.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub damage: Option<Phrase>,
 }
 
-/// One snapshot.
+/// A snapshot file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct SnapshotSummary {
-    /// Its path.
+    /// The path relative to the directory.
     pub file: String,
-    /// The last transaction that is in it completely.
+    /// The zxid in the file name.
     pub zxid: Zxid,
-    /// Whether a server restores from this one.
+    /// Whether recovery loads this snapshot.
     pub is_used: bool,
-    /// Why a server skips it, as far as it was tried.
+    /// Why recovery skips this snapshot, if it tried to read it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub damage: Option<Phrase>,
 }
 
-/// The files of the log, and all transactions that a server that reads each of them finds, in order.
+/// Summarizes the log files, and returns the ranges of transactions that ZooKeeper can read from them.
 pub(super) fn logs(directory: &DataDir) -> (Vec<LogSummary>, Vec<Run>) {
     let mut zxids = Vec::new();
     let files = directory.database.logs.iter().map(|log| summary(log, &mut zxids)).collect();

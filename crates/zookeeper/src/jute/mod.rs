@@ -1,4 +1,4 @@
-//! Jute, the encoding of everything that ZooKeeper writes.
+//! Jute, the encoding of ZooKeeper's files and messages.
 //!
 //! | type | bytes |
 //! |---|---|
@@ -10,9 +10,9 @@
 //! | vector | int count, then the elements; -1 is null |
 //! | record | its fields in order, without tags or padding |
 //!
-//! Null and empty differ, and both occur. A server refuses strings and buffers above [`LENGTH_MAX`], a limit that
-//! `jute.maxbuffer` sets, so a directory may have been written with another one: it is the reader's parameter.
-//! Memory grows with the bytes that are there, never with a length that is only claimed.
+//! Null and empty are distinct, and both occur. ZooKeeper rejects strings and buffers longer than [`LENGTH_MAX`]. A
+//! directory may have been written with a different `jute.maxbuffer`, so the reader takes the limit as a parameter.
+//! Memory use grows with the bytes actually read, never with a declared length.
 
 use phrase::Say;
 
@@ -23,15 +23,15 @@ mod write;
 pub use read::Reader;
 pub use write::Writer;
 
-/// The longest string or buffer that a server reads: `jute.maxbuffer` and `zookeeper.jute.maxbuffer.extrasize`, each
-/// 0xfffff unless it is set.
+/// The longest string or buffer that ZooKeeper reads by default: `jute.maxbuffer` plus
+/// `zookeeper.jute.maxbuffer.extrasize`, each 0xfffff.
 pub const LENGTH_MAX: i32 = 2 * 0xf_ffff;
 
 /// Why bytes cannot be decoded, and where.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 #[say("error" => "{kind} at offset {offset}")]
 pub struct Error {
-    /// Offset of the field in what is read.
+    /// Offset of the field in the input.
     pub offset: u64,
     /// What is wrong.
     pub kind: ErrorKind,
@@ -40,13 +40,13 @@ pub struct Error {
 /// What is wrong with a field.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum ErrorKind {
-    /// It is not there completely.
+    /// The input ends inside the field.
     #[say("unexpected end")]
     End,
-    /// A length that is negative or above the limit; the server has the same words.
+    /// The length is negative or above the limit. The message is ZooKeeper's.
     #[say("Unreasonable length = {0}")]
     Length(i32),
-    /// Null, where a server would fail too.
+    /// The field is null where ZooKeeper requires a value.
     #[say("jute" => "null")]
     Null,
     /// The source cannot be read, or decompressed.

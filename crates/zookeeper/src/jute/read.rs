@@ -1,4 +1,4 @@
-//! Reading fields from any source of bytes.
+//! Decodes Jute fields from a byte source.
 
 use std::io::{ErrorKind as IoErrorKind, Read};
 
@@ -6,10 +6,10 @@ use bytes::Bytes;
 
 use super::{Error, ErrorKind, text};
 
-/// More than this is not reserved for a length that is only claimed.
+/// The maximum allocation made on the basis of a declared length alone.
 const RESERVED_MAX: usize = 64 << 10;
 
-/// Reads one field after the other.
+/// Reads Jute fields in order.
 #[derive(Debug)]
 pub struct Reader<R> {
     source: R,
@@ -18,22 +18,22 @@ pub struct Reader<R> {
 }
 
 impl<R: Read> Reader<R> {
-    /// Reads from `source`, strings and buffers of at most `length_max` bytes.
+    /// Creates a reader that rejects strings and buffers longer than `length_max` bytes.
     pub fn new(source: R, length_max: i32) -> Reader<R> {
         Reader { source, offset: 0, length_max }
     }
 
-    /// Bytes that were read.
+    /// Returns the number of bytes read so far.
     pub fn offset(&self) -> u64 {
         self.offset
     }
 
-    /// Where the bytes come from.
+    /// Returns the underlying source.
     pub fn source(&self) -> &R {
         &self.source
     }
 
-    /// `N` bytes as they are.
+    /// Reads `N` raw bytes.
     pub fn array<const N: usize>(&mut self) -> Result<[u8; N], Error> {
         let mut bytes = [0; N];
         self.source.read_exact(&mut bytes).map_err(|error| self.error(source(&error)))?;
@@ -81,7 +81,7 @@ impl<R: Read> Reader<R> {
         Ok(self.bytes()?.map(text::decode))
     }
 
-    /// A string that is there.
+    /// Reads a string and rejects null.
     pub fn string(&mut self) -> Result<String, Error> {
         let offset = self.offset;
         self.nullable_string()?.ok_or(Error { offset, kind: ErrorKind::Null })

@@ -1,7 +1,7 @@
-//! Strings as Java writes and reads them.
+//! Encodes and decodes strings as ZooKeeper's Java code does.
 //!
-//! The writer encodes each UTF-16 unit of its own, so a character above U+FFFF becomes two surrogates of three bytes.
-//! The reader expects standard UTF-8 and replaces each of these by U+FFFD: such text does not survive a restart.
+//! The writer encodes each UTF-16 unit separately, so a character above U+FFFF becomes two three-byte surrogates. The
+//! reader expects standard UTF-8 and replaces each surrogate with U+FFFD, so such text does not survive a restart.
 
 use std::borrow::Cow;
 

@@ -1,12 +1,12 @@
-//! Who clients are, and what access lists allow them.
+//! Client authentication and ACL checks.
 //!
-//! | scheme | id in a list | who matches |
+//! | scheme | ID in an ACL | matches |
 //! |---|---|---|
-//! | `world` | `anyone` | everybody |
-//! | `auth` | anything | stands for the identities of the client that sets the list |
-//! | `digest` | `user:base64(sha1(user:password))` | who has authenticated with them |
-//! | `ip` | `address` or `address/bits`, IPv4 | who connects from there |
-//! | `super` | none | who has authenticated as the configured superuser: may everything |
+//! | `world` | `anyone` | every client |
+//! | `auth` | anything | replaced by the identities of the client that sets the ACL |
+//! | `digest` | `user:base64(sha1(user:password))` | clients authenticated with these credentials |
+//! | `ip` | `address` or `address/bits`, IPv4 | clients that connect from this address |
+//! | `super` | none | the configured superuser, who has every permission |
 //!
 //! Source: release-3.8, `DigestAuthenticationProvider.java`, `IPAuthenticationProvider.java`,
 //! `PrepRequestProcessor.fixupACL`, `ZooKeeperServer.checkACL`.
@@ -18,12 +18,12 @@ use sha1::{Digest as _, Sha1};
 use crate::acl::Acl;
 use crate::code::Code;
 
-/// Who a client is, by one scheme.
+/// A client's identity under one authentication scheme.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Identity {
     /// `digest`, `ip` or `super`.
     pub scheme: String,
-    /// Who, as the scheme writes it.
+    /// The ID in the scheme's format.
     pub id: String,
 }
 
@@ -36,12 +36,12 @@ impl Identity {
         Identity { scheme: scheme.to_owned(), id: id.to_owned() }
     }
 
-    /// That of every connection.
+    /// Returns the `ip` identity that every connection has.
     pub(crate) fn ip(address: &str) -> Identity {
         Identity::new(IP, address)
     }
 
-    /// Without its secret.
+    /// Returns the identity without its password hash.
     pub(crate) fn public(&self) -> Identity {
         let id = match self.scheme.as_str() {
             DIGEST => self.id.split(':').next().unwrap_or_default(),
@@ -52,14 +52,14 @@ impl Identity {
     }
 }
 
-/// What a user and a password become in access lists: `user:base64(sha1(user:password))`.
+/// Returns the ACL ID for the credentials: `user:base64(sha1(user:password))`.
 pub(crate) fn digest(credentials: &[u8]) -> String {
     let user = credentials.split(|byte| *byte == b':').next().unwrap_or_default();
     let digest = STANDARD.encode(Sha1::digest(credentials));
     format!("{}:{digest}", String::from_utf8_lossy(user))
 }
 
-/// The identities that a client proves; nothing if it proves none.
+/// Returns the identities that the credentials prove, or `None` if authentication fails.
 pub(crate) fn authenticate(
     scheme: &str,
     credentials: &[u8],
@@ -78,7 +78,7 @@ pub(crate) fn authenticate(
     }
 }
 
-/// Whether a client may do something that needs one of `perms`, with a node that has this list.
+/// Whether `acl` grants the client at least one of `perms`.
 pub(crate) fn may(acl: &[Acl], perms: i32, client: &[Identity]) -> bool {
     let matches = |acl: &Acl| {
         acl.perms & perms != 0
@@ -104,7 +104,7 @@ fn is_matched(acl: &Acl, identity: &Identity) -> bool {
         }
 }
 
-/// The list that a node gets: without repetitions, and with the client's identities in place of `auth`.
+/// Returns the ACL to store: duplicates are removed, and `auth` is replaced by the client's identities.
 pub(crate) fn resolve(acls: &[Acl], client: &[Identity]) -> Result<Vec<Acl>, Code> {
     let mut resolved = Vec::with_capacity(acls.len());
     for (at, acl) in acls.iter().enumerate() {
@@ -134,7 +134,7 @@ pub(crate) fn resolve(acls: &[Acl], client: &[Identity]) -> Result<Vec<Acl>, Cod
 fn is_valid(acl: &Acl) -> bool {
     match acl.scheme.as_str() {
         "world" => acl.id == "anyone",
-        // As Java splits: empty parts at the end do not count.
+        // Like Java's `split`, ignore trailing empty parts.
         DIGEST => acl.id.trim_end_matches(':').split(':').count() == 2,
         IP => Network::parse(&acl.id).is_some(),
         _ => false,

@@ -1,20 +1,20 @@
-//! How long a request is on its way: what a server compares with `jute.maxbuffer`.
+//! Computes a request's wire size, which the server compares with `jute.maxbuffer`.
 
 use super::{CreateMode, CreateNode, Request, Write};
 use crate::acl::Acl;
 
-/// `jute.maxbuffer`: a server closes the connection on which a longer request comes.
+/// The default `jute.maxbuffer`. The server closes a connection that sends a longer request.
 pub const LENGTH_MAX: usize = 0xf_ffff;
 
-/// An integer, and what stands before each string, buffer and list.
+/// Size of an integer, and of the length prefix of a string, buffer or vector.
 const INT: usize = 4;
-/// The client's number of a request, and its type.
+/// Size of the request ID and type.
 const HEADER: usize = 2 * INT;
-/// What stands before each write of a `multi`, and after the last one.
+/// Size of the header before each operation of a `multi` and after the last operation.
 const MULTI_HEADER: usize = 2 * INT + 1;
 
 impl Request {
-    /// Bytes of the whole message but its own length. Of a read, which is short, only the header.
+    /// Returns the message size without its length prefix. For reads, which are short, only the header is counted.
     pub fn length(&self) -> usize {
         HEADER
             + match self {
@@ -59,7 +59,7 @@ impl Write {
     }
 }
 
-/// Java's clients write a character beyond the first 65,536 as two, with three bytes each.
+/// Java clients encode a character above U+FFFF as two three-byte surrogates.
 fn string(text: &str) -> usize {
     INT + text.len() + 2 * text.bytes().filter(|byte| *byte >= 0xf0).count()
 }

@@ -1,17 +1,16 @@
-//! What clients ask, as plain data, and what they are answered.
+//! Client requests and responses as plain data.
 //!
-//! A [`Request`] is what a client's library sends, after its own checks or without them: the server checks all of it
-//! again. Each write takes a transaction number, even if it fails. Every request has one answer: a [`Reply`], or the
-//! [`Code`](crate::Code) with which it failed.
+//! A [`Request`] is what a client library sends. The server validates it whether or not the library did. Every write
+//! consumes a zxid, even if it fails. Every request gets one response: a [`Reply`] or an error [`Code`](crate::Code).
 //!
 //! | file | contents |
 //! |---|---|
-//! | `reply` | answers |
-//! | `identity` | by which schemes clients are known, and what access lists mean |
-//! | `length` | how long a request may be |
-//! | `path` | which paths a node may have |
+//! | `reply` | responses |
+//! | `identity` | authentication schemes and ACL checks |
+//! | `length` | request size limit |
+//! | `path` | path validation |
 //!
-//! Left out: SASL.
+//! SASL is not implemented.
 
 mod identity;
 mod length;
@@ -34,20 +33,20 @@ use crate::acl::Acl;
 pub enum Request {
     /// A write.
     Write(Write),
-    /// Several writes: all are done, or none.
+    /// Several writes, applied atomically.
     Multi(Vec<Write>),
-    /// Sets a node's access list.
+    /// Sets a node's ACL.
     SetAcl {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// The list.
+        /// The new ACL.
         acl: Vec<Acl>,
-        /// The version of the list that it must have; -1 for any.
+        /// The expected ACL version, or -1 for any.
         version: i32,
     },
-    /// What needs no transaction.
+    /// A request that needs no transaction.
     Read(Read),
-    /// Adds an identity to the connection. It is answered at once; after a failure the connection is closed.
+    /// Adds an identity to the connection. The server responds immediately, and closes the connection on failure.
     Auth {
         /// `digest` or `ip`.
         scheme: String,
@@ -56,55 +55,55 @@ pub enum Request {
     },
     /// Ends the session.
     CloseSession,
-    /// Changes the servers of an ensemble. The answer is the new `/zookeeper/config`.
+    /// Changes the ensemble's membership. The response is the new `/zookeeper/config`.
     Reconfig(Box<Reconfig>),
 }
 
-/// Another configuration: the servers that join and leave, or all of them.
+/// A membership change: either joining and leaving servers, or a complete new list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reconfig {
-    /// Lines `server.N=ADDRESS` with commas between them. A server that is listed already is replaced.
+    /// Comma-separated `server.N=ADDRESS` entries. An entry replaces an existing server with that ID.
     pub joining: Option<String>,
-    /// Numbers of servers with commas between them.
+    /// Comma-separated server IDs.
     pub leaving: Option<String>,
     /// The whole new list, in the form of `joining`.
     pub members: Option<String>,
-    /// The version that the configuration must have; -1 for any.
+    /// The expected configuration version, or -1 for any.
     pub from_version: i64,
 }
 
-/// A write, alone or in a [`Request::Multi`].
+/// A write, sent by itself or in a [`Request::Multi`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Write {
-    /// Creates a node. The answer contains its path. It contains the stat too if `with_stat` asks for it (`create2`) of
-    /// a write that is alone, or if the node is a container or has a TTL.
+    /// Creates a node and returns its path. The response includes the stat for a container, a TTL node, or a
+    /// `with_stat` request (`create2`) outside a `multi`.
     Create {
-        /// The node.
+        /// The node to create.
         node: CreateNode,
         /// Whether the client wants the stat.
         with_stat: bool,
     },
     /// Deletes a node without children.
     Delete {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// The version that it must have; -1 for any.
+        /// The expected version, or -1 for any.
         version: i32,
     },
     /// Sets a node's data.
     SetData {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// The data.
+        /// The new data; `None` is null.
         data: Option<Bytes>,
-        /// The version that it must have; -1 for any.
+        /// The expected version, or -1 for any.
         version: i32,
     },
     /// Changes nothing, and fails unless the node has this version.
     Check {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// The version that it must have; -1 for any.
+        /// The expected version, or -1 for any.
         version: i32,
     },
 }
@@ -114,77 +113,77 @@ pub enum Write {
 pub enum Read {
     /// Asks for a node's stat. Needs no permission.
     Exists {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// Whether to report the next creation, deletion or change of data, once.
+        /// Whether to set a one-time watch for creation, deletion or a data change.
         watch: bool,
     },
     /// Reads a node's data.
     GetData {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// Whether to report the next deletion or change of data, once.
+        /// Whether to set a one-time watch for deletion or a data change.
         watch: bool,
     },
-    /// Reads a node's access list. Without the permission `ADMIN` the digests in it are hidden.
+    /// Reads a node's ACL. Password hashes are hidden without the `ADMIN` permission.
     GetAcl {
-        /// Its path.
+        /// The node's path.
         path: String,
     },
     /// Lists the names of a node's children, in order.
     GetChildren {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// Whether to report the next creation or deletion of a child, or the node's own deletion, once.
+        /// Whether to set a one-time watch for child creation, child deletion or the node's deletion.
         watch: bool,
         /// Whether the client wants the node's stat as well (`getChildren2`).
         with_stat: bool,
     },
     /// Several reads.
     Multi(Vec<ReadOperation>),
-    /// Waits for the writes that came before it. On a server alone every request does.
+    /// Waits for all earlier writes. On a standalone server, every request does so.
     Sync {
-        /// Any path, which comes back.
+        /// Any path. The response echoes it.
         path: String,
     },
-    /// Adds a watch that stays.
+    /// Adds a persistent watch.
     AddWatch {
         /// The node's path, whether it exists or not.
         path: String,
-        /// Whether to report changes of everything below it as well.
+        /// Whether the watch also covers all descendants.
         is_recursive: bool,
     },
-    /// Asks whether there is such a watch. Up to 3.8 another client's counts too.
+    /// Checks whether a watch exists. Up to 3.8, another client's watch also counts.
     CheckWatches {
         /// The node's path.
         path: String,
-        /// Which watch.
+        /// The watch type.
         kind: WatcherKind,
     },
     /// Removes the client's watches.
     RemoveWatches {
         /// The node's path.
         path: String,
-        /// Which ones.
+        /// The watch type.
         kind: WatcherKind,
     },
-    /// Sets the watches of a client that has come back; what it missed is reported at once.
+    /// Restores a client's watches after a reconnect. Missed events are sent immediately.
     SetWatches(Box<SetWatches>),
-    /// Lists the nodes that end with the client's session.
+    /// Lists the session's ephemeral nodes.
     GetEphemerals {
-        /// What the paths must begin with; all are listed for `/` and for white space.
+        /// A path prefix. `/` or whitespace matches every node.
         prefix: String,
     },
-    /// Counts the nodes below one.
+    /// Counts a node's descendants.
     GetAllChildrenNumber {
-        /// Its path.
+        /// The node's path.
         path: String,
     },
     /// Lists the identities of the connection.
     WhoAmI,
 }
 
-/// One read among several.
+/// One operation of a multi-read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ReadOperation {
     /// A node's data.
@@ -196,47 +195,47 @@ pub enum ReadOperation {
 /// A node that a client wants to create.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateNode {
-    /// Its path, without the number if it is sequential.
+    /// The path, without the suffix of a sequential node.
     pub path: String,
-    /// Its data.
+    /// The node's data; `None` is null.
     pub data: Option<Bytes>,
-    /// Its access list.
+    /// The node's ACL.
     pub acl: Vec<Acl>,
-    /// What kind of node.
+    /// The node type.
     pub mode: CreateMode,
 }
 
 /// The kinds of nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum CreateMode {
-    /// It stays until it is deleted.
+    /// A node that exists until it is deleted.
     #[default]
     Persistent,
-    /// The same, and its name gets the next number of its parent.
+    /// Like the previous mode, with the parent's next sequence number appended to the name.
     PersistentSequential,
-    /// It ends with the session.
+    /// A node that is deleted when its session ends.
     Ephemeral,
-    /// The same, and its name gets the next number of its parent.
+    /// Like the previous mode, with the parent's next sequence number appended to the name.
     EphemeralSequential,
-    /// The server deletes it some time after its last child is gone.
+    /// A node that the server deletes some time after its last child is deleted.
     Container,
-    /// The server deletes it some time after it had no children and no change for so long.
+    /// A node that the server deletes once it has had no children and no changes for the TTL.
     PersistentWithTtl {
-        /// In milliseconds.
+        /// The TTL in milliseconds.
         ttl_ms: i64,
     },
-    /// The same, and its name gets the next number of its parent.
+    /// Like the previous mode, with the parent's next sequence number appended to the name.
     PersistentSequentialWithTtl {
-        /// In milliseconds.
+        /// The TTL in milliseconds.
         ttl_ms: i64,
     },
 }
 
 impl CreateMode {
-    /// Stands for flags that do not fit the request's type.
+    /// Represents flags that are invalid for the request type.
     pub(crate) const INVALID: CreateMode = CreateMode::PersistentWithTtl { ttl_ms: i64::MIN };
 
-    /// Whether the node's name gets a number.
+    /// Whether a sequence number is appended to the node's name.
     pub fn is_sequential(self) -> bool {
         match self {
             CreateMode::PersistentSequential
@@ -250,30 +249,30 @@ impl CreateMode {
     }
 }
 
-/// The watches that a request is about.
+/// The watch types that a request refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WatcherKind {
-    /// Those of [`Read::GetChildren`], and half of one that stays.
+    /// Watches set by [`Read::GetChildren`], and the child half of a persistent watch.
     Children,
-    /// Those of [`Read::GetData`] and [`Read::Exists`], and the other half of one that stays.
+    /// Watches set by [`Read::GetData`] or [`Read::Exists`], and the data half of a persistent watch.
     Data,
-    /// All of them.
+    /// Both types.
     Any,
 }
 
-/// The watches of a client that has come back.
+/// The watches that a client restores after a reconnect.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SetWatches {
     /// The last transaction that the client has seen.
     pub relative_zxid: Zxid,
-    /// Paths of nodes whose data it has read.
+    /// Paths with a data watch.
     pub data: Vec<String>,
-    /// Paths where it has found no node.
+    /// Paths with an `exists` watch on a missing node.
     pub exist: Vec<String>,
-    /// Paths of nodes whose children it has listed.
+    /// Paths with a child watch.
     pub child: Vec<String>,
-    /// Paths of watches that stay.
+    /// Paths with a persistent watch.
     pub persistent: Vec<String>,
-    /// The same for everything below.
+    /// Paths with a persistent recursive watch.
     pub persistent_recursive: Vec<String>,
 }

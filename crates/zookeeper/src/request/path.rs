@@ -1,9 +1,9 @@
-//! Which paths a node may have.
+//! Validates node paths.
 
-/// Whether a node may have this path.
+/// Whether `path` is a valid node path.
 ///
-/// Source: release-3.8, `PathUtils.validatePath`. Java looks at UTF-16 units, and allows no surrogates: so no character
-/// above U+FFFF either.
+/// Source: release-3.8, `PathUtils.validatePath`. Java checks UTF-16 units and rejects surrogates, so characters above
+/// U+FFFF are invalid.
 pub fn is_valid(path: &str) -> bool {
     let Some(names) = path.strip_prefix('/') else { return false };
     let is_name = |name: &str| !matches!(name, "" | "." | "..") && name.chars().all(is_allowed);

@@ -1,4 +1,4 @@
-//! What requests are answered.
+//! Responses to client requests.
 
 use bytes::Bytes;
 
@@ -6,91 +6,91 @@ use super::Identity;
 use crate::acl::Acl;
 use crate::stat::ClientStat;
 
-/// The answer to a request that did not fail.
+/// The response to a successful request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reply {
-    /// It was done, and there is nothing to say about it.
+    /// A response without a body.
     Done,
     /// A node was created.
     Created {
-        /// Its path, with its number if it is sequential.
+        /// The path, including the suffix of a sequential node.
         path: String,
-        /// Its stat, if it was asked for.
+        /// The node's stat, if requested.
         stat: Option<ClientStat>,
     },
-    /// A node's stat, as it is or was made.
+    /// A node's stat after the request.
     Stat(ClientStat),
     /// A node's data.
     Data {
-        /// The data.
+        /// The data; `None` is null.
         data: Option<Bytes>,
         /// The node's stat.
         stat: ClientStat,
     },
-    /// A node's access list.
+    /// A node's ACL.
     Acl {
-        /// The list.
+        /// The ACL entries.
         acl: Vec<Acl>,
         /// The node's stat.
         stat: ClientStat,
     },
     /// The children of a node.
     Children {
-        /// Their names, in order.
+        /// The children's names, sorted.
         names: Vec<String>,
         /// The node's stat, if it was asked for.
         stat: Option<ClientStat>,
     },
-    /// The writes before this are done.
+    /// All earlier writes have been applied.
     Synced {
         /// The path that was sent.
         path: String,
     },
-    /// What became of each write. If one failed, none was done.
+    /// The result of each write. If any write failed, none was applied.
     Multi(Vec<OperationResult>),
-    /// What each read found.
+    /// The result of each read.
     MultiRead(Vec<ReadResult>),
-    /// The nodes that end with the session.
+    /// The session's ephemeral nodes.
     Ephemerals(Vec<String>),
-    /// How many nodes there are.
+    /// The number of descendants.
     Number(i32),
-    /// Who the client is: schemes and names, without the secrets.
+    /// The client's identities, without password hashes.
     WhoAmI(Vec<Identity>),
 }
 
-/// What became of one write among several.
+/// The result of one operation in a `multi`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum OperationResult {
     /// A node was created.
     Created {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// Its stat, if it was asked for.
+        /// The node's stat, if requested.
         stat: Option<ClientStat>,
     },
     /// A node was deleted.
     Deleted,
-    /// A node's data were set.
+    /// The node's data was set.
     DataSet(ClientStat),
-    /// A node has the version.
+    /// The version check passed.
     Checked,
-    /// Nothing was done: the number of the [`Code`](crate::Code) of the write that failed, 0 for those before it and -2
-    /// for those after it.
+    /// The `multi` failed. The value is the [`Code`](crate::Code) number for the failed write, 0 for earlier writes and
+    /// -2 for later writes.
     Error(i32),
 }
 
-/// What one read among several found.
+/// The result of one operation in a multi-read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ReadResult {
     /// A node's data.
     Data {
-        /// The data.
+        /// The data; `None` is null.
         data: Option<Bytes>,
         /// The node's stat.
         stat: ClientStat,
     },
     /// The names of a node's children.
     Children(Vec<String>),
-    /// The number of the [`Code`](crate::Code) with which it failed.
+    /// The read failed with this [`Code`](crate::Code) number.
     Error(i32),
 }

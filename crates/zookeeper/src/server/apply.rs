@@ -1,4 +1,4 @@
-//! The end of a request's way: transactions change the tree, watches fire, clients are answered.
+//! The last stage of request processing: applies transactions, fires watches and sends responses.
 
 use super::prepare::Caller;
 use super::running::Running;
@@ -13,7 +13,7 @@ use crate::tree::{Applied, Outcome};
 use crate::txn::{Create, CreateKind, Logged, Txn};
 
 impl Running {
-    /// Does what somebody waits for.
+    /// Executes a queued request and responds to its caller.
     pub(super) fn finish(&mut self, caller: &Caller, work: Work, effects: &mut Effects) {
         match (work, caller.connection) {
             (Work::Write(logged), _) => self.apply(caller, &logged, effects),
@@ -83,7 +83,7 @@ impl Running {
     }
 }
 
-/// What a client is answered whose write was applied.
+/// Builds the response to an applied write.
 fn reply(txn: &Txn, applied: Applied) -> Result<Reply, Code> {
     let error = applied.outcome.error;
     if let Txn::Multi(operations) = txn {

@@ -1,11 +1,12 @@
-//! From a directory to a running server.
+//! Server startup, from a data directory to a running server.
 //!
 //! ```text
-//! Boot ─ newest readable snapshot, log ─ nodes of sessions that are gone deleted ─ snapshot ─ running
+//! Boot ─ load snapshot, replay log ─ delete orphaned ephemeral nodes ─ write snapshot ─ running
 //! ```
 //!
-//! The server answers nobody before its snapshot is taken. That contains what a killed process had left in the
-//! machine's cache, so with synced snapshots nothing that it has replayed can be lost any more.
+//! The server accepts no clients until the new snapshot is written. That snapshot includes what a killed process left
+//! in the page cache, so with synced snapshots, no replayed transaction can be lost afterward.
+//!
 //! Source: release-3.8, `ZooKeeperServer.loadData`, `FileTxnSnapLog.java`.
 
 use std::sync::Arc;
@@ -21,7 +22,7 @@ use crate::snapshot::ZxidDigest;
 use crate::txn::{Header, Txn};
 use crate::txnlog::{HEADER_BYTES, LogFile};
 
-/// A boot that waits for its snapshot.
+/// A server that is waiting for its startup snapshot.
 #[derive(Debug, Clone)]
 pub(super) struct Booting {
     config: Arc<ServerConfig>,
@@ -29,11 +30,11 @@ pub(super) struct Booting {
     database: Database,
     digest: Option<ZxidDigest>,
     saving: Saving,
-    /// Syncs of directories in which the server has created its own.
+    /// Pending syncs of the parents of newly created directories.
     names: Vec<Ticket>,
 }
 
-/// Reads the disk, and begins the snapshot. `observer` sees how the database is restored.
+/// Restores the database and starts the snapshot. `observer` receives each recovery step.
 pub(super) fn begin(
     config: &Arc<ServerConfig>,
     seed: u64,
@@ -73,13 +74,13 @@ pub(super) fn restore(
     Ok((files, restored))
 }
 
-/// A digest is known of the last transaction that was applied, unless the snapshot is waited for.
+/// Returns the digest at the last applied transaction, unless replay has not reached the snapshot's digest.
 pub(super) fn digest(Restored { database, replayed, digest, .. }: &Restored) -> Option<ZxidDigest> {
     let is_known = *replayed > 0 && digest.is_none();
     is_known.then(|| ZxidDigest { zxid: database.last_processed, digest: database.tree.digest() })
 }
 
-/// Asks for what a killed process has left in the machine's cache to become durable: a member votes with it.
+/// Syncs what a killed process left in the page cache, because a member's vote relies on that data.
 pub(super) fn sync_what_was_read(
     config: &ServerConfig,
     files: &Files,
@@ -89,7 +90,7 @@ pub(super) fn sync_what_was_read(
         let mut tickets = Vec::new();
         for (place, log) in files.logs.iter().enumerate() {
             let file = disk.open(&log.file.path)?;
-            // The newest one may have been cut.
+            // The newest log may have been truncated.
             if place + 1 == files.logs.len() || !disk.is_durable(file, 0..disk.data_end(file)) {
                 tickets.push(disk.sync_file(file)?);
             }
@@ -114,7 +115,7 @@ impl Booting {
         self.saving.synced(ticket, disk)
     }
 
-    /// Runs, or goes on waiting.
+    /// Starts serving, or keeps waiting for the snapshot.
     pub(super) fn next(self: Box<Self>, now_ns: u64, effects: &mut Effects) -> State {
         if !self.saving.is_done() || !self.names.is_empty() {
             return State::Booting(self);
@@ -130,7 +131,7 @@ pub(super) fn unusable(error: &DiskError) -> Fatal {
     Fatal { reason: format!("java.io.IOException: {error}"), cause: Cause::Disk(error.clone()) }
 }
 
-/// Asks for a new directory's name, and those above it, to become durable.
+/// Syncs the directory entries of a new directory and its ancestors.
 fn sync_names(directory: &str, disk: &mut Disk) -> Result<Vec<Ticket>, DiskError> {
     let parents = directory.match_indices('/').map(|(at, _)| &directory[..at.max(1)]);
     let is_new = !disk.is_name_durable(directory);
@@ -159,8 +160,8 @@ pub(super) fn files(config: &ServerConfig, disk: &mut Disk) -> Result<Files, Fat
     Err(Fatal { reason, cause: Cause::Settings })
 }
 
-/// Removes the newest logs if even their headers are missing: a power cut took them before anything in them was synced.
-/// So do releases from 3.9.3 on if such a file has no bytes at all; 3.8 never starts again (ZOOKEEPER-2332).
+/// Removes the newest log files if they lack a header, which means that power failed before their first sync. ZooKeeper
+/// 3.9.3 and later do this for zero-length files; 3.8 fails to start (ZOOKEEPER-2332).
 fn remove_empty_logs(
     files: &mut Files,
     disk: &mut Disk,
@@ -192,7 +193,8 @@ fn report(restored: &Restored, effects: &mut Effects) {
     });
 }
 
-/// Deletes the nodes of sessions that the database does not contain. No transaction says so: every life does it again.
+/// Deletes ephemeral nodes whose session is not in the database. No transaction records this, so every startup repeats
+/// it.
 pub(super) fn end_dead_sessions(database: &mut Database) {
     for session in database.tree.owners() {
         if !database.sessions.contains_key(&session) {

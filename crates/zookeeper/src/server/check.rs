@@ -1,4 +1,4 @@
-//! What must be true for each kind of write, in the original's order: the first thing that is not decides the code.
+//! Validates each type of write. Checks run in upstream's order, and the first failure determines the error code.
 
 use bytes::Bytes;
 
@@ -47,7 +47,7 @@ impl Prepared {
         Ok(Txn::Delete { path: path.to_owned(), is_by_server: false })
     }
 
-    /// Deletes a container or a node with a TTL, unless a child came meanwhile.
+    /// Deletes a container or TTL node, unless a child was created in the meantime.
     pub(super) fn delete_container(&self, path: String) -> Result<Txn, Code> {
         parent_of_deletable(&path)?;
         let node = self.tree.node(&path).ok_or(Code::NoNode)?;
@@ -100,7 +100,7 @@ impl Prepared {
         Ok(Txn::Check { path: path.to_owned(), version })
     }
 
-    /// Sets the members of the ensemble, which the leader has found right.
+    /// Stores an ensemble configuration that the leader has validated.
     pub(super) fn configure(&self, members: String, client: Client<'_>) -> Result<Txn, Code> {
         let node = self.tree.node(CONFIG).ok_or(Code::NoNode)?;
         check_acl(&self.tree, node, Acl::WRITE, client)?;
@@ -108,7 +108,7 @@ impl Prepared {
         Ok(Txn::SetData { path, data, version: -1, is_reconfig: true })
     }
 
-    /// Hard limits refuse a write, the others are only reported.
+    /// A hard limit rejects the write. A soft limit does not.
     fn check_quota(
         &self,
         path: &str,
@@ -154,13 +154,13 @@ fn kind(mode: CreateMode, with_stat: bool, client: Client<'_>) -> Result<CreateK
     }
 }
 
-/// The path of the parent, as the original splits even what is no path.
+/// Returns the parent path. Like upstream, splits even an invalid path.
 fn parent(path: &str) -> Result<&str, Code> {
     let parent = path.rsplit_once('/').filter(|_| !path.contains('\0'));
     parent.map(|(parent, _)| parent).ok_or(Code::BadArguments)
 }
 
-/// The same; the server's own nodes stay.
+/// Like `parent`, but rejects the server's reserved nodes.
 fn parent_of_deletable(path: &str) -> Result<&str, Code> {
     if ["/", ZOOKEEPER, QUOTA, CONFIG].contains(&path) {
         return Err(Code::BadArguments);
@@ -172,7 +172,7 @@ fn check_path(path: &str) -> Result<(), Code> {
     if is_valid_path(path) { Ok(()) } else { Err(Code::BadArguments) }
 }
 
-/// Whether the client may do with the node what needs one of `perms`.
+/// Checks that the client has at least one of `perms` on the node.
 pub(super) fn check_acl(
     tree: &Tree,
     node: &Node,
@@ -182,12 +182,12 @@ pub(super) fn check_acl(
     if node.acl == AclId::OPEN || client.config.skips_acl {
         return Ok(());
     }
-    // A list that is in no table cannot be read. The original fails then too.
+    // The ACL is missing from the cache. Upstream fails here too.
     let acl = tree.acl(node).ok_or(Code::MarshallingError)?;
     if may(acl, perms, client.identities) { Ok(()) } else { Err(Code::NoAuth) }
 }
 
-/// The version after a write, if the one that is there is the expected one; -1 expects any.
+/// Checks the expected version (-1 matches any) and returns the next version.
 fn next_version(version: i32, expected: i32) -> Result<i32, Code> {
     if expected != -1 && expected != version {
         return Err(Code::BadVersion);

@@ -1,63 +1,64 @@
-//! What a server is told at its start: the settings of `zoo.cfg` and the system properties that matter here.
+//! Server settings: the supported parts of `zoo.cfg` and of the system properties.
 
 use super::quorum::EnsembleConfig;
 use crate::txnlog::PREALLOCATION_BYTES;
 
-/// The settings of a server. [`ServerConfig::default`] has the original's, with two exceptions.
+/// A server's settings. [`ServerConfig::default`] matches upstream, except for `syncs_snapshots` and `extended_types`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools, reason = "each is a setting of the original")]
 pub struct ServerConfig {
-    /// `dataDir`: snapshots lie in its folder `version-2`.
+    /// `dataDir`. Snapshots are in its `version-2` folder.
     pub data_dir: String,
-    /// `dataLogDir`: the same for the log, if it is another one.
+    /// `dataLogDir`, if the log is stored separately.
     pub data_log_dir: Option<String>,
-    /// `myid`, and the upper byte of session numbers.
+    /// `myid`, which is also the top byte of session IDs.
     pub server_id: u8,
-    /// What a member of an ensemble is told; nothing for a server alone.
+    /// The ensemble settings, or `None` for a standalone server.
     pub ensemble: Option<EnsembleConfig>,
-    /// `skipACL`: whether everybody may do everything.
+    /// `skipACL`: whether ACL checks are disabled.
     pub skips_acl: bool,
-    /// `tickTime` in milliseconds. Sessions end with a tick.
+    /// `tickTime` in milliseconds. Sessions expire on tick boundaries.
     pub tick_ms: i32,
     /// `minSessionTimeout` in milliseconds; two ticks unless it is set.
     pub session_timeout_min_ms: Option<i32>,
     /// `maxSessionTimeout` in milliseconds; 20 ticks unless it is set.
     pub session_timeout_max_ms: Option<i32>,
-    /// What the wall clock shows when the machine starts, in milliseconds since 1970.
+    /// Wall-clock time at machine start, in milliseconds since the Unix epoch.
     pub started_at_ms: i64,
     /// Added to the machine's uptime in session ids, so that separate runs do not issue the same ids.
     pub session_id_offset_ms: i64,
     /// `preAllocSize` in bytes.
     pub preallocation_bytes: u64,
-    /// `snapCount`: a snapshot is taken after half of it and a random part of the other half.
+    /// `snapCount`. A snapshot starts after a random number of transactions between half this value and the full value.
     pub snapshot_count: u64,
-    /// `snapSizeLimitInKb` in bytes, with the same rule; 0 for no limit.
+    /// `snapSizeLimitInKb` in bytes, randomized like `snapshot_count`. 0 means no limit.
     pub snapshot_log_bytes: u64,
-    /// Whether snapshots are synced, under another name until they are. The original leaves them to the system, which
-    /// writes them within half a minute: a power cut in that time may take the only one, and a server with a log and
-    /// no snapshot does not start. So this is on by default.
+    /// Whether snapshots are written to a temporary file, synced and renamed. On by default. Upstream leaves them to
+    /// the kernel, which writes them within about 30 seconds. A power failure in that window can destroy the only
+    /// snapshot, and a server with a log but no snapshot does not start.
     pub syncs_snapshots: bool,
-    /// `forceSync`: whether writes are answered only when they are durable.
+    /// `forceSync`: whether a write is acknowledged only after it is durable.
     pub force_sync: bool,
     /// `fsync.warningthresholdms`: a sync of the log that takes longer is reported.
     pub sync_warning_ms: u64,
-    /// `zookeeper.maxBatchSize`: as many requests share a sync.
+    /// `zookeeper.maxBatchSize`: the maximum number of requests per sync.
     pub batch_max: usize,
-    /// `zookeeper.extendedTypesEnabled`: whether nodes may have a TTL. Unlike in the original, this is on by default.
+    /// `zookeeper.extendedTypesEnabled`: whether nodes may have a TTL. Unlike upstream, on by default.
     pub extended_types: bool,
     /// `zookeeper.enforceQuota`: whether hard limits refuse writes.
     pub enforces_quota: bool,
-    /// `zookeeper.DigestAuthenticationProvider.superDigest`: who may everything, as `super:<digest>`.
+    /// `zookeeper.DigestAuthenticationProvider.superDigest`: the superuser, as `super:<digest>`.
     pub super_digest: Option<String>,
     /// `znode.container.checkIntervalMs`: how often the server looks for containers and nodes with a TTL to delete.
     pub container_check_ms: u64,
-    /// `znode.container.maxNeverUsedIntervalMs`: when a container that never had a child is deleted; 0 for never.
+    /// `znode.container.maxNeverUsedIntervalMs`: the age at which a container that never had a child is deleted. 0
+    /// means never.
     pub container_unused_max_ms: i64,
-    /// A mistake that releases before 3.8.5 make, to be made again on purpose: the replay skips a node that the fuzzy
-    /// snapshot contains already, and with it an access list that came after the snapshot had begun (ZOOKEEPER-4846).
+    /// Injects ZOOKEEPER-4846 (before 3.8.5). Replay skips a node that the fuzzy snapshot already contains, so an ACL
+    /// created after the snapshot started is lost.
     pub forgets_acls: bool,
-    /// A mistake that releases before 3.5.5 make: a snapshot that begins while a `multi` is being applied has the number
-    /// of that transaction in its name, and so the replay never completes what the snapshot lacks (ZOOKEEPER-3127).
+    /// Injects ZOOKEEPER-3127 (before 3.5.5). A snapshot that starts in the middle of a `multi` is named after that
+    /// transaction, so replay never applies the rest of the `multi`.
     pub counts_half_multi: bool,
 }
 
@@ -94,17 +95,17 @@ impl Default for ServerConfig {
 }
 
 impl ServerConfig {
-    /// Where snapshots are.
+    /// Returns the `version-2` folder for snapshots.
     pub fn snapshot_dir(&self) -> String {
         format!("{}/version-2", self.data_dir)
     }
 
-    /// Where the log is.
+    /// Returns the `version-2` folder for log files.
     pub fn log_dir(&self) -> String {
         format!("{}/version-2", self.data_log_dir.as_ref().unwrap_or(&self.data_dir))
     }
 
-    /// The timeout that a client gets which wants this one.
+    /// Clamps a requested session timeout to the configured range.
     pub fn negotiate(&self, timeout_ms: i32) -> i32 {
         let ticks = |count: i32| self.tick_ms.saturating_mul(count);
         let min_ms = self.session_timeout_min_ms.unwrap_or(ticks(2));
@@ -112,16 +113,16 @@ impl ServerConfig {
         timeout_ms.max(min_ms).min(max_ms)
     }
 
-    /// The wall clock.
+    /// Converts machine uptime to wall-clock time.
     pub(super) fn wall_ms(&self, now_ns: u64) -> i64 {
         self.started_at_ms.saturating_add(elapsed_ms(now_ns))
     }
 }
 
-/// The clock that only counts.
+/// Converts machine uptime to monotonic milliseconds.
 pub(super) fn elapsed_ms(now_ns: u64) -> i64 {
     i64::try_from(now_ns / NANOS_PER_MILLI).expect("64 bits of nanoseconds")
 }
 
-/// Nanoseconds of a millisecond.
+/// Nanoseconds per millisecond.
 pub(super) const NANOS_PER_MILLI: u64 = 1_000_000;

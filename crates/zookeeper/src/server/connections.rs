@@ -1,7 +1,7 @@
-//! Connections of clients, and the sessions that they are in.
+//! Client connections and their sessions.
 //!
-//! A connection hears nothing until its session is there: what comes before waits. A session has one connection, and a
-//! client that returns to it closes the old one. Authentication belongs to the connection, and is answered at once.
+//! Requests on a connection are held until its session is established. A session has one connection, so a reconnect
+//! closes the old connection. Authentication is per connection, and the server responds to it immediately.
 
 use std::sync::Arc;
 
@@ -31,12 +31,12 @@ pub(super) struct Connection {
     pub(super) identities: Arc<[Identity]>,
     /// The last applied transaction when the connection was accepted.
     pub(super) first_zxid: Zxid,
-    /// What was said before the session was there; nothing once it is.
+    /// Messages received before the session was established; `None` afterward.
     held: Option<Vec<Said>>,
 }
 
 impl Running {
-    /// Takes what a client says. A request that is too long ends the connection, whatever it asks.
+    /// Handles a client message. An oversized request of any type closes the connection.
     pub(super) fn hear(&mut self, id: ConnectionId, said: Said, effects: &mut Effects) {
         if let Said::Request { request, .. } = &said
             && request.length() > LENGTH_MAX
@@ -55,7 +55,7 @@ impl Running {
         };
         match (said, &mut connection.held) {
             (Said::Close, _) => self.forget_connection(id),
-            // Nothing else begins with that word.
+            // A connect request is valid only as the first message.
             (Said::Connect(_), _) => self.close_connection(id, effects),
             (said, Some(held)) => held.push(said),
             (Said::Ping, None) => {
@@ -120,7 +120,7 @@ impl Running {
         }
     }
 
-    /// Answers the client that waits to return to a session.
+    /// Responds to a client that is waiting to resume a session.
     pub(super) fn revalidated(&mut self, session: i64, is_valid: bool, effects: &mut Effects) {
         let waits = |one: &Connection| one.session == session && one.held.is_some();
         let Some((&id, _)) = self.connections.iter().find(|(_, one)| waits(one)) else { return };
@@ -132,7 +132,7 @@ impl Running {
         }
     }
 
-    /// The session is there: the client is told, and what it has said meanwhile is heard.
+    /// Sends the connect response, then processes the held messages.
     pub(super) fn connected(&mut self, id: ConnectionId, effects: &mut Effects) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
         let held = connection.held.take();
@@ -182,7 +182,7 @@ impl Running {
         self.write(caller, change, effects);
     }
 
-    /// Keeps the session of a connection alive. Nothing if it is ending: then its client hears no answer.
+    /// Extends the connection's session. Returns `None` if the session is closing; the client then gets no response.
     fn touch(&mut self, id: ConnectionId, xid: i32) -> Option<Caller> {
         let now_ms = self.now_ms();
         let Connection { session, timeout_ms, identities, .. } = self.connections.get(&id)?;
@@ -192,7 +192,7 @@ impl Running {
         is_alive.then_some(Caller { connection: Some(id), session, xid, identities })
     }
 
-    /// Sends on its way what needs no transaction.
+    /// Submits a request that needs no transaction.
     fn ask(&mut self, caller: Caller, work: Work) {
         match &mut self.handover {
             Some(handover) => handover.submit(caller, Submitted::Work(work)),
@@ -200,7 +200,7 @@ impl Running {
         }
     }
 
-    /// Sends a write on its way.
+    /// Submits a write.
     pub(super) fn write(&mut self, caller: Caller, change: Change, effects: &mut Effects) {
         if let Some(handover) = &mut self.handover {
             return handover.submit(caller, Submitted::Change(change));
@@ -209,7 +209,7 @@ impl Running {
         self.syncing.queue(caller, Work::Write(Arc::new(logged)));
     }
 
-    /// Makes the next transaction of a write.
+    /// Turns a write into the next transaction.
     pub(super) fn prepare(
         &mut self,
         caller: &Caller,
@@ -227,7 +227,7 @@ impl Running {
         logged
     }
 
-    /// Ends a session for the server's own reasons.
+    /// Closes a session on the server's initiative.
     pub(super) fn close_session(&mut self, session: i64, effects: &mut Effects) {
         self.write(Caller::server(session), Change::CloseSession, effects);
     }

@@ -1,6 +1,7 @@
-//! Containers that are empty again, and nodes whose TTL has passed: the server deletes them, some time after.
+//! Periodically deletes empty containers and expired TTL nodes.
 //!
-//! The original spreads the deletions, 10,000 a minute. Here they follow each other at once.
+//! Upstream limits deletions to 10,000 per minute. This implementation has no rate limit.
+//!
 //! Source: release-3.8, `ContainerManager.java`.
 
 use super::prepare::{Caller, Change};
@@ -10,7 +11,7 @@ use crate::stat::Owner;
 use crate::tree::Node;
 
 impl Running {
-    /// Deletes what nobody needs any more.
+    /// Deletes every expired container and TTL node.
     pub(super) fn delete_containers(&mut self, effects: &mut Effects) {
         let now_ms = self.config.wall_ms(self.now_ns);
         let transient = self.database.tree.transient();
@@ -23,7 +24,7 @@ impl Running {
     }
 }
 
-/// A container must have had a child: a new one would be gone before its client could use it.
+/// A container must have had a child. Otherwise a new container could be deleted before its client used it.
 fn is_expired(node: &Node, now_ms: i64, config: &ServerConfig) -> bool {
     let (unused_max_ms, age_ms) = (config.container_unused_max_ms, now_ms - node.stat.mtime);
     node.children == 0

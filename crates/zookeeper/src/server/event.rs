@@ -1,4 +1,4 @@
-//! What a server reports while it works: for the trace, never for its own decisions.
+//! Trace events of a server. The server's behavior never depends on them.
 
 use serde::Serialize;
 
@@ -6,116 +6,116 @@ use super::ConnectionId;
 use super::quorum::QuorumEvent;
 use crate::Zxid;
 
-/// Something that happened inside a server, in the order in which it happened.
+/// An event inside a server. Events are reported in order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub enum ServerEvent {
-    /// A power cut had left the newest log without its header; it is gone.
+    /// The server removed the newest log file because a power failure had left it without a header.
     EmptyLogRemoved {
-        /// Its path.
+        /// The path.
         file: String,
     },
-    /// A boot could not read a snapshot, and goes on with the next older one.
+    /// Recovery skipped an unreadable snapshot and tries the next older snapshot.
     SnapshotUnreadable {
-        /// Its path.
+        /// The path.
         file: String,
-        /// The words of a real server.
+        /// ZooKeeper's error message.
         reason: String,
     },
-    /// After a transaction of the log the tree has another digest than it had when the transaction was logged.
+    /// The tree does not match the digest logged with a replayed transaction.
     DigestMismatch {
-        /// The transaction.
+        /// The transaction's zxid.
         zxid: Zxid,
     },
     /// The database was restored.
     Restored {
-        /// The snapshot that was used; nothing if the directory was empty.
+        /// The snapshot that was loaded, or `None` if the directory was empty.
         snapshot: Option<Zxid>,
-        /// Transactions of the log that were applied to it.
+        /// Number of replayed transactions.
         replayed: u64,
         /// The last transaction.
         last: Zxid,
     },
-    /// A server alone serves clients from now on.
+    /// A standalone server started serving clients.
     Ready,
-    /// A request has become a transaction, or an error that is logged as one.
+    /// A request was turned into a transaction, which may be an error transaction.
     Prepared {
-        /// The transaction.
+        /// The transaction's zxid.
         zxid: Zxid,
-        /// Whose request; nothing for what the server does of its own.
+        /// The requesting connection, or `None` for the server's own transactions.
         connection: Option<ConnectionId>,
-        /// The client's number of it.
+        /// The client's request ID.
         xid: i32,
     },
     /// A transaction was written to the log. It is not durable yet.
     Appended {
-        /// The transaction.
+        /// The transaction's zxid.
         zxid: Zxid,
         /// The log file's name.
         file: String,
-        /// Where its entry begins.
+        /// Offset of the record in the file.
         offset: u64,
-        /// Bytes of the entry.
+        /// Size of the record in bytes.
         length: u64,
     },
     /// All transactions up to this one are durable.
     Synced {
-        /// The last of them.
+        /// The last durable transaction.
         zxid: Zxid,
     },
     /// A transaction changed the tree.
     Applied {
-        /// The transaction.
+        /// The transaction's zxid.
         zxid: Zxid,
     },
-    /// A client was sent the answer to a write.
+    /// The server responded to a write.
     Answered {
-        /// The transaction.
+        /// The transaction's zxid.
         zxid: Zxid,
         /// The client's connection.
         connection: ConnectionId,
-        /// The client's number of the request.
+        /// The client's request ID.
         xid: i32,
     },
     /// The next transaction begins a new log file.
     LogRolled,
-    /// Writing a snapshot began.
+    /// The server started writing a snapshot.
     SnapshotBegun {
-        /// The last transaction that it certainly contains.
+        /// The last transaction that the snapshot is guaranteed to contain.
         zxid: Zxid,
     },
     /// A snapshot is complete, and durable if snapshots are synced.
     SnapshotTaken {
-        /// The last transaction that it certainly contains.
+        /// The last transaction that the snapshot is guaranteed to contain.
         zxid: Zxid,
-        /// Its name.
+        /// The file name.
         file: String,
     },
-    /// The last snapshot is still being written, and so the next one is skipped.
+    /// A snapshot was skipped because the previous snapshot is still being written.
     SnapshotSkipped,
-    /// Nothing was heard in a session for its timeout.
+    /// A session timed out.
     SessionExpired {
-        /// Its number.
+        /// The session ID.
         session: i64,
     },
     /// A container without children, or a node whose TTL has passed, is being deleted.
     ContainerExpired {
-        /// Its path.
+        /// The path.
         path: String,
     },
     /// Syncing the log took longer than `fsync.warningthresholdms`.
     SlowSync {
-        /// So long.
+        /// Duration of the sync.
         took_ms: u64,
-        /// Bytes of transactions in the newest file of the log …
+        /// Bytes written to the newest log file.
         written_bytes: u64,
-        /// … and its length, most of which is only reserved.
+        /// Size of the newest log file, including preallocated space.
         file_bytes: u64,
     },
     /// A request was longer than `jute.maxbuffer`, and its connection is closed.
     RequestTooLong {
-        /// Its bytes.
+        /// Size of the request in bytes.
         length: usize,
     },
-    /// What only happens in a member of an ensemble.
+    /// An event specific to ensemble members.
     Quorum(QuorumEvent),
 }

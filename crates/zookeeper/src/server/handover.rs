@@ -1,7 +1,8 @@
-//! Where the way of a request leads from a server into its ensemble, and back.
+//! Connects a server's request pipeline to the ensemble protocol.
 //!
-//! In a member, what clients send is only collected here, and so is what the log has made durable: [`quorum`](super::quorum)
-//! takes both, and decides what is logged and applied.
+//! On an ensemble member, this module only collects client requests and durable transactions. [`quorum`](super::quorum)
+//! consumes both, and decides what to log and apply.
+//!
 //! Source: release-3.8, `QuorumZooKeeperServer.java`, `LearnerSessionTracker.java`.
 
 use std::collections::VecDeque;
@@ -19,12 +20,12 @@ use crate::snapshot::ZxidDigest;
 use crate::txn::Logged;
 use crate::txnlog::TxnLog;
 
-/// What a client has sent, or the server wants of its own.
+/// A request from a client or from the server itself.
 #[derive(Debug, Clone)]
 pub(super) enum Submitted {
     Work(Work),
     Change(Change),
-    /// The client returns to its session.
+    /// A client is resuming its session.
     Revalidate {
         timeout_ms: i32,
     },
@@ -38,13 +39,13 @@ enum Service {
     AsLeader,
 }
 
-/// What waits for the ensemble's side.
+/// Work that is waiting for the `quorum` module.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Handover {
     service: Service,
     requests: VecDeque<(Caller, Submitted)>,
     durable: VecDeque<Zxid>,
-    /// Sessions that a learner has heard from since its last `PING`, with their timeouts.
+    /// Sessions that were active on a learner since its last `PING`, with their timeouts.
     touched: Map<i64, i32>,
 }
 
@@ -59,17 +60,17 @@ impl Handover {
 }
 
 impl Running {
-    /// Whether it takes connections of clients.
+    /// Whether the server accepts client connections.
     pub(super) fn is_serving(&self) -> bool {
         self.handover.as_ref().is_none_or(|handover| handover.service != Service::None)
     }
 
-    /// Whether sessions and containers end by its clock.
+    /// Whether this server expires sessions and containers.
     pub(super) fn keeps_time(&self) -> bool {
         self.handover.as_ref().is_none_or(|handover| handover.service == Service::AsLeader)
     }
 
-    /// Every session has its full timeout again, so none ends because a leader has.
+    /// Resets every session's timeout, so that a leader change expires no session.
     pub(super) fn serve_as_leader(&mut self) {
         self.prepared = Prepared::new(&self.database);
         let now_ms = self.now_ms();
@@ -83,7 +84,7 @@ impl Running {
         self.handover.get_or_insert_default().service = Service::AsLearner;
     }
 
-    /// Closes the connections of all clients, and takes no more.
+    /// Closes all client connections and rejects new connections.
     pub(super) fn stop_serving(&mut self, effects: &mut Effects) {
         let connections: Vec<ConnectionId> = self.connections.keys().copied().collect();
         for id in connections {
@@ -101,7 +102,7 @@ impl Running {
         self.handover.as_mut()?.durable.pop_front()
     }
 
-    /// Notes for the leader that a session lives, if this is a learner.
+    /// On a learner, records session activity to report to the leader.
     pub(super) fn note_touch(&mut self, session: i64, timeout_ms: i32) {
         let learner = self.handover.as_mut().filter(|one| one.service == Service::AsLearner);
         if let Some(handover) = learner {
@@ -119,18 +120,18 @@ impl Running {
         self.syncing.queue(Caller::server(logged.header.session), Work::Write(logged));
     }
 
-    /// Whether the log or a snapshot is on its way to the disk.
+    /// Whether a log or snapshot write is in progress.
     pub(super) fn is_writing(&self) -> bool {
         self.syncing.len() > 0 || self.saving.is_some()
     }
 
-    /// Applies a transaction that nobody watches or waits for.
+    /// Applies a transaction without firing watches or sending a response.
     pub(super) fn apply_silently(&mut self, logged: &Logged) {
         self.database.apply(logged, &mut |_, _| {});
         self.note_digest();
     }
 
-    /// Takes another tree. The next transaction begins a new file of the log.
+    /// Replaces the database. The next transaction starts a new log file.
     pub(super) fn replace(&mut self, database: Database) {
         self.database = database;
         self.note_digest();

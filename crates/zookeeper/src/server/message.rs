@@ -1,4 +1,4 @@
-//! What clients and the server say to each other.
+//! Messages between clients and the server.
 
 use serde::Serialize;
 
@@ -7,121 +7,121 @@ use crate::code::Code;
 use crate::request::{Reply, Request};
 use crate::session::Password;
 
-/// The caller's number for a client's connection.
+/// A connection ID, assigned by the caller.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct ConnectionId(pub u64);
 
-/// What a client says on its connection.
+/// A message from a client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Said {
-    /// The first word.
+    /// The first message on a connection.
     Connect(Connect),
-    /// It asks.
+    /// A request.
     Request {
-        /// Its number for the request, which the transaction and the answer contain.
+        /// The request ID, which is copied into the transaction and the response.
         xid: i32,
         /// The request.
         request: Request,
     },
-    /// It sends a request that fails whatever the tree contains, such as one that ends too early.
+    /// A request that fails regardless of the tree's state, such as a truncated request.
     Invalid {
-        /// Its number for the request.
+        /// The request ID.
         xid: i32,
-        /// The answer, which keeps its place among the others.
+        /// The error code, which is returned in request order.
         code: Code,
-        /// Whether it takes a transaction number.
+        /// Whether the request consumes a zxid.
         is_write: bool,
     },
-    /// It sends something that is not of the protocol, and loses its connection.
+    /// A protocol violation. The server closes the connection.
     Unknown {
-        /// The number of a request whose type is unknown, which is answered first.
+        /// The ID of a request of unknown type. The server responds to it before closing.
         xid: Option<i32>,
     },
-    /// It is there. A session lives as long as something is said in it.
+    /// A heartbeat. Any message keeps the session alive.
     Ping,
     /// The connection is gone. The session lives on until its timeout; [`Request::CloseSession`] ends it.
     Close,
 }
 
-/// A client wants a session, or to return to one.
+/// A request to create or resume a session.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Connect {
-    /// The address that the client has.
+    /// The client's IP address.
     pub address: String,
-    /// The session to return to; 0 for a new one.
+    /// The session to resume, or 0 for a new session.
     pub session: i64,
     /// The password of that session.
     pub password: Password,
-    /// The timeout that it wants, in milliseconds.
+    /// The requested timeout in milliseconds.
     pub timeout_ms: i32,
-    /// The last transaction that it has seen. A server that has not come so far closes the connection.
+    /// The last zxid that the client has seen. A server that is behind it closes the connection.
     pub last_zxid_seen: Zxid,
 }
 
-/// What the server says on a connection.
+/// A message from the server to a client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Message {
     /// The client has a session.
     Connected {
-        /// Its number.
+        /// The session ID.
         session: i64,
-        /// With which the client can return to it.
+        /// The password needed to resume the session.
         password: Password,
         /// The timeout that was negotiated, in milliseconds.
         timeout_ms: i32,
     },
-    /// There is no such session any more, or the password is wrong. The connection is closed.
+    /// The session has expired or the password is wrong. The connection is closed.
     SessionExpired,
-    /// The answer to a request.
+    /// The response to a request.
     Answer {
-        /// The client's number of the request.
+        /// The client's request ID.
         xid: i32,
-        /// The last transaction that the answer includes; 0 for `auth`.
+        /// The last transaction reflected in the response, or 0 for `auth`.
         zxid: Zxid,
-        /// The answer.
+        /// The reply or the error code.
         result: Result<Reply, Code>,
     },
-    /// The answer to [`Said::Ping`].
+    /// The response to [`Said::Ping`].
     Pong {
         /// The last transaction that the server has applied.
         zxid: Zxid,
     },
-    /// Something happened that the client watches.
+    /// A watch notification.
     Event(WatchEvent),
     /// The server has closed the connection, or never accepted it.
     Closed,
 }
 
-/// What happened to a node that a client watches.
+/// A watch notification for one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct WatchEvent {
-    /// What.
+    /// The event type.
     pub kind: EventKind,
-    /// The node's path; for a recursive watch, that of the node that changed.
+    /// The path of the changed node, even for a recursive watch on an ancestor.
     pub path: String,
 }
 
-/// What watches report.
+/// Watch event types.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub enum EventKind {
     /// The node was created.
     Created,
     /// The node was deleted.
     Deleted,
-    /// The node's data were set.
+    /// The node's data was set.
     DataChanged,
     /// A child was created or deleted.
     ChildrenChanged,
-    /// The client has removed its watch on the data. No server sends this: the client's library reports it.
+    /// The client removed its data watch. The client library generates this event; no server sends it.
     DataWatchRemoved,
-    /// The same of a watch on the children.
+    /// The client removed its child watch. Generated by the client library.
     ChildWatchRemoved,
-    /// The same of a watch that stays.
+    /// The client removed its persistent watch. Generated by the client library.
     PersistentWatchRemoved,
 }
 
 impl EventKind {
-    /// As clients are told it.
+    /// Returns the name that clients display.
     pub fn name(self) -> &'static str {
         match self {
             EventKind::Created => "NodeCreated",

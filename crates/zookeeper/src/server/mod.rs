@@ -1,40 +1,41 @@
-//! A server as a process without an operating system: inputs in, effects out.
+//! The server as a state machine: inputs in, effects out.
 //!
 //! # Contract
 //!
-//! [`Server::new`] touches nothing. [`Input::Boot`] comes first: it restores the database from the disk. From then on
-//! every input is one call of [`Server::step`], which reads and writes the disk at once and leaves in [`Effects`] what
-//! the outside has to do: what is sent to clients, and events to show. Only syncs take time: the disk hands out
-//! tickets, and [`Input::Synced`] says that one is done. What is due by the clock is done in any step, and
-//! [`Server::due_ns`] is when the next such thing is due: [`Input::Timer`] is for that time.
+//! [`Server::new`] does no I/O. The first input must be [`Input::Boot`], which restores the database from disk. Each
+//! input is one call to [`Server::step`], which reads and writes the disk synchronously and adds outgoing messages and
+//! trace events to [`Effects`]. Only syncs take time: the disk issues a ticket, and [`Input::Synced`] reports its
+//! completion. Every step also runs the timers that are due. [`Server::due_ns`] returns the next deadline, at which the
+//! caller sends [`Input::Timer`].
 //!
-//! An `Err(Fatal)` is the death of the process, with the words of a real server. Effects of that step are void. What
-//! was not synced may be lost; the next life is a new `Server` on the same disk. A server that is asked to stop does
-//! nothing more than one that is killed.
+//! `Err(Fatal)` means that the process exited, and carries ZooKeeper's message. The effects of that step are void, and
+//! unsynced data may be lost. To restart, create a new `Server` on the same disk. A graceful stop is the same as a
+//! kill.
 //!
-//! With [`ServerConfig::ensemble`] it is a member of an ensemble: see [`quorum`].
+//! With [`ServerConfig::ensemble`], the server is an ensemble member; see [`quorum`].
 //!
-//! # The way of a request on a server alone
+//! # Request pipeline of a standalone server
 //!
 //! ```text
-//! client ─ prepare ─ queue ─ append ─┬ sync ticket … Synced ─ apply ─ watch events, answer
-//!                                    └ reads with no write before them ─ answer
+//! client ─ prepare ─ queue ─ append ─┬ sync ticket … Synced ─ apply ─ watch events, response
+//!                                    └ reads with no write before them ─ response
 //! ```
 //!
-//! | file | the original's |
+//! | file | upstream class |
 //! |---|---|
-//! | `connections` | `ZooKeeperServer`: sessions of connections, authentication |
-//! | `prepare`, `check` | `PrepRequestProcessor`: a request becomes a transaction, or an error |
-//! | `sync` | `SyncRequestProcessor`: batches, and when to take a snapshot |
-//! | `saving` | `FileSnap`: the snapshot, written while transactions go on |
+//! | `connections` | `ZooKeeperServer`: sessions and authentication |
+//! | `prepare`, `check` | `PrepRequestProcessor`: turns a request into a transaction or an error |
+//! | `sync` | `SyncRequestProcessor`: batches writes and schedules snapshots |
+//! | `saving` | `FileSnap`: writes a snapshot while transactions continue |
 //! | `apply`, `read`, `watches` | `FinalRequestProcessor`, `DataTree` |
 //! | `containers` | `ContainerManager` |
-//! | `handover` | `QuorumZooKeeperServer`: where that way leads into an ensemble's, and back |
+//! | `handover` | `QuorumZooKeeperServer`: connects the pipeline to the ensemble protocol |
 //!
-//! One request comes after the other in each of them, so answers to a client are in the order of its requests, those
-//! to `auth` excepted, and a watch event reaches its client before any answer that shows the change.
+//! Each stage processes requests in order. A client therefore receives responses in request order (except for `auth`),
+//! and receives a watch event before any response that shows the change.
 //!
-//! Left out: throttling, purging of old files, TLS and SASL.
+//! Not implemented: throttling, purging of old files, TLS and SASL.
+//!
 //! Source: release-3.8.
 
 mod apply;
@@ -74,7 +75,7 @@ use boot::Booting;
 use quorum::{Io, Peer, Segment, ServerId};
 use running::Running;
 
-/// What comes to a server from outside.
+/// An input to the server.
 #[derive(Debug, Clone)]
 pub enum Input {
     /// The process starts.
@@ -85,64 +86,64 @@ pub enum Input {
     Synced(Ticket),
     /// A sync failed; what it covered may or may not be durable.
     SyncFailed(Ticket, DiskError),
-    /// A client says something.
+    /// A client sent a message.
     Client {
-        /// The caller's number for its connection, never used twice in one life of the server.
+        /// The connection ID, which must be unique until the server restarts.
         connection: ConnectionId,
-        /// What.
+        /// The message.
         said: Said,
     },
-    /// Something comes from another server of the ensemble.
+    /// Another ensemble member sent a segment.
     Peer {
-        /// Its number.
+        /// The server ID.
         from: ServerId,
-        /// What.
+        /// The message.
         segment: Segment,
     },
 }
 
-/// What a step asks the outside to do, in order.
+/// The output of a step, in order.
 #[derive(Debug, Clone, Default)]
 pub struct Effects {
-    /// What is sent to clients. Messages on one connection arrive in this order.
+    /// Messages to clients. Each connection must deliver them in this order.
     pub messages: Vec<(ConnectionId, Message)>,
-    /// What is sent to other servers of the ensemble.
+    /// Segments to other ensemble members.
     pub segments: Vec<(ServerId, Segment)>,
-    /// What happened, for the trace.
+    /// Trace events.
     pub trace: Vec<ServerEvent>,
 }
 
 impl Effects {
-    /// Whether there is nothing.
+    /// Whether the step produced no output.
     pub fn is_empty(&self) -> bool {
         self.messages.is_empty() && self.segments.is_empty() && self.trace.is_empty()
     }
 }
 
-/// Why the process died, in the words of a real server.
+/// Why the process exited, with ZooKeeper's message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 pub struct Fatal {
-    /// The last line of its log that says why.
+    /// The log line that gives the reason.
     pub reason: String,
-    /// The error behind it.
+    /// The underlying error.
     pub cause: Cause,
 }
 
-/// The error of which a process died.
+/// The class of a fatal error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Cause {
-    /// Its disk refused something.
+    /// A disk operation failed.
     Disk(DiskError),
-    /// Nothing can be restored from its files.
+    /// The database cannot be restored from the files.
     Files(RestoreError),
-    /// They lie where the settings do not say, or its configuration cannot be read.
+    /// Files are in the wrong directory, or the configuration is unreadable.
     Settings,
-    /// Its epoch files contain no number, or contradict each other or its last transaction.
+    /// The epoch files are not numbers, or contradict each other or the last zxid.
     Epochs,
-    /// Its configuration does not list it.
+    /// The configuration does not list this server.
     Removed,
-    /// Its leader has committed another transaction than the next one.
+    /// The leader committed a transaction out of order.
     Protocol,
 }
 
@@ -163,17 +164,17 @@ enum State {
 }
 
 impl Server {
-    /// A server that has not started. `seed` spreads its snapshots.
+    /// Creates a stopped server. `seed` randomizes the snapshot intervals.
     pub fn new(config: ServerConfig, seed: u64) -> Server {
         Server { config: Arc::new(config), seed, state: State::Off }
     }
 
-    /// What panels may look at.
+    /// Returns a read-only view of the state.
     pub fn view(&self) -> View<'_> {
         View::new(self)
     }
 
-    /// When something is due by the clock, if no input comes before.
+    /// Returns the next timer deadline.
     pub fn due_ns(&self) -> Option<u64> {
         match &self.state {
             State::Running(running) => Some(running.due_ns()),
@@ -182,9 +183,9 @@ impl Server {
         }
     }
 
-    /// Takes one input. `now_ns` is the time since the machine started, which never goes back.
+    /// Processes one input. `now_ns` is the machine's uptime and must not decrease.
     ///
-    /// After an error the server is off: it takes no input but [`Input::Boot`].
+    /// After an error, the server is off and accepts only [`Input::Boot`].
     pub fn step(
         &mut self,
         now_ns: u64,
@@ -217,7 +218,7 @@ impl Server {
         Ok(())
     }
 
-    /// Reads the disk. `observer` sees how the database is restored.
+    /// Restores the database. `observer` receives each recovery step.
     fn boot(
         &self,
         now_ns: u64,

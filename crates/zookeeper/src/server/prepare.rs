@@ -1,12 +1,13 @@
-//! From a request to a transaction, which contains its result.
+//! Turns a request into a transaction that records its result.
 //!
-//! A request is checked against the tree as it will be when all transactions before it are applied: [`Prepared`] is that
-//! tree. So requests that wait for the same sync see each other's effects, and a transaction's digest is known before it
-//! is applied. A request that fails becomes a transaction too, which only uses up its number.
+//! A request is validated against [`Prepared`], the tree as it will be once all earlier transactions are applied.
+//! Requests that wait for the same sync therefore see each other's effects, and a transaction's digest is known before
+//! it is applied. A failed request becomes an error transaction, which only consumes a zxid.
 //!
-//! The original keeps the changes on their way as `ChangeRecord`s instead. There a request that waits behind another
-//! one's `setACL` is still judged by the old list, and a node whose ephemeral children end with a session that is
-//! closing cannot be deleted until they have.
+//! Upstream tracks pending changes as `ChangeRecord`s instead, with two visible differences. There, a request queued
+//! behind a `setACL` is still checked against the old ACL. Also, a node cannot be deleted while a closing session still
+//! has ephemeral children under it.
+//!
 //! Source: release-3.8, `PrepRequestProcessor.java`.
 
 use std::sync::Arc;
@@ -20,10 +21,10 @@ use crate::request::{CreateNode, Identity, Reconfig, Write};
 use crate::tree::Tree;
 use crate::txn::{Header, Logged, Txn};
 
-/// Who wants something.
+/// The origin of a request.
 #[derive(Debug, Clone)]
 pub(super) struct Caller {
-    /// Where the answer goes; nothing for what the server does of its own.
+    /// The connection to respond on, or `None` for the server's own requests.
     pub(super) connection: Option<ConnectionId>,
     pub(super) session: i64,
     pub(super) xid: i32,
@@ -31,13 +32,13 @@ pub(super) struct Caller {
 }
 
 impl Caller {
-    /// The server itself, in a session or in none (0).
+    /// Returns the caller for the server's own requests. `session` is 0 if no session is involved.
     pub(super) fn server(session: i64) -> Caller {
         Caller { connection: None, session, xid: 0, identities: Arc::default() }
     }
 }
 
-/// What becomes a transaction.
+/// A request that becomes a transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Change {
     One(Write),
@@ -54,15 +55,15 @@ pub(super) enum Change {
     DeleteContainer {
         path: String,
     },
-    /// What a client asks of the leader …
+    /// A client's reconfiguration request.
     Reconfig(Box<Reconfig>),
-    /// … and the configuration that the leader makes of it.
+    /// The configuration that the leader computed from a `Reconfig`.
     Configure(String),
     Invalid(Code),
 }
 
 impl Change {
-    /// The name of its type of request.
+    /// Returns the name of the request type.
     pub(super) fn name(&self) -> &'static str {
         match self {
             Change::One(Write::Create { .. }) => "create",
@@ -79,7 +80,7 @@ impl Change {
         }
     }
 
-    /// The node that it is about, if there is one.
+    /// Returns the path of the target node, if any.
     pub(super) fn path(&self) -> Option<&str> {
         match self {
             Change::One(
@@ -100,7 +101,7 @@ impl Change {
     }
 }
 
-/// The state to which everything on its way will lead.
+/// The state after all pending transactions are applied.
 #[derive(Debug, Clone)]
 pub(super) struct Prepared {
     pub(super) tree: Tree,
@@ -113,7 +114,7 @@ impl Prepared {
         Prepared { tree: database.tree.clone(), zxid: database.last_processed }
     }
 
-    /// Makes a transaction of a request, and its effect part of the state.
+    /// Turns a request into a transaction and applies it to the prepared state.
     pub(super) fn prepare(
         &mut self,
         caller: &Caller,
@@ -159,7 +160,7 @@ impl Prepared {
         );
     }
 
-    /// Each write sees those before it. After one has failed, none has happened.
+    /// Each write sees the earlier writes. If any write fails, all are rolled back.
     fn multi(&mut self, header: &Header, writes: &[Write], client: Client<'_>) -> Txn {
         let before = self.tree.clone();
         let mut has_failed = false;
@@ -183,7 +184,7 @@ impl Prepared {
 
     fn one(&self, write: &Write, is_alone: bool, client: Client<'_>) -> Result<Txn, Code> {
         match write {
-            // Among several, `create2` is the same as `create`.
+            // Inside a `multi`, `create2` is treated as `create`.
             Write::Create { node, with_stat } => self.create(node, *with_stat && is_alone, client),
             Write::Delete { path, version } => self.delete(path, *version, client),
             Write::SetData { path, data, version } => {
@@ -194,14 +195,14 @@ impl Prepared {
     }
 }
 
-/// By what a request is judged besides the tree.
+/// The context, other than the tree, that a request is validated against.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Client<'a> {
     pub(super) identities: &'a [Identity],
     pub(super) config: &'a ServerConfig,
 }
 
-/// The name of a sequential node: the version of its parent's children with ten digits.
+/// Returns a sequential node's path. The suffix is the parent's `cversion`, padded to ten digits.
 pub(super) fn numbered(node: &CreateNode, parent_cversion: i32) -> String {
     if node.mode.is_sequential() {
         format!("{}{parent_cversion:010}", node.path)

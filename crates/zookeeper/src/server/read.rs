@@ -1,4 +1,4 @@
-//! Reads, of the tree as it is applied. Those that watch leave a watch even where they find no node, if they are `exists`.
+//! Serves reads from the applied tree. Only `exists` sets a watch on a missing node.
 
 use super::check::check_acl;
 use super::prepare::{Caller, Client};
@@ -9,8 +9,8 @@ use crate::code::Code;
 use crate::request::{Identity, Read, ReadOperation, ReadResult, Reply, SetWatches};
 use crate::tree::{AclId, Node};
 
-/// What the reads of one request may find together. One frame can ask for the same large node 60,000 times, and the
-/// original has no limit; Java's client takes 1 MiB.
+/// The maximum total response size of a multi-read. One frame can request the same large node 60,000 times. Upstream
+/// has no limit, and the Java client accepts 1 MiB.
 const MULTI_BYTES_MAX: usize = 16 << 20;
 
 impl Running {
@@ -149,7 +149,7 @@ impl Running {
         Ok(Reply::Acl { acl, stat: node.client_stat() })
     }
 
-    /// Sets watches again, except where what they wait for has happened: that is reported.
+    /// Restores watches after a reconnect. A watch whose event has already happened fires immediately.
     fn set_watches(&mut self, id: ConnectionId, set: SetWatches, effects: &mut Effects) {
         let tree = &self.database.tree;
         let mut report = |kind, path| {

@@ -1,4 +1,5 @@
-//! A start, step by step: a copy of the server boots from a copy of the disk, so the steps are those of the real boot.
+//! Records the steps of startup. A copy of the server boots from a copy of the disk, so the steps come from the real
+//! startup code.
 
 use disk::Disk;
 
@@ -6,16 +7,16 @@ use super::{Effects, Fatal, Server, ServerEvent, boot};
 use crate::Zxid;
 use crate::database::Restored;
 
-/// A step of a start.
+/// A step of startup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BootStep {
-    /// An event that the trace has too.
+    /// A trace event.
     Told(ServerEvent),
     /// A snapshot was read.
     Loaded(Progress),
     /// A transaction of the log was applied.
     Replayed(Progress),
-    /// The snapshot was written without which the server answers nobody.
+    /// The startup snapshot was written, which must happen before the server accepts clients.
     Saved,
     /// The server exits.
     Refused(Fatal),
@@ -33,7 +34,7 @@ pub struct Progress {
 }
 
 impl Server {
-    /// Returns the steps of a start from this disk, which stays as it is.
+    /// Returns the steps of a startup from this disk, without modifying the disk.
     pub fn recovery(&self, disk: &Disk) -> Vec<BootStep> {
         let (mut disk, mut effects, mut read) = (disk.clone(), Effects::default(), Vec::new());
         disk.disarm_crash();
@@ -44,7 +45,7 @@ impl Server {
         } else {
             boot::begin(&self.config, self.seed, &mut disk, &mut effects, &mut observer).map(drop)
         };
-        // Files are put aside before anything is read; the other events sum up what was read.
+        // Files are removed before anything is read. The other events summarize what was read.
         let (before, after): (Vec<_>, Vec<_>) = effects.trace.into_iter().partition(|event| {
             matches!(
                 event,

@@ -1,4 +1,4 @@
-//! A server that serves clients.
+//! The state and main loop of a server after startup.
 
 use std::sync::Arc;
 
@@ -18,21 +18,21 @@ use crate::session::Sessions;
 use crate::snapshot::ZxidDigest;
 use crate::txnlog::TxnLog;
 
-/// Writing a piece of a snapshot takes so long: about 64 MB a second.
+/// Simulated time to write one snapshot chunk, about 64 MB per second.
 const SNAPSHOT_PIECE_NS: u64 = NANOS_PER_MILLI;
 
-/// All that a server has in memory.
+/// A running server's in-memory state.
 ///
-/// Invariant: on a server that makes transactions, `prepared` is what `database` will be once all of them are applied.
+/// Invariant: on a standalone server or leader, `prepared` equals `database` with all pending transactions applied.
 #[derive(Debug, Clone)]
 pub(super) struct Running {
     pub(super) config: Arc<ServerConfig>,
     pub(super) now_ns: u64,
     /// When the server started, or took its role in an ensemble.
     pub(super) started_ms: i64,
-    /// What is applied: clients see this.
+    /// The applied state, which clients see.
     pub(super) database: Database,
-    /// The digest of the tree after the last transaction; nothing before the first.
+    /// The tree digest after the last transaction, or `None` before the first transaction.
     pub(super) digest: Option<ZxidDigest>,
     pub(super) prepared: Prepared,
     pub(super) sessions: Sessions,
@@ -42,7 +42,7 @@ pub(super) struct Running {
     pub(super) syncing: Syncing,
     pub(super) snapshot_rule: SnapshotRule,
     pub(super) saving: Option<Saving>,
-    /// Nothing on a server alone.
+    /// `None` on a standalone server.
     pub(super) handover: Option<Handover>,
     next_piece_ns: u64,
     next_container_check_ns: u64,
@@ -83,7 +83,7 @@ impl Running {
         }
     }
 
-    /// Takes one input, after everything that is due by the clock. What it queues for the log waits for `work`.
+    /// Runs the due timers, then processes one input. Queued log writes wait for `work`.
     pub(super) fn take(
         &mut self,
         now_ns: u64,
@@ -115,7 +115,7 @@ impl Running {
         Ok(())
     }
 
-    /// When something is due by the clock.
+    /// Returns the next timer deadline.
     pub(super) fn due_ns(&self) -> u64 {
         let expiry_ms = self.sessions.next_expiry_ms();
         let expiry_ms = expiry_ms.map_or(u64::MAX, |ms| u64::try_from(ms).unwrap_or(0));
@@ -156,7 +156,7 @@ impl Running {
         Ok(())
     }
 
-    /// Begins a snapshot that is named after this transaction, unless one is under way.
+    /// Starts a snapshot named after this zxid, unless a snapshot is in progress.
     pub(super) fn begin_snapshot(
         &mut self,
         zxid: Zxid,
@@ -175,7 +175,7 @@ impl Running {
         Ok(())
     }
 
-    /// Writes all of a snapshot at once; its syncs are still to be waited for.
+    /// Writes a whole snapshot in one step. The caller must still wait for its syncs.
     pub(super) fn take_snapshot(
         &mut self,
         is_synced: bool,

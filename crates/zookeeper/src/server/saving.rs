@@ -1,11 +1,11 @@
-//! A snapshot on its way to the disk.
+//! Writes a snapshot to disk in chunks.
 //!
 //! ```text
-//! snapshot.<zxid>.tmp ─ pieces ─ sync ─ renamed ─ directory synced       with `syncs_snapshots`
-//! snapshot.<zxid> ─ pieces                                               as the original does by default
+//! snapshot.<zxid>.tmp ─ chunks ─ sync ─ rename ─ sync directory       with `syncs_snapshots`
+//! snapshot.<zxid> ─ chunks                                            upstream's default
 //! ```
 //!
-//! The original writes in the first way only what a leader has sent.
+//! Upstream uses the first method only for snapshots received from a leader.
 
 use disk::{Disk, DiskError, FileId, Ticket};
 
@@ -38,7 +38,7 @@ enum Step {
     Done,
 }
 
-/// What a server exits with that cannot write a snapshot.
+/// Returns the fatal error for a failed snapshot write.
 pub(super) fn failed(error: &DiskError) -> Fatal {
     let reason = format!("Severe unrecoverable error, exiting: java.io.IOException: {error}");
     Fatal { reason, cause: Cause::Disk(error.clone()) }
@@ -84,7 +84,7 @@ impl Saving {
         matches!(self.step, Step::Done)
     }
 
-    /// Writes the next piece, of the tree as it is now.
+    /// Writes the next chunk from the current tree.
     pub(super) fn advance(
         &mut self,
         database: &Database,
@@ -95,7 +95,7 @@ impl Saving {
         if let Some(nodes) = writer.nodes(&database.tree, PIECE_BYTES) {
             return self.write(disk, &nodes);
         }
-        // A digest of transaction 0 is none.
+        // A digest at zxid 0 means "no digest".
         let digest = digest.unwrap_or(ZxidDigest { zxid: Zxid::ZERO, digest: 0 });
         let end = writer.clone().finish(Some(digest), None);
         self.write(disk, &end)?;
@@ -107,7 +107,7 @@ impl Saving {
         Ok(())
     }
 
-    /// Takes a completed sync, if it is one of this snapshot.
+    /// Records a completed sync if it belongs to this snapshot.
     pub(super) fn synced(&mut self, ticket: Ticket, disk: &mut Disk) -> Result<(), Fatal> {
         match self.step {
             Step::Syncing(waited) if waited == ticket => {

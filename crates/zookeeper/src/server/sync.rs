@@ -1,10 +1,11 @@
-//! Writing to the log, batch by batch.
+//! Writes transactions to the log in batches.
 //!
-//! While a batch is being synced, whatever comes waits. Then all of it is appended and synced together. A read with no
-//! write before it needs no sync and goes on at once; any other waits for the write.
+//! Requests that arrive during a sync wait, and are then appended and synced together. A read proceeds immediately
+//! unless a write is queued before it.
 //!
-//! After enough transactions, or bytes of log, the log gets a new file and a snapshot begins. How many is drawn each
-//! time, so that the servers of an ensemble do not all do it at once.
+//! After enough transactions or log bytes, the server rolls the log and starts a snapshot. The threshold is randomized
+//! so that the members of an ensemble do not all snapshot at once.
+//!
 //! Source: release-3.8, `SyncRequestProcessor.java`.
 
 use std::collections::VecDeque;
@@ -22,7 +23,7 @@ use crate::random::Random;
 use crate::request::Read;
 use crate::txn::{Logged, Txn};
 
-/// What is done for somebody.
+/// A queued read or write.
 #[derive(Debug, Clone)]
 pub(super) enum Work {
     Ping,
@@ -31,18 +32,18 @@ pub(super) enum Work {
     Write(Arc<Logged>),
 }
 
-/// Requests on their way to being applied.
+/// Requests that are waiting to be logged and applied.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Syncing {
-    /// Prepared, and not looked at yet.
+    /// Prepared requests that are not in a batch yet.
     queued: VecDeque<(Caller, Work)>,
-    /// Appended, with the reads between them.
+    /// The appended transactions, and the reads between them.
     batch: Vec<(Caller, Work)>,
-    /// The syncs of that batch that are under way.
+    /// The batch's pending syncs.
     tickets: Vec<Ticket>,
-    /// When they began.
+    /// When the syncs started.
     since_ns: u64,
-    /// Syncs that took too long.
+    /// Number of slow syncs.
     pub(super) slow: usize,
 }
 
@@ -60,7 +61,7 @@ impl Syncing {
         !self.tickets.is_empty()
     }
 
-    /// How many requests it has not looked at yet.
+    /// Returns the number of requests that are not in a batch yet.
     pub(super) fn queued(&self) -> usize {
         self.queued.len()
     }
@@ -101,14 +102,14 @@ impl SnapshotRule {
     }
 }
 
-/// What a server exits with that cannot write its log.
+/// Returns the fatal error for a failed log write.
 pub(super) fn failed(error: &DiskError) -> Fatal {
     let reason = "Severe unrecoverable error, from thread : SyncThread:0: java.io.IOException";
     Fatal { reason: format!("{reason}: {error}"), cause: Cause::Disk(error.clone()) }
 }
 
 impl Running {
-    /// Goes through the queue until a sync is under way, or nothing is left.
+    /// Processes the queue until a sync starts or the queue is empty.
     pub(super) fn work(&mut self, disk: &mut Disk, effects: &mut Effects) -> Result<(), Fatal> {
         while !self.syncing.is_under_way() {
             let batch = self.syncing.batch.len();
@@ -122,7 +123,8 @@ impl Running {
                 Some((caller, work)) if batch == 0 => self.finish(&caller, work, effects),
                 Some(read) => self.syncing.batch.push(read),
             }
-            // A power cut may keep a new file and lose the end of the old one. A member would vote with that.
+            // A power failure may keep a new file but lose the end of the old file. A member would then vote with a gap
+            // in its log.
             let has_rolled = self.handover.is_some() && self.log.file().is_none();
             let is_full = self.syncing.batch.len() >= self.config.batch_max;
             if is_full
@@ -162,7 +164,7 @@ impl Running {
         self.begin_snapshot(contained, self.config.syncs_snapshots, disk, effects)
     }
 
-    /// The last transaction that a snapshot certainly contains which begins now, after this one was appended.
+    /// Returns the last transaction that a snapshot started now is guaranteed to contain.
     fn contained(&self, appended: &Logged) -> Zxid {
         let mut batch = self.syncing.batch.iter();
         let next = batch.find_map(|(_, work)| match work {
@@ -176,7 +178,7 @@ impl Running {
         self.database.last_processed
     }
 
-    /// Asks for the batch to become durable.
+    /// Starts syncing the batch.
     fn flush(&mut self, disk: &mut Disk, effects: &mut Effects) -> Result<(), Fatal> {
         if !self.config.force_sync {
             self.log.flush(disk).map_err(|error| failed(&error))?;
@@ -188,7 +190,7 @@ impl Running {
         Ok(())
     }
 
-    /// One of the batch's syncs is done; after the last one all of it is applied.
+    /// Records a completed sync. Applies the batch after its last sync.
     pub(super) fn batch_synced(&mut self, ticket: Ticket, effects: &mut Effects) {
         self.syncing.tickets.retain(|waited| *waited != ticket);
         if self.syncing.is_under_way() {

@@ -1,4 +1,4 @@
-//! What panels may look at: the server's state, read only, at no cost until it is asked for.
+//! A read-only view of a server's state for the UI. Values are computed on demand.
 
 use super::config::elapsed_ms;
 use super::connections::Connection;
@@ -10,26 +10,26 @@ use crate::database::Database;
 use crate::request::Identity;
 use crate::session::Session;
 
-/// How far the process has come.
+/// The server's lifecycle phase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
     /// Not started.
     Off,
-    /// It makes durable what it has read: a server alone by a snapshot.
+    /// The server is making its restored state durable. A standalone server does so by writing a snapshot.
     Booting,
     /// A member of an ensemble that has no leader, or is not synchronised with it.
     Joining,
-    /// It serves clients.
+    /// The server is serving clients.
     Serving,
 }
 
-/// A server's state. While a server alone boots, everything is as on one that is off.
+/// A view of a server's state. A booting standalone server reports the same values as a stopped server.
 #[derive(Debug, Clone, Copy)]
 pub struct View<'a> {
     server: &'a Server,
 }
 
-/// What `mntr` prints of a server, as far as it can be simulated.
+/// The `mntr` values that can be simulated.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Monitor {
     /// `zk_znode_count`: the root counts twice.
@@ -53,15 +53,15 @@ pub struct Monitor {
 /// A connection, as `cons` shows it.
 #[derive(Debug, Clone, Copy)]
 pub struct ConnectionView<'a> {
-    /// The caller's number for it.
+    /// The connection ID.
     pub id: ConnectionId,
     /// The client's address.
     pub address: &'a str,
-    /// Its session.
+    /// The session ID.
     pub session: i64,
-    /// The session's timeout in milliseconds.
+    /// The session timeout in milliseconds.
     pub timeout_ms: i32,
-    /// Who the client is.
+    /// The client's authenticated identities.
     pub identities: &'a [Identity],
     /// The last applied transaction when the connection was accepted.
     pub first_zxid: Zxid,
@@ -70,7 +70,7 @@ pub struct ConnectionView<'a> {
 /// A snapshot that is being written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SnapshotProgress {
-    /// The last transaction that it certainly contains.
+    /// The last transaction that the snapshot is guaranteed to contain.
     pub zxid: Zxid,
     /// Bytes so far.
     pub bytes: u64,
@@ -89,12 +89,12 @@ impl<'a> View<'a> {
         }
     }
 
-    /// What the server was told at its start.
+    /// Returns the server's settings.
     pub fn config(self) -> &'a ServerConfig {
         &self.server.config
     }
 
-    /// How far the process has come.
+    /// The server's lifecycle phase.
     pub fn phase(self) -> Phase {
         match &self.server.state {
             State::Off => Phase::Off,
@@ -105,23 +105,23 @@ impl<'a> View<'a> {
         }
     }
 
-    /// What only a member of an ensemble has.
+    /// Returns the ensemble state, or `None` for a standalone server.
     pub fn peer(self) -> Option<PeerView<'a>> {
         if let State::Member(peer) = &self.server.state { Some(PeerView(peer)) } else { None }
     }
 
-    /// Tree and sessions, as far as transactions are applied.
+    /// Returns the applied tree and sessions.
     pub fn database(self) -> Option<&'a Database> {
         self.running().map(|running| &running.database)
     }
 
-    /// The last transaction that was prepared or proposed: those after the last applied one are on their way.
+    /// Returns the last prepared or proposed zxid. Transactions after the last applied zxid are in flight.
     pub fn last_prepared(self) -> Zxid {
         let alone = || self.running().map_or(Zxid::ZERO, |running| running.prepared.zxid);
         self.peer().map_or_else(alone, PeerView::last_logged)
     }
 
-    /// Whether a batch of the log is on its way to the disk.
+    /// Whether a log sync is in progress.
     pub fn is_syncing(self) -> bool {
         self.running().is_some_and(|running| running.syncing.is_under_way())
     }
@@ -142,7 +142,8 @@ impl<'a> View<'a> {
         Some(SnapshotProgress { zxid: saving.zxid, bytes: saving.bytes })
     }
 
-    /// The sessions with their ends, as `dump` shows them, by number. In an ensemble only the leader has any.
+    /// Returns the sessions and their expiry times, sorted by ID, as `dump` does. In an ensemble, only the leader has
+    /// any.
     pub fn sessions(self) -> impl Iterator<Item = (i64, Session)> {
         self.running().into_iter().flat_map(|running| running.sessions.iter())
     }
@@ -158,18 +159,18 @@ impl<'a> View<'a> {
         })
     }
 
-    /// What the client of a connection watches: paths, each with for what.
+    /// Returns a connection's watches as path and watch type.
     pub fn watches(self, id: ConnectionId) -> impl Iterator<Item = (&'a str, &'static str)> {
         self.running().into_iter().flat_map(move |running| running.watches.of(id))
     }
 
-    /// `zk_uptime`: milliseconds since the server started, or took its role in an ensemble, at this time of its clock.
+    /// `zk_uptime`: milliseconds from the server's start, or the start of its current role, to `now_ns`.
     pub fn uptime_ms(self, now_ns: u64) -> i64 {
         self.running()
             .map_or(0, |running| elapsed_ms(now_ns.max(running.now_ns)) - running.started_ms)
     }
 
-    /// The server's numbers. Walks over all nodes.
+    /// Computes the `mntr` values. Visits every node.
     pub fn monitor(self) -> Monitor {
         let Some(running) = self.running() else { return Monitor::default() };
         let tree = &running.database.tree;

@@ -1,4 +1,4 @@
-//! Who watches what.
+//! Tracks and fires watches.
 //!
 //! | watch | set by | reports |
 //! |---|---|---|
@@ -7,9 +7,11 @@
 //! | persistent | `addWatch` | all of these, until it is removed |
 //! | recursive | `addWatch` | creations, deletions and changes of data, of the node and everything below it |
 //!
-//! There are two tables, for data and for children, and a client has at most one watch on a path in each. A persistent
-//! one is in both, and `getData` with a watch makes a persistent one of the same client a watch for once: so do 3.6 to
-//! 3.8. An event is sent only to who may read the node, as since 3.8.4 and in Debian's 3.8.0.
+//! There are two tables, for data watches and child watches. A client has at most one watch per path in each table. A
+//! persistent watch is in both. As in 3.6 to 3.8, `getData` with a watch turns the same client's persistent watch into
+//! a one-time watch. Events are sent only to clients that may read the node, as in 3.8.4 and later and in Debian's
+//! 3.8.0.
+//!
 //! Source: release-3.8, `WatchManager.java`, `WatcherModeManager.java`.
 
 use std::sync::Arc;
@@ -22,7 +24,7 @@ use crate::acl::Acl;
 use crate::request::{WatcherKind, may};
 use crate::tree::{Change, ChangeKind, split};
 
-/// How long a watch stays, and for what.
+/// Whether a watch is one-time, persistent or recursive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mode {
     Once,
@@ -30,13 +32,13 @@ enum Mode {
     Recursive,
 }
 
-/// Where events go: only to clients that may read the node.
+/// Delivers events, but only to clients that may read the node.
 pub(super) struct Outbox<'a> {
     pub(super) connections: &'a Connections,
     pub(super) messages: &'a mut Vec<(ConnectionId, Message)>,
 }
 
-/// What happened, where, and who may read it.
+/// An event with its path and the ACL that restricts its delivery.
 #[derive(Clone, Copy)]
 struct News<'a> {
     kind: EventKind,
@@ -69,7 +71,7 @@ impl Watches {
         self.child.set(path, id, mode);
     }
 
-    /// Whether there are watches on a path: anybody's, since 3.6 to 3.8 forget to look at whose.
+    /// Whether any client watches the path. 3.6 to 3.8 do not check which client.
     pub(super) fn are_on(&self, path: &str, kind: WatcherKind) -> bool {
         let is_in = |table: &Table| !table.on(path).is_empty();
         match kind {
@@ -79,7 +81,7 @@ impl Watches {
         }
     }
 
-    /// Removes watches, and says whether there were any.
+    /// Removes watches. Returns whether any existed.
     pub(super) fn remove(&mut self, path: &str, id: ConnectionId, kind: WatcherKind) -> bool {
         match kind {
             WatcherKind::Children => self.child.remove(path, id),
@@ -94,7 +96,7 @@ impl Watches {
         self.child.forget(id);
     }
 
-    /// What a connection watches: paths, each with for what.
+    /// Returns a connection's watches as path and watch type.
     pub(super) fn of(&self, id: ConnectionId) -> impl Iterator<Item = (&str, &'static str)> {
         let data = self.data.of(id).map(|(path, mode)| {
             let what = match mode {
@@ -104,7 +106,7 @@ impl Watches {
             };
             (path, what)
         });
-        // Those that stay are in both tables.
+        // Persistent watches are in both tables.
         let once = self.child.of(id).filter(|(_, mode)| *mode == Mode::Once);
         data.chain(once.map(|(path, _)| (path, "children")))
     }
@@ -113,7 +115,7 @@ impl Watches {
         self.data.modes.len() + self.child.modes.len()
     }
 
-    /// Reports a change to everybody who watches.
+    /// Fires the watches that match a change.
     pub(super) fn changed(&mut self, change: Change<'_>, path: &str, outbox: &mut Outbox<'_>) {
         let Change { kind, acl, parent_acl } = change;
         let of_node = |kind| News { kind, path, acl };
@@ -139,19 +141,19 @@ impl Watches {
     }
 }
 
-/// The watches for data, or those for children.
+/// The data watches or the child watches.
 ///
-/// Invariant: `paths` contains each key of `modes` the other way round.
+/// Invariant: `paths` is the reverse index of `modes`.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Table {
     modes: SharedMap<(Arc<str>, ConnectionId), Mode>,
     paths: SharedSet<(ConnectionId, Arc<str>)>,
-    /// How many are recursive: without any, nobody looks at the parents.
+    /// Number of recursive watches. If it is 0, ancestors are not checked.
     recursive: usize,
 }
 
 impl Table {
-    /// Watches a path once.
+    /// Adds a one-time watch.
     pub(super) fn add(&mut self, path: &str, id: ConnectionId) {
         self.set(path, id, Mode::Once);
     }
@@ -189,7 +191,7 @@ impl Table {
         }
     }
 
-    /// Reports news to everybody who watches the path, `except` some, and returns to whom.
+    /// Notifies the path's watchers other than `except`, and returns the notified connections.
     fn fire(
         &mut self,
         news: News<'_>,
@@ -220,7 +222,7 @@ impl Table {
         told
     }
 
-    /// Who watches everything below one of the path's ancestors.
+    /// Returns the connections with a recursive watch on an ancestor of the path.
     fn recursive_above(&self, path: &str) -> Vec<ConnectionId> {
         let (mut above, mut found) = (path, Vec::new());
         while above != "/" {

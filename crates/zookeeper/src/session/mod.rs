@@ -1,17 +1,18 @@
-//! Sessions: their numbers, passwords, and when they end.
+//! Session IDs, passwords and expiry.
 //!
 //! ```text
-//! createSession ─ tracked ─ touched by every request and ping ─┬ closeSession of the client ─┐
-//!                                                              └ no touch for its timeout ───┴ closing ─ removed
+//! createSession ─ tracked ─ touched by every request and ping ─┬ closeSession from the client ─┐
+//!                                                              └ timeout without a touch ──────┴ closing ─ removed
 //! ```
 //!
-//! A session ends with the first tick after its timeout, together with all others of that tick. While it is closing it
-//! cannot be touched any more; it is removed when its transaction is applied. What the database knows of it is only its
-//! timeout, so after a restart every session has the full timeout again.
+//! A session expires at the first tick after its timeout. A closing session can no longer be touched, and is removed
+//! when its `closeSession` transaction is applied. The database stores only the timeout, so a restart gives every
+//! session its full timeout again.
 //!
-//! In an ensemble each server makes the numbers for its own clients, and only the leader tracks sessions.
+//! In an ensemble, each server generates IDs for its own clients, and only the leader tracks expiry.
 //!
-//! Left out: local sessions, which no log contains; they are off by default.
+//! Not implemented: local sessions, which are off by default and never logged.
+//!
 //! Source: release-3.8, `SessionTrackerImpl.java`, `ExpiryQueue.java`, `ZooKeeperServer.java`.
 
 pub(crate) mod password;
@@ -23,11 +24,11 @@ use ordered::{Map, Set};
 /// One session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Session {
-    /// Its timeout in milliseconds, as it was negotiated.
+    /// The negotiated timeout in milliseconds.
     pub timeout_ms: i32,
-    /// The tick with which it ends, in milliseconds of the server's clock.
+    /// The tick at which the session expires, in milliseconds of uptime.
     pub expires_ms: i64,
-    /// Whether its end is under way.
+    /// Whether the session is being closed.
     pub is_closing: bool,
 }
 
@@ -44,8 +45,7 @@ pub struct Sessions {
 }
 
 impl Sessions {
-    /// The sessions of a server that starts at `now_ms`, counted from when its machine did, with those that its
-    /// database contains.
+    /// Creates a tracker at uptime `now_ms`, with the sessions `known` from the database.
     pub fn new(server_id: u8, tick_ms: i32, now_ms: i64, known: &Map<i64, i32>) -> Sessions {
         let tick_ms = i64::from(tick_ms.max(1));
         let mut sessions = Sessions {
@@ -66,14 +66,14 @@ impl Sessions {
         Sessions { next_id: first_id(server_id, ms), ..self }
     }
 
-    /// Begins a session and returns its number.
+    /// Creates a session and returns its ID.
     pub fn create(&mut self, timeout_ms: i32, now_ms: i64) -> i64 {
         let id = self.next_id();
         self.track(id, timeout_ms, now_ms);
         id
     }
 
-    /// A number that no session has had.
+    /// Returns an unused session ID.
     pub(crate) fn next_id(&mut self) -> i64 {
         let id = self.next_id;
         self.next_id = id.wrapping_add(1);
@@ -86,7 +86,7 @@ impl Sessions {
         self.expiries.clear();
     }
 
-    /// Counts the time of a session from now on.
+    /// Starts the session's timeout.
     pub(crate) fn track(&mut self, id: i64, timeout_ms: i32, now_ms: i64) {
         self.remove(id);
         let expires_ms = next_tick(self.tick_ms, now_ms.saturating_add(timeout_ms.into()));
@@ -94,7 +94,7 @@ impl Sessions {
         self.expiries.insert((expires_ms, id));
     }
 
-    /// Gives a session its timeout again. False if there is no such session, or it is closing.
+    /// Resets a session's timeout. Returns false if the session is unknown or closing.
     pub fn touch(&mut self, id: i64, timeout_ms: i32, now_ms: i64) -> bool {
         let Some(session) = self.by_id.get_mut(&id).filter(|session| !session.is_closing) else {
             return false;
@@ -108,7 +108,7 @@ impl Sessions {
         true
     }
 
-    /// Lets no request touch the session any more.
+    /// Marks the session as closing, so that requests no longer extend it.
     pub fn set_closing(&mut self, id: i64) {
         if let Some(session) = self.by_id.get_mut(&id) {
             session.is_closing = true;
@@ -122,7 +122,7 @@ impl Sessions {
         }
     }
 
-    /// The sessions whose ticks have passed; they are closing from now on.
+    /// Returns the expired sessions and marks them as closing.
     pub fn expire(&mut self, now_ms: i64) -> Vec<i64> {
         let mut expired = Vec::new();
         while self.next_expiry_ms <= now_ms {
@@ -131,13 +131,13 @@ impl Sessions {
             for (expires_ms, id) in of_tick {
                 self.expiries.remove(&(expires_ms, id));
                 let session = self.by_id.get(&id);
-                // One that its client is closing ends with that request; a real server sends a second one.
+                // Skip a session that its client is already closing. Upstream sends a second `closeSession`.
                 if session.is_some_and(|session| !session.is_closing) {
                     self.set_closing(id);
                     expired.push(id);
                 }
             }
-            // Ticks without a session pass at once.
+            // Skip ticks at which no session expires.
             let next_ms = self.expiries.first().map_or(i64::MAX, |(expires_ms, _)| *expires_ms);
             let after_now_ms = next_tick(self.tick_ms, now_ms);
             self.next_expiry_ms = next_ms.clamp(self.next_expiry_ms + self.tick_ms, after_now_ms);
@@ -150,12 +150,12 @@ impl Sessions {
         self.expiries.first().map(|(expires_ms, _)| (*expires_ms).max(self.next_expiry_ms))
     }
 
-    /// A session by its number.
+    /// Looks up a session by ID.
     pub fn get(&self, id: i64) -> Option<Session> {
         self.by_id.get(&id).copied()
     }
 
-    /// All sessions by number.
+    /// Returns all sessions, sorted by ID.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (i64, Session)> {
         self.by_id.iter().map(|(id, session)| (*id, *session))
     }
@@ -166,11 +166,11 @@ fn next_tick(tick_ms: i64, ms: i64) -> i64 {
     (ms / tick_ms + 1).saturating_mul(tick_ms)
 }
 
-/// The server's number, five bytes of milliseconds, and two bytes to count with.
+/// A session ID has one byte of server ID, five bytes of milliseconds and a two-byte counter.
 fn first_id(server_id: u8, now_ms: i64) -> i64 {
     let time = (now_ms.cast_unsigned() << 24) >> 8;
     let id = (time | u64::from(server_id) << 56).cast_signed();
-    // That would be the mark of a container.
+    // `i64::MIN` is the `ephemeralOwner` of a container.
     if id == i64::MIN { id + 1 } else { id }
 }
 

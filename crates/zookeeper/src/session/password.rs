@@ -1,14 +1,14 @@
-//! The password with which a client returns to its session.
+//! The password that a client needs to resume its session.
 
 use crate::random::Random;
 
 /// Bytes of a password.
 pub const PASSWORD_BYTES: usize = 16;
 
-/// A password. It follows from the session's number, so that every server of an ensemble knows it.
+/// A session password. It is derived from the session ID, so every ensemble member can check it.
 pub type Password = [u8; PASSWORD_BYTES];
 
-/// The secret that all servers share, published with their source.
+/// The constant that all servers share, published in ZooKeeper's source.
 const SECRET: i64 = 0xb341_5c00;
 
 /// The password of a session.

@@ -1,4 +1,4 @@
-//! Compressed snapshots: gzip, and the stream format of snappy-java.
+//! Reads snapshots compressed with gzip or the snappy-java stream format.
 //!
 //! ```text
 //! 0x82 "SNAPPY" 0x00, int 1, int 1      header
@@ -13,11 +13,11 @@ use flate2::read::MultiGzDecoder;
 /// How a snapshot is compressed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Compression {
-    /// Not at all.
+    /// Uncompressed.
     None,
-    /// As gzip does.
+    /// The gzip format.
     Gzip,
-    /// As snappy-java does.
+    /// The snappy-java stream format.
     Snappy,
 }
 
@@ -27,15 +27,15 @@ const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 const SNAPPY_MAGIC: [u8; 8] = *b"\x82SNAPPY\0";
 /// Magic and two versions.
 const SNAPPY_HEADER_BYTES: usize = 16;
-/// More than raw snappy can unpack out of a byte.
+/// An upper bound on snappy's compression ratio.
 const SNAPPY_RATIO_MAX: usize = 64;
 /// The end of every uncompressed snapshot: the string "/".
 const PLAIN_END: [u8; 5] = *b"\0\0\0\x01/";
-/// The shortest file that a server looks at.
+/// ZooKeeper ignores snapshot files shorter than this.
 const PLAIN_BYTES_MIN: u64 = 10;
 
 impl Compression {
-    /// That of a file, by its name.
+    /// Determines the compression from the file name.
     pub fn of(path: &str) -> Compression {
         match path.rsplit('.').next() {
             Some("gz") => Compression::Gzip,
@@ -80,7 +80,7 @@ impl<R: Read> SnappyReader<R> {
         SnappyReader { source, has_begun: false, block: io::Cursor::default() }
     }
 
-    /// The next block; an empty one at the end.
+    /// Returns the next block, which is empty at the end of the stream.
     fn next(&mut self) -> io::Result<Vec<u8>> {
         let mut length = [0; 4];
         if self.source.read(&mut length[..1])? == 0 {

@@ -1,4 +1,4 @@
-//! Why a snapshot cannot be read.
+//! Errors from reading a snapshot.
 
 use phrase::{Phrase, Say, say};
 
@@ -6,7 +6,7 @@ use super::MAGIC;
 use crate::jute::{self, ErrorKind};
 use crate::tree::LoadError;
 
-/// Where a snapshot cannot be read further, and why.
+/// The offset and kind of a snapshot read error.
 #[derive(Debug, Clone, PartialEq, Eq, Say)]
 #[say("error" => "{kind} at offset {offset}")]
 pub struct SnapshotError {
@@ -21,15 +21,15 @@ pub struct SnapshotError {
 pub enum SnapshotErrorKind {
     /// A field cannot be read.
     Field(ErrorKind),
-    /// It does not begin with its magic number, but with this.
+    /// The file starts with this value instead of the magic number.
     Magic(i32),
     /// A node comes before its parent.
     Parent(LoadError),
     /// The checksum does not match.
     Checksum {
-        /// The checksum that was written.
+        /// The stored checksum.
         written: i64,
-        /// That of the bytes.
+        /// The checksum computed from the data.
         computed: u32,
     },
 }

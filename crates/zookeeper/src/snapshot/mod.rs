@@ -1,21 +1,21 @@
-//! Snapshots: the whole tree in one file.
+//! The snapshot format, which stores the whole tree in one file.
 //!
 //! ```text
-//! int 0x5a4b534e "ZKSN", int 2, long -1               header; only the first is checked
+//! int 0x5a4b534e "ZKSN", int 2, long -1               header; only the magic number is checked
 //! int count, then long session, int timeout (ms)      sessions
-//! int count, then long number, vector of ACL          access lists; number -1 is everything for everybody
-//! ustring path, buffer data, long number, stat        nodes, a parent before its children; the root's path is ""
-//! ustring "/"                                         no more nodes
+//! int count, then long ID, vector of ACL              ACLs; ID -1 is the open ACL
+//! ustring path, buffer data, long ACL ID, stat        nodes, parents first; the root's path is ""
+//! ustring "/"                                         end of the nodes
 //! long Adler-32, ustring "/"                          seal: the checksum of every byte before it
 //! long zxid, int 2, long digest, and a seal           since 3.6, if digests are enabled
-//! long zxid, and a seal                               since 3.9, if it is enabled
+//! long zxid, and a seal                               since 3.9, if enabled
 //! ```
 //!
-//! A server goes on serving while it writes, so a snapshot is fuzzy: it contains every transaction up to the zxid in
-//! its name, and parts of later ones. The log repeats those. The digest belongs to the zxid beside it, which is the
-//! last one at the end of writing.
+//! A server keeps serving while it writes a snapshot, so the snapshot is fuzzy. It contains every transaction up to the
+//! zxid in its name, and parts of later transactions, which recovery replays from the log. The digest applies to the
+//! zxid stored with it, the last zxid when writing finished.
 //!
-//! The file may be compressed as a whole (`snapshot.<zxid>.gz`, `.snappy`); offsets count decompressed bytes.
+//! The whole file may be compressed (`snapshot.<zxid>.gz`, `.snappy`). Offsets count decompressed bytes.
 
 mod compression;
 mod error;
@@ -37,7 +37,7 @@ use crate::tree::Tree;
 
 /// The first four bytes of a file.
 pub const MAGIC: i32 = 0x5a4b_534e;
-/// What ends the nodes, and each seal.
+/// The marker that ends the node list and each seal.
 const END: &str = "/";
 
 /// What a snapshot contains.
@@ -45,7 +45,7 @@ const END: &str = "/";
 pub struct Snapshot {
     /// Sessions with their timeouts in milliseconds.
     pub sessions: Map<i64, i32>,
-    /// The nodes.
+    /// The data tree.
     pub tree: Tree,
     /// The digest of the tree after a transaction.
     pub digest: Option<ZxidDigest>,
@@ -54,8 +54,8 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// The last transaction of which parts may be in it, where the file has `zxid` in its name. Without a digest this is
-    /// the last one that any node shows.
+    /// Returns the last transaction that the snapshot may partly contain. `zxid` comes from the file name. Without a
+    /// digest, this is the highest zxid in any node.
     pub fn fuzzy_until(&self, zxid: Zxid) -> Zxid {
         let written = self.digest.map(|digest| digest.zxid).max(self.last_processed);
         let shown = || {
@@ -65,8 +65,8 @@ impl Snapshot {
         written.unwrap_or_else(shown).max(zxid)
     }
 
-    /// The last transaction that is in it completely, where the file has `zxid` in its name. Real servers often write one
-    /// more than the name says; the digest proves it if the tree has it.
+    /// Returns the last transaction that the snapshot fully contains. `zxid` comes from the file name. ZooKeeper often
+    /// includes later transactions too, which is proven if the digest matches the tree.
     pub fn complete_until(&self, zxid: Zxid) -> Zxid {
         let is_proven =
             |digest: &ZxidDigest| digest.zxid > zxid && digest.digest == self.tree.digest();
@@ -77,7 +77,7 @@ impl Snapshot {
 /// The digest of the tree after a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ZxidDigest {
-    /// The transaction.
+    /// The transaction's zxid.
     pub zxid: Zxid,
     /// The digest.
     pub digest: i64,
@@ -86,14 +86,14 @@ pub struct ZxidDigest {
 /// One snapshot file.
 #[derive(Debug, Clone)]
 pub struct SnapshotFile {
-    /// The zxid in its name.
+    /// The zxid in the file name.
     pub zxid: Zxid,
-    /// Its bytes.
+    /// The file's contents.
     pub file: DataFile,
 }
 
 impl SnapshotFile {
-    /// The file, if its name is that of a snapshot.
+    /// Returns `None` unless the file has a snapshot name.
     pub fn of(file: &DataFile) -> Option<SnapshotFile> {
         let name = file.path.rsplit('/').next()?;
         Some(SnapshotFile { zxid: FileKind::Snapshot.zxid(name)?, file: file.clone() })
@@ -104,8 +104,8 @@ impl SnapshotFile {
         Compression::of(&self.file.path)
     }
 
-    /// Whether a server tries to read it: it looks only at the magic of a compressed file, and at the last five bytes
-    /// of another one.
+    /// Whether ZooKeeper would try to load the file. It checks only the magic number of a compressed file, or the last
+    /// five bytes of an uncompressed file.
     pub fn is_candidate(&self) -> bool {
         self.compression().is_plausible(&self.file)
     }

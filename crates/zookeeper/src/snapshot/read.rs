@@ -1,4 +1,4 @@
-//! Reading a snapshot as a server does.
+//! Reads a snapshot the way ZooKeeper does.
 
 use std::io::{self, BufReader, Read};
 
@@ -26,8 +26,7 @@ impl SnapshotFile {
         self.read_or_remains(length_max).map_err(|(error, _)| error)
     }
 
-    /// Reads the file like [`SnapshotFile::read`]. If that fails, also returns what stays in the memory of a server
-    /// that tries it.
+    /// Like [`SnapshotFile::read`], but on failure also returns the state that ZooKeeper retains from the attempt.
     pub fn read_or_remains(&self, length_max: i32) -> Result<Snapshot, (SnapshotError, Remains)> {
         let (mut sessions, mut loader) = (Map::new(), Loader::default());
         match self.load(length_max, &mut sessions, &mut loader) {
@@ -87,7 +86,7 @@ fn tree(reader: &mut Source<'_>, loader: &mut Loader) -> Result<(), SnapshotErro
     }
 }
 
-/// The checksum of everything that was read so far.
+/// Verifies the checksum of everything read so far.
 fn check_seal(reader: &mut Source<'_>) -> Result<(), SnapshotError> {
     let (offset, computed) = (reader.offset(), reader.source().adler.finish());
     let written = reader.long()?;
@@ -98,7 +97,7 @@ fn check_seal(reader: &mut Source<'_>) -> Result<(), SnapshotError> {
     Err(SnapshotError { offset, kind: SnapshotErrorKind::Checksum { written, computed } })
 }
 
-/// The digest; nothing if it is of a version that nobody compares.
+/// Reads the digest. Returns `None` for a digest version that ZooKeeper does not compare.
 fn digest(reader: &mut Source<'_>) -> Result<Option<ZxidDigest>, SnapshotError> {
     let (zxid, version) = (Zxid(reader.long()?), reader.int()?);
     if version < DIGEST_VERSION {
@@ -108,7 +107,7 @@ fn digest(reader: &mut Source<'_>) -> Result<Option<ZxidDigest>, SnapshotError> 
     Ok(Some(ZxidDigest { zxid, digest: reader.long()? }))
 }
 
-/// Sums up what is read.
+/// Computes a checksum while reading.
 struct Checked<R> {
     source: R,
     adler: Adler32,

@@ -1,19 +1,19 @@
-//! What a server keeps of a snapshot that it could not read.
+//! The state that ZooKeeper retains from a snapshot that it failed to read.
 //!
-//! It clears the nodes before it reads the next older snapshot, but neither the sessions nor the list of nodes that end
-//! with one. A node that only the damaged snapshot calls ephemeral is therefore deleted when that session ends, and a
-//! session that never existed ends at the start.
+//! Before it tries the next older snapshot, ZooKeeper clears the nodes, but not the sessions or the list of ephemeral
+//! nodes. A node that only the damaged snapshot marks as ephemeral is therefore deleted when its supposed session ends.
+//! A session that never existed ends at startup.
 
 use ordered::Map;
 
 use crate::tree::Tree;
 
-/// The sessions and owners of a snapshot that cannot be read, as far as it was read.
+/// The sessions and ephemeral owners read from a snapshot before the error.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Remains {
-    /// Its sessions.
+    /// The session IDs.
     pub sessions: Vec<i64>,
-    /// The nodes with an owner: the field `ephemeralOwner`, and the path.
+    /// The `ephemeralOwner` and path of each node that has an owner.
     pub owned: Vec<(i64, String)>,
 }
 

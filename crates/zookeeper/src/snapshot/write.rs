@@ -1,4 +1,4 @@
-//! Writing a snapshot, piece by piece, while transactions go on.
+//! Writes a snapshot in chunks while transactions continue.
 
 use std::ops::Bound;
 
@@ -11,24 +11,26 @@ use crate::jute::Writer;
 use crate::tree::{Tree, split};
 use crate::txn::DIGEST_VERSION;
 
-/// Writes a snapshot: first [`begin`](SnapshotWriter::begin), then [`nodes`](SnapshotWriter::nodes) until there are no
-/// more, then [`finish`](SnapshotWriter::finish). Each returns the next bytes of the file. The tree may change between
-/// two calls: a node whose parent came too late is left out, as the parent is. The log contains both.
+/// Writes a snapshot. Call [`begin`](SnapshotWriter::begin), then [`nodes`](SnapshotWriter::nodes) until it returns
+/// `None`, then [`finish`](SnapshotWriter::finish). Each call returns the next bytes of the file.
+///
+/// The tree may change between calls. If a parent was created after the writer passed its path, the parent and its
+/// children are omitted; the log contains both.
 #[derive(Debug, Clone)]
 pub struct SnapshotWriter {
     /// The checksum of what was written.
     adler: u32,
-    /// The last node that was looked at.
+    /// The last node visited.
     last: Option<String>,
     /// The last node that was written.
     written: String,
-    /// The lengths of those paths at the beginning of `written`, itself included, that were written and whose children
-    /// may still come.
+    /// The lengths of the prefixes of `written` (including itself) that are written nodes and may still have children
+    /// to write.
     parents: Vec<usize>,
 }
 
 impl SnapshotWriter {
-    /// Header, sessions and the access lists of this moment.
+    /// Returns the header, the sessions and the current ACLs.
     pub fn begin(sessions: &Map<i64, i32>, tree: &Tree) -> (SnapshotWriter, Vec<u8>) {
         let mut writer = Writer::default();
         writer.int(MAGIC).int(2).long(-1);
@@ -47,7 +49,7 @@ impl SnapshotWriter {
         (snapshot, bytes)
     }
 
-    /// At least `bytes_min` bytes of nodes, if so many are left; nothing after the last one.
+    /// Returns at least `bytes_min` bytes of nodes, or all that remain. Returns `None` after the last node.
     pub fn nodes(&mut self, tree: &Tree, bytes_min: usize) -> Option<Vec<u8>> {
         let mut writer = Writer::default();
         let from = self.last.clone();
@@ -66,8 +68,8 @@ impl SnapshotWriter {
         (!writer.as_bytes().is_empty()).then(|| self.add(writer))
     }
 
-    /// Whether a node's parent was written; if so, the node is from now on. Everything that begins with a path lies
-    /// between it and the same path with a `0`, which follows `/`.
+    /// Whether the node's parent was written. If so, records the node as written. All descendants of a path sort
+    /// between the path and the path plus `0`, because `0` follows `/`.
     fn follows_parent(&mut self, path: &str) -> bool {
         let may_contain = |parent: &usize| {
             let below = path.strip_prefix(&self.written[..*parent]);
@@ -83,8 +85,7 @@ impl SnapshotWriter {
         true
     }
 
-    /// The end of the nodes and the seals: with the digest at this moment, which 3.6 introduced, and the last
-    /// transaction, which 3.9 did.
+    /// Returns the end marker and the seals, with the optional digest (since 3.6) and last zxid (since 3.9).
     pub fn finish(mut self, digest: Option<ZxidDigest>, last_processed: Option<Zxid>) -> Vec<u8> {
         let mut writer = Writer::default();
         writer.string(END);

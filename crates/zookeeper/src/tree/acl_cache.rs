@@ -1,4 +1,4 @@
-//! Access lists, each stored once: nodes have a number instead.
+//! Stores each distinct ACL once. Nodes refer to an ACL by ID.
 
 use std::sync::Arc;
 
@@ -6,23 +6,23 @@ use ordered::Map;
 
 use crate::acl::Acl;
 
-/// The number of an access list.
+/// The ID of a cached ACL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AclId(pub i64);
 
 impl AclId {
-    /// Everything for everybody, which is in no table.
+    /// The open ACL (all permissions for everyone), which is not stored in the cache.
     pub const OPEN: AclId = AclId(-1);
 }
 
-/// Lists by number, with the count of nodes that have them.
+/// ACLs by ID, with reference counts.
 #[derive(Debug, Clone)]
 pub(super) struct AclCache {
-    /// That of [`AclId::OPEN`].
+    /// The ACL for [`AclId::OPEN`].
     open: Arc<[Acl]>,
     lists: Map<AclId, (Arc<[Acl]>, usize)>,
     ids: Map<Arc<[Acl]>, AclId>,
-    /// The highest number that was ever given.
+    /// The highest ID assigned so far.
     last: i64,
 }
 
@@ -34,7 +34,7 @@ impl Default for AclCache {
 }
 
 impl AclCache {
-    /// The number of a list, for one more node.
+    /// Returns the ACL's ID and adds a reference.
     pub(super) fn id_of(&mut self, acl: Option<&[Acl]>) -> AclId {
         let Some(acl) = acl else { return AclId::OPEN };
         let known = self.ids.get(acl).copied();
@@ -47,23 +47,23 @@ impl AclCache {
         id
     }
 
-    /// Gives a list the number that it has in a snapshot.
+    /// Registers an ACL under its ID from a snapshot.
     pub(super) fn define(&mut self, id: AclId, acl: Arc<[Acl]>) {
         self.last = self.last.max(id.0);
         self.ids.insert(acl.clone(), id);
         self.lists.insert(id, (acl, 0));
     }
 
-    /// One more node has the list.
+    /// Adds a reference.
     pub(super) fn add(&mut self, id: AclId) {
         if let Some((_, uses)) = self.lists.get_mut(&id) {
             *uses += 1;
         }
-        // A fuzzy snapshot may lack the list. No other one gets its number.
+        // A fuzzy snapshot may lack the ACL. Its ID must not be reused.
         self.last = self.last.max(id.0);
     }
 
-    /// One node less has it; the last one takes it away.
+    /// Drops a reference, and removes the ACL with the last reference.
     pub(super) fn release(&mut self, id: AclId) {
         let Some((_, uses)) = self.lists.get_mut(&id) else { return };
         *uses = uses.saturating_sub(1);
@@ -72,7 +72,7 @@ impl AclCache {
         }
     }
 
-    /// Forgets the lists that no node has.
+    /// Removes unreferenced ACLs.
     pub(super) fn purge(&mut self) {
         let is_unused = |(_, (_, uses)): &(&AclId, &(Arc<[Acl]>, usize))| *uses == 0;
         let unused: Vec<AclId> = self.lists.iter().filter(is_unused).map(|(id, _)| *id).collect();
@@ -96,7 +96,7 @@ impl AclCache {
         }
     }
 
-    /// A list that outlives its last node.
+    /// Returns a handle that stays valid after the ACL's last node is deleted.
     pub(super) fn shared(&self, id: AclId) -> Option<Arc<[Acl]>> {
         self.lists.get(&id).map(|(acl, _)| acl.clone())
     }

@@ -1,7 +1,7 @@
-//! Transactions applied to the tree, by the rules of `DataTree.processTxn`.
+//! Applies transactions to the tree, following `DataTree.processTxn`.
 //!
-//! The same rules serve a request and the replay of a log over a fuzzy snapshot, which may contain what later
-//! transactions did: what already exists stays, what is gone already is no error, and counters never go back.
+//! The same code serves live requests and log replay over a fuzzy snapshot, which may already contain later changes. An
+//! existing node therefore stays, a missing node is not an error, and counters never decrease.
 
 use bytes::Bytes;
 
@@ -11,43 +11,43 @@ use crate::code::Code;
 use crate::stat::{ClientStat, Owner, Stat};
 use crate::txn::{Create, CreateKind, Header, Txn};
 
-/// What a transaction did to a node, and who may be told.
+/// A change to a node, with the ACLs that restrict its watch events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Change<'a> {
-    /// What.
+    /// The type of change.
     pub kind: ChangeKind,
-    /// The node's access list, which it had if it is gone; nothing if everybody may do everything.
+    /// The node's ACL (its last ACL if it was deleted), or `None` for the open ACL.
     pub acl: Option<&'a [Acl]>,
-    /// That of its parent, unless only data changed.
+    /// The parent's ACL, unless only the data changed.
     pub parent_acl: Option<&'a [Acl]>,
 }
 
 /// What happened to a node, as watches report it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ChangeKind {
-    /// It was created.
+    /// The node was created.
     Created,
-    /// It was deleted.
+    /// The node was deleted.
     Deleted,
-    /// Its data were set.
+    /// The node's data was set.
     Data,
 }
 
-/// What became of a transaction.
+/// The result of applying a transaction.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Applied {
-    /// What it gave. A `multi` has the error of its first operation that failed, and no stat.
+    /// The overall result. A `multi` has the error of its first failed operation, and no stat.
     pub outcome: Outcome,
-    /// The same for each operation of a `multi`.
+    /// The result of each operation of a `multi`.
     pub operations: Vec<Outcome>,
 }
 
-/// What became of one operation.
+/// The result of one operation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Outcome {
-    /// The number of the [`Code`] with which it failed, 0 if it did not.
+    /// The [`Code`] number, or 0 on success.
     pub error: i32,
-    /// The stat that it gave its node; nothing if there is none.
+    /// The node's new stat, if the operation returns one.
     pub stat: Option<ClientStat>,
 }
 
@@ -61,7 +61,7 @@ impl Outcome {
 type Observer<'a> = &'a mut dyn FnMut(Change<'_>, &str);
 
 impl Tree {
-    /// Applies a transaction. Sessions and the last zxid are the caller's.
+    /// Applies a transaction. The caller updates the sessions and the last zxid.
     pub fn apply(&mut self, header: &Header, txn: &Txn, observer: Observer<'_>) -> Applied {
         if let Txn::Multi(operations) = txn {
             return self.multi(header, operations, observer);
@@ -70,7 +70,7 @@ impl Tree {
         Applied { outcome, operations: Vec::new() }
     }
 
-    /// All operations, or none if one failed when the leader prepared them.
+    /// Applies all operations, or none if any failed when the leader prepared them.
     fn multi(&mut self, header: &Header, operations: &[Txn], observer: Observer<'_>) -> Applied {
         let failure = operations.iter().position(|one| matches!(one, Txn::Error { .. }));
         let outcome = |(at, operation): (usize, &Txn)| match (failure, operation) {
@@ -139,17 +139,17 @@ impl Tree {
         Ok(stat)
     }
 
-    /// Only the replay over a fuzzy snapshot meets a node that is there already.
+    /// Handles the creation of an existing node, which happens only during replay over a fuzzy snapshot.
     fn create_again(&mut self, header: &Header, create: &Create, parent: &str) -> Code {
         if !self.forgets_acls {
-            // The snapshot may lack the child's access list, which came after it had begun.
+            // The snapshot may lack the child's ACL if the ACL was created after the snapshot started.
             let acl = self.acls.id_of(create.acl.as_deref());
             if let Some(existing) = self.nodes.get_mut(&*create.path) {
                 let old = std::mem::replace(&mut existing.acl, acl);
                 self.acls.release(old);
             }
         }
-        // It may contain the child and the older parent. Only `create` repairs that.
+        // The snapshot may contain the child and an older version of the parent. Only `create` repairs that.
         if matches!(create.kind, CreateKind::Node { .. }) {
             let _ = self.change(parent, |parent| raise_cversion(&mut parent.stat, header, create));
         }
@@ -194,8 +194,8 @@ impl Tree {
         })
     }
 
-    /// Deletes a node with whatever is below it: only the replay over a fuzzy snapshot meets a node that still has
-    /// children, and it creates them again.
+    /// Deletes a node and its descendants. A node has children here only during replay over a fuzzy snapshot, and the
+    /// replay recreates them.
     fn delete(&mut self, header: &Header, path: &str, observer: Observer<'_>) -> Result<(), Code> {
         let (parent, _) = split(path).ok_or(Code::NoNode)?;
         // A fuzzy snapshot may lack the child, and contain the older parent.
@@ -217,8 +217,7 @@ impl Tree {
         Ok(())
     }
 
-    /// Deletes the nodes that the transaction lists, then those of the session that it does not. What is gone already
-    /// is no error.
+    /// Deletes the nodes listed in the transaction, then the session's remaining nodes. Missing nodes are ignored.
     fn close_session(&mut self, header: &Header, paths: &[String], observer: Observer<'_>) {
         for path in paths {
             let _ = self.delete(header, path, observer);
@@ -245,7 +244,7 @@ impl Tree {
     }
 }
 
-/// That of a node which the transaction creates.
+/// Returns the initial stat of a new node.
 fn first_stat(header: &Header, kind: CreateKind) -> Stat {
     let owner = match kind {
         CreateKind::Node { is_ephemeral: true } | CreateKind::WithStat { is_ephemeral: true } => {
@@ -266,7 +265,7 @@ fn first_stat(header: &Header, kind: CreateKind) -> Stat {
     }
 }
 
-/// The version of the children that the transaction contains, unless the parent has a higher one already.
+/// Raises the parent's `cversion` to the transaction's value, unless it is already higher.
 fn raise_cversion(parent: &mut Stat, header: &Header, create: &Create) {
     let cversion = match create.parent_cversion {
         -1 => parent.cversion.wrapping_add(1),

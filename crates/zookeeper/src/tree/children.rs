@@ -1,4 +1,4 @@
-//! Walks over parts of the tree.
+//! Iterators over children and subtrees.
 
 use std::ops::Bound;
 
@@ -11,7 +11,7 @@ impl Tree {
         self.children_after(below.clone(), &below)
     }
 
-    /// The same of a node's path with its `/`, for children behind a path.
+    /// Like `children`, but takes a path with a trailing `/` and starts after a given path.
     fn children_after<'a>(
         &'a self,
         below: String,
@@ -24,14 +24,14 @@ impl Tree {
                 let (path, node) = rows.next()?;
                 let name = path.strip_prefix(&below)?;
                 let Some((child, _)) = name.split_once('/') else { return Some((name, node)) };
-                // Behind everything that the child contains: '0' follows '/'.
+                // Skip the child's descendants: '0' follows '/'.
                 rows = from(Bound::Included(&format!("{below}{child}0")));
             }
         })
     }
 
-    /// Every node with its path as in a drawn tree: behind each one come its children, and only then its siblings. In
-    /// the table, `/a-b` stands between `/a` and `/a/c`.
+    /// Returns every node in depth-first order. This differs from table order, where `/a-b` sorts between `/a` and
+    /// `/a/c`.
     pub fn walk(&self) -> impl Iterator<Item = (&str, &Node)> {
         let first = self.nodes.iter().next().map(|(path, node)| (&**path, node));
         std::iter::successors(first, |(path, _)| self.next_in_walk(path))
@@ -52,14 +52,14 @@ impl Tree {
         }
     }
 
-    /// Every node below a path, that of the path itself not included.
+    /// Returns a node's descendants, excluding the node itself.
     pub fn below(&self, path: &str) -> impl DoubleEndedIterator<Item = (&str, &Node)> {
         let path = key(path);
         let (first, end) = (format!("{path}/"), format!("{path}0"));
         let range = self.nodes.range::<str>((Bound::Excluded(&*first), Bound::Excluded(&*end)));
         range.map(|(path, node)| (&**path, node))
     }
-    /// The nodes from a path on, in the order of the table.
+    /// Returns the nodes from a path onward, in table order.
     pub fn nodes_from(&self, from: Bound<&str>) -> impl Iterator<Item = (&str, &Node)> {
         let nodes = self.nodes.range::<str>((from, Bound::Unbounded));
         nodes.map(|(path, node)| (&**path, node))

@@ -1,7 +1,7 @@
-//! The digest of the tree, by which servers notice that they differ.
+//! The tree digest, which servers use to detect divergence.
 //!
-//! A node's part is the CRC-32 of its path, its data and its stat; the tree has the sum of all, modulo 2^64. Nodes
-//! below `/zookeeper/` do not count: servers change them on their own.
+//! A node's digest is the CRC-32 of its path, data and stat. The tree digest is the sum of the node digests modulo
+//! 2^64. Nodes below `/zookeeper/` are excluded, because each server changes them locally.
 
 use super::{Node, ZOOKEEPER};
 

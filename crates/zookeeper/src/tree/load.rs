@@ -1,4 +1,4 @@
-//! Building the tree, node by node.
+//! Builds a tree node by node, and maintains its indexes.
 
 use std::sync::Arc;
 
@@ -6,13 +6,13 @@ use super::{AclId, Node, Tree, digest, split};
 use crate::acl::Acl;
 use crate::stat::Owner;
 
-/// A node that cannot be where it is.
+/// A node that appears before its parent.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("Invalid Datatree, unable to find parent {parent} of path {path}")]
 pub struct LoadError {
-    /// The node.
+    /// The node's path.
     pub path: String,
-    /// The node that does not come before it.
+    /// The missing parent's path.
     pub parent: String,
 }
 
@@ -20,17 +20,18 @@ pub struct LoadError {
 #[derive(Debug, Default)]
 pub struct Loader {
     tree: Tree,
-    /// The parent of the last nodes, and how many of them it has not counted yet: children mostly come in a row.
+    /// The parent of the latest nodes, and the number of its children not yet counted. Siblings usually arrive
+    /// together.
     parent: Option<(String, i32)>,
 }
 
 impl Loader {
-    /// An access list with its number, before any node that has it.
+    /// Adds an ACL. Call this before adding nodes that use it.
     pub fn acl(&mut self, id: AclId, acl: Vec<Acl>) {
         self.tree.acls.define(id, acl.into());
     }
 
-    /// A node, after its parent.
+    /// Adds a node. Its parent must have been added.
     pub fn node(&mut self, path: String, node: Node) -> Result<(), LoadError> {
         let parent = split(&path).map(|(parent, _)| parent);
         match (parent, &mut self.parent) {
@@ -58,7 +59,7 @@ impl Loader {
         }
     }
 
-    /// The tree, without the lists that no node has. What is below quotas is counted again.
+    /// Returns the tree, after dropping unused ACLs and recomputing quota usage.
     pub fn finish(mut self) -> Tree {
         self.count_children();
         self.tree.acls.purge();
@@ -68,7 +69,7 @@ impl Loader {
 }
 
 impl Tree {
-    /// Puts a node into the table. Its parent has counted it.
+    /// Inserts a node that its parent has already counted.
     pub(super) fn insert(&mut self, path: Arc<str>, node: Node) {
         let (path, node) = self.counted(path, node);
         if let Some(replaced) = self.nodes.insert(path.clone(), node) {
@@ -79,7 +80,7 @@ impl Tree {
         }
     }
 
-    /// A node that is about to be in the table: everything else that is known of it.
+    /// Updates the digest and the indexes for a node that is about to be inserted.
     pub(super) fn counted(&mut self, path: Arc<str>, mut node: Node) -> (Arc<str>, Node) {
         node.digest = digest::of(&path, &node);
         self.digest = self.digest.wrapping_add(node.digest.into());
@@ -99,14 +100,14 @@ impl Tree {
         }
     }
 
-    /// Takes a node away.
+    /// Removes a node.
     pub(super) fn remove(&mut self, path: &str) {
         if let Some(node) = self.nodes.remove(path) {
             self.forget(path, &node);
         }
     }
 
-    /// Whatever is known of a node that is no longer in the table.
+    /// Updates the digest and the indexes for a removed node.
     fn forget(&mut self, path: &str, node: &Node) {
         self.digest = self.digest.wrapping_sub(node.digest.into());
         match node.stat.owner() {
@@ -122,7 +123,7 @@ impl Tree {
         self.count_child(path, -1);
     }
 
-    /// Counts a child at its parent; whether there is one.
+    /// Adjusts the parent's child count. Returns whether the parent exists.
     pub(super) fn count_child(&mut self, path: &str, change: i32) -> bool {
         let parent = split(path).and_then(|(parent, _)| self.nodes.get_mut(parent));
         parent.map(|parent| parent.children += change).is_some()

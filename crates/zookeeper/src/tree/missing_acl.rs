@@ -1,7 +1,7 @@
-//! Nodes whose access list a damaged or fuzzy snapshot lacks.
+//! Handles nodes whose ACL is missing from a damaged or fuzzy snapshot.
 //!
-//! A server loads them, and fails whenever it needs the list. Since 3.8.4 and 3.9.2 it needs it to apply a transaction,
-//! too: to tell those that watch the node. Then it does not start.
+//! ZooKeeper loads such nodes, and fails whenever it needs their ACL. Since 3.8.4 and 3.9.2, it also needs the ACL to
+//! notify watchers when it applies a transaction, so replaying such a transaction prevents startup.
 
 use super::{AclId, Tree, split};
 use crate::acl::Acl;
@@ -13,7 +13,7 @@ impl Tree {
         self.nodes().filter(|(_, node)| self.acl(node).is_none()).map(|(path, _)| path)
     }
 
-    /// The number of a missing access list that a transaction needs.
+    /// Returns the ID of a missing ACL that the transaction needs.
     pub fn missing_acl(&self, session: i64, txn: &Txn) -> Option<AclId> {
         let of_parent = |path: &str| self.missing_at(split(path)?.0);
         let of_deleted = |path: &str| of_parent(path).or_else(|| self.missing_at(path));
@@ -41,8 +41,7 @@ impl Tree {
         self.acl(node).is_none().then_some(node.acl)
     }
 
-    /// Gives nodes without an access list one that allows nothing to anybody but the superuser, who can set another one.
-    /// Returns their paths.
+    /// Gives each node without an ACL a superuser-only ACL, and returns the paths of these nodes.
     pub fn close_without_acl(&mut self) -> Vec<String> {
         let paths: Vec<String> = self.without_acl().map(str::to_owned).collect();
         for path in &paths {

@@ -1,10 +1,10 @@
-//! The tree of nodes, and what transactions do to it.
+//! The data tree, and how transactions change it.
 //!
-//! Nodes are in one table by path, in the order of bytes. There a parent comes before its children, and a subtree is
-//! one range (`/a/` to `/a0`), so that listings, sizes and snapshots are walks. The root's path is empty here, as in
-//! snapshots; callers may write `/`.
+//! Nodes are stored in one table, sorted bytewise by path. A parent precedes its children, and a subtree is one range
+//! (`/a/` to `/a0`), so listings, sizes and snapshots are range scans. The root's path is empty, as in snapshots;
+//! callers may also pass `/`.
 //!
-//! A clone shares all nodes that neither side has changed since.
+//! Clones share all unchanged nodes.
 
 mod acl_cache;
 mod apply;
@@ -30,21 +30,21 @@ use crate::acl::Acl;
 use crate::stat::Stat;
 use acl_cache::AclCache;
 
-/// Where the server keeps nodes of its own.
+/// The root of the server's reserved nodes.
 pub const ZOOKEEPER: &str = "/zookeeper";
-/// Where it keeps quotas.
+/// The root of the quota nodes.
 pub const QUOTA: &str = "/zookeeper/quota";
-/// Where it keeps the members of the ensemble.
+/// The node that stores the ensemble configuration.
 pub const CONFIG: &str = "/zookeeper/config";
 
-/// All nodes.
+/// The data tree.
 #[derive(Debug, Clone, Default)]
 pub struct Tree {
     nodes: SharedMap<Arc<str>, Node>,
     acls: AclCache,
-    /// The nodes that end with a session, by session.
+    /// Ephemeral nodes, by session.
     ephemerals: SharedSet<(i64, Arc<str>)>,
-    /// Containers and nodes with a TTL, which the server deletes some day.
+    /// Containers and TTL nodes.
     transient: SharedSet<Arc<str>>,
     /// The paths that have a quota.
     quotas: Set<Arc<str>>,
@@ -55,7 +55,7 @@ pub struct Tree {
 }
 
 impl Tree {
-    /// That of a server that starts without any file.
+    /// Returns the tree of a server that starts with an empty directory.
     pub fn new() -> Tree {
         let mut tree = Tree::default();
         for path in ["", ZOOKEEPER, QUOTA] {
@@ -63,7 +63,7 @@ impl Tree {
             tree.count_child(path, 1);
             tree.insert(path.into(), node);
         }
-        // The server sets this list without expecting a version.
+        // Upstream sets this ACL with version -1.
         let stat = Stat { aversion: -1, ..Stat::default() };
         let acl = tree.acls.id_of(Some(&[Acl::world(Acl::READ)]));
         tree.count_child(CONFIG, 1);
@@ -71,12 +71,12 @@ impl Tree {
         tree
     }
 
-    /// How many nodes there are, the root and the server's own ones included.
+    /// Returns the number of nodes, including the root and the reserved nodes.
     pub fn len(&self) -> usize {
         self.nodes.len()
     }
 
-    /// Whether there is not even a root.
+    /// Whether the tree lacks even a root.
     pub fn is_empty(&self) -> bool {
         self.nodes.is_empty()
     }
@@ -91,12 +91,12 @@ impl Tree {
         self.nodes.iter().map(|(path, node)| (&**path, node))
     }
 
-    /// The access list of a node; nothing if a damaged or fuzzy snapshot lacks it.
+    /// Returns a node's ACL, or `None` if a damaged or fuzzy snapshot lacks it.
     pub fn acl(&self, node: &Node) -> Option<&[Acl]> {
         self.acls.get(node.acl)
     }
 
-    /// Every access list that is in use, by its number.
+    /// Returns the ACLs in use, sorted by ID.
     pub fn acls(&self) -> impl Iterator<Item = (AclId, &[Acl])> {
         self.acls.iter()
     }
@@ -106,7 +106,7 @@ impl Tree {
         self.digest
     }
 
-    /// The paths that end with a session.
+    /// Returns the paths of a session's ephemeral nodes.
     pub fn ephemerals(&self, session: i64) -> impl Iterator<Item = &str> {
         let of_session = self.ephemerals.range((session, Arc::from(""))..);
         of_session.take_while(move |(owner, _)| *owner == session).map(|(_, path)| &**path)
@@ -125,12 +125,12 @@ impl Tree {
     }
 }
 
-/// The path as the table has it.
+/// Converts a path to its table key.
 fn key(path: &str) -> &str {
     if path == "/" { "" } else { path }
 }
 
-/// The path of a node's parent and the node's own name; nothing of the root, or of what is no path.
+/// Splits a path into parent and name. Returns `None` for the root or an invalid path.
 pub fn split(path: &str) -> Option<(&str, &str)> {
     let (parent, name) = path.rsplit_once('/')?;
     (!name.is_empty()).then_some((parent, name))

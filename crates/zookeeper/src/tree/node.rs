@@ -1,4 +1,4 @@
-//! One node.
+//! A node of the data tree.
 
 use bytes::Bytes;
 
@@ -8,15 +8,15 @@ use crate::stat::{ClientStat, Stat};
 /// A node, without its path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Node {
-    /// Its data; nothing and no bytes differ.
+    /// The data. `None` (null) differs from empty data.
     pub data: Option<Bytes>,
-    /// The number of its access list.
+    /// The ID of the node's ACL.
     pub acl: AclId,
-    /// What the server records of it.
+    /// The persistent metadata.
     pub stat: Stat,
-    /// How many children it has.
+    /// Number of direct children.
     pub children: i32,
-    /// Its part of the tree's digest.
+    /// The node's contribution to the tree digest.
     pub(super) digest: u32,
 }
 
@@ -26,12 +26,12 @@ impl Node {
         Node { data, acl, stat, children: 0, digest: 0 }
     }
 
-    /// Its stat as clients see it.
+    /// Returns the stat that clients see.
     pub fn client_stat(&self) -> ClientStat {
         self.stat.for_client(self.data_len(), self.children)
     }
 
-    /// Bytes of its data.
+    /// Returns the data size in bytes.
     pub fn data_len(&self) -> usize {
         self.data.as_ref().map_or(0, Bytes::len)
     }

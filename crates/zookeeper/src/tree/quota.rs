@@ -1,11 +1,13 @@
-//! Quotas: limits for a subtree, and the count of what it contains.
+//! Quota limits and usage counts for subtrees.
 //!
-//! `/zookeeper/quota/<path>/zookeeper_limits` is what an operator wrote, `…/zookeeper_stats` what the server counts:
-//! each change below the path rewrites its data, without a transaction and without a change of its stat. Both contain
-//! `count=4,bytes=5=;byteHardLimit=10;countHardLimit=10`; the second `=` hides hard limits from servers before 3.7.
+//! The operator writes `/zookeeper/quota/<path>/zookeeper_limits`, and the server maintains `…/zookeeper_stats`. Each
+//! change below the path rewrites the stats node's data, without a transaction or a stat change. Both nodes use the
+//! format `count=4,bytes=5=;byteHardLimit=10;countHardLimit=10`. The second `=` hides hard limits from servers before
+//! 3.7.
 //!
-//! Where a real 3.8 stops, because a quota node lies directly below `/zookeeper/quota` or contains no numbers, this one
-//! does what later releases do: it ignores the node, or counts from -1.
+//! ZooKeeper 3.8 exits if a quota node is directly below `/zookeeper/quota` or contains no numbers. Like later
+//! releases, this implementation ignores the node or counts from -1.
+//!
 //! Source: `DataTree.java`, `StatsTrack.java`.
 
 use bytes::Bytes;
@@ -16,7 +18,7 @@ use super::{QUOTA, Tree, split};
 const LIMITS: &str = "/zookeeper_limits";
 const STATS: &str = "/zookeeper_stats";
 
-/// What a node of a quota contains.
+/// The contents of a limits node or stats node.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Usage {
     values: Map<String, i64>,
@@ -26,12 +28,12 @@ const COUNT: &str = "count";
 const BYTES: &str = "bytes";
 
 impl Usage {
-    /// Nodes and bytes.
+    /// Creates a value with a node count and a byte count.
     pub fn new(count: i64, bytes: i64) -> Usage {
         Usage { values: Map::from([(COUNT.to_owned(), count), (BYTES.to_owned(), bytes)]) }
     }
 
-    /// What the data of a node contain; what is no number is left out.
+    /// Parses a node's data, ignoring values that are not numbers.
     pub fn parse(data: &[u8]) -> Usage {
         let text = String::from_utf8_lossy(data);
         let pairs = text.split([',', ';']).filter_map(|pair| {
@@ -46,27 +48,27 @@ impl Usage {
         self.values.get(name).copied().unwrap_or(-1)
     }
 
-    /// Nodes, or the limit that is only reported; -1 if there is none.
+    /// Returns the node count or its soft limit, or -1 if unset.
     pub fn count(&self) -> i64 {
         self.get(COUNT)
     }
 
-    /// Bytes, or the limit that is only reported; -1 if there is none.
+    /// Returns the byte count or its soft limit, or -1 if unset.
     pub fn bytes(&self) -> i64 {
         self.get(BYTES)
     }
 
-    /// The limit of nodes that is enforced; -1 if there is none.
+    /// Returns the hard node limit, or -1 if unset.
     pub fn count_hard_limit(&self) -> i64 {
         self.get("countHardLimit")
     }
 
-    /// The limit of bytes that is enforced; -1 if there is none.
+    /// Returns the hard byte limit, or -1 if unset.
     pub fn byte_hard_limit(&self) -> i64 {
         self.get("byteHardLimit")
     }
 
-    /// The data of a node.
+    /// Serializes the value as node data.
     pub fn to_data(&self) -> Bytes {
         let mut text = format!("{COUNT}={},{BYTES}={}", self.count(), self.bytes());
         let others =
@@ -88,13 +90,13 @@ impl Usage {
 pub struct Quota {
     /// The path.
     pub path: String,
-    /// What was set for it.
+    /// The configured limits.
     pub limits: Usage,
-    /// What the server has counted.
+    /// The current usage.
     pub usage: Usage,
 }
 
-/// The path to which a node of the kind belongs, if it is one.
+/// If `path` is a quota node of this kind, returns the path that it limits.
 fn limited<'a>(path: &'a str, kind: &str) -> Option<&'a str> {
     let limited = path.strip_prefix(QUOTA)?.strip_suffix(kind)?;
     (limited.starts_with('/')).then_some(limited)
@@ -129,7 +131,7 @@ impl Tree {
     pub(super) fn count_in_quota(&mut self, path: &str, nodes: i64, bytes: i64) {
         let Some(path) = self.quota_path(path) else { return };
         let stats = format!("{QUOTA}{path}{STATS}");
-        // The operator's tool creates the limits first; until it has created the other node, nothing is counted.
+        // zkCli creates the limits node first. Nothing is counted until the stats node exists.
         let _ = self.change(&stats, |node| {
             let mut usage = Usage::parse(node.data.as_deref().unwrap_or_default());
             usage.values.insert(COUNT.to_owned(), usage.count().wrapping_add(nodes));

@@ -1,4 +1,4 @@
-//! Transactions out of the bytes of a log.
+//! Decodes transactions from log records.
 
 use std::fmt;
 
@@ -16,7 +16,7 @@ const DIGEST_BYTES: usize = 12;
 /// Bytes of the record of an error: its code.
 const ERROR_BYTES: usize = 4;
 
-/// Why bytes are no transaction.
+/// A transaction decoding error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TxnError {
     /// Offset in the transaction, or in the operation of a `multi`.
@@ -30,9 +30,9 @@ pub struct TxnError {
 pub enum TxnErrorKind {
     /// A field cannot be read.
     Field(ErrorKind),
-    /// There is no such type.
+    /// The transaction type is unknown.
     Type(i32),
-    /// One operation of a `multi`.
+    /// An operation of a `multi` is invalid.
     Operation(usize, Box<TxnError>),
 }
 
@@ -64,9 +64,9 @@ impl From<Error> for TxnError {
 type Payload<'a> = Reader<&'a [u8]>;
 
 impl Logged {
-    /// The transaction in these bytes.
+    /// Decodes the payload of a log record.
     pub fn decode(payload: &[u8]) -> Result<Logged, TxnError> {
-        // Whatever is longer than the payload ends too early.
+        // No length limit is needed: a field longer than the payload fails at the end of input.
         let mut reader = Reader::new(payload, i32::MAX);
         let (session, cxid) = (reader.long()?, reader.int()?);
         let (zxid, time, kind) = (Zxid(reader.long()?), reader.long()?, reader.int()?);
@@ -79,7 +79,7 @@ impl Logged {
     }
 }
 
-/// A digest of a version that nobody compares is none.
+/// Returns `None` for a digest version that ZooKeeper does not compare.
 fn read_digest(reader: &mut Payload<'_>) -> Result<Option<i64>, TxnError> {
     let (version, digest) = (reader.int()?, reader.long()?);
     Ok((version == DIGEST_VERSION).then_some(digest))
@@ -130,22 +130,22 @@ impl Create {
             number::CREATE2 => CreateKind::WithStat { is_ephemeral: reader.bool()? },
             _ => CreateKind::Node { is_ephemeral: reader.bool()? },
         };
-        // Servers before 3.4 wrote no version of the parent.
+        // Servers before 3.4 did not write the parent's `cversion`.
         let is_old = reader.source().is_empty() && matches!(kind, CreateKind::Node { .. });
         let parent_cversion = if is_old { -1 } else { reader.int()? };
         Ok(Create { path, data, acl, kind, parent_cversion })
     }
 }
 
-/// The paths of a session that ends. Where they are not written, a digest may follow at once, and looks like the
-/// beginning of a vector with two elements; two elements take more bytes than a digest.
+/// Reads the paths of a `closeSession`. If they were not written, a digest may follow directly and looks like the start
+/// of a two-element vector. The size tells them apart: two elements are longer than a digest.
 fn closed_paths(reader: &mut Payload<'_>) -> Result<Option<Vec<String>>, TxnError> {
     let rest = *reader.source();
     let is_digest = rest.len() == DIGEST_BYTES && rest.starts_with(&DIGEST_VERSION.to_be_bytes());
     if rest.is_empty() || is_digest { Ok(None) } else { Ok(reader.vector(Reader::string)?) }
 }
 
-/// The operations of a `multi`: each with its type, and its record in a buffer.
+/// Reads the operations of a `multi`. Each has a type and a buffer with its record.
 fn operations(reader: &mut Payload<'_>) -> Result<Vec<Txn>, TxnError> {
     let operations = reader.vector(|reader| Ok((reader.int()?, reader.buffer()?)))?;
     let operations = operations.unwrap_or_default().into_iter().enumerate();
@@ -154,7 +154,7 @@ fn operations(reader: &mut Payload<'_>) -> Result<Vec<Txn>, TxnError> {
         .collect()
 }
 
-/// A server that finds another type in a `multi` does not start.
+/// ZooKeeper fails to start if a `multi` contains any other type.
 fn operation(kind: i32, record: Option<Bytes>) -> Result<Txn, TxnError> {
     let record = record.unwrap_or_default();
     match kind {

@@ -1,11 +1,11 @@
-//! Transactions as a server writes them.
+//! Encodes transactions in ZooKeeper's format.
 
 use super::{Create, CreateKind, DIGEST_VERSION, Logged, Txn};
 use crate::acl::Acl;
 use crate::jute::Writer;
 
 impl Logged {
-    /// The bytes that a log contains.
+    /// Returns the payload of the transaction's log record.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Writer::default();
         let header = &self.header;

@@ -1,17 +1,17 @@
-//! Transactions: what a leader has decided, and every server applies in the same order.
+//! Transactions: the changes that a leader orders and every server applies.
 //!
 //! ```text
 //! off 0   long   session                32 bytes   header
-//! off 8   int    cxid, the client's number of the request
+//! off 8   int    cxid, the client's request ID
 //! off 12  long   zxid
-//! off 20  long   time, in milliseconds since 1970
+//! off 20  long   time, in milliseconds since the Unix epoch
 //! off 28  int    type
 //! off 32  …      the record of that type
-//!         int    2, long digest of the whole tree after this transaction; since 3.6, if it is enabled
+//!         int    2, long digest of the whole tree after this transaction; since 3.6, if enabled
 //! ```
 //!
-//! A transaction contains results, not conditions: the number of a sequential node, the new version, the paths that
-//! end with a session. A request that failed is an [`Txn::Error`], which only uses up its zxid.
+//! A transaction records results, not conditions: the sequence number, the new version, or the paths deleted with a
+//! session. A failed request becomes a [`Txn::Error`], which only consumes a zxid.
 
 mod decode;
 mod encode;
@@ -27,87 +27,87 @@ use crate::acl::Acl;
 /// One transaction as the log contains it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Logged {
-    /// Who asked, and when.
+    /// The session, zxid and time.
     pub header: Header,
-    /// What changes.
+    /// The change that a transaction makes.
     pub txn: Txn,
     /// The digest of the tree afterwards.
     pub digest: Option<i64>,
 }
 
-/// Who asked for a transaction, and when.
+/// The header common to all transactions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Header {
-    /// The session; 0 for what a server does of its own.
+    /// The session ID, or 0 for the server's own transactions.
     pub session: i64,
-    /// The client's number of the request.
+    /// The client's request ID.
     pub cxid: i32,
-    /// The transaction's number.
+    /// The transaction ID.
     pub zxid: Zxid,
     /// When the leader prepared it, in milliseconds since 1970.
     pub time: i64,
 }
 
-/// What changes.
+/// The change that a transaction makes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Txn {
     /// A session begins.
     CreateSession {
-        /// Its timeout in milliseconds.
+        /// The session timeout in milliseconds.
         timeout_ms: i32,
     },
     /// A session ends.
     CloseSession {
-        /// The nodes that end with it; nothing in logs of 3.5, or if `zookeeper.closeSessionTxn.enabled` is false.
+        /// The ephemeral nodes to delete. `None` in 3.5 logs, or if `zookeeper.closeSessionTxn.enabled` is false.
         paths: Option<Vec<String>>,
     },
     /// A request failed.
     Error {
-        /// The number of its [`Code`](crate::Code).
+        /// The [`Code`](crate::Code) number.
         code: i32,
     },
     /// A node is created.
     Create(Create),
     /// A node is deleted.
     Delete {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// Whether the server did it, because the last child of a container is gone or a TTL has passed.
+        /// Whether the server deleted the node as an empty container or an expired TTL node.
         is_by_server: bool,
     },
-    /// A node gets other data.
+    /// A node's data is set.
     SetData {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// The data.
+        /// The new data; `None` is null.
         data: Option<Bytes>,
         /// The new version.
         version: i32,
-        /// Whether the data are the members of the ensemble.
+        /// Whether the data is an ensemble configuration.
         is_reconfig: bool,
     },
-    /// A node gets another access list.
+    /// A node's ACL is set.
     SetAcl {
-        /// Its path.
+        /// The node's path.
         path: String,
-        /// The list.
+        /// The new ACL.
         acl: Option<Vec<Acl>>,
-        /// The new version of the list.
+        /// The new ACL version.
         version: i32,
     },
     /// A version that was checked within a [`Txn::Multi`].
     Check {
         /// The node's path.
         path: String,
-        /// The version that it had.
+        /// The node's version.
         version: i32,
     },
-    /// Several at once. If one is an [`Txn::Error`], nothing is applied.
+    /// Several atomic operations. If any is a [`Txn::Error`], none is applied.
     Multi(Vec<Txn>),
-    /// An operation before the one that failed in a `multi`, in the log of a server that had marked it as an error
-    /// before it wrote it: the type is that of an error, the record is still that of the operation.
+    /// An operation that precedes the failed operation in a `multi`, from a server that marked it as an error before
+    /// logging it. It has the error type, but still has the operation's own record.
     Undone {
-        /// The record.
+        /// The operation's encoded record.
         record: Bytes,
     },
 }
@@ -115,15 +115,15 @@ pub enum Txn {
 /// A node that is created.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Create {
-    /// Its path, with its number if it is sequential.
+    /// The path, including the suffix of a sequential node.
     pub path: String,
-    /// Its data.
+    /// The node's data; `None` is null.
     pub data: Option<Bytes>,
-    /// Its access list.
+    /// The node's ACL.
     pub acl: Option<Vec<Acl>>,
-    /// How long it lives, and which request created it.
+    /// The node's lifetime and the request type that created it.
     pub kind: CreateKind,
-    /// The version of the parent's children afterwards; -1 in logs of 3.3.
+    /// The parent's new `cversion`, or -1 in 3.3 logs.
     pub parent_cversion: i32,
 }
 
@@ -132,24 +132,24 @@ pub struct Create {
 pub enum CreateKind {
     /// `create`.
     Node {
-        /// Whether it ends with the session.
+        /// Whether the node is ephemeral.
         is_ephemeral: bool,
     },
-    /// `create2`, which answers with the node's stat.
+    /// `create2`, whose response includes the node's stat.
     WithStat {
-        /// Whether it ends with the session.
+        /// Whether the node is ephemeral.
         is_ephemeral: bool,
     },
     /// A container.
     Container,
     /// A node with a time to live.
     Ttl {
-        /// In milliseconds.
+        /// The TTL in milliseconds.
         ms: i64,
     },
 }
 
-/// The numbers of the types.
+/// The numeric transaction types.
 mod number {
     pub(super) const CREATE: i32 = 1;
     pub(super) const DELETE: i32 = 2;
@@ -171,7 +171,7 @@ mod number {
 pub const DIGEST_VERSION: i32 = 2;
 
 impl Txn {
-    /// The number of its type.
+    /// Returns the numeric transaction type.
     pub fn kind(&self) -> i32 {
         match self {
             Txn::CreateSession { .. } => number::CREATE_SESSION,
@@ -193,7 +193,7 @@ impl Txn {
         }
     }
 
-    /// The node that it is about, if there is one.
+    /// Returns the path of the target node, if any.
     pub fn path(&self) -> Option<&str> {
         match self {
             Txn::Create(Create { path, .. })

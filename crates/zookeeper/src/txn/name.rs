@@ -1,9 +1,9 @@
-//! The names of the types, as the server prints them (`Request.op2String`).
+//! Transaction type names, as ZooKeeper prints them (`Request.op2String`).
 
 use super::{Txn, number};
 
 impl Txn {
-    /// The name of its type.
+    /// Returns the name of the transaction type.
     pub fn name(&self) -> &'static str {
         match self.kind() {
             number::CREATE => "create",

@@ -1,13 +1,14 @@
-//! Writing the log on a [`Disk`].
+//! Writes the transaction log to a [`Disk`].
 //!
 //! ```text
-//! append  the first one creates log.<its zxid> with a header; each reserves room and goes into a buffer of 8 KiB
-//! commit  buffer → file, then a sync of every file that was written since the last commit
-//! roll    buffer → file; the next append begins a new file
+//! append  preallocates space and adds to an 8 KiB buffer; the first append creates log.<zxid> with a header
+//! commit  flushes the buffer, then syncs every file written since the last commit
+//! roll    flushes the buffer; the next append starts a new file
 //! ```
 //!
-//! A file is never continued by a later life of the server. Two syncs of the original are one here: ext4 and XFS make
-//! the name of a new file durable with its first sync, and [`Disk`] wants that asked for.
+//! A restarted server never appends to an existing file. Upstream relies on ext4 and XFS making a new file's name
+//! durable with its first sync. [`Disk`] does not, so this writer also syncs the directory.
+//!
 //! Source: release-3.8, `FileTxnLog.java`, `FilePadding.java`.
 
 use disk::{Disk, DiskError, FileId, Ticket};
@@ -20,26 +21,26 @@ use crate::jute::Writer;
 use crate::on_disk;
 use crate::txn::Logged;
 
-/// `preAllocSize` of a server that was told nothing else.
+/// The default `preAllocSize`.
 pub const PREALLOCATION_BYTES: u64 = 64 << 20;
-/// What a `BufferedOutputStream` collects.
+/// The buffer size of Java's `BufferedOutputStream`.
 const BUFFER_BYTES: usize = 8 << 10;
-/// Room is reserved when less than this is left.
+/// More space is preallocated when less than this remains.
 const MARGIN_BYTES: u64 = 4096;
 
-/// The log of one life of a server.
+/// The log writer of one server process.
 #[derive(Debug, Clone)]
 pub struct TxnLog {
     directory: String,
     preallocation_bytes: u64,
-    /// The highest transaction of this life.
+    /// The highest zxid that this writer has appended.
     last: Zxid,
     current: Option<Current>,
     /// Files that were written since the last commit.
     unsynced: Vec<FileId>,
-    /// Whether one of them is new.
+    /// Whether any unsynced file is newly created.
     has_new_name: bool,
-    /// Bytes of the files that this life has rolled, reserved room included.
+    /// Total size of the files that this writer has rolled, including preallocated space.
     rolled_bytes: u64,
 }
 
@@ -48,9 +49,9 @@ pub struct TxnLog {
 struct Current {
     name: String,
     file: FileId,
-    /// Bytes that were given to the disk.
+    /// Bytes flushed to the disk.
     position: u64,
-    /// The length to which room was reserved.
+    /// The preallocated file length.
     reserved: u64,
     buffer: Vec<u8>,
 }
@@ -60,24 +61,24 @@ struct Current {
 pub struct Appended {
     /// The file's name.
     pub file: String,
-    /// Where in it the entry begins.
+    /// Offset of the record in the file.
     pub offset: u64,
-    /// Bytes of the entry.
+    /// Size of the record in bytes.
     pub length: u64,
-    /// Whether a transaction with a higher number, or this one, was logged before: a server only warns.
+    /// Whether this or a higher zxid was already logged. ZooKeeper only warns about it.
     pub is_out_of_order: bool,
 }
 
-/// Why a log cannot be cut.
+/// Why a log cannot be truncated.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TruncateError {
-    /// There is none.
+    /// There are no log files.
     #[error(
         "No log files found to truncate! This could happen if you still have snapshots from an old setup or log \
          files were deleted accidentally or dataLogDir was changed in zoo.cfg."
     )]
     NoLog,
-    /// It cannot be read.
+    /// The log cannot be read.
     #[error("{}", .0.kind)]
     Unreadable(End),
     /// The disk failed.
@@ -86,8 +87,8 @@ pub enum TruncateError {
 }
 
 impl TxnLog {
-    /// A log in a directory that is there. Nothing is written before the first transaction; without preallocation
-    /// (0) files grow with each.
+    /// Creates a writer for an existing directory. Nothing is written until the first append. A `preallocation_bytes`
+    /// of 0 disables preallocation.
     pub fn new(directory: String, preallocation_bytes: u64) -> TxnLog {
         TxnLog {
             directory,
@@ -105,13 +106,13 @@ impl TxnLog {
         self.current.as_ref().map(|current| current.name.as_str())
     }
 
-    /// Bytes that this life has written since the last [`TxnLog::forget_bytes`], reserved room included.
+    /// Returns the bytes written since the last [`TxnLog::forget_bytes`], including preallocated space.
     pub fn bytes(&self) -> u64 {
         let length = |current: &Current| current.reserved.max(current.position);
         self.rolled_bytes + self.current.as_ref().map_or(0, length)
     }
 
-    /// Counts bytes from 0 again.
+    /// Resets the byte count.
     pub fn forget_bytes(&mut self) {
         self.rolled_bytes = 0;
     }
@@ -138,7 +139,7 @@ impl TxnLog {
         Ok(Appended { file: current.name.clone(), offset, length, is_out_of_order })
     }
 
-    /// Asks for everything that was appended to become durable.
+    /// Flushes and starts syncing everything that was appended.
     pub fn commit(&mut self, disk: &mut Disk) -> Result<Vec<Ticket>, DiskError> {
         self.flush(disk)?;
         let mut tickets = Vec::new();
@@ -148,22 +149,23 @@ impl TxnLog {
         if std::mem::take(&mut self.has_new_name) {
             tickets.push(disk.sync_dir(&self.directory)?);
         }
-        // The file that goes on is written by the next transactions too.
+        // The next transactions also go to the current file.
         self.unsynced.extend(self.current.as_ref().map(|current| current.file));
         Ok(tickets)
     }
 
-    /// Gives what was appended to the disk; the end of the process does not do that.
+    /// Writes the buffer to the disk. Process exit does not do this.
     pub fn flush(&mut self, disk: &mut Disk) -> Result<(), DiskError> {
         self.current.as_mut().map_or(Ok(()), |current| current.flush(disk))
     }
 
-    /// Bytes that were written to the newest file, and its length. Both are 0 before the first transaction of a file.
+    /// Returns the bytes written to the current file, and the file's length. Both are 0 before the file's first
+    /// transaction.
     pub fn extent(&self) -> (u64, u64) {
         self.current.as_ref().map_or((0, 0), |current| (current.position, current.reserved))
     }
 
-    /// Lets the next transaction begin a new file.
+    /// Makes the next transaction start a new file.
     pub fn roll(&mut self, disk: &mut Disk) -> Result<(), DiskError> {
         self.flush(disk)?;
         self.rolled_bytes = self.bytes();
@@ -171,7 +173,7 @@ impl TxnLog {
         Ok(())
     }
 
-    /// Forgets every transaction after `zxid`: cuts the file that contains it and removes all later ones.
+    /// Discards every transaction after `zxid`: truncates the file that contains it and removes all later files.
     pub fn truncate(&mut self, disk: &mut Disk, zxid: Zxid) -> Result<(), TruncateError> {
         self.flush(disk)?;
         (self.current, self.last) = (None, self.last.min(zxid));
@@ -205,7 +207,7 @@ impl TxnLog {
 }
 
 impl Current {
-    /// Makes the file longer before it is full. What is still in the buffer does not count.
+    /// Extends the file before it is full. Buffered bytes are not counted.
     fn reserve(&mut self, disk: &mut Disk, preallocation_bytes: u64) -> Result<(), DiskError> {
         if preallocation_bytes == 0 || self.position + MARGIN_BYTES < self.reserved {
             return Ok(());
@@ -235,15 +237,15 @@ impl Current {
     }
 }
 
-/// The last transaction of the log in a directory: that in the newest file's name if the file contains none, and
-/// nothing without files.
+/// Returns the last logged zxid. Falls back to the zxid in the newest file's name if that file has no records, and to
+/// `None` if there are no files.
 pub fn last_logged(disk: &Disk, directory: &str) -> Result<Option<Zxid>, TruncateError> {
     let mut logs = Files::of(&on_disk::files(disk, directory)?).logs;
     let Some(newest) = logs.pop() else { return Ok(None) };
     last_of(&newest).map(Some).map_err(TruncateError::Unreadable)
 }
 
-/// Whether the log in a directory has a transaction. Only the file that would contain it is read.
+/// Whether the log in a directory contains `zxid`. Reads only the file that would contain it.
 pub fn contains(disk: &Disk, directory: &str, zxid: Zxid) -> Result<bool, DiskError> {
     let firsts = disk.list(directory)?.into_iter().filter_map(|one| FileKind::Log.zxid(&one.name));
     let first = firsts.filter(|first| *first <= zxid).max();

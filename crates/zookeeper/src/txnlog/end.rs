@@ -1,4 +1,4 @@
-//! Why a log cannot be read further.
+//! The reasons why reading a log file stops.
 
 use std::fmt;
 
@@ -8,51 +8,51 @@ use phrase::{Phrase, Say, say};
 use super::MAGIC;
 use crate::txn::{TxnError, TxnErrorKind};
 
-/// Where a file of the log ends for a server, and why.
+/// Where and why ZooKeeper stops reading a log file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct End {
-    /// Where the entry begins that cannot be read, or would begin.
+    /// Offset of the first unreadable or missing record.
     pub offset: u64,
-    /// Why.
+    /// The reason.
     pub kind: EndKind,
 }
 
-/// Why a file of the log ends.
+/// Why reading a log file stops.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EndKind {
-    /// There is nothing more.
+    /// The end of the file.
     File,
-    /// A length of 0: the preallocated rest begins, or something has overwritten an entry.
+    /// A record length of 0: either the preallocated space starts here, or a record was overwritten.
     Zeros,
-    /// The file is too short for the entry that begins here, which has this many bytes if its length is there.
+    /// The file ends inside this record.
     Cut {
-        /// Bytes of the whole entry.
+        /// Size of the whole record in bytes.
         length: Option<u64>,
     },
-    /// The last byte of the entry is not 0x42.
+    /// The record's last byte is not 0x42.
     Partial {
-        /// Bytes of the whole entry.
+        /// Size of the whole record in bytes.
         length: u64,
     },
     /// The checksum does not match.
     Checksum {
-        /// Bytes of the whole entry.
+        /// Size of the whole record in bytes.
         length: u64,
-        /// The checksum that was written.
+        /// The stored checksum.
         written: i64,
-        /// That of the bytes.
+        /// The checksum computed from the data.
         computed: u32,
     },
-    /// The length cannot be.
+    /// The record length is negative or above the limit.
     Length(i32),
-    /// The checksum matches, but the bytes are no transaction.
+    /// The checksum matches, but the payload is not a valid transaction.
     Undecodable {
-        /// Bytes of the whole entry.
+        /// Size of the whole record in bytes.
         length: u64,
-        /// Why.
+        /// The reason.
         error: TxnError,
     },
-    /// The file does not begin with its magic number, but with this.
+    /// The file starts with this value instead of the magic number.
     Magic(i32),
     /// The file is shorter than its header.
     Header,
@@ -61,11 +61,11 @@ pub enum EndKind {
 }
 
 impl EndKind {
-    /// Whether a server refuses to start, rather than going on with the next file without a word.
+    /// Whether ZooKeeper refuses to start, instead of silently continuing with the next file.
     pub fn is_fatal(&self) -> bool {
         match self {
             EndKind::File | EndKind::Zeros | EndKind::Cut { .. } | EndKind::Partial { .. } => false,
-            // The reader of transactions reports their end as that of the file.
+            // ZooKeeper treats a truncated transaction as the end of the file.
             EndKind::Undecodable { error, .. } => !error.is_end(),
             EndKind::Checksum { .. }
             | EndKind::Length(_)
@@ -75,7 +75,7 @@ impl EndKind {
         }
     }
 
-    /// Bytes of the entry that cannot be read, as far as they are known.
+    /// Returns the size of the unreadable record, if known.
     pub fn length(&self) -> Option<u64> {
         match self {
             EndKind::Cut { length } => *length,
@@ -91,7 +91,7 @@ impl EndKind {
         }
     }
 
-    /// What the server prints, for a file at a path; nothing where it says nothing.
+    /// Returns ZooKeeper's message for the file at `path`, or `None` if it logs nothing.
     pub fn message(&self, path: &str) -> Option<String> {
         let message = match self {
             EndKind::File | EndKind::Zeros | EndKind::Cut { .. } => return None,

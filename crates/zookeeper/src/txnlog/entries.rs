@@ -1,4 +1,4 @@
-//! The entries of one file.
+//! Reads the records of one log file.
 
 use bytes::Bytes;
 use files::{DataFile, ReadError};
@@ -7,18 +7,18 @@ use super::{COMPLETE, End, EndKind, FRAME_BYTES, HEADER_BYTES, MAGIC};
 use crate::jute;
 use crate::txn::Logged;
 
-/// One entry.
+/// An intact log record.
 #[derive(Debug, Clone)]
 pub struct Entry {
-    /// Where it begins.
+    /// Offset in the file.
     pub offset: u64,
-    /// Its bytes with checksum, length and end mark.
+    /// Size in bytes, including the checksum, length and end marker.
     pub length: u64,
     /// The transaction.
     pub logged: Logged,
 }
 
-/// Reads a file from its beginning, as a server does: until the first entry that is not complete and right.
+/// Reads a log file as ZooKeeper does, stopping at the first incomplete or invalid record.
 #[derive(Debug, Clone)]
 pub struct Entries<'a> {
     file: &'a DataFile,
@@ -27,28 +27,28 @@ pub struct Entries<'a> {
 }
 
 impl<'a> Entries<'a> {
-    /// Reads a file, its header first, with the limit of a server that has no other `jute.maxbuffer`.
+    /// Starts at the file header, with the default `jute.maxbuffer`.
     pub fn new(file: &'a DataFile) -> Entries<'a> {
         Entries { file, offset: 0, length_max: jute::LENGTH_MAX }
     }
 
-    /// The entries from `offset` on, where one begins.
+    /// Starts at `offset`, which must be a record boundary.
     pub fn from(file: &'a DataFile, offset: u64) -> Entries<'a> {
         Entries { offset, ..Entries::new(file) }
     }
 
-    /// The same for a server with another `jute.maxbuffer`.
+    /// Overrides the length limit, as `jute.maxbuffer` does.
     #[must_use]
     pub fn with_length_max(self, length_max: i32) -> Entries<'a> {
         Entries { length_max, ..self }
     }
 
-    /// Where the next entry begins.
+    /// Returns the offset of the next record.
     pub fn offset(&self) -> u64 {
         self.offset
     }
 
-    /// The next entry, or why there is none. The place stays where it is then.
+    /// Reads the next record. On error, the offset does not advance.
     pub fn read(&mut self) -> Result<Entry, End> {
         if self.offset == 0 {
             self.header()?;

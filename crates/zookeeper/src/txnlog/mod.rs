@@ -1,21 +1,22 @@
-//! The transaction log, in ZooKeeper's exact bytes.
+//! The transaction log, byte for byte in ZooKeeper's format.
 //!
-//! A log is a row of files `log.<zxid of the first transaction>`:
+//! The log is a sequence of files named `log.<zxid of the first transaction>`:
 //!
 //! ```text
 //! off 0   int    0x5a4b4c47, "ZKLG"
-//! off 4   int    2, the version
-//! off 8   long   0, the database's number; neither of the two is checked
-//! off 16  …      entries, then zeros to the preallocated length
+//! off 4   int    2, the version; not checked
+//! off 8   long   0, the database ID; not checked
+//! off 16  …      records, then zeros up to the preallocated length
 //!
-//! entry:  long   Adler-32 of the transaction
-//!         int    bytes of the transaction
+//! record: long   Adler-32 of the transaction
+//!         int    length of the transaction
 //!         …      the transaction, see [`txn`](crate::txn)
 //!         byte   0x42, 'B'
 //! ```
 //!
-//! Files that end early are how a server notices a crash, and it cannot tell that from damage. [`Entries`] reads one
-//! file and says where and why it ends ([`End`]); [`Replay`] goes from file to file as a server does; [`TxnLog`] writes.
+//! A crash leaves a file that ends early, and ZooKeeper cannot distinguish that from damage. [`Entries`] reads one file
+//! and reports where and why it ends ([`End`]). [`Replay`] reads across files as ZooKeeper does. [`TxnLog`] writes the
+//! log.
 
 mod append;
 mod end;
@@ -34,44 +35,44 @@ use crate::file_name::FileKind;
 
 /// The first four bytes of a file.
 pub const MAGIC: i32 = 0x5a4b_4c47;
-/// Bytes before the first entry.
+/// Size of the file header.
 pub const HEADER_BYTES: u64 = 16;
-/// Bytes of an entry besides its transaction.
+/// Size of a record's checksum, length and end marker.
 pub const FRAME_BYTES: u64 = 8 + 4 + 1;
-/// What an entry that was written completely ends with.
+/// The end marker of a complete record.
 pub(crate) const COMPLETE: u8 = b'B';
 
-/// What a file begins with.
+/// Returns the file header.
 pub fn header() -> Vec<u8> {
     let mut writer = crate::jute::Writer::default();
     writer.int(MAGIC).int(2).long(0);
     writer.into_bytes()
 }
 
-/// The entry of a transaction.
+/// Wraps an encoded transaction in a log record.
 pub fn frame(txn: &[u8]) -> Vec<u8> {
     let mut writer = crate::jute::Writer::default();
     writer.long(simd_adler32::adler32(&txn).into()).buffer(Some(txn)).byte(COMPLETE);
     writer.into_bytes()
 }
 
-/// One file of the log.
+/// A log file.
 #[derive(Debug, Clone)]
 pub struct LogFile {
-    /// The zxid in its name.
+    /// The zxid in the file name.
     pub zxid: Zxid,
-    /// Its bytes.
+    /// The file's contents.
     pub file: DataFile,
 }
 
 impl LogFile {
-    /// The file, if its name is that of a log.
+    /// Returns `None` unless the file has a log name.
     pub fn of(file: &DataFile) -> Option<LogFile> {
         let name = file.path.rsplit('/').next()?;
         Some(LogFile { zxid: FileKind::Log.zxid(name)?, file: file.clone() })
     }
 
-    /// Its entries.
+    /// Returns a reader for the file's records.
     pub fn entries(&self) -> Entries<'_> {
         Entries::new(&self.file)
     }

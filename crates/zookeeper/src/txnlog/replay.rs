@@ -1,30 +1,29 @@
-//! From file to file, as a server reads its log when it starts.
+//! Reads the log across files, as ZooKeeper does at startup.
 
 use super::{End, Entries, Entry, LogFile};
 use crate::Zxid;
 use crate::jute::LENGTH_MAX;
 
-/// Reads the transactions from a zxid on, in the order of the files' names. Where a file ends early, a server goes on
-/// with the next one, whatever is missing between them.
+/// Reads transactions from a given zxid onward, in file order. If a file ends early, reading continues with the next
+/// file, even if that leaves a gap.
 #[derive(Debug, Clone)]
 pub struct Replay<'a> {
     files: &'a [LogFile],
     entries: Option<Entries<'a>>,
-    /// Older transactions are skipped until the first one that is not.
+    /// Transactions are skipped until the first one at or after this zxid.
     from: Option<Zxid>,
     length_max: i32,
 }
 
 impl<'a> Replay<'a> {
-    /// The transactions of `files`, which are in order, from `from` on: those of all files whose names are as high,
-    /// and of the one before them.
+    /// Starts at zxid `from`. `files` must be sorted. Reads the files named `from` or higher, and the file before them.
     pub fn new(files: &'a [LogFile], from: Zxid) -> Replay<'a> {
         let newer = files.partition_point(|file| file.zxid < from);
         let files = &files[newer.saturating_sub(1)..];
         Replay { files, entries: None, from: Some(from), length_max: LENGTH_MAX }
     }
 
-    /// The same for a server with another `jute.maxbuffer`.
+    /// Overrides the length limit, as `jute.maxbuffer` does.
     #[must_use]
     pub fn with_length_max(self, length_max: i32) -> Replay<'a> {
         Replay { length_max, ..self }
@@ -35,8 +34,8 @@ impl<'a> Replay<'a> {
         self.files.first()
     }
 
-    /// The next transaction; nothing at the end of the log. The error is one for which a server does not start: it
-    /// lies in [`Replay::file`].
+    /// Returns the next transaction, or `None` at the end of the log. An error means that ZooKeeper would not start;
+    /// the damage is in [`Replay::file`].
     pub fn read(&mut self) -> Result<Option<Entry>, End> {
         while let Some(file) = self.files.first() {
             let length_max = self.length_max;

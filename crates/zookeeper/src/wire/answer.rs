@@ -1,4 +1,4 @@
-//! Messages of the server as the payloads of frames.
+//! Encodes server messages as frame payloads.
 
 use super::{Call, Kind, OpCode};
 use crate::jute::Writer;
@@ -12,7 +12,7 @@ const PING_XID: i32 = -2;
 /// The state in every event that a server sends.
 const SYNC_CONNECTED: i32 = 3;
 
-/// The payload for a message, given the call that it answers. The end of a connection has none.
+/// Encodes a message. `call` is the request that it responds to. Closing a connection has no payload.
 pub fn encode(message: &Message, call: Option<&Call>) -> Option<Vec<u8>> {
     let mut out = Writer::default();
     match message {
@@ -32,7 +32,7 @@ pub fn encode(message: &Message, call: Option<&Call>) -> Option<Vec<u8>> {
     };
     match (call.map(|call| call.kind), message) {
         (Some(Kind::Connect { has_flag: true }), _) => out.bool(false),
-        // Its record is an `ErrorResponse` without an error.
+        // The response body is an `ErrorResponse` with code 0.
         (Some(Kind::Request(OpCode::AddWatch)), Message::Answer { result: Ok(_), .. }) => {
             out.int(0)
         }
@@ -98,7 +98,7 @@ fn found<'a>(out: &'a mut Writer, result: &ReadResult) -> &'a mut Writer {
     }
 }
 
-/// The header of one result among several.
+/// Writes the header of one result in a `multi`.
 fn done(out: &mut Writer, opcode: OpCode) -> &mut Writer {
     out.int(opcode as i32).bool(false).int(0)
 }

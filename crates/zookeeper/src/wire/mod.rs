@@ -1,14 +1,16 @@
-//! The client protocol as bytes: what a frame of a client says, and the frame for a message of the server.
+//! The wire format of the client protocol: decodes client frames and encodes server messages.
 //!
 //! ```text
-//! frame       length int · payload                     the length is the transport's business
-//! first       protocol int · last zxid long · timeout int · session long · password buffer · [read-only bool]
-//! its answer  protocol int · timeout int · session long · password buffer · [read-only bool]
+//! frame       length int · payload                     the transport handles the length
+//! connect     protocol int · last zxid long · timeout int · session long · password buffer · [read-only bool]
+//! connected   protocol int · timeout int · session long · password buffer · [read-only bool]
 //! request     xid int · type int · record
-//! answer      xid int · zxid long · error int · record, unless there is an error
+//! response    xid int · zxid long · error int · record, unless there is an error
 //! ```
 //!
-//! Any bytes are a [`Call`]: what cannot be read is refused as a real server refuses it. SASL is an unknown type.
+//! Any bytes decode to a [`Call`], and invalid input is rejected as ZooKeeper rejects it. SASL is treated as an unknown
+//! request type.
+//!
 //! Source: release-3.8, `zookeeper.jute`, `ZooDefs.java`, `ZooKeeperServer.processPacket`.
 
 mod answer;
@@ -25,12 +27,12 @@ use crate::code::Code;
 use crate::jute::{Error, LENGTH_MAX, Reader};
 use crate::server::{Connect, Said};
 
-/// What access lists of the scheme `ip` see of every client: a run must not depend on where it was recorded.
+/// The address of every client for `ip` ACLs, so that a run does not depend on where it was recorded.
 const ADDRESS: &str = "127.0.0.1";
 
 type Source<'a> = Reader<&'a [u8]>;
 
-/// One frame of a client, without its length.
+/// A client frame, without its length prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Call {
     payload: Bytes,
@@ -40,7 +42,7 @@ pub struct Call {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
-    /// Clients before 3.4 send no flag for read-only servers, and get none back.
+    /// Clients before 3.4 send no read-only flag, and the response omits it too.
     Connect {
         has_flag: bool,
     },
@@ -68,12 +70,12 @@ impl Call {
         Call { payload, kind, said }
     }
 
-    /// The bytes, as they were sent.
+    /// Returns the raw payload.
     pub fn payload(&self) -> &Bytes {
         &self.payload
     }
 
-    /// What the server makes of them.
+    /// Returns the decoded message.
     pub fn said(&self) -> &Said {
         &self.said
     }
@@ -87,7 +89,7 @@ impl Call {
         }
     }
 
-    /// The client's number of a request.
+    /// Returns the client's request ID.
     pub fn xid(&self) -> Option<i32> {
         match self.said {
             Said::Request { xid, .. } | Said::Invalid { xid, .. } => Some(xid),
@@ -96,7 +98,7 @@ impl Call {
         }
     }
 
-    /// The path of a request that is about one node.
+    /// Returns the path of a single-node request.
     pub fn path(&self) -> Option<String> {
         let Kind::Request(opcode) = self.kind else { return None };
         let record = self.payload.get(2 * size_of::<i32>()..).filter(|_| opcode.has_path())?;
@@ -111,7 +113,7 @@ fn connect(source: &mut Source<'_>) -> Result<Connect, Error> {
         last_zxid_seen: Zxid(source.long()?),
         timeout_ms: source.int()?,
         session: source.long()?,
-        // One of another length is as wrong as one of zeros.
+        // A password of the wrong length becomes zeros, which is equally invalid.
         password: source.buffer()?.unwrap_or_default()[..].try_into().unwrap_or_default(),
     })
 }
@@ -125,7 +127,7 @@ fn said(xid: i32, opcode: OpCode, source: &mut Source<'_>) -> Said {
     }
 }
 
-/// A server has one code for every record that it cannot read.
+/// ZooKeeper returns the same code for every undecodable record.
 impl From<Error> for Code {
     fn from(_: Error) -> Code {
         Code::MarshallingError

@@ -1,8 +1,8 @@
-//! The types of requests, with the numbers and names of `ZooDefs.OpCode`.
+//! Request types, with the numbers and names from `ZooDefs.OpCode`.
 
-/// It takes a transaction number, even if it fails.
+/// The request consumes a zxid, even if it fails.
 const WRITE: u8 = 1;
-/// Its record begins with a path.
+/// The request's record starts with a path.
 const PATH: u8 = 2;
 
 macro_rules! opcodes {

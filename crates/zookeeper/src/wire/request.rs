@@ -1,4 +1,4 @@
-//! The records of requests. Bytes after a record are ignored, as by a real server.
+//! Decodes request records. Like ZooKeeper, ignores trailing bytes.
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "each function reads one family of types")]
 
@@ -11,10 +11,10 @@ use crate::request::{
     CreateMode, CreateNode, Read, ReadOperation, Reconfig, Request, SetWatches, WatcherKind, Write,
 };
 
-/// The TTL of a request that has none. No node can have it.
+/// The placeholder for a request without a TTL. It is not a valid TTL.
 const NO_TTL: i64 = -1;
 
-/// The request, or the code with which it is refused.
+/// Returns the request, or the error code that rejects it.
 pub(super) fn decode(opcode: OpCode, source: &mut Source<'_>) -> Result<Request, Code> {
     Ok(match opcode {
         OpCode::Multi => Request::Multi(several(source, write)?),
@@ -33,7 +33,7 @@ pub(super) fn decode(opcode: OpCode, source: &mut Source<'_>) -> Result<Request,
             from_version: source.long()?,
         })),
         OpCode::DeleteContainer => return Err(Code::BadArguments),
-        // Outside a `multi` a real 3.8.0 never answers it, and logs a record that it cannot read again.
+        // Outside a `multi`, ZooKeeper 3.8.0 never responds to `check`, and logs a record that it cannot read back.
         OpCode::Check => return Err(Code::Unimplemented),
         _ if opcode.is_write() => Request::Write(write(opcode, source)?),
         _ => Request::Read(read(opcode, source)?),
@@ -52,7 +52,7 @@ fn acl(source: &mut Source<'_>) -> Result<Vec<Acl>, Error> {
     Ok(acl?.unwrap_or_default())
 }
 
-/// Records that each have a header with their type, up to the header that ends them.
+/// Reads records, each preceded by a type header, until the terminating header.
 fn several<T>(
     source: &mut Source<'_>,
     record: fn(OpCode, &mut Source<'_>) -> Result<T, Code>,
@@ -80,8 +80,8 @@ fn write(opcode: OpCode, source: &mut Source<'_>) -> Result<Write, Code> {
     })
 }
 
-/// The type makes a container, not the flags. Flags that do not fit the type become a mode that the server refuses
-/// with `BadArguments`, so that a `multi` fails at this operation.
+/// The request type, not the flags, determines a container. Flags that do not match the type yield a mode that the
+/// server rejects with `BadArguments`, so a `multi` fails at this operation.
 fn mode(opcode: OpCode, source: &mut Source<'_>) -> Result<CreateMode, Error> {
     let flags = source.int()?;
     let ttl_ms = if opcode == OpCode::CreateTtl { Some(source.long()?) } else { None };

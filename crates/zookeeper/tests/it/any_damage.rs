@@ -1,4 +1,5 @@
-//! Damage anywhere in a log: `repair` keeps what can be kept, and never a tree that did not exist.
+//! Tests damage at every position in a log. `repair` must keep all recoverable data and never produce a tree that did
+//! not exist.
 
 use files::DataFile;
 use zookeeper::datadir::{DataDir, diff};
@@ -36,7 +37,7 @@ fn kept(whole: &DataDir, damaged: &DataDir) -> i64 {
 #[test]
 fn a_single_flipped_bit_loses_nothing() {
     let Some((whole, bytes)) = whole() else { return };
-    // Seven and eight have no common divisor, so every place in a byte has its turn.
+    // 7 and 8 are coprime, so every bit position is covered.
     for bit in (16 * 8..bytes.len() * 8).step_by(7) {
         let mut damaged = bytes.clone();
         damaged[bit / 8] ^= 1 << (bit % 8);

@@ -1,8 +1,8 @@
-//! Random sequences of requests against our server and a real ZooKeeper, side by side in one life of each: every answer
-//! is the same, field by field, and so are the events that watches report; at the end the trees are.
+//! Differential test: sends random request sequences to this server and to a real ZooKeeper, without restarts.
+//! Responses, watch events and the final trees must match field by field.
 //!
-//! `SEQUENCES=1..8001` chooses which; a sequence is what its number makes it, and starts from what the ones before it
-//! left.
+//! `SEQUENCES=1..8001` selects the sequences. Each sequence is seeded by its number and starts from the state that the
+//! earlier sequences left.
 
 use std::ops::Range as Numbers;
 use std::path::Path;
@@ -67,7 +67,7 @@ impl Draw {
     }
 
     fn data(&mut self, path: &str) -> Option<Bytes> {
-        // A real 3.8 dies of other text there.
+        // ZooKeeper 3.8 exits if these nodes contain other text.
         if path.ends_with(LIMITS) || path.ends_with(STATS) {
             let limits =
                 ["count=9,bytes=90", "count=-1,bytes=-1=;byteHardLimit=40;countHardLimit=6"];
@@ -131,7 +131,7 @@ impl Draw {
             0..=4 => {
                 let (data, acl, mut mode) = (self.data(&path), self.acl(), self.mode());
                 if path.starts_with(QUOTA) {
-                    // A session's nodes end in no order, and what a quota counts would depend on it.
+                    // A session's nodes are deleted in unspecified order, which would affect quota counts.
                     mode = CreateMode::Persistent;
                 }
                 let node = CreateNode { path, data, acl, mode };
@@ -155,7 +155,7 @@ impl Draw {
             }
             9 => Read::AddWatch { path, is_recursive: self.chance(50) },
             10 => Read::RemoveWatches { path, kind },
-            // Of what is no path, the answer depends on whether anybody watches recursively.
+            // For an invalid path, the response depends on whether any recursive watch exists.
             11 if path.starts_with('/') => Read::CheckWatches { path, kind },
             12 => Read::GetEphemerals { prefix: self.of(&["/", "", " ", "/a", "/a/b"]).into() },
             13 if !path.is_empty() => Read::GetAllChildrenNumber { path },
@@ -205,7 +205,7 @@ impl Draw {
 const LIMITS: &str = "zookeeper_limits";
 const STATS: &str = "zookeeper_stats";
 
-/// A client at both servers.
+/// A client connected to both servers.
 struct Pair {
     ours: OurClient,
     theirs: RealClient,
@@ -245,7 +245,7 @@ impl Sides {
         self.compare(client, &Request::Auth { scheme: "digest".into(), credentials }, "super");
     }
 
-    /// Asks both, and then lets every other client ask too, which brings the events that it was sent.
+    /// Sends the request to both servers, then polls every other client to collect its events.
     fn compare(&mut self, client: usize, request: &Request, place: &str) -> Zxid {
         let (mut zxid, is_end) = (Zxid::ZERO, *request == Request::CloseSession);
         for other in 0..self.clients.len() {
@@ -271,7 +271,7 @@ impl Sides {
         zxid
     }
 
-    /// Without times, with sessions by their place, and with everything in order that has none.
+    /// Normalizes a response: removes times, replaces session IDs by indexes, and sorts unordered lists.
     fn normal(&self, mut answer: Answer, is_theirs: bool) -> Answer {
         let stat = |stat: &mut ClientStat| {
             (stat.ctime, stat.mtime) = (0, 0);

@@ -1,4 +1,4 @@
-//! The log as it is written on a disk.
+//! Tests the log writer on a simulated disk.
 
 use disk::Disk;
 use zookeeper::database::Files;

@@ -1,4 +1,4 @@
-//! All integration tests in one program: it links once, however often it is built.
+//! All integration tests in one binary, so that they link only once.
 #![allow(
     clippy::missing_assert_message,
     clippy::unwrap_used,

@@ -1,4 +1,4 @@
-//! Our server on a disk whose syncs take no time.
+//! Runs this crate's server on a disk with instant syncs.
 
 use std::collections::VecDeque;
 use std::path::Path;
@@ -52,7 +52,7 @@ impl Ours {
         ours
     }
 
-    /// The next life on the same disk.
+    /// Restarts the server on the same disk.
     pub(crate) fn boot(&mut self) -> Result<(), Fatal> {
         self.server = Server::new(self.config.clone(), 1);
         self.disk.take_issued();
@@ -61,7 +61,7 @@ impl Ours {
         Ok(())
     }
 
-    /// One input, and every sync that comes of it.
+    /// Processes one input and completes all resulting syncs.
     pub(crate) fn feed(&mut self, input: Input) {
         self.try_feed(input).unwrap();
     }

@@ -1,4 +1,4 @@
-//! What holds for every directory that there is, damaged or not, and for each set of rules of a release.
+//! Tests invariants that must hold for every corpus directory, damaged or not, under each release's startup rules.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! `repair` writes directories that a server starts with, and lists what is gone.
+//! Tests that `repair` writes bootable directories and lists what is lost.
 
 use files::report::{Served, Verdict};
 use zookeeper::Zxid;
@@ -6,7 +6,7 @@ use zookeeper::datadir::{DataDir, diff};
 
 use crate::corpus;
 
-/// The last transaction after the repair, and words of what is left out.
+/// For each case, the last transaction after the repair and an excerpt of the listed loss.
 const REPAIRED: [(&str, i64, &str); 24] = [
     ("c01-bitflip-txn-last-log", 0x117, ""),
     ("c02-bitflip-old-log", 0x117, ""),
@@ -57,7 +57,7 @@ fn a_repaired_directory_starts_with_every_state_that_is_left() {
         let found = directory.verify(None);
         assert_eq!(found.verdict, Verdict::Boots, "{name}");
         assert_eq!(found.served, Some(Served::Transaction(Zxid(served))), "{name}");
-        // The tree is that which the undamaged server had then.
+        // The tree must equal the undamaged tree at the same zxid.
         if name != "c14-missing-middle-log" {
             let (ours, theirs) =
                 (directory.state().unwrap(), undamaged.state_at(Zxid(served)).unwrap());

@@ -1,4 +1,4 @@
-//! Directories that users have reported: what real servers 3.8.0 and 3.9.5 do with them, and what can be kept.
+//! Tests directories from user reports: how ZooKeeper 3.8.0 and 3.9.5 handle them, and what can be recovered.
 
 use files::DataFile;
 use files::report::{DamageKind, LostKind, Served, Verdict, Verification};
@@ -129,7 +129,7 @@ fn without(directory: &DataDir, path: &str) -> DataDir {
     DataDir::from_files(files.cloned()).unwrap()
 }
 
-/// The same directory with other bits of a file turned over.
+/// Returns the directory with the given bits of a file flipped.
 fn with_flips(directory: &DataDir, path: &str, flips: &[(usize, u8)]) -> DataDir {
     let files = directory.files().iter().map(|file| {
         if file.path != path {
@@ -153,7 +153,7 @@ fn what_follows_a_damaged_first_record_is_not_kept_without_it() {
         assert_eq!((repaired.served, repaired.given_up), (Zxid(0x2_0000_0043), Vec::new()));
         let tree = result.state().unwrap().database.tree;
         assert!(tree.node("/tasks/item-0000000045").is_some(), "it was one flipped bit");
-        // Two more bits, and no checksum names them.
+        // With two more flipped bits, the checksum cannot locate them.
         let damaged = with_flips(&directory, log, &[(60, 0x11), (90, 4)]);
         let (_, repaired) = repair(&damaged, release);
         assert_eq!(repaired.served, Zxid(0x2_0000_0030));

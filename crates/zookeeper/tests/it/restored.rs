@@ -1,4 +1,4 @@
-//! What a real server restores from a directory, we restore too.
+//! Tests that recovery restores the same state as a real server.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ fn hex(number: i64) -> Value {
     format!("{number:#x}").into()
 }
 
-/// A node in the words of the truth files.
+/// Formats a node as the truth files do.
 fn node(tree: &Tree, path: &str, node: &Node) -> Value {
     let stat = &node.stat;
     let mut value = json!({

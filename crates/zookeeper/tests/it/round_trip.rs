@@ -1,4 +1,4 @@
-//! What we write has the bytes of a real server.
+//! Tests that written files match a real server's byte for byte.
 
 use zookeeper::database::Files;
 use zookeeper::jute::LENGTH_MAX;

@@ -1,4 +1,4 @@
-//! A real server starts from what ours has written, and has the same tree then.
+//! Tests that a real server starts from files written by this crate and restores the same tree.
 
 use std::fs;
 
@@ -36,8 +36,8 @@ fn nodes(database: &Database) -> Vec<String> {
     tree.nodes().map(node).collect()
 }
 
-/// Lets both servers start from the disk, and compares what they have then. The real one writes it into a snapshot. A
-/// disk from which neither starts must stop both for the same reason.
+/// Starts both servers from the disk and compares their state, which the real server writes to a snapshot. If neither
+/// starts, both must fail for the same reason.
 fn compare(name: &str, mut ours: Ours) {
     let folder = real::folder(&format!("zookeeper-{name}"));
     let directory = folder.join("data/version-2");

@@ -1,4 +1,4 @@
-//! `verify` says what the real server did.
+//! Tests that `verify` predicts what the real server did.
 
 use files::report::{Served, Verdict};
 use serde_json::Value;
@@ -29,7 +29,7 @@ fn a_damaged_directory_gets_the_verdict_of_the_real_server_and_the_place() {
             assert!(found.advice.is_some(), "{name}");
         }
         if let (Some(log), Some(offset)) = (info["log"].as_str(), info["offset"].as_u64()) {
-            // Of what comes after the last transaction the report names that one.
+            // For damage after the last transaction, the report names that transaction.
             let is_after = ["c28", "c29"].iter().any(|one| name.starts_with(one));
             let offset = offset + if is_after { info["len"].as_u64().unwrap() } else { 0 };
             let is_place = |file: &str, at: u64| file.ends_with(log) && at == offset;

@@ -1,8 +1,8 @@
-//! Single flipped bits in records of the log and in snapshots, and the directory without them.
+//! Finds and restores single flipped bits in log records and snapshots.
 //!
-//! Adler-32 has two sums. A flipped bit changes the lower one by its weight, and the upper one by its weight times its
-//! distance from the end, both modulo 65,521. So the checksum names the bit, and nothing is searched for, however long the
-//! bytes are. If they are more than 65,521, it may name several.
+//! Adler-32 consists of two sums modulo 65,521. A flipped bit changes the lower sum by the bit's weight, and the upper
+//! sum by that weight times the byte's distance from the end. The bit's position can therefore be computed from the
+//! checksum without a search. Data longer than 65,521 bytes may yield several candidates.
 
 mod record;
 mod snapshot;
@@ -19,15 +19,16 @@ use crate::txnlog::LogFile;
 const MODULUS: usize = 65_521;
 /// The inverse of 2 for that modulus.
 const HALF: usize = 32_761;
-/// Times that the log is read again: a record may come to light only when the one before it is restored.
+/// Maximum number of passes over the log. A damaged record may become visible only after the previous record is
+/// restored.
 const ROUNDS: usize = 8;
 
-/// One bit of a file.
+/// The position of a flipped bit in a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Flip {
     /// Offset of its byte.
     pub(super) byte: u64,
-    /// Its place in that byte, 0 for the lowest.
+    /// Bit index in the byte; 0 is the least significant bit.
     pub(super) bit: u32,
 }
 
@@ -37,7 +38,7 @@ impl Say for Flip {
     }
 }
 
-/// The bits of `bytes` each of which turns the checksum that they have into the one that was written.
+/// Returns every bit of `bytes` that, when flipped, turns the `computed` checksum into the `written` checksum.
 fn candidates(
     bytes: &[u8],
     written: u32,
@@ -51,7 +52,7 @@ fn candidates(
     let found = (0..8).find_map(|bit| {
         let inverse = (0..bit).fold(1, |power, _| power * HALF % MODULUS);
         let distance = upper * inverse % MODULUS;
-        // A bit that is missing makes the sums smaller, one that was added makes them larger.
+        // A cleared bit decreases the sums, and a set bit increases them.
         let (missing, added) = (lower == 1 << bit, lower == MODULUS - (1 << bit));
         let distance = if added { MODULUS - distance } else { distance };
         (missing || added).then_some((bit, added, distance))
@@ -63,7 +64,7 @@ fn candidates(
     })
 }
 
-/// The directory without the single flipped bits, and what was restored.
+/// Returns a copy of the directory with single flipped bits restored, and a message for each bit.
 pub(super) fn restored(directory: &DataDir) -> (DataDir, Vec<Phrase>) {
     let (mut restored, mut done) = (directory.clone(), Vec::new());
     for _ in 0..ROUNDS {
@@ -84,7 +85,7 @@ pub(super) fn restored(directory: &DataDir) -> (DataDir, Vec<Phrase>) {
     (restored, done)
 }
 
-/// The bits of a log file that are certain.
+/// Returns the flipped bits in a log file that have exactly one candidate.
 fn in_log(directory: &DataDir, log: &LogFile) -> Vec<(String, Flip)> {
     let mut search = Search::new(directory, log);
     let damaged = Records::new(log).filter(|record| record.offset > 0 && record.what.is_err());
@@ -104,7 +105,7 @@ fn without(file: &DataFile, flips: &[(String, Flip)]) -> DataFile {
     let Ok(bytes) = bytes else { return file.clone() };
     let restore = |mut bytes: Vec<u8>, (_, flip): &(String, Flip)| {
         let at = usize::try_from(flip.byte).expect("it was read");
-        // Zeros at the end may be left out, and the bit may lie there.
+        // Trailing zeros may not be stored, and the bit may be among them.
         bytes.resize(bytes.len().max(at + 1), 0);
         bytes[at] ^= 1 << flip.bit;
         bytes

@@ -1,7 +1,8 @@
-//! A flipped bit in a record of the log: in its checksum, its length, its transaction or its end mark.
+//! Finds a flipped bit in a log record's checksum, length, transaction or end marker.
 //!
-//! Two bits of the same weight can look like one of the next weight halfway between them. The digest of the tree, which is
-//! logged with a transaction, shows that; it does not cover access lists and nodes below `/zookeeper`.
+//! Two flipped bits of equal weight can look like one bit of double weight halfway between them. The tree digest logged
+//! with the transaction exposes such false matches, except in ACLs and nodes below `/zookeeper`, which it does not
+//! cover.
 
 use files::DataFile;
 
@@ -15,16 +16,16 @@ use crate::txnlog::{COMPLETE, Entries, FRAME_BYTES, LogFile};
 
 /// Bytes of checksum and length.
 const HEAD_BYTES: u64 = FRAME_BYTES - 1;
-/// How often the bytes of a file may be summed up.
+/// Limits checksum work to this multiple of the file size.
 const PASSES_MAX: u64 = 16;
-/// How often the tree may be restored to check a digest. Bits after that are not restored.
+/// Maximum number of tree restores for digest checks. Once it is reached, no more bits are restored.
 const CHECKS_MAX: u32 = 32;
 
 /// Finds flipped bits in the records of one file.
 pub(in super::super) struct Search<'a> {
     directory: &'a DataDir,
     file: &'a DataFile,
-    /// Bytes that may still be summed up.
+    /// Number of bytes that may still be checksummed.
     budget: u64,
     checks: u32,
 }
@@ -36,8 +37,8 @@ impl<'a> Search<'a> {
         Search { directory, file, budget, checks }
     }
 
-    /// The single bits each of which makes the damaged record at `offset` intact. More than two are not looked for:
-    /// none of several is known to be the one.
+    /// Returns the single bits that would each make the record at `offset` intact. Stops at two, because an ambiguous
+    /// match is never restored.
     pub(in super::super) fn find(&mut self, offset: u64) -> Vec<Flip> {
         let found = self.named(offset);
         match *found {
@@ -46,8 +47,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Whether the record cannot be what was written, once the bit is restored: its transaction is not the one between its
-    /// neighbours, or the tree has another digest than the one that was logged with it.
+    /// Whether restoring `flip` yields a wrong record: its zxid does not fit between its neighbors, or the tree does
+    /// not match its logged digest.
     fn is_contradicted(&mut self, offset: u64, flip: Flip) -> bool {
         let Some(checks) = self.checks.checked_sub(1) else { return true };
         self.checks = checks;
@@ -60,7 +61,7 @@ impl<'a> Search<'a> {
             return false;
         };
         let next = entries.read().ok().map(|entry| entry.logged);
-        // A server logs digests with all transactions but errors, or with none.
+        // ZooKeeper logs a digest either with every non-error transaction or with none.
         let lacks_digest = digest.is_none() && !matches!(txn, Txn::Error { .. });
         if next.as_ref().is_some_and(|next| {
             !header.zxid.is_followed_by(next.header.zxid) || (lacks_digest && next.digest.is_some())
@@ -74,7 +75,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// The bits that the checksum names.
+    /// Returns the candidate bits computed from the checksum.
     fn named(&mut self, offset: u64) -> Vec<Flip> {
         let Ok(head) = self.file.range(offset, HEAD_BYTES) else { return Vec::new() };
         let written = i64::from_be_bytes(*head.first_chunk().expect("12 bytes"));
@@ -92,7 +93,7 @@ impl<'a> Search<'a> {
         found
     }
 
-    /// The payload and the end mark of a record of this length, as long as the budget lasts.
+    /// Reads the payload and end marker of a record of this length, unless the budget is exhausted.
     fn payload(&mut self, offset: u64, length: i32) -> Option<(bytes::Bytes, u8)> {
         let length = u64::try_from(length).ok().filter(|length| *length > 0)?;
         self.budget = self.budget.checked_sub(length)?;
@@ -113,7 +114,7 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Flips in a record whose length is right.
+    /// Returns candidate bits, assuming that the record's length is correct.
     fn in_frame(&mut self, offset: u64, written: i64, length: i32) -> Option<Vec<Flip>> {
         let (payload, mark) = self.payload(offset, length)?;
         let start = offset + HEAD_BYTES;
@@ -144,8 +145,8 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Whether the tree after a transaction has another digest than the one that was logged. A tree that differs from an
-/// earlier transaction on proves nothing.
+/// Whether the tree after `zxid` contradicts the logged digest. If the tree had already diverged earlier, the mismatch
+/// proves nothing.
 fn contradicts(restored: &Restored, zxid: Zxid, logged: Option<i64>) -> bool {
     restored.is_complete()
         && logged.is_some_and(|logged| logged != restored.database.tree.digest())
@@ -158,7 +159,7 @@ mod tests {
     use crate::txn::{Create, CreateKind, Header};
     use crate::txnlog;
 
-    /// The record of a node with data of this length, and where it ends.
+    /// Encodes a log record that creates a node with this data.
     fn record(data: &[u8]) -> Vec<u8> {
         let create = Create {
             path: "/app".into(),

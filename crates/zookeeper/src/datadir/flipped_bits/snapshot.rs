@@ -1,6 +1,7 @@
-//! A flipped bit in a snapshot.
+//! Finds a flipped bit in a snapshot.
 //!
-//! The last seal has the checksum of everything before it. Where that names several bits, the digest of the tree decides.
+//! The final checksum covers everything before it. If it yields several candidate bits, the tree digest selects among
+//! them.
 
 use files::DataFile;
 
@@ -10,10 +11,10 @@ use crate::snapshot::{Compression, Snapshot, SnapshotFile};
 
 /// A checksum and the string "/".
 const SEAL_BYTES: usize = 8 + 4 + 1;
-/// Bytes that may be read to try the bits that the checksum names.
+/// Maximum number of bytes to read while trying candidate bits.
 const TRIED_BYTES_MAX: usize = 64 << 20;
 
-/// The single bits each of which makes a damaged snapshot intact.
+/// Returns the single bits that would each make a damaged snapshot intact.
 pub(in super::super) fn find(snapshot: &SnapshotFile) -> Vec<Flip> {
     let file = &snapshot.file;
     let is_long = file.len() > TRIED_BYTES_MAX as u64;
@@ -44,13 +45,13 @@ pub(in super::super) fn find(snapshot: &SnapshotFile) -> Vec<Flip> {
     found
 }
 
-/// Whether the digest of a snapshot proves that its tree is another one. While transactions go on it is that of a later
-/// tree, and a server without any transaction writes 0.
+/// Whether the snapshot's digest proves its tree wrong. A fuzzy snapshot has the digest of a later tree, and a server
+/// with no transactions writes 0, so neither proves anything.
 fn contradicts_its_digest(snapshot: &Snapshot, zxid: Zxid) -> bool {
     snapshot.digest.is_some_and(|digest| digest.zxid == zxid && digest.zxid > Zxid::ZERO)
 }
 
-/// Whether the digest in the snapshot is that of its tree.
+/// Whether the stored digest matches the snapshot's tree.
 fn has_its_digest(snapshot: &Snapshot) -> bool {
     snapshot.digest.is_some_and(|digest| digest.digest == snapshot.tree.digest())
 }

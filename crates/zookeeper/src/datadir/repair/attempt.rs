@@ -1,4 +1,4 @@
-//! The files of a repaired directory, as one source gives them.
+//! Builds the files of a repaired directory for one repair strategy.
 
 use files::DataFile;
 use ordered::Map;
@@ -15,7 +15,7 @@ use crate::{FileKind, Zxid};
 
 const DAMAGE: Text = text!("break in a log" => "the damage");
 
-/// The files, and what was done to them.
+/// A candidate set of repaired files, with the report of changes and losses.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Attempt {
     pub(super) files: Map<String, DataFile>,
@@ -24,15 +24,15 @@ pub(super) struct Attempt {
     pub(super) warnings: Vec<Phrase>,
     /// The tree that was written to a new snapshot.
     tree: Option<Summary>,
-    /// How many transactions were chosen for the log, unless it is copied as it is.
+    /// Number of transactions kept in the log, or `None` if the log is copied unchanged.
     transactions: Option<u64>,
 }
 
-/// What is intact in a directory.
+/// The intact snapshots and log ranges of a directory.
 #[derive(Debug)]
 pub(super) struct Intact<'a> {
     directory: &'a DataDir,
-    /// Each snapshot with the last transaction that it contains completely.
+    /// Each readable snapshot, with the last transaction that it fully contains.
     snapshots: Vec<(&'a SnapshotFile, Zxid)>,
     /// Snapshots that cannot be read, and why.
     damaged: Vec<(&'a SnapshotFile, Phrase)>,
@@ -40,7 +40,7 @@ pub(super) struct Intact<'a> {
 }
 
 impl Attempt {
-    /// Every file as it is, except for epochs that were about to be renamed.
+    /// Copies every file unchanged, except temporary epoch files.
     pub(super) fn copy(directory: &DataDir) -> Attempt {
         let mut attempt = Attempt::default();
         let files = directory.files.iter().filter(|file| !file.path.ends_with("Epoch.tmp"));
@@ -52,7 +52,7 @@ impl Attempt {
         self.files.insert(file.path.clone(), file);
     }
 
-    /// Compares the files with what was to be written. `restored` is their tree.
+    /// Checks that the files contain the intended state. `restored` is the result of recovering from them.
     pub(super) fn read_back(&self, restored: &Restored) -> Result<(), Phrase> {
         self.tree.map_or(Ok(()), |tree| tree.compare(&restored.database))?;
         let Some(expected) = self.transactions else { return Ok(()) };
@@ -86,7 +86,7 @@ impl<'a> Intact<'a> {
         Intact { directory, snapshots, damaged, log: Parts::of(directory) }
     }
 
-    /// The snapshots, and the log without its damage; it may end with the first missing transaction.
+    /// Keeps the readable snapshots and the intact log records. With `ends_at_holes`, the log ends at the first gap.
     pub(super) fn attempt(&self, ends_at_holes: bool) -> Result<Attempt, RepairError> {
         let mut attempt = self.without_log();
         for (file, _) in &self.snapshots {
@@ -99,8 +99,8 @@ impl<'a> Intact<'a> {
         Ok(attempt)
     }
 
-    /// Leaves out the newest snapshots if they have parts of transactions that are lost, and older ones lead to the same
-    /// transaction without them.
+    /// Drops the newest snapshots if they contain partial changes from lost transactions and older snapshots reach the
+    /// same zxid without them.
     fn drop_unfinished(&self, attempt: &mut Attempt) {
         let state = |attempt: &Attempt| attempt.directory().ok()?.state().ok();
         let Some(newest) = state(attempt).filter(|newest| !newest.is_complete()) else { return };
@@ -119,7 +119,7 @@ impl<'a> Intact<'a> {
         }
     }
 
-    /// The same with the tree as a new snapshot, and without transactions that are too long for a server.
+    /// Like `attempt`, but writes the tree as a new snapshot and drops transactions that exceed `jute.maxbuffer`.
     pub(super) fn with_tree(&self) -> Result<Attempt, RepairError> {
         let continuous = self.attempt(true)?;
         let restored = continuous
@@ -141,7 +141,7 @@ impl<'a> Intact<'a> {
                 changes")
         }));
         let is_read = SnapshotFile::of(&snapshot).is_some_and(|file| file.read(LENGTH_MAX).is_ok());
-        // Otherwise a server would take an older one without a message.
+        // If the new snapshot is unreadable, keep no older snapshot: ZooKeeper would silently fall back to it.
         for (file, _) in self.snapshots.iter().filter(|_| is_read) {
             attempt.keep(file.file.clone());
         }
@@ -152,7 +152,7 @@ impl<'a> Intact<'a> {
         Ok(attempt)
     }
 
-    /// `myid` and whatever else is there besides snapshots and log.
+    /// Copies everything except snapshots and logs, such as `myid`.
     fn without_log(&self) -> Attempt {
         let mut attempt = Attempt::copy(self.directory);
         let name = |path: &str| path.rsplit('/').next().unwrap_or(path).to_owned();
@@ -174,7 +174,7 @@ impl<'a> Intact<'a> {
         attempt
     }
 
-    /// The empty tree from which a complete log is replayed, if there is no snapshot.
+    /// If there is no snapshot, adds an empty snapshot so that ZooKeeper replays the complete log.
     fn add_first_snapshot(&self, attempt: &mut Attempt) -> Result<(), RepairError> {
         if !self.snapshots.is_empty() {
             return Ok(());
@@ -189,7 +189,8 @@ impl<'a> Intact<'a> {
         Ok(())
     }
 
-    /// The parts of the log without a hole before them that no snapshot fills.
+    /// Adds the intact log ranges. A range after damage is kept only if a snapshot or the kept log covers everything
+    /// before it.
     fn add_log(
         &self,
         attempt: &mut Attempt,
@@ -227,8 +228,8 @@ impl<'a> Intact<'a> {
         self.write_log(attempt, &kept)
     }
 
-    /// Copies each file whose parts are all kept; of another one its beginning, and what is kept after a gap as files
-    /// of their own.
+    /// Copies fully intact files unchanged. Other files are truncated, and each range kept after a gap becomes a new
+    /// file.
     fn write_log(&self, attempt: &mut Attempt, kept: &[Part<'a>]) -> Result<(), RepairError> {
         for log in &self.directory.database.logs {
             let is_of = |part: &&Part<'_>| std::ptr::eq(part.log, log);
@@ -261,14 +262,14 @@ impl<'a> Intact<'a> {
         Ok(())
     }
 
-    /// A new snapshot, next to the others.
+    /// Serializes a new snapshot into the snapshot directory.
     fn snapshot(&self, database: &Database) -> DataFile {
         let file = export::snapshot(database);
         let path = self.directory.path_of(&file.path);
         file.at(path)
     }
 
-    /// Transactions in a file of their own.
+    /// Copies a range of records into a new log file.
     fn own_file(&self, first: &Part<'_>, end: u64) -> Result<DataFile, RepairError> {
         let file = &first.log.file;
         let read = |error| RepairError::Read { file: file.path.clone(), error };
@@ -280,7 +281,8 @@ impl<'a> Intact<'a> {
         Ok(DataFile::new(path, bytes, len))
     }
 
-    /// Where a file of the log belongs: a server with a log directory of its own accepts none among the snapshots.
+    /// Returns the destination of a log file. With a separate log directory, ZooKeeper rejects logs in the snapshot
+    /// directory.
     fn home(&self, path: &str) -> String {
         let name = path.rsplit('/').next().unwrap_or(path);
         self.directory.log_folder.as_ref().map_or(path.into(), |folder| format!("{folder}{name}"))
@@ -306,7 +308,7 @@ fn lost_record(Unreadable { log, offset, .. }: &Unreadable<'_>) -> Phrase {
     )
 }
 
-/// What was done to a damaged file.
+/// Describes how a damaged file was changed.
 fn cut(Damage { log, offset, kind }: &Damage<'_>, kept: &[Part<'_>]) -> Phrase {
     let is_left_out = !kept.iter().any(|part| std::ptr::eq(part.log, *log));
     let path = &log.file.path;

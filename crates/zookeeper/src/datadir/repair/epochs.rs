@@ -1,4 +1,4 @@
-//! The two epochs of a member of an ensemble, in a repaired directory.
+//! Repairs an ensemble member's `currentEpoch` and `acceptedEpoch` files.
 
 use files::DataFile;
 use phrase::say;
@@ -9,7 +9,7 @@ use super::attempt::Attempt;
 use crate::Zxid;
 
 impl Attempt {
-    /// Writes epochs that allow a member to start with the last transaction. A server that stands alone has none.
+    /// Writes epoch files that let a member start at zxid `last`. A standalone server has no epoch files.
     pub(super) fn write_epochs(&mut self, damaged: &DataDir, last: Zxid) {
         if !damaged.is_member() {
             return;
@@ -22,7 +22,7 @@ impl Attempt {
                 damaged.number_in(&format!("{path}.tmp")).filter(|_| written < Some(at_least));
             let epoch = written.max(written_next).unwrap_or(at_least).max(at_least);
             at_least = epoch;
-            // A server is stricter about what is a number.
+            // ZooKeeper parses numbers more strictly than `number_in` does.
             if verify::epoch(damaged, name) != Ok(Some(epoch)) {
                 let path = damaged.path_of(&path);
                 let text = epoch.to_string();

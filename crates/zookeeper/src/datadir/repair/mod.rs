@@ -1,11 +1,12 @@
-//! A directory that a server starts with, and that has every state which the damaged one still shows.
+//! Writes a bootable copy of a damaged directory, preserving every state that can still be restored.
 //!
-//! First, single flipped bits of log and snapshots are restored ([`super::flipped_bits`]). Then the first of [`SOURCES`] applies
-//! with which a server has everything that can be kept.
+//! Repair first restores single flipped bits in the log and the snapshots ([`super::flipped_bits`]). It then uses the
+//! first strategy in [`SOURCES`] that lets ZooKeeper load all recoverable data.
 //!
-//! Intact transactions are copied as they are; no checksum is ever computed for damaged bytes. After damage the log goes
-//! on only where an intact snapshot contains everything that came before: a tree without some of its transactions never
-//! existed. What is left out is listed.
+//! Intact transactions are copied unchanged, and no checksum is ever computed for damaged bytes. Transactions after
+//! damage are kept only if an intact snapshot covers everything before them, because skipping transactions would
+//! produce a tree that never existed. The report lists every loss. A corrupt record counts as a loss because it may
+//! have been acknowledged; a torn tail does not.
 
 mod attempt;
 mod epochs;
@@ -23,16 +24,16 @@ use super::{DataDir, Release, StateError, flipped_bits};
 use crate::jute::LENGTH_MAX;
 use crate::{FileKind, Zxid};
 
-/// Where the files of a repaired directory come from: the first source that applies. One applies if a server starts with
-/// its files, nothing in them is damaged, and the server has the last transaction that they contain.
+/// The repair strategies, in the order in which they are tried. A strategy succeeds if its files are undamaged and
+/// ZooKeeper starts from them and reaches their last transaction.
 const SOURCES: [Source; 4] = [
-    // Nothing is damaged: every file as it is.
+    // Nothing is damaged: copy every file.
     Source::Directory,
-    // Something is: the snapshots that can be read, and the log without its damage.
+    // Keep the readable snapshots and the intact log records.
     Source::IntactRecords,
-    // The release exits where transactions are missing: the same, and the log ends there.
+    // The release exits at a gap: also end the log at the first gap.
     Source::ContinuousLog,
-    // A server cannot read something that is intact: the same, and its tree as a new snapshot.
+    // ZooKeeper cannot read some intact data: also write the tree as a new snapshot.
     Source::Tree,
 ];
 
@@ -47,15 +48,15 @@ enum Source {
 /// A repaired directory.
 #[derive(Debug, Clone)]
 pub struct Repaired {
-    /// Its files.
+    /// The files of the new directory.
     pub files: Vec<DataFile>,
-    /// The last transaction that a server has after the start.
+    /// The last transaction that ZooKeeper has after startup.
     pub served: Zxid,
     /// What was changed.
     pub done: Vec<Phrase>,
-    /// What was left out.
+    /// Data that is lost, or may be lost.
     pub given_up: Vec<Phrase>,
-    /// What must be known before a server starts with it.
+    /// What the operator must know before starting a server.
     pub warnings: Vec<Phrase>,
 }
 
@@ -66,7 +67,7 @@ impl From<Repaired> for NewFiles {
     }
 }
 
-/// Why there is nothing to start with.
+/// Why a directory cannot be repaired.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RepairError {
     /// No snapshot can be read, and the log does not begin with the first transaction.
@@ -75,12 +76,12 @@ pub enum RepairError {
     /// A file cannot be read.
     #[say("{file}: {error}")]
     Read {
-        /// Which.
+        /// The file's path.
         file: String,
-        /// Why.
+        /// The read error.
         error: ReadError,
     },
-    /// The result would not do.
+    /// ZooKeeper would reject the repaired directory too.
     #[say("ZooKeeper would also reject the repaired directory: {0}")]
     Refused(Phrase),
     /// The new files do not contain what was to be written.
@@ -89,11 +90,11 @@ pub enum RepairError {
 }
 
 impl DataDir {
-    /// A directory that a server of a release starts with.
+    /// Repairs the directory for `release`, which defaults to the release line that wrote it.
     pub fn repair(&self, release: Option<Release>) -> Result<Repaired, RepairError> {
         let release = release.unwrap_or_else(|| self.written_by());
         let (directory, flipped) = flipped_bits::restored(self);
-        // It reads every file, and most directories need no repair.
+        // `Intact::of` reads every file, and most directories need no repair.
         let intact = LazyCell::new(|| Intact::of(&directory));
         let mut refusal = Phrase::new();
         for source in SOURCES {
@@ -117,7 +118,7 @@ impl DataDir {
 }
 
 impl Attempt {
-    /// The repaired directory if this source applies, otherwise [`RepairError::Refused`].
+    /// Returns the repaired directory if this strategy succeeds, or [`RepairError::Refused`].
     fn judge(
         mut self,
         damaged: &DataDir,
@@ -129,7 +130,7 @@ impl Attempt {
         let last = restored.database.last_processed;
         self.write_epochs(damaged, last);
         let found = self.directory().map_err(RepairError::Refused)?.verify_files(release);
-        // Nothing but another limit lets a server read such a node.
+        // Only a higher `jute.maxbuffer` lets ZooKeeper read such a node.
         let longest = restored.database.tree.nodes().map(|(_, node)| node.data_len()).max();
         let is_too_long = longest > usize::try_from(LENGTH_MAX).ok();
         if source == Source::Tree && is_too_long {
@@ -154,12 +155,12 @@ impl Attempt {
     }
 }
 
-/// Whether a server has everything with these files, or why not.
+/// Checks that ZooKeeper starts from these files and reaches `last`.
 fn check(found: &Verification, last: Zxid, source: Source) -> Result<(), Phrase> {
     if found.verdict == Verdict::Refuses {
         return Err(found.reason.clone());
     }
-    // A server replays transactions in any order.
+    // ZooKeeper replays out-of-order transactions without failing.
     let is_replayed = |damage: &DamageAt| {
         let name = damage.file.rsplit('/').next().unwrap_or_default();
         damage.kind == DamageKind::Order && FileKind::Log.zxid(name).is_some()

@@ -1,4 +1,4 @@
-//! The log in parts: intact transactions of one file without damage or missing transactions between them.
+//! Splits the log into parts: ranges of consecutive, intact transactions within one file.
 
 use super::super::state::is_unwritten;
 use super::super::{DataDir, Record, Records};
@@ -9,33 +9,33 @@ use crate::txnlog::{EndKind, FRAME_BYTES, HEADER_BYTES, LogFile};
 /// What comes before a part.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Before {
-    /// Its predecessor, or nothing: the log begins.
+    /// The previous transaction, or the start of the log.
     Nothing,
-    /// The end of a file that a server was writing when it crashed. It has logged again what was cut off there.
+    /// The torn tail of a file that was being written during a crash. After the restart, the server reused those zxids.
     TornTail,
     /// Missing transactions.
     Hole,
-    /// Damage.
+    /// A damaged record.
     Damage,
 }
 
-/// Transactions that follow each other in one file.
+/// Consecutive transactions in one file.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Part<'a> {
     pub(super) log: &'a LogFile,
     pub(super) before: Before,
-    /// Where the first one begins.
+    /// Offset of the first record.
     pub(super) offset: u64,
-    /// Where the last one ends.
+    /// End offset of the last record.
     pub(super) end: u64,
     pub(super) first: Zxid,
     pub(super) last: Zxid,
     pub(super) transactions: u64,
-    /// Whether it is one that is longer than a server reads.
+    /// Whether the part is a single transaction that exceeds `jute.maxbuffer`.
     pub(super) is_too_long: bool,
 }
 
-/// The first damage of a file.
+/// The first damage in a file.
 #[derive(Debug, Clone)]
 pub(super) struct Damage<'a> {
     pub(super) log: &'a LogFile,
@@ -55,7 +55,7 @@ pub(super) struct Unreadable<'a> {
     pub(super) is_torn: bool,
 }
 
-/// Divides the whole log.
+/// The intact parts and the damage of the whole log.
 #[derive(Debug, Default)]
 pub(super) struct Parts<'a> {
     pub(super) intact: Vec<Part<'a>>,
@@ -89,7 +89,7 @@ impl<'a> Parts<'a> {
                 if !is_unwritten && offset + record.length > HEADER_BYTES {
                     self.add_unreadable(record, kind);
                 }
-                // With any other damage no server has started and written the next file.
+                // Any other damage prevents startup, so the next file cannot have been written after it.
                 let is_tail = is_unwritten || !kind.is_fatal();
                 let before = if is_tail { Before::TornTail } else { Before::Damage };
                 self.before = self.before.max(Some(before));
@@ -103,7 +103,7 @@ impl<'a> Parts<'a> {
             last.is_torn = false;
         }
         let before = match self.before.take() {
-            // What follows in the same file was written before the damage.
+            // Later records in the same file were written before the damage occurred.
             Some(Before::TornTail) if !is_first => Before::Damage,
             before => before.unwrap_or(Before::Nothing),
         };

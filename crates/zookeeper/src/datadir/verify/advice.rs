@@ -1,4 +1,5 @@
-//! Causes and cures of a refusal or a silent loss, as ZooKeeper's maintainers and operators give them.
+//! Gives the cause and the remedy for a startup failure or a silent loss, following the advice of ZooKeeper's
+//! maintainers and operators.
 
 use files::report::{Advice, DamageKind, LostKind, Verification};
 use phrase::{Phrase, Text, say, text};
@@ -11,14 +12,14 @@ use crate::database::RestoreError;
 use crate::jute::LENGTH_MAX;
 use crate::txnlog::{End, EndKind, Entries, FRAME_BYTES};
 
-/// What helps a member of an ensemble whatever is wrong with its files.
+/// The remedy for an ensemble member, whatever the damage.
 const COPY: Text = text!(
     "if the other members have a healthy quorum, move this member's `version-2` aside and start it to resync from \
      the leader"
 );
-/// What helps if there is a tree to start from.
+/// The remedy if a tree can be restored.
 const REPAIR: Text = text!("`repair` copies what is recoverable and lists any losses");
-/// What helps if there is none.
+/// The remedy if no tree can be restored.
 const BACKUP: Text = text!(
     "restore a snapshot from a backup into `version-2`; `log` lists the remaining transactions"
 );
@@ -69,7 +70,7 @@ pub(super) fn of(directory: &DataDir, refusal: &Refusal) -> Advice {
     }
 }
 
-/// What to do before a server starts that would drop something.
+/// Returns advice for a directory where ZooKeeper would start but lose data.
 pub(super) fn of_losses(directory: &DataDir, found: &Verification) -> Option<Advice> {
     let Verification { lost, damage, .. } = found;
     if let Some(nodes) = lost.iter().find(|lost| lost.what == LostKind::Nodes) {
@@ -93,11 +94,11 @@ pub(super) fn of_losses(directory: &DataDir, found: &Verification) -> Option<Adv
     if is_skipped { long_node(directory) } else { None }
 }
 
-/// What to do about damage with which a server starts.
+/// Returns advice for damage that does not prevent startup.
 pub(super) fn of_damage(directory: &DataDir, found: &Verification) -> Option<Advice> {
     let newest = directory.database.logs.last();
     let empty = newest.filter(|log| log.file.is_empty()).map(|log| &log.file.path);
-    // `repair` keeps transactions in the order in which they are.
+    // `repair` does not reorder transactions.
     let mut damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::Order);
     if let Some(first) = damage.find(|damage| Some(&damage.file) != empty) {
         return Some(Advice {
@@ -127,7 +128,7 @@ fn cure(directory: &DataDir) -> Phrase {
     }
 }
 
-/// There are log files in the snapshot directory.
+/// Returns advice for log files in the snapshot directory.
 fn misplaced(directory: &DataDir) -> Advice {
     let folder = directory.log_folder.as_deref().unwrap_or_default();
     let data = directory.path_of("version-2");
@@ -140,7 +141,7 @@ fn misplaced(directory: &DataDir) -> Advice {
     }
 }
 
-/// There is a log, and not a single snapshot file.
+/// Returns advice for a log without any snapshot file.
 fn without_snapshot(directory: &DataDir) -> Advice {
     if directory.begins_with_the_first() {
         return Advice {
@@ -169,7 +170,7 @@ fn without_snapshot(directory: &DataDir) -> Advice {
     }
 }
 
-/// A server cannot read the newest of the intact snapshots.
+/// Returns advice if the newest intact snapshot has a node that exceeds `jute.maxbuffer`.
 fn long_node(directory: &DataDir) -> Option<Advice> {
     let mut snapshots = directory.database.snapshots.iter().rev();
     let (newest, snapshot) = snapshots.find_map(|file| Some((file, file.read(i32::MAX).ok()?)))?;
@@ -189,7 +190,7 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
         return Advice { cause, cure: cure(directory) };
     };
     if is_unwritten(log) {
-        // The next one would stop the server again.
+        // List every unwritten file, because each prevents startup.
         let unwritten = directory.database.logs.iter().filter(|log| is_unwritten(log));
         let paths: Vec<&str> = unwritten.map(|log| log.file.path.as_str()).collect();
         let (cause, path) = (never_written(path), paths.join(", "));
@@ -198,7 +199,7 @@ fn in_log(directory: &DataDir, path: &str, end: &End) -> Advice {
     let is_long = matches!(kind, EndKind::Length(_))
         && Entries::from(&log.file, *offset).with_length_max(i32::MAX).read().is_ok();
     if is_long {
-        // The next one may be even longer.
+        // Use the longest record in the whole log, so that one setting is enough.
         let records = directory.database.logs.iter().flat_map(Records::new);
         let lengths = records.filter(|record| record.what.is_ok()).map(|record| record.length);
         let longest = lengths.max().unwrap_or_default().saturating_sub(FRAME_BYTES);

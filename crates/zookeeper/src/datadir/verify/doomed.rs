@@ -1,7 +1,7 @@
-//! Nodes that a start deletes because a damaged snapshot calls them ephemeral.
+//! Finds nodes that ZooKeeper deletes at startup because a damaged snapshot marks them as ephemeral.
 //!
-//! A server that skips a snapshot keeps its list of ephemeral nodes ([`Remains`]). After the start it ends the sessions
-//! that do not exist, and deletes these nodes with everything below them.
+//! When ZooKeeper skips a snapshot, it retains that snapshot's list of ephemeral nodes ([`Remains`]). It then closes
+//! the sessions that do not exist, which deletes those nodes and their descendants.
 
 use files::report::{Lost, LostKind};
 use ordered::Set;
@@ -23,7 +23,7 @@ fn of_snapshot(skipped: &Unreadable, restored: &Restored) -> Vec<Lost> {
     let known: Set<i64> = sessions.iter().copied().collect();
     let lost = owned.iter().filter_map(|(owner, path)| {
         let node = tree.node(path).filter(|node| node.stat.ephemeral_owner != *owner)?;
-        // Since then an ephemeral node may have been deleted, and another one created in its place.
+        // An ephemeral node may have been deleted since the snapshot, and a new node created at its path.
         let is_same = node.stat.czxid <= written;
         let is_at_start = match Owner::decode(*owner) {
             Owner::Session(id) if !known.contains(&id) && !alive.contains_key(&id) => true,

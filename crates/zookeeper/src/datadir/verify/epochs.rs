@@ -1,4 +1,4 @@
-//! The two epochs of a member of an ensemble, and when they stop it.
+//! Checks whether an ensemble member's epoch files prevent startup.
 
 use files::DataFile;
 
@@ -6,14 +6,14 @@ use super::super::DataDir;
 pub(in super::super) use crate::epoch_files::{ACCEPTED, CURRENT};
 use crate::{Zxid, epoch_files};
 
-/// What a member that has restored its tree up to `last` says before it exits. A server that stands alone has no such
-/// files; a member writes the missing ones.
+/// Returns the error with which a member exits after restoring its tree up to `last`, if any. Missing epoch files are
+/// not an error: a standalone server has none, and a member creates them.
 pub(super) fn contradiction(directory: &DataDir, last: Zxid) -> Option<String> {
     let message = epoch_files::read(&|name| file(directory, name).cloned(), last).err()?;
     Some(format!("java.io.IOException: {message}"))
 }
 
-/// The number in a file; nothing if there is no such file.
+/// Parses an epoch file. Returns `None` if the file does not exist.
 pub(in super::super) fn epoch(directory: &DataDir, name: &str) -> Result<Option<i64>, String> {
     epoch_files::number(file(directory, name))
 }

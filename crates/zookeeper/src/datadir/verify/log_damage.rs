@@ -1,4 +1,4 @@
-//! Damage to the log, and what explains it: a single flipped bit, or zeros that were written over a record.
+//! Finds damage in the log, and its cause where possible: a single flipped bit, or zeros written over a record.
 
 use files::report::{DamageAt, DamageKind, Follows};
 use phrase::{Say, say};
@@ -14,7 +14,7 @@ pub(super) fn find(directory: &DataDir) -> Vec<DamageAt> {
     directory.database.logs.iter().flat_map(|log| of_file(directory, log, &mut last)).collect()
 }
 
-/// `last` is the transaction before the file's first one, then its own last one.
+/// `last` is the zxid that precedes the file on entry, and the file's last zxid on return.
 fn of_file(directory: &DataDir, log: &LogFile, last: &mut Zxid) -> Vec<DamageAt> {
     let mut damage: Vec<DamageAt> = Vec::new();
     let mut search = Search::new(directory, log);
@@ -37,7 +37,7 @@ fn of_file(directory: &DataDir, log: &LogFile, last: &mut Zxid) -> Vec<DamageAt>
     damage
 }
 
-/// Adds what must have happened to the record, where it can be known.
+/// Appends the cause of the damage, if it can be determined.
 fn explained(mut damage: DamageAt, record: &Record<'_>, search: &mut Search<'_>) -> DamageAt {
     if record.offset == 0 {
         return damage;
@@ -64,7 +64,7 @@ fn explained(mut damage: DamageAt, record: &Record<'_>, search: &mut Search<'_>)
     damage
 }
 
-/// A server applies such a transaction too, and reports it only when it writes one.
+/// ZooKeeper replays an out-of-order transaction, and warns about the order only when it writes one.
 fn out_of_order(record: &Record<'_>, zxid: Zxid, last: Zxid, number: usize) -> DamageAt {
     let place = (record.offset, record.length);
     let name = format!("#{}, zxid {zxid}", number + 1);
@@ -74,7 +74,7 @@ fn out_of_order(record: &Record<'_>, zxid: Zxid, last: Zxid, number: usize) -> D
     damage
 }
 
-/// One more intact record after damage.
+/// Counts an intact record that follows the damage.
 fn follows(damage: &mut DamageAt, offset: u64, zxid: Zxid) {
     let follows = damage.follows.get_or_insert(Follows {
         records: 0,
@@ -109,7 +109,7 @@ fn at(record: &Record<'_>, end: &EndKind, number: usize) -> DamageAt {
     damage
 }
 
-/// The transaction in a damaged entry, as far as it can still be read. Its fields may be what is wrong.
+/// Decodes the transaction in a damaged record, if possible. The decoded fields may be wrong.
 fn readable(record: &Record<'_>) -> Option<Logged> {
     let length = record.what.as_ref().err()?.length()?;
     let payload = (record.offset + FRAME_BYTES - 1, length - FRAME_BYTES);

@@ -1,5 +1,7 @@
-//! What a server drops without a message: transactions after damage that it takes for the end of a file, those that no
-//! file contains, those of a snapshot that it skips, and nodes that it deletes by mistake.
+//! Finds data that ZooKeeper loses silently at startup.
+//!
+//! This covers transactions after damage that it treats as the end of a file, transactions missing from every file,
+//! transactions in a skipped snapshot, and nodes that it deletes by mistake.
 
 use files::report::{Lost, LostKind};
 use phrase::{Say, say, text};
@@ -33,7 +35,7 @@ pub(super) fn find(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
     lost
 }
 
-/// Transactions at the end of an epoch. An epoch may end anywhere, so only the digests show that they are missing.
+/// Detects missing transactions at the end of an epoch. An epoch may end at any zxid, so only the digests reveal them.
 fn before_epoch(directory: &DataDir, restored: &Restored) -> Option<Lost> {
     let zxid = *restored.mismatches.first().filter(|zxid| restored.snapshot != Some(**zxid))?;
     (zxid.epoch() > 0 && zxid.counter() == 1).then(|| {
@@ -45,7 +47,7 @@ fn before_epoch(directory: &DataDir, restored: &Restored) -> Option<Lost> {
     })
 }
 
-/// Intact transactions in a part of a file that a server does not read.
+/// Returns the intact transactions that follow the point where ZooKeeper stops reading a file.
 fn after_damage(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
     let from = restored.complete_until.next();
     let of_file = |log| {
@@ -61,7 +63,7 @@ fn after_damage(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
     directory.database.logs.iter().filter_map(of_file).collect()
 }
 
-/// Transactions up to a snapshot that a server skips, if the log does not get as far.
+/// Returns the transactions that are only in a skipped snapshot, because the log ends earlier.
 fn in_snapshot(directory: &DataDir, restored: &Restored) -> Option<Lost> {
     let newest = directory.database.snapshots.last()?;
     let last = restored.last();
@@ -82,7 +84,7 @@ fn missing(file: &str, first: Zxid, last: Zxid, detail: &dyn Say) -> Lost {
     Lost { zxid: Some(first), last_zxid: Some(last), ..Lost::new(what, file, detail) }
 }
 
-/// The first transaction that is missing: of the same epoch, or the first one of the next.
+/// Returns the first missing zxid: the successor of `after`, or the first zxid in the epoch of `next`.
 fn first_after(after: Zxid, next: Zxid) -> Zxid {
     if after.epoch() == next.epoch() { after.next() } else { Zxid((next.epoch() << 32) + 1) }
 }

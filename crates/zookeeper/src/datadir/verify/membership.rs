@@ -1,4 +1,4 @@
-//! Whether this member has an id, and whether the ensemble still has it.
+//! Checks that a member has a valid `myid` and still belongs to its ensemble.
 
 use phrase::{Phrase, Text, say, text};
 
@@ -7,9 +7,9 @@ use crate::database::Restored;
 use crate::tree::CONFIG;
 use crate::{Zxid, epoch_files};
 
-/// What is wrong with a `myid` that a server does not accept.
+/// The cause for an invalid `myid`.
 pub(super) const NO_ID: Text = text!("the first line of myid is not a number");
-/// What helps. The files do not say which member this is, so `repair` cannot do it.
+/// The remedy for an invalid `myid`. `repair` cannot apply it, because no other file identifies the member.
 pub(super) const WRITE_ID: Text =
     text!("write this member's ID (the N of `server.N` in zoo.cfg) to myid, without spaces");
 
@@ -18,7 +18,7 @@ pub(super) fn invalid_id(directory: &DataDir) -> Option<String> {
     epoch_files::number_or_line(directory.small_file("myid")?).err()
 }
 
-/// Cause and cure in one line, if `myid` is not a number.
+/// Returns the cause and the remedy in one line if `myid` is not a number.
 pub(in super::super) fn id_warning(directory: &DataDir) -> Option<Phrase> {
     invalid_id(directory)
         .map(|_| say!("{}. The server refuses to start until you {}", NO_ID, WRITE_ID))
@@ -27,20 +27,19 @@ pub(in super::super) fn id_warning(directory: &DataDir) -> Option<Phrase> {
 /// A member that a reconfiguration has removed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in super::super) struct Removed {
-    /// Its number.
+    /// The server ID.
     pub(in super::super) id: i64,
-    /// The transaction since which the configuration lacks it.
+    /// The transaction that removed the member.
     pub(in super::super) since: Zxid,
 }
 
 impl Removed {
-    /// What happened.
     pub(super) fn cause(self) -> Phrase {
         let Removed { id, since } = self;
         say!("transaction {since} removed member {id} from the ensemble (/zookeeper/config)")
     }
 
-    /// What helps. No change of its files does.
+    /// Changing the member's data files does not help.
     pub(super) fn cure(self) -> Phrase {
         say!(
             "run `reconfig -add server.{}=…` on another member and list this member in its own configuration",
@@ -48,14 +47,13 @@ impl Removed {
         )
     }
 
-    /// Both in one line.
     pub(in super::super) fn warning(self) -> Phrase {
         say!("{}. The server refuses to start until you {}", self.cause(), self.cure())
     }
 }
 
-/// Looks the server up in the configuration that the tree contains. Servers write it to their own configuration file,
-/// too. One that was never changed proves nothing: then each server has the file that its operator wrote.
+/// Looks up the server in `/zookeeper/config`, which servers also copy to their configuration file. A configuration
+/// that was never changed by `reconfig` proves nothing, because each server then uses the file that its operator wrote.
 pub(in super::super) fn removed(directory: &DataDir, restored: &Restored) -> Option<Removed> {
     let id = directory.number_in("myid")?;
     let config = restored.database.tree.node(CONFIG)?.data.as_deref()?;

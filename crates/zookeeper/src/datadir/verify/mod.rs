@@ -1,7 +1,7 @@
-//! What a server makes of a directory, and what is wrong with it whether or not that server notices.
+//! Predicts whether ZooKeeper starts from a directory, and finds damage whether or not ZooKeeper would notice it.
 //!
-//! A server reads the newest snapshot that it can, then the log from there on. Damage to that part of the log makes it
-//! exit, or it goes on without a word, depending on which bytes are wrong. Everything else is examined too.
+//! ZooKeeper loads the newest readable snapshot and replays the log from there. Depending on which bytes are wrong,
+//! damage to that part of the log makes it exit or continue silently. Older files are checked too.
 
 mod advice;
 mod doomed;
@@ -27,26 +27,26 @@ use crate::database::{Files, RestoreError, Restored};
 /// Why a server does not start.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Refusal {
-    /// There are log files in the snapshot directory, although the log has a directory of its own.
+    /// The snapshot directory contains log files, although there is a separate log directory.
     Directories,
     /// There are snapshots in the log directory.
     SnapshotsInLog,
-    /// It cannot restore its tree.
+    /// The tree cannot be restored.
     Restore(RestoreError),
     /// Transactions are missing.
     Gap(Zxid, Zxid),
     /// A transaction needs an access list that is missing.
     Acl(String),
-    /// Its epochs contradict each other, or the log.
+    /// The epoch files contradict each other or the log.
     Epoch(String),
-    /// Its `myid` has this line instead of a number.
+    /// `myid` contains this line instead of a number.
     Id(String),
-    /// The ensemble has removed it.
+    /// The member was removed from the ensemble.
     Removed(Removed),
 }
 
 impl Refusal {
-    /// What the server prints; files are named as they are in the directory.
+    /// Returns ZooKeeper's error message, with paths relative to the directory.
     fn message(&self) -> String {
         match self {
             Refusal::Directories => {
@@ -76,7 +76,8 @@ impl Refusal {
 }
 
 impl DataDir {
-    /// What a server of a release does with the directory, by default of the line that wrote it, and what is wrong.
+    /// Reports how `release` would start from the directory, and all damage. The default is the release line that wrote
+    /// the directory.
     pub fn verify(&self, release: Option<Release>) -> Verification {
         let release = release.unwrap_or_else(|| self.written_by());
         let (mut found, restored) = self.examine(release);
@@ -89,7 +90,7 @@ impl DataDir {
         found
     }
 
-    /// The same for a server that is a member of its ensemble.
+    /// Like `verify`, but without the checks of `myid` and membership.
     pub(super) fn verify_files(&self, release: Release) -> Verification {
         self.examine(release).0
     }
@@ -132,7 +133,7 @@ impl DataDir {
         found.lost.clear();
     }
 
-    /// The newest release of the line that wrote the snapshots: 3.9 adds the last transaction at their end.
+    /// Returns the newest release of the line that wrote the snapshots. Only 3.9 appends the last zxid to a snapshot.
     pub(super) fn written_by(&self) -> Release {
         let newest = self.database.snapshots.iter().rev().find_map(|file| file.read(i32::MAX).ok());
         let is_3_9 = newest.is_some_and(|snapshot| snapshot.last_processed.is_some());
@@ -149,7 +150,7 @@ impl DataDir {
         files
     }
 
-    /// Why a server exits although it can restore its tree.
+    /// Returns why ZooKeeper exits after it has restored the tree, if it does.
     fn refusal(&self, restored: &Restored, release: Release) -> Option<Refusal> {
         if let Some((after, next)) = restored.jump.filter(|_| release.notices_gaps()) {
             return Some(Refusal::Gap(after, next));

@@ -1,4 +1,4 @@
-//! Releases of ZooKeeper, and the rules of a start that differ between them.
+//! ZooKeeper releases and the differences in their startup behavior.
 
 use std::fmt;
 use std::str::FromStr;
@@ -12,7 +12,7 @@ pub struct Release {
     patch: u32,
 }
 
-/// A version whose rules are not known.
+/// A version that is not a supported release.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 #[say("unsupported ZooKeeper release {0:?}: expected 3.8, 3.9 or a version such as 3.8.4")]
 pub struct UnknownRelease(String);
@@ -23,7 +23,7 @@ impl Release {
     /// The newest known release of 3.9.
     pub const NEWEST_3_9: Release = Release { minor: 9, patch: 6 };
 
-    /// Whether the newest file of the log is deleted if it is empty (ZOOKEEPER-2332).
+    /// Whether an empty newest log file is deleted at startup (ZOOKEEPER-2332).
     pub(super) fn deletes_an_empty_log(self) -> bool {
         self >= Release { minor: 9, patch: 3 }
     }
@@ -33,18 +33,17 @@ impl Release {
         self >= Release { minor: 9, patch: 4 }
     }
 
-    /// Whether the server needs the access list of a node to apply a transaction to it, which it does to notify those
-    /// that watch the node.
+    /// Whether applying a transaction requires the node's ACL, which the release checks before it notifies watchers.
     pub(super) fn needs_acls(self) -> bool {
         self >= Release { minor: 9, patch: 2 } || (self.minor == 8 && self.patch >= 4)
     }
 
-    /// Whether a node that a fuzzy snapshot has without its access list does not get it from the log (ZOOKEEPER-4846).
+    /// Whether replay fails to restore an ACL that is missing from a fuzzy snapshot (ZOOKEEPER-4846).
     pub(super) fn forgets_acls(self) -> bool {
         self.patch < if self.minor == 8 { 5 } else { 4 }
     }
 
-    /// Whether it is newer than the rules that are known.
+    /// Whether the release is newer than the newest known release of its line.
     pub(super) fn is_unknown(self) -> bool {
         self.patch > self.newest().patch
     }

@@ -1,4 +1,4 @@
-//! Damage to snapshots, and what they lack.
+//! Finds damage and missing ACLs in snapshots.
 
 use files::report::{DamageAt, DamageKind};
 use phrase::{Say, say, text};
@@ -9,7 +9,7 @@ use crate::database::Restored;
 use crate::jute::ErrorKind;
 use crate::snapshot::{Compression, SnapshotError, SnapshotErrorKind, SnapshotFile};
 
-/// Every snapshot is read, also those that a server does not need.
+/// Checks every snapshot, including snapshots that recovery does not need.
 pub(super) fn find(directory: &DataDir) -> Vec<DamageAt> {
     directory.database.snapshots.iter().filter_map(of_file).collect()
 }
@@ -68,10 +68,10 @@ fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
     Some(damage)
 }
 
-/// Zeros that a node can have in a row. A file that was cut may end with them.
+/// The longest run of zeros expected in a valid node. A truncated file may end with such a run.
 const ZEROS_MAX: u64 = 128;
 
-/// Where the zeros begin with which a file ends. An intact snapshot ends with its seal.
+/// Returns the offset of the file's trailing zeros. An intact snapshot ends with a checksum and `/`.
 fn tail_of_zeros(file: &files::DataFile) -> Option<u64> {
     const PIECE_BYTES: u64 = 1 << 16;
     let mut end = file.len();
@@ -87,7 +87,7 @@ fn tail_of_zeros(file: &files::DataFile) -> Option<u64> {
     (end + ZEROS_MAX < file.len()).then_some(end)
 }
 
-/// Nodes that are left without an access list when the log is replayed.
+/// Returns the nodes that still have no ACL after the log is replayed.
 pub(super) fn missing_acls(directory: &DataDir, restored: &Restored) -> Vec<DamageAt> {
     let snapshot = restored.snapshot.unwrap_or_default();
     let mut snapshots = directory.database.snapshots.iter();

@@ -1,4 +1,4 @@
-//! What is intact and needs care.
+//! Warns about conditions that are not damage but need an operator's attention.
 
 use phrase::{Phrase, say};
 
@@ -7,14 +7,14 @@ use crate::Owner;
 use crate::database::Restored;
 use crate::tree::Tree;
 
-/// Transactions that an epoch can have.
+/// The maximum number of transactions in an epoch.
 const COUNTER_MAX: i64 = 0xffff_ffff;
-/// A leader resigns when the counter is full; this close to it that will be soon.
+/// Warning threshold. The leader steps down when the counter overflows.
 const COUNTER_HIGH: i64 = COUNTER_MAX / 10 * 9;
 
-/// Sequential nodes that a parent can have.
+/// The maximum number of sequential nodes under one parent.
 const SEQUENCE_MAX: i32 = i32::MAX;
-/// This close to it the parent should be replaced.
+/// Warning threshold for a parent's sequence counter.
 const SEQUENCE_HIGH: i32 = SEQUENCE_MAX / 10 * 9;
 
 pub(super) fn of(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {

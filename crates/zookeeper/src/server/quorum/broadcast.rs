@@ -1,7 +1,8 @@
-//! The leader while it serves: requests become proposals, acknowledgements become commits.
+//! The leader's broadcast phase: proposes requests and commits acknowledged proposals.
 //!
-//! A proposal is committed when a quorum has it on disk, the leader counting like any follower, and the one before it is
-//! committed. The leader alone knows whether a session lives, and at which server.
+//! A proposal commits once a quorum has it on disk and the previous proposal has committed. The leader's own disk
+//! counts like any follower's. Only the leader tracks which sessions are alive and which server owns each session.
+//!
 //! Source: release-3.8, `Leader.propose`, `Leader.tryToCommit`, `LeaderSessionTracker.java`.
 
 use std::sync::Arc;
@@ -16,7 +17,7 @@ use crate::server::prepare::{Caller, Change};
 use crate::txn::{Logged, Txn};
 use crate::{Zxid, jute};
 
-/// The last counter of an epoch.
+/// The highest zxid counter in an epoch.
 const COUNTER_MAX: i64 = 0xffff_ffff;
 
 /// A proposal that waits for a quorum.
@@ -26,19 +27,19 @@ pub(super) struct Outstanding {
     pub(super) acks: Vec<ServerId>,
 }
 
-/// Why no server can read a transaction, in the words of its exception.
+/// Returns ZooKeeper's exception if the transaction is too long for any server to read.
 pub(super) fn unreadable(logged: &Logged) -> Option<String> {
     if let Txn::Check { .. } = logged.txn {
         return Some("java.io.IOException: Unsupported Txn with type=13".to_owned());
     }
-    // Every other transaction is about as long as its request, which has a limit.
+    // Other transactions are about as long as their requests, which are limited.
     let length = matches!(logged.txn, Txn::CloseSession { .. }).then(|| logged.encode().len())?;
     let is_too_long = i32::try_from(length).map_or(true, |length| length > jute::LENGTH_MAX);
     is_too_long.then(|| format!("java.io.IOException: Unreasonable length = {length}"))
 }
 
 impl Peer {
-    /// Takes a packet of a learner that is up to date.
+    /// Handles a packet from a synchronized learner.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others go the other way")]
     pub(super) fn on_broadcast(
         &mut self,
@@ -48,7 +49,7 @@ impl Peer {
         io: &mut Io<'_>,
     ) -> Result<(), Parting> {
         match packet {
-            // The answer to `UPTODATE`.
+            // The acknowledgment of `UPTODATE`.
             Packet::Ack(zxid) if zxid.counter() == 0 => {}
             Packet::Ack(zxid) => {
                 if let Some(handler) = self.leader().handlers.get_mut(&link) {
@@ -81,7 +82,7 @@ impl Peer {
         Ok(())
     }
 
-    /// Lets a session go on at a server, if it lives.
+    /// Moves a session to a server, if the session is still alive.
     pub(super) fn revalidate(
         &mut self,
         session: i64,
@@ -97,7 +98,7 @@ impl Peer {
         is_valid
     }
 
-    /// Makes a transaction of a request that has come by way of `origin`, and sends it to the followers and the log.
+    /// Turns a request received through `origin` into a transaction, and sends it to the followers and the log.
     pub(super) fn propose(
         &mut self,
         origin: ServerId,
@@ -113,7 +114,7 @@ impl Peer {
         if unreadable(&logged).is_some()
             && let Txn::CloseSession { paths } = &mut logged.txn
         {
-            // Each server finds the session's nodes by itself then.
+            // Each server then looks up the session's ephemeral nodes itself.
             *paths = None;
         }
         self.metrics.proposed(logged.encode().len());
@@ -131,7 +132,7 @@ impl Peer {
         self.log(proposal);
     }
 
-    /// What only the leader can say of a request.
+    /// Runs the checks that only the leader can perform.
     fn admit(&mut self, origin: ServerId, session: i64, change: Change) -> Result<Change, Code> {
         match change {
             Change::CreateSession { timeout_ms } => {
@@ -168,7 +169,7 @@ impl Peer {
         }
     }
 
-    /// Counts a server's copy of a proposal.
+    /// Records a server's acknowledgment of a proposal.
     pub(super) fn acknowledge(&mut self, id: ServerId, zxid: Zxid) {
         let outstanding = &mut self.leader().outstanding;
         if let Ok(place) = outstanding.binary_search_by_key(&zxid, |one| one.zxid)
@@ -216,7 +217,7 @@ impl Peer {
         true
     }
 
-    /// No quorum is asked for a `sync`: a leader that was replaced, and does not know yet, still answers.
+    /// A `sync` does not contact a quorum, so a deposed leader still responds until it notices.
     fn answer_syncs(&mut self, io: &mut Io<'_>) {
         let applied = self.last_applied();
         while let Some((_, link)) = self.leader().syncs.pop_front_if(|(zxid, _)| *zxid <= applied) {

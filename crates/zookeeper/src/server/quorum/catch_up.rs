@@ -1,17 +1,18 @@
-//! A learner gets the leader's history: from `DIFF`, `TRUNC` or `SNAP` to `UPTODATE`.
+//! Synchronizes a learner with the leader, from `DIFF`, `TRUNC` or `SNAP` to `UPTODATE`.
 //!
-//! All that comes is kept in memory until `NEWLEADER`. Then the order is what makes it safe:
+//! The learner buffers everything in memory until `NEWLEADER`. Safety then depends on this order:
 //!
 //! ```text
 //! the committed transactions, or the snapshot, on disk ─ currentEpoch ─ ACK
 //! ```
 //!
-//! `currentEpoch` wins elections, so it must not claim a history that the disk lacks; and the leader commits its whole
-//! history on a quorum of these acknowledgements. What is not committed yet, and all that comes after `NEWLEADER`,
-//! waits for `UPTODATE` and is then taken as any packet of the broadcast.
+//! `currentEpoch` decides elections, so it must not claim a history that the disk lacks. The leader commits its entire
+//! history once a quorum has sent this `ACK`. Uncommitted proposals and packets received after `NEWLEADER` wait for
+//! `UPTODATE`, and are then handled as normal broadcast packets.
 //!
-//! A crash between the first two leaves transactions of a later epoch than `currentEpoch`. As with the original, the
+//! A crash between the first two steps leaves transactions from an epoch later than `currentEpoch`. Like upstream, the
 //! server then refuses to start.
+//!
 //! Source: release-3.9.4, `Learner.syncWithLeader`.
 
 use std::collections::VecDeque;
@@ -33,7 +34,7 @@ use crate::server::Fatal;
 use crate::snapshot::SnapshotFile;
 use crate::{FileKind, Zxid, jute};
 
-/// What a learner does at `NEWLEADER`; each when the one before it is durable.
+/// A learner's steps after `NEWLEADER`. Each step starts when the previous step is durable.
 #[derive(Debug, Clone, Copy)]
 enum Step {
     Save,
@@ -42,21 +43,21 @@ enum Step {
     Acknowledge,
 }
 
-/// A synchronisation under way.
+/// A synchronization in progress.
 #[derive(Debug, Clone)]
 pub(super) struct CatchUp {
     kind: SyncKind,
     /// The tree of a `SNAP`.
     database: Option<Database>,
-    /// The last transaction that it has, or was sent.
+    /// The last transaction that the learner has or has received.
     last: Zxid,
     committed: Vec<Proposal>,
     /// Proposals that came before `NEWLEADER` without their commit.
     pending: VecDeque<Proposal>,
-    /// The configuration of `NEWLEADER`, once that has come.
+    /// The configuration from `NEWLEADER`, once received.
     members: Option<Arc<Members>>,
     steps: VecDeque<Step>,
-    /// What has come after it.
+    /// Packets received after `NEWLEADER`.
     later: Vec<Packet>,
 }
 
@@ -167,7 +168,7 @@ impl Peer {
         Ok(true)
     }
 
-    /// Gives the history to the tree and to the disk.
+    /// Applies the received history and writes it to disk.
     fn save(&mut self, io: &mut Io<'_>) -> Result<(), Fatal> {
         let catch_up = self.catching_up();
         let (kind, committed) = (catch_up.kind, catch_up.committed.clone());
@@ -197,7 +198,7 @@ impl Peer {
         self.recent.clear();
     }
 
-    /// `UPTODATE`.
+    /// Handles `UPTODATE`.
     fn serve(&mut self, members: &Arc<Members>, io: &mut Io<'_>) {
         let learner = self.learner();
         let (epoch, was_observer) = (learner.epoch, learner.is_observer);
@@ -222,7 +223,7 @@ impl Peer {
         self.activate(members, io);
         self.publish_members();
         self.running.serve_as_learner();
-        // Each may have to wait for the disk, so they go back to where packets come from.
+        // Each packet may have to wait for the disk, so put them back in the inbox.
         let kept = catch_up.pending.into_iter().map(Packet::Proposal).chain(catch_up.later);
         self.read_again(kept.collect());
     }

@@ -1,24 +1,25 @@
-//! The connections of the election: one between any two servers, dialled by the one with the larger number.
+//! Election connections. Each pair of servers has one, dialed by the server with the higher ID.
 //!
-//! A smaller server that has something to say dials, says `HELLO` and hangs up; the larger one calls back. There is one
-//! slot for what is to be sent to a peer, and a new connection begins with the last message again. No connection here
-//! has a timeout, and its end never ends a role.
+//! A server with a lower ID dials, sends `HELLO` and disconnects, and the peer then dials back. Each peer has a single
+//! slot for the outgoing message, and a new connection resends the last message. Established election connections have
+//! no timeout, and losing one never ends a role.
+//!
 //! Source: release-3.8, `QuorumCnxManager.java`.
 
 use ordered::Map;
 
 use super::{Body, Bug, Io, Link, Notification, Peer, Port, Segment, ServerId};
 
-/// All of them, by peer.
+/// The election connections, by peer.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Channels(Map<ServerId, Channel>);
 
 #[derive(Debug, Clone, Default)]
 struct Channel {
     link: Option<Link>,
-    /// Its own dial, and when it gives that up.
+    /// The outgoing dial and its deadline.
     dial: Option<(Link, i64)>,
-    /// The peer's dial, which is accepted and has not said `HELLO` yet.
+    /// An accepted connection that has not sent `HELLO` yet.
     accepted: Option<Link>,
     /// The newest message.
     message: Option<Notification>,
@@ -51,7 +52,7 @@ impl Peer {
         }
     }
 
-    /// Sends what waits for a connection that is there.
+    /// Sends pending notifications on the established connections.
     fn flush(&mut self, io: &mut Io<'_>) {
         if self.has(Bug::DialHoldsUpVotes) && self.channels.due_ms() != i64::MAX {
             return;
@@ -90,7 +91,7 @@ impl Peer {
                 channel.accepted = None;
                 self.keep_or_close(from, link, from > self.id, io);
                 if from < self.id {
-                    // It would not have dialled if the connection that this end knows were alive.
+                    // The peer would not have dialed if the existing connection were still alive.
                     let stale = self.channels.0.get_or_default(from).link.take();
                     self.close(from, stale, io);
                     self.connect(from, io);
@@ -132,7 +133,7 @@ impl Peer {
         self.flush(io);
     }
 
-    /// Closes all connections, and forgets what was to be sent.
+    /// Closes all connections and discards pending notifications.
     pub(super) fn close_channels(&mut self, io: &mut Io<'_>) {
         let Channels(channels) = std::mem::take(&mut self.channels);
         for (peer, channel) in &channels {

@@ -1,8 +1,8 @@
-//! What the thread of a member does while it waits for the disk.
+//! A queue of pending disk I/O, which models a member's thread blocking on the disk.
 //!
-//! The original blocks in `fsync`. Here such work is a queue: each chore begins when the one before it is durable, and
-//! nothing else happens until the queue is empty. What is sent or reported meanwhile joins the queue, so code that asks
-//! for a file and then sends a packet has that order on the wire.
+//! Upstream blocks in `fsync`. Here each queued operation (a chore) starts when the previous chore is durable, and the
+//! member does nothing else until the queue is empty. Packets and events produced meanwhile join the queue. Code that
+//! writes a file and then sends a packet therefore keeps that order on the wire.
 
 use std::collections::VecDeque;
 
@@ -13,7 +13,7 @@ use super::{Io, Parting, Peer, Proposal, QuorumEvent, Segment, ServerId};
 use crate::on_disk;
 use crate::server::{Fatal, ServerEvent, boot};
 
-/// One thing to do.
+/// One queued operation.
 #[derive(Debug, Clone)]
 pub(super) enum Chore {
     /// Writes and syncs `<path>.tmp`.
@@ -21,7 +21,7 @@ pub(super) enum Chore {
         path: String,
         text: String,
     },
-    /// Gives that file its name, and syncs the directory.
+    /// Renames `<path>.tmp` to `<path>` and syncs the directory.
     Rename {
         path: String,
     },
@@ -29,7 +29,7 @@ pub(super) enum Chore {
     Remove {
         path: String,
     },
-    /// An epoch is in its file, and so from now on in memory.
+    /// Updates the in-memory epoch after its file is durable.
     Adopt(Epoch),
     /// Waits until the log is durable and no snapshot is being written.
     Drain,
@@ -37,28 +37,28 @@ pub(super) enum Chore {
     Snapshot {
         is_synced: bool,
     },
-    /// Cuts a file, and syncs it.
+    /// Truncates and syncs a file.
     Cut {
         path: String,
         length: u64,
     },
-    /// Gives a transaction to the log.
+    /// Appends a transaction to the log.
     Log(Proposal),
     Send(ServerId, Segment),
     Report(QuorumEvent),
 }
 
 impl Chore {
-    /// Replaces a file as a whole: `AtomicFileWritingIdiom`.
+    /// Replaces a file atomically, like `AtomicFileWritingIdiom`.
     pub(super) fn replace(path: String, text: String) -> [Chore; 2] {
         [Chore::Write { path: path.clone(), text }, Chore::Rename { path }]
     }
 }
 
-/// The queue.
+/// The queue of pending I/O.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Chores {
-    /// The syncs of the last chore that are under way.
+    /// The current operation's pending syncs.
     tickets: Vec<Ticket>,
     queue: VecDeque<Chore>,
 }
@@ -80,7 +80,7 @@ impl Chores {
         self.queue.extend(chores);
     }
 
-    /// Takes a sync that has ended; false if it is none of theirs.
+    /// Records a completed sync. Returns false if the ticket does not belong to this queue.
     pub(super) fn synced(&mut self, ticket: Ticket) -> bool {
         let place = self.tickets.iter().position(|waited| *waited == ticket);
         place.map(|place| self.tickets.remove(place)).is_some()
@@ -94,7 +94,7 @@ impl Chores {
 }
 
 impl Peer {
-    /// Sends a segment, after all chores.
+    /// Sends a segment once the queued I/O has completed.
     pub(super) fn send(&mut self, to: ServerId, segment: Segment, io: &mut Io<'_>) {
         if self.chores.is_empty() {
             io.effects.segments.push((to, segment));
@@ -103,7 +103,7 @@ impl Peer {
         }
     }
 
-    /// Reports an event, after all chores.
+    /// Reports an event once the queued I/O has completed.
     pub(super) fn report(&mut self, event: QuorumEvent, io: &mut Io<'_>) {
         if self.chores.is_empty() {
             io.effects.trace.push(ServerEvent::Quorum(event));
@@ -112,7 +112,7 @@ impl Peer {
         }
     }
 
-    /// Does chores until one has to be waited for; true if none is left.
+    /// Runs queued operations until one has to wait. Returns true if the queue is empty.
     pub(super) fn do_chores(&mut self, io: &mut Io<'_>) -> Result<bool, Fatal> {
         while self.chores.tickets.is_empty() {
             if let Some(Chore::Drain | Chore::Snapshot { .. }) = self.chores.queue.front() {
@@ -161,7 +161,7 @@ impl Peer {
         Ok(())
     }
 
-    /// An epoch that cannot be written ends the role, and leaves its file as it was. Anything else ends the process.
+    /// A failed epoch write ends the role and leaves the epoch file unchanged. Any other failure is fatal.
     pub(super) fn chore_failed(&mut self, error: &DiskError, io: &mut Io<'_>) -> Result<(), Fatal> {
         if !self.chores.is_writing_epoch() || self.is_booting() {
             return Err(boot::unusable(error));

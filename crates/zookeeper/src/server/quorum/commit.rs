@@ -1,7 +1,8 @@
-//! The way of a request on the server of its client.
+//! Request processing on the member that a client is connected to.
 //!
-//! A write goes to the leader, and waits here for its commit; so does a `sync` on a learner. Whatever the same session
-//! sends after it waits behind it. Any other read is answered at once, from this server's tree, however old that is.
+//! A write is forwarded to the leader and waits here for its commit, as does a `sync` on a learner. Later requests of
+//! the same session queue behind it. Other reads are served immediately from the local tree, however stale it is.
+//!
 //! Source: release-3.8, `CommitProcessor.java`, `FollowerRequestProcessor.java`, `FinalRequestProcessor.java`.
 
 use std::collections::VecDeque;
@@ -24,7 +25,7 @@ use crate::txn::{Header, Txn};
 enum Wait {
     Commit,
     Sync(Work),
-    /// Only for those before it.
+    /// Waits only for the session's earlier requests.
     Turn(Work),
 }
 
@@ -34,7 +35,7 @@ enum Wait {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Waiting {
     sessions: Map<i64, VecDeque<(Caller, Wait)>>,
-    /// The sessions of the `sync`s that the leader has not answered, oldest first.
+    /// The sessions with an unanswered `sync` at the leader, oldest first.
     syncs: VecDeque<i64>,
 }
 
@@ -49,7 +50,7 @@ impl Waiting {
 }
 
 impl Peer {
-    /// Takes one thing that a client has sent; false if there is none.
+    /// Processes one submitted request. Returns false if there is none.
     pub(super) fn take_request(&mut self, io: &mut Io<'_>) -> bool {
         let Some((caller, submitted)) = self.running.take_submitted() else { return false };
         let leads = matches!(self.role, Role::Leading(_));
@@ -75,7 +76,7 @@ impl Peer {
         true
     }
 
-    /// Acknowledges a transaction that the log has made durable; false if there is none.
+    /// Acknowledges one durable transaction. Returns false if there is none.
     pub(super) fn take_durable(&mut self, io: &mut Io<'_>) -> bool {
         let Some(zxid) = self.running.take_durable() else { return false };
         match &self.role {
@@ -108,7 +109,7 @@ impl Peer {
         self.tell_leader(Packet::Request(forwarded), io);
     }
 
-    /// Gives a proposal to the log; one of a new configuration only when that is noted in its file.
+    /// Appends a proposal to the log. A reconfiguration is first written to the dynamic configuration file.
     pub(super) fn log(&mut self, proposal: Proposal) {
         if let Some(members) = self.members_in(&proposal) {
             self.see_members(&members);
@@ -121,7 +122,7 @@ impl Peer {
         self.uncommitted.push_back(proposal);
     }
 
-    /// Applies the oldest proposal, and answers its client if that waits here.
+    /// Applies the oldest proposal, and responds if its client is connected here.
     pub(super) fn commit(&mut self, io: &mut Io<'_>) {
         let Some(proposal) = self.uncommitted.pop_front() else { return };
         let Header { session, cxid, zxid, .. } = proposal.0.header;
@@ -133,7 +134,7 @@ impl Peer {
         let waited = queue.and_then(|queue| queue.pop_front_if(is_it));
         let caller = waited.map_or_else(|| Caller::server(session), |(caller, _)| caller);
         match (&proposal.0.txn, caller.connection) {
-            // The client is at another server by now: this connection gets no answer.
+            // The client has moved to another server, so this connection gets no response.
             (Txn::Error { code }, Some(id)) if *code == Code::SessionMoved.number() => {
                 self.running.close_connection(id, io.effects);
             }
@@ -145,13 +146,13 @@ impl Peer {
         self.answer_waiting(session, io);
     }
 
-    /// Applies a transaction while no client is there.
+    /// Applies a transaction while no client is connected.
     pub(super) fn apply_silently(&mut self, proposal: Proposal) {
         self.running.apply_silently(&proposal.0);
         history::remember(&mut self.recent, proposal, &self.config);
     }
 
-    /// `SYNC`.
+    /// Handles `SYNC`.
     pub(super) fn sync_done(&mut self, io: &mut Io<'_>) {
         let Some(session) = self.waiting.syncs.pop_front() else { return };
         let mut queue = self.waiting.sessions.get_mut(&session).into_iter().flatten();
@@ -163,7 +164,7 @@ impl Peer {
         self.answer_waiting(session, io);
     }
 
-    /// Answers the requests of a session that wait for nothing any more.
+    /// Responds to a session's requests that are no longer blocked.
     fn answer_waiting(&mut self, session: i64, io: &mut Io<'_>) {
         let Some(queue) = self.waiting.sessions.get_mut(&session) else { return };
         let is_due = |(_, wait): &mut (Caller, Wait)| matches!(wait, Wait::Turn(_));

@@ -1,4 +1,4 @@
-//! What a member of an ensemble is told at its start, besides what every server is.
+//! Settings that apply only to ensemble members.
 
 use std::sync::Arc;
 
@@ -7,28 +7,28 @@ use super::Members;
 /// The settings of `zoo.cfg` that only an ensemble has.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EnsembleConfig {
-    /// The `server.N` lines. Once the server has written a dynamic configuration, that one counts.
+    /// The `server.N` lines. A dynamic configuration written by the server takes precedence.
     pub members: Arc<Members>,
-    /// `initLimit`: ticks for each wait of discovery and synchronisation.
+    /// `initLimit`: the timeout in ticks for each step of discovery and synchronization.
     pub init_limit: i32,
-    /// `syncLimit`: ticks of silence after which leader and learner give each other up.
+    /// `syncLimit`: the ticks of silence after which leader and learner disconnect.
     pub sync_limit: i32,
-    /// `cnxTimeout` in milliseconds: how long a dial to an election port may take.
+    /// `cnxTimeout` in milliseconds: the connect timeout for election ports.
     pub dial_timeout_ms: i64,
     /// `reconfigEnabled`.
     pub is_reconfig_enabled: bool,
-    /// Whether `reconfig` stores the client addresses that a request contains, as upstream ZooKeeper does.
+    /// Whether `reconfig` stores the client addresses from a request, as upstream does.
     pub stores_client_addresses: bool,
-    /// `commitLogCount`: the committed transactions that stay in memory for learners, less one.
+    /// `commitLogCount`. The server keeps one more committed transaction than this in memory for learners.
     pub commit_log_count: usize,
     /// Whether the operator has pointed `zoo.cfg` back at `members`, so that a removed server can join again.
     pub rejoins: bool,
-    /// Mistakes that the server makes on purpose.
+    /// Injected bugs.
     pub bugs: Vec<Bug>,
 }
 
 impl EnsembleConfig {
-    /// The limits of ZooKeeper's example file, and its defaults.
+    /// Uses the limits from ZooKeeper's sample configuration, and its defaults otherwise.
     pub fn new(members: Members) -> EnsembleConfig {
         EnsembleConfig {
             members: Arc::new(members),
@@ -44,18 +44,18 @@ impl EnsembleConfig {
     }
 }
 
-/// A mistake that a release of ZooKeeper has made.
+/// A bug from a ZooKeeper release that can be injected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Bug {
-    /// ZOOKEEPER-1154: the election compares transactions, not epochs first.
+    /// ZOOKEEPER-1154: the election compares zxids without comparing epochs first.
     VotesIgnoreEpoch,
-    /// ZOOKEEPER-1732: votes for an established leader are equal only if their rounds and transactions are too.
+    /// ZOOKEEPER-1732: votes for an established leader match only if their rounds and zxids also match.
     VotesDifferByRound,
-    /// ZOOKEEPER-2164: while one dial waits for its answer, no vote is sent to anybody.
+    /// ZOOKEEPER-2164: one pending dial blocks votes to all peers.
     DialHoldsUpVotes,
-    /// ZOOKEEPER-2307: an epoch is in memory before it is in its file.
+    /// ZOOKEEPER-2307: an epoch is updated in memory before it is written to disk.
     EpochInMemoryFirst,
-    /// ZOOKEEPER-2355: a learner's last transaction moves with the packet `DIFF`, not with the transactions.
+    /// ZOOKEEPER-2355: a learner advances its last zxid on the `DIFF` packet, before it has the transactions.
     DiffMovesLastZxid,
     /// ZOOKEEPER-2418: the leader sends a `DIFF` from its log on disk across a gap in it.
     DiffAcrossGap,
@@ -63,12 +63,12 @@ pub enum Bug {
     CheckIsProposed,
     /// ZOOKEEPER-3642: the tree of a `SNAP` stays in memory, unsaved, if the leader is gone before `NEWLEADER`.
     SnapNotSaved,
-    /// ZOOKEEPER-4394: a follower cannot take a `COMMIT` between `NEWLEADER` and `UPTODATE` for an earlier proposal.
+    /// ZOOKEEPER-4394: a follower fails on a `COMMIT` for an earlier proposal between `NEWLEADER` and `UPTODATE`.
     CommitBeforeUpToDate,
     /// ZOOKEEPER-4643: a follower writes `currentEpoch` before the transactions of a `DIFF`.
     EpochBeforeTransactions,
     /// Up to 3.8.4: a follower acknowledges `NEWLEADER` before the transactions of a `DIFF` are durable.
     AckBeforeTransactions,
-    /// ZOOKEEPER-4712: a server that leaves its role reads the end of its log while that is still being written.
+    /// ZOOKEEPER-4712: a server that leaves its role reads its last zxid while the log is still being written.
     LeavesWhileLogging,
 }

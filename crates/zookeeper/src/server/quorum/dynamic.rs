@@ -1,20 +1,22 @@
-//! The configuration on disk.
+//! Stores the dynamic configuration on disk.
 //!
 //! ```text
-//! myid                         the server's number
-//! zoo.cfg                      dynamicConfigFile=<path of the one in force>
-//! zoo.cfg.dynamic.<version>    each configuration that was in force
-//! zoo.cfg.dynamic.next         the one that is proposed, with its version
-//! zoo.cfg.dynamic.previous     a proposal that a startup found
+//! myid                         the server ID
+//! zoo.cfg                      dynamicConfigFile=<path of the active configuration>
+//! zoo.cfg.dynamic.<version>    each configuration that has been active
+//! zoo.cfg.dynamic.next         the proposed configuration, with its version
+//! zoo.cfg.dynamic.previous     a proposal found at startup
 //! ```
 //!
-//! Upstream reads `zoo.cfg.dynamic.next` at startup and deletes it, so a second restart forgets the proposal. That frees a
-//! server which waits for the quorum of an abandoned proposal. But if the proposal was committed, such a server can help
-//! to elect a second leader. So here the proposal moves to `zoo.cfg.dynamic.previous`: an election still needs its quorum,
-//! and joining an established leader does not.
+//! Upstream reads and deletes `zoo.cfg.dynamic.next` at startup, so a second restart forgets the proposal. That
+//! unblocks a server that is waiting for the quorum of an abandoned proposal. But if the proposal was committed, that
+//! server can help elect a second leader. This implementation therefore moves the proposal to
+//! `zoo.cfg.dynamic.previous`: an election still needs the proposal's quorum, but joining an established leader does
+//! not.
 //!
-//! All lie in the data directory. `zoo.cfg` has only that line, since the other settings come with the process. Without
-//! `reconfigEnabled` the last four are neither written nor read.
+//! All files are in the data directory. `zoo.cfg` has only that one line, because the caller passes the other settings.
+//! Without `reconfigEnabled`, only `myid` is used.
+//!
 //! Source: release-3.8, `QuorumPeerConfig.java`.
 
 use std::sync::Arc;
@@ -31,7 +33,7 @@ const DYNAMIC: &str = "zoo.cfg.dynamic";
 const NEXT: &str = "zoo.cfg.dynamic.next";
 const PREVIOUS: &str = "zoo.cfg.dynamic.previous";
 const POINTER: &str = "dynamicConfigFile=";
-/// What is read of such a file: the list of 255 servers takes a small part of it.
+/// Read limit for a configuration file. A list of 255 servers is far smaller.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
 fn path(config: &ServerConfig, name: &str) -> String {
@@ -54,9 +56,9 @@ fn invalid(config: &ServerConfig, name: &str, why: &dyn std::fmt::Display) -> Fa
 /// The configurations that a startup finds.
 pub(super) struct Stored {
     pub(super) members: Arc<Members>,
-    /// The last one that was proposed.
+    /// The last proposed configuration.
     pub(super) last_seen: Arc<Members>,
-    /// Whether an earlier startup has found that proposal already.
+    /// Whether an earlier startup already found that proposal.
     pub(super) is_proposal_old: bool,
 }
 
@@ -99,7 +101,7 @@ fn list(server: &ServerConfig, name: &str, disk: &Disk) -> Result<Option<Members
     Ok(Some(members))
 }
 
-/// The file changes of a startup, including the operator's preparations.
+/// Returns the file changes to make at startup, including those an operator would make beforehand.
 pub(super) fn installed(
     server: &ServerConfig,
     config: &EnsembleConfig,
@@ -122,7 +124,7 @@ pub(super) fn installed(
 }
 
 impl Peer {
-    /// Notes a configuration that is proposed.
+    /// Records a proposed configuration.
     pub(super) fn see_members(&mut self, members: &Arc<Members>) {
         if !self.config.is_reconfig_enabled || members.version == self.last_seen.version {
             return;
@@ -131,7 +133,7 @@ impl Peer {
         self.chores.extend(Chore::replace(path(&self.running.config, NEXT), members.to_string()));
     }
 
-    /// Writes the configuration that is in force from now on.
+    /// Writes the newly active configuration.
     pub(super) fn store_members(&mut self) {
         let server = &self.running.config;
         let dynamic = path(server, &format!("{DYNAMIC}.{:x}", self.members.version.0));

@@ -1,8 +1,9 @@
-//! The election: everybody takes over the best vote that it hears of, until a quorum has the same one.
+//! Leader election. Each server adopts the best vote it receives until a quorum agrees.
 //!
-//! The better vote has the later epoch, then the later transaction, then the larger number. A server that is not
-//! looking only answers with what it has elected, so one that looks alone joins the leader instead of disturbing it.
-//! The election only proposes: discovery is what makes a leader safe.
+//! Votes are ordered by epoch, then zxid, then server ID. A server that is not `LOOKING` only replies with its current
+//! leader, so a lone `LOOKING` server joins that leader without disrupting it. The election only picks a candidate; the
+//! discovery phase provides safety.
+//!
 //! Source: release-3.8, `FastLeaderElection.java`.
 
 use std::sync::Arc;
@@ -12,9 +13,10 @@ use ordered::{Map, Set};
 use super::{Bug, Io, Notification, Peer, PeerState, QuorumEvent, Role, ServerId, Vote};
 use crate::Zxid;
 
-/// `finalizeWait`: a quorum's vote stands when nothing better has come for so long.
+/// `finalizeWait`: how long to wait for a better vote after a quorum agrees.
 const FINALIZE_MS: i64 = 200;
-/// `fastleader.minNotificationInterval` and `maxNotificationInterval`: after such silence a server tells all again.
+/// `fastleader.minNotificationInterval` and `maxNotificationInterval`: a server resends its vote after this much
+/// silence.
 const SILENCE_MS_MIN: i64 = 200;
 const SILENCE_MS_MAX: i64 = 60_000;
 
@@ -34,9 +36,9 @@ pub(super) struct Election {
     pub(super) proposal: Vote,
     /// The ballots of this round.
     pub(super) received: Ballots,
-    /// Those of servers that are not looking, of any round.
+    /// Ballots from servers that are not `LOOKING`, from any round.
     settled: Ballots,
-    /// It has sent its proposal to itself too, and not counted it yet.
+    /// Whether the server's vote to itself is still waiting to be counted.
     has_own_vote: bool,
     is_finalizing: bool,
     silence_ms: i64,
@@ -77,7 +79,7 @@ impl Peer {
         election
     }
 
-    /// Whether a server votes in the configuration, or in the last one that was proposed.
+    /// Whether a server is a voter in the active or the last proposed configuration.
     fn may_vote(&self, id: ServerId) -> bool {
         self.members.is_voter(id) || self.last_seen.is_voter(id)
     }
@@ -121,7 +123,7 @@ impl Peer {
         has_own_vote
     }
 
-    /// `WorkerReceiver`: answers whoever is behind, in any state.
+    /// Like `WorkerReceiver`, replies to any server that is behind, regardless of this server's state.
     pub(super) fn on_notification(
         &mut self,
         from: ServerId,
@@ -134,7 +136,7 @@ impl Peer {
         }
         let ballot = Ballot { vote: heard.vote, round: heard.round, state: heard.state };
         let elected = Ballot { state: self.state(), ..self.elected };
-        // An answer to who does not count its vote would be answered again, for ever.
+        // Replying to a server that does not count this vote would cause an endless exchange.
         let asks = heard.state == PeerState::Looking && heard.members.is_voter(self.id);
         if !self.may_vote(from) {
             if asks {
@@ -200,7 +202,7 @@ impl Peer {
         }
     }
 
-    /// Joins a leader whom a quorum follows, and who says itself that it leads.
+    /// Joins a leader that a quorum follows and that itself reports `LEADING`.
     fn on_settled(&mut self, from: ServerId, ballot: Ballot, io: &mut Io<'_>) {
         let is_of_round = ballot.round == self.round;
         let election = self.election();
@@ -224,7 +226,7 @@ impl Peer {
         }
     }
 
-    /// Whether all quorums have cast this ballot.
+    /// Whether every required quorum has cast this ballot.
     fn agree(&self, ballots: &Ballots, ballot: Ballot) -> bool {
         self.has_all_quorums(&|id| self.has_cast(ballots, id, ballot))
     }

@@ -1,7 +1,9 @@
-//! The two epochs of a member, each in a file of its own.
+//! A member's two epochs, each stored in a separate file.
 //!
-//! `acceptedEpoch` is a promise: it follows no leader of an earlier epoch. `currentEpoch` is a claim: its files have
-//! all of the history with which that epoch's leader began. Each is in its file before it is in memory.
+//! A member never follows a leader whose epoch is below `acceptedEpoch`. `currentEpoch` asserts that the member's files
+//! contain the entire initial history of that epoch's leader. Each epoch is written to disk before it is updated in
+//! memory.
+//!
 //! Source: release-3.8, `QuorumPeer.loadDataBase`.
 
 use disk::Disk;
@@ -11,14 +13,14 @@ use super::{Bug, Peer, QuorumEvent};
 use crate::server::{Cause, Fatal, ServerConfig, boot};
 use crate::{Zxid, epoch_files, on_disk};
 
-/// Both, as they are in memory.
+/// The in-memory epochs.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Epochs {
     pub(super) accepted: i64,
     pub(super) current: i64,
 }
 
-/// One of them.
+/// A new value for one of the two epochs.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Epoch {
     Accepted(i64),
@@ -37,7 +39,7 @@ impl Epoch {
 }
 
 impl Epochs {
-    /// Those of a member whose tree is restored up to `last`, and what it has to write because its files lack them.
+    /// Reads the epochs of a member restored up to `last`. Also returns the writes for missing epoch files.
     pub(super) fn read(
         config: &ServerConfig,
         last: Zxid,
@@ -60,7 +62,7 @@ impl Epochs {
                 chores.extend(epoch.chores(config));
             }
         }
-        // A later start could take it for the epoch of a history that has changed since.
+        // A later startup could mistake a stale temporary file for the epoch of a history that has since changed.
         let path = format!("{}/{}", config.snapshot_dir(), epoch_files::CURRENT_TMP);
         chores.push(Chore::Remove { path });
         Ok((Epochs { accepted, current }, chores))
@@ -81,7 +83,7 @@ impl Epochs {
 }
 
 impl Peer {
-    /// Makes an epoch durable, and then its own.
+    /// Writes an epoch to disk, then updates it in memory.
     pub(super) fn write_epoch(&mut self, epoch: Epoch) {
         if self.has(Bug::EpochInMemoryFirst) {
             self.epochs.set(epoch);

@@ -1,4 +1,4 @@
-//! What a member of an ensemble reports: for the trace, never for its own decisions.
+//! Trace events of an ensemble member. The member's behavior never depends on them.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,14 +9,14 @@ use super::{Members, PeerState, ServerId, Vote};
 use crate::Zxid;
 use crate::server::ConnectionId;
 
-/// How a learner is brought to the leader's history.
+/// How a learner is synchronized with the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub enum SyncKind {
-    /// It gets the transactions that it lacks.
+    /// The learner receives the transactions it lacks.
     Diff,
-    /// It cuts off those that the leader does not have.
+    /// The learner truncates transactions that the leader does not have.
     Trunc,
-    /// It gets the whole tree.
+    /// The learner receives the whole tree.
     Snap,
 }
 
@@ -31,27 +31,28 @@ impl SyncKind {
     }
 }
 
-/// Why the leader synchronises a learner in this way.
+/// Why the leader chose a synchronization method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub enum SyncReason {
     /// `DIFF`: the learner lacks nothing.
     Equal,
-    /// `DIFF`: what it lacks is in the leader's memory.
+    /// `DIFF`: the missing transactions are in the leader's memory.
     InMemory,
-    /// `DIFF`: what it lacks is in the leader's log on disk.
+    /// `DIFF`: the missing transactions are in the leader's log on disk.
     OnDisk,
-    /// `TRUNC`: its last transaction is not in the leader's history. Unless a disk lost data, it was never committed.
+    /// `TRUNC`: the learner's last transaction is not in the leader's history. Unless a disk lost data, it was never
+    /// committed.
     Uncommitted,
-    /// `SNAP`: its last transaction is not in the leader's history, and a `TRUNC` does not cross epochs.
+    /// `SNAP`: the learner's last transaction is not in the leader's history, and `TRUNC` cannot cross epochs.
     OtherEpoch,
-    /// `SNAP`: the log that it lacks is large compared with a snapshot.
+    /// `SNAP`: the missing part of the log is large compared with a snapshot.
     LogTooLarge,
-    /// `SNAP`: the leader's log does not lead from the learner's last transaction to its own.
+    /// `SNAP`: the leader's log does not cover all transactions that the learner lacks.
     NotInLog,
 }
 
 impl SyncReason {
-    /// What is sent.
+    /// Returns the synchronization method for this reason.
     pub fn kind(self) -> SyncKind {
         match self {
             SyncReason::Equal | SyncReason::InMemory | SyncReason::OnDisk => SyncKind::Diff,
@@ -68,34 +69,34 @@ impl SyncReason {
 pub enum Parting {
     /// The other end has closed the connection, or it is broken.
     ConnectionEnded,
-    /// Nothing has come for `initLimit` or `syncLimit` ticks.
+    /// Nothing was received for `initLimit` or `syncLimit` ticks.
     ReadTimedOut,
     /// The leader's port does not answer, or refuses five times.
     LeaderUnreachable,
     /// The leader has waited `initLimit` ticks for a quorum to answer this packet, or for `FOLLOWERINFO`.
     NoQuorumFor(&'static str),
-    /// The leader has only these servers left.
+    /// The leader lost its quorum; only these servers remain.
     QuorumLost(Vec<ServerId>),
-    /// The leader proposes an epoch below the one that the learner has accepted: these two epochs. They are not
-    /// serialized, so that released runs keep their fingerprints.
+    /// The leader proposed an epoch below the learner's accepted epoch. The two epochs are not serialized, so that
+    /// released runs keep their fingerprints.
     EpochTooLow(#[serde(skip)] (i64, i64)),
     /// The learner has a later epoch, transaction or configuration than the leader.
     LearnerAhead,
     /// The follower has left a proposal unacknowledged for `syncLimit` ticks.
     AckTimedOut,
-    /// The learner's files do not contain the state to which it has to go back. It asks for the whole tree next.
+    /// The learner's files cannot restore the state at the `TRUNC` zxid. The learner requests a snapshot next.
     CannotTruncate,
     /// An epoch could not be written to its file.
     EpochNotWritten,
-    /// The configuration has another leader, or another role for this server.
+    /// A new configuration changed the leader or this server's role.
     Reconfigured,
-    /// The epoch has no number left for a transaction.
+    /// The epoch has run out of zxids.
     Rollover,
-    /// A packet that no correct server sends, or that this one cannot take: the exception of a real server.
+    /// The server received an invalid or unprocessable packet. Contains ZooKeeper's exception.
     Protocol(String),
 }
 
-/// In the words of a real server, as far as it has some.
+/// Uses ZooKeeper's message where one exists.
 impl fmt::Display for Parting {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -131,119 +132,119 @@ impl fmt::Display for Parting {
 /// Something that happened in a member of an ensemble.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub enum QuorumEvent {
-    /// It begins an election.
+    /// The server started an election.
     Looking {
-        /// The election's number.
+        /// The election round.
         round: i64,
-        /// Its first vote.
+        /// The server's initial vote.
         vote: Vote,
     },
-    /// It takes over a better vote.
+    /// The server adopted a better vote.
     Voted {
-        /// The election's number.
+        /// The election round.
         round: i64,
-        /// The vote.
+        /// The new vote.
         vote: Vote,
-        /// The one that it had.
+        /// The previous vote.
         instead_of: Vote,
     },
-    /// It takes a role; discovery begins.
+    /// The server took a role and started discovery.
     Elected {
         /// The role.
         state: PeerState,
-        /// Who leads.
+        /// The leader's ID.
         leader: ServerId,
-        /// How long the election took; nothing if a reconfiguration has named the leader.
+        /// Duration of the election, or `None` if a reconfiguration designated the leader.
         took_ms: Option<i64>,
     },
     /// `acceptedEpoch` is durable.
     AcceptedEpoch(i64),
     /// `currentEpoch` is durable.
     CurrentEpoch(i64),
-    /// The leader begins to synchronise a learner.
+    /// The leader started synchronizing a learner.
     Synchronizing {
-        /// The learner.
+        /// The learner's ID.
         learner: ServerId,
-        /// Its last transaction.
+        /// The learner's last zxid.
         last: Zxid,
-        /// How, and why.
+        /// The synchronization method and its reason.
         reason: SyncReason,
-        /// Committed transactions that it is sent.
+        /// Number of committed transactions sent.
         transactions: usize,
     },
-    /// The learner has cut its log and its tree after this transaction.
+    /// The learner truncated its log and tree to this zxid.
     Truncated(Zxid),
-    /// The learner's tree is the leader's at this transaction.
+    /// The learner installed the leader's snapshot at this zxid.
     SnapshotInstalled(Zxid),
-    /// The learner has the leader's history, and acknowledges `NEWLEADER`.
+    /// The learner has the leader's history and acknowledged `NEWLEADER`.
     Synchronized {
-        /// How it got there.
+        /// The synchronization method.
         kind: SyncKind,
-        /// Its last transaction.
+        /// The learner's last zxid.
         last: Zxid,
     },
     /// A quorum has the leader's history: all of it is committed, and the leader serves clients.
     Established {
-        /// Its epoch.
+        /// The leader's epoch.
         epoch: i64,
-        /// The end of that history.
+        /// The last zxid of the leader's history.
         last: Zxid,
-        /// Who has acknowledged, itself included.
+        /// The servers that acknowledged, including the leader.
         supporters: Vec<ServerId>,
     },
     /// The learner serves clients.
     UpToDate {
-        /// Whom it follows.
+        /// The leader's ID.
         leader: ServerId,
-        /// In which epoch.
+        /// The leader's epoch.
         epoch: i64,
     },
-    /// A write of one of its clients is on its way to being proposed, here or by the leader.
+    /// A write from a local client was submitted for proposal.
     Submitted {
         /// The client's connection.
         connection: ConnectionId,
-        /// Its session.
+        /// The session ID.
         session: i64,
-        /// Its number of the request.
+        /// The client's request ID.
         xid: i32,
     },
-    /// The server knows that a transaction is committed: by a quorum of acknowledgements, or from the leader.
+    /// The server learned that a transaction is committed, from a quorum of acknowledgments or from the leader.
     Committed(Zxid),
-    /// It ends its role, and closes all connections of clients.
+    /// The server left its role and closed all client connections.
     Left {
         /// The role.
         state: PeerState,
-        /// Why.
+        /// The reason.
         reason: Parting,
     },
-    /// After its role it has applied what its log has beyond the last commit.
+    /// After leaving its role, the server applied its logged but uncommitted transactions.
     FastForwarded {
-        /// So many transactions …
+        /// Number of transactions applied.
         transactions: usize,
-        /// … up to this one.
+        /// The last transaction applied.
         last: Zxid,
     },
     /// The leader has lost a learner.
     Goodbye {
-        /// The learner.
+        /// The learner's ID.
         learner: ServerId,
-        /// Why.
+        /// The reason.
         reason: Parting,
     },
-    /// A configuration is in force.
+    /// A configuration became active.
     Activated(Arc<Members>),
-    /// The leader lets a session go on at another server than its last.
+    /// The leader moved a session to another server.
     SessionMoved {
-        /// The session.
+        /// The session ID.
         session: i64,
-        /// Its server from now on.
+        /// The session's new server.
         to: ServerId,
     },
-    /// A client has seen a later transaction than this server has, and must try another one.
+    /// The server rejected a client that has seen a later zxid.
     ClientAhead {
-        /// What it has seen.
+        /// The client's last seen zxid.
         seen: Zxid,
-        /// What the server has.
+        /// The server's last zxid.
         last: Zxid,
     },
 }

@@ -1,15 +1,16 @@
-//! What the leader sends a learner: the first row that fits.
+//! Chooses how the leader synchronizes a learner. The first matching row applies.
 //!
-//! | the learner's last transaction | sent |
+//! | the learner's last zxid | the leader sends |
 //! |---|---|
-//! | is the leader's | `DIFF`, and nothing |
-//! | is beyond the leader's last commit | `TRUNC` to that |
-//! | is in the leader's memory, or in a log on disk that is small beside a snapshot | `DIFF`, and all after it |
-//! | would be there, and the next one is of its epoch | `TRUNC` to the one before, and all after that |
+//! | equals the leader's | an empty `DIFF` |
+//! | is after the leader's last commit | `TRUNC` to that commit |
+//! | is in the leader's memory, or in a log that is small relative to a snapshot | `DIFF` and the later transactions |
+//! | is absent there, and the next zxid has the same epoch | `TRUNC` to the previous zxid, and the rest |
 //! | anything else | `SNAP` |
 //!
-//! A log on disk has a hole wherever its server was sent a `SNAP`. Between two epochs the numbers do not show that; the
-//! snapshot whose name lies in between does. The original sends a `DIFF` across such a hole.
+//! A log on disk has a gap wherever its server received a `SNAP`. Between two epochs the zxids do not reveal the gap,
+//! but a snapshot with a zxid inside the gap does. Upstream sends a `DIFF` across such a gap.
+//!
 //! Source: release-3.8, `LearnerHandler.syncFollower`, `ZKDatabase.getProposalsFromTxnLog`.
 
 use std::collections::VecDeque;
@@ -24,25 +25,25 @@ use crate::server::{Fatal, boot};
 use crate::snapshot::SnapshotWriter;
 use crate::txnlog::{LogFile, Replay};
 
-/// `snapshotSizeFactor` in percent: so much log may be sent in place of a snapshot.
+/// `snapshotSizeFactor`: the largest log to send instead of a snapshot, as a percentage of the snapshot size.
 const LOG_PERCENT_MAX: u64 = 33;
 
-/// How a learner is synchronised.
+/// The packets that synchronize a learner.
 pub(super) struct Plan {
     pub(super) reason: SyncReason,
     /// `DIFF`, `TRUNC` or `SNAP`.
     pub(super) first: Packet,
-    /// What follows it, each as `PROPOSAL` and `COMMIT`.
+    /// The transactions that follow, each sent as `PROPOSAL` and `COMMIT`.
     pub(super) committed: Vec<Proposal>,
 }
 
-/// The transactions of a log from one on, as far as it can be read.
+/// Returns the log's readable transactions, starting at `from`.
 pub(super) fn read(logs: &[LogFile], from: Zxid) -> impl Iterator<Item = Proposal> {
     let mut replay = Replay::new(logs, from);
     std::iter::from_fn(move || Some(Proposal(Arc::new(replay.read().ok()??.logged))))
 }
 
-/// What a start keeps in memory: the last transactions that it has replayed.
+/// Returns the last replayed transactions, which startup keeps in memory.
 pub(super) fn replayed(
     config: &EnsembleConfig,
     files: &Files,
@@ -63,7 +64,7 @@ pub(super) fn remember(recent: &mut VecDeque<Proposal>, new: Proposal, config: &
 }
 
 impl Peer {
-    /// How a learner with this last transaction gets the leader's history.
+    /// Plans the synchronization of a learner whose last zxid is `last`.
     pub(super) fn plan(&self, last: Zxid, disk: &mut Disk) -> Result<Plan, Fatal> {
         let own = self.last_applied();
         let end = |proposal: Option<&Proposal>| proposal.map_or(own, Proposal::zxid);
@@ -88,7 +89,7 @@ impl Peer {
         })
     }
 
-    /// From a history that begins at or before `last`, and ends after it.
+    /// `history` must start at or before `last` and end after it.
     fn diff(&self, mut history: Vec<Proposal>, last: Zxid, reason: SyncReason) -> Plan {
         let committed = history.split_off(history.partition_point(|one| one.zxid() <= last));
         let (Some(before), Some(next), Some(max)) =
@@ -105,7 +106,7 @@ impl Peer {
         }
     }
 
-    /// The log without a hole from the file that has `last` up to `min`, which is its last transaction.
+    /// Reads the gap-free log from the file that contains `last` up to and including `min`.
     fn on_disk(&self, last: Zxid, min: Zxid, files: &Files) -> Result<Vec<Proposal>, SyncReason> {
         let after = files.logs.partition_point(|log| log.zxid <= last);
         let logs = &files.logs[after.checked_sub(1).ok_or(SyncReason::NotInLog)?..];
@@ -141,7 +142,7 @@ impl Peer {
     }
 }
 
-/// Whether transactions may be missing between two that follow each other in a log.
+/// Whether transactions may be missing between two adjacent log records.
 fn has_hole(before: Zxid, next: Zxid, files: &Files) -> bool {
     let is_between = |zxid: Zxid| before < zxid && zxid < next;
     next != before.next()

@@ -1,11 +1,13 @@
-//! The leader, from its election until it serves, and its connection to each learner.
+//! The leader's discovery and synchronization phases, and its connection to each learner.
 //!
 //! ```text
 //! leader     snapshot ─ FOLLOWERINFO of a quorum ─ acceptedEpoch ─ ACKEPOCH of a quorum ─ currentEpoch ─ ACK of a quorum ─ serves
 //! handler    FOLLOWERINFO ─ LEADERINFO ─ ACKEPOCH ─ DIFF, TRUNC or SNAP ─ NEWLEADER ─ ACK ─ UPTODATE
 //! ```
 //!
-//! Each step of a handler waits until the leader has come as far, so a learner that comes late takes them all at once.
+//! Each handler step waits until the leader has reached the matching stage, so a late learner passes through all steps
+//! without waiting.
+//!
 //! Source: release-3.8, `Leader.lead`, `LearnerHandler.run`.
 
 use std::collections::VecDeque;
@@ -28,43 +30,43 @@ pub(super) const EPOCH_MAX: i64 = (1 << 31) - 1;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
-    /// It waits for `FOLLOWERINFO`.
+    /// Waiting for `FOLLOWERINFO`.
     Connecting,
-    /// It waits for `ACKEPOCH`.
+    /// Waiting for `ACKEPOCH`.
     Proposing,
-    /// It waits for the `ACK` of `NEWLEADER`.
+    /// Waiting for the `ACK` of `NEWLEADER`.
     Synchronizing,
     Serving,
 }
 
-/// A server that leads.
+/// The state of a leader.
 #[derive(Debug, Clone)]
 pub(super) struct Leader {
     stage: Stage,
-    /// The highest accepted epoch that it knows of, until it proposes the next one.
+    /// The highest accepted epoch seen so far; after the leader proposes an epoch, that epoch.
     epoch: i64,
-    /// Who has answered in this stage.
+    /// The servers that have responded in this stage.
     supporters: Vec<ServerId>,
-    /// When the stage fails, or the next `PING` is due; nothing while it writes what the stage begins with.
+    /// The stage's timeout, or the time of the next `PING`. `None` during the stage's initial disk write.
     deadline_ms: Option<i64>,
-    /// Pings come twice a tick; with every other one it counts its followers.
+    /// The leader pings twice per tick, and checks its quorum on every second ping.
     skips_count: bool,
     pub(super) handlers: Map<Link, Handler>,
     pub(super) outstanding: VecDeque<Outstanding>,
-    /// Learners that wait for the commit of a transaction to be told `SYNC`.
+    /// Learners that get `SYNC` once the given transaction commits.
     pub(super) syncs: VecDeque<(Zxid, Link)>,
-    /// The server at which each session is.
+    /// The server that owns each session.
     pub(super) owners: Map<i64, ServerId>,
 }
 
-/// What a handler has last heard or said.
+/// The last packet that a handler sent or received.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum HandlerStage {
     Connected,
     LearnerInfo,
     LeaderInfo,
     AckEpoch,
-    /// From here on the learner gets every proposal.
+    /// From this stage on, the learner receives every proposal.
     NewLeader,
     Ack,
     UpToDate,
@@ -77,11 +79,11 @@ pub(super) struct Handler {
     pub(super) is_observer: bool,
     pub(super) stage: HandlerStage,
     pub(super) sync: Option<Synchronization>,
-    /// Its last transaction by `ACKEPOCH`, later by `ACK`.
+    /// The learner's last zxid, from `ACKEPOCH` and then from each `ACK`.
     pub(super) acknowledged: Zxid,
     /// When the read times out.
     deadline_ms: i64,
-    /// Proposals that it owes an `ACK`, each with when that is too late: the oldest, and the newest after that.
+    /// Unacknowledged proposals with their deadlines. Only the oldest and the newest are tracked.
     pub(super) owed: VecDeque<(Zxid, i64)>,
 }
 
@@ -122,7 +124,7 @@ impl Leader {
         (self.stage, self.supporters, self.deadline_ms) = (stage, vec![own], None);
     }
 
-    /// A handler that can take its next step.
+    /// Returns a handler that can take its next step.
     fn ready(&self) -> Option<(Link, HandlerStage)> {
         let is_ready = |stage| match stage {
             HandlerStage::LearnerInfo => self.stage >= Stage::Proposing,
@@ -209,7 +211,7 @@ impl Peer {
         self.write_epoch(Epoch::Accepted(epoch));
     }
 
-    /// A quorum has its history.
+    /// Starts serving once a quorum has the leader's history.
     fn establish(&mut self, io: &mut Io<'_>) {
         let next_ping_ms = self.next_ping_ms();
         let (last, leader) = (self.last_applied(), self.leader());
@@ -251,7 +253,7 @@ impl Peer {
         Ok(())
     }
 
-    /// Sends a learner its history, the proposals in flight, and `NEWLEADER`.
+    /// Sends a learner the missing history, the outstanding proposals and `NEWLEADER`.
     fn synchronize(&mut self, link: Link, io: &mut Io<'_>) -> Result<(), Fatal> {
         let Handler { id: learner, acknowledged: last, is_observer, .. } = *self.handler(link);
         let plan = self.plan(last, io.disk)?;
@@ -268,14 +270,14 @@ impl Peer {
             self.tell_learner(link, Packet::Proposal(proposal), io);
             self.tell_learner(link, Packet::Commit(zxid), io);
         }
-        // It is about to cut off what it has acknowledged on an earlier connection.
+        // The learner is about to truncate what it acknowledged on an earlier connection.
         for outstanding in &mut self.leader().outstanding {
             outstanding.acks.retain(|id| *id != learner);
         }
         for proposal in self.uncommitted.clone().into_iter().filter(|_| !is_observer) {
             self.tell_learner(link, Packet::Proposal(proposal), io);
         }
-        // `UPTODATE` puts this configuration in force, so it must not be one that waits for its commit.
+        // `UPTODATE` activates this configuration, so it must not be an uncommitted configuration.
         let is_serving = self.leader().stage == Stage::Serving;
         let members =
             Arc::clone(self.next_members().filter(|_| !is_serving).unwrap_or(&self.members));
@@ -425,8 +427,8 @@ impl Peer {
         leader.deadline_ms = Some(next_ping_ms);
         let counts = !leader.skips_count;
         leader.skips_count = counts;
-        // An observer that a reconfiguration makes a voter acknowledges nothing before that is committed. The original
-        // counts it, and so can lead for ever without a quorum for its next commit.
+        // An observer that is being promoted to voter acknowledges nothing until the reconfiguration commits. Upstream
+        // counts it anyway, and can therefore lead forever without a quorum for its next commit.
         let follows = |one: &&Handler| one.stage > HandlerStage::Connected && !one.is_observer;
         let known = leader.handlers.values().filter(follows);
         let mut heard: Vec<ServerId> = known.map(|handler| handler.id).chain([own]).collect();
@@ -444,7 +446,7 @@ impl Peer {
         }
     }
 
-    /// The connections that get what the leader broadcasts.
+    /// Returns the connections that receive a broadcast.
     pub(super) fn recipients(&mut self, is_meant: fn(&Handler) -> bool) -> Vec<Link> {
         let handlers = self.leader().handlers.iter();
         let meant =
@@ -453,7 +455,7 @@ impl Peer {
     }
 }
 
-/// The exception for a packet that has no place where it comes.
+/// Returns the error for a packet that is invalid at this point.
 pub(super) fn unexpected(packet: &Packet) -> Parting {
     Parting::Protocol(format!("Got unexpected packet: {} {}", packet.name(), packet.zxid()))
 }

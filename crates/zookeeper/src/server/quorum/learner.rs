@@ -1,10 +1,11 @@
-//! A follower or observer: its one connection to the leader, discovery, and broadcast.
+//! A learner (follower or observer): its connection to the leader, discovery and broadcast.
 //!
 //! ```text
 //! dial ─ FOLLOWERINFO ─ LEADERINFO ─ acceptedEpoch ─ ACKEPOCH ─ (catch_up) ─ PROPOSAL ─ log ─ ACK ─ COMMIT ─ apply
 //! ```
 //!
-//! A follower applies on `COMMIT`, whether its own log has the transaction by then or not.
+//! A follower applies a transaction on `COMMIT`, even if its own log does not have it yet.
+//!
 //! Source: release-3.8, `Learner.java`, `Follower.java`, `Observer.java`.
 
 use super::catch_up::CatchUp;
@@ -17,27 +18,27 @@ use super::{
 use crate::Zxid;
 use crate::server::{Cause, Fatal};
 
-/// The leader opens its port only when it has won, so a learner dials so often …
+/// Number of connection attempts. The leader opens its port only after it has won the election.
 const DIALS_MAX: u32 = 5;
-/// … with such pauses.
+/// Pause between connection attempts.
 const REDIAL_MS: i64 = 100;
 
 #[derive(Debug, Clone)]
 pub(super) enum Stage {
     Dialling {
         dials: u32,
-        /// When it dials again, after a refusal.
+        /// When to dial again after a refused connection.
         again_ms: Option<i64>,
     },
-    /// It waits for `LEADERINFO`.
+    /// Waiting for `LEADERINFO`.
     Introduced,
-    /// It waits for `DIFF`, `TRUNC` or `SNAP`.
+    /// Waiting for `DIFF`, `TRUNC` or `SNAP`.
     Accepted,
     CatchingUp(Box<CatchUp>),
     Serving,
 }
 
-/// A server that follows or observes.
+/// The state of a follower or observer.
 #[derive(Debug, Clone)]
 pub(super) struct Learner {
     pub(super) is_observer: bool,
@@ -48,11 +49,11 @@ pub(super) struct Learner {
     pub(super) epoch: i64,
     /// When the dial or the read times out.
     pub(super) deadline_ms: i64,
-    /// It has taken a packet; the next read begins when that is dealt with.
+    /// Whether a packet is being processed. The next read starts afterward.
     has_read: bool,
 }
 
-/// Why a learner does not go on.
+/// Why a learner stops.
 pub(super) enum Stop {
     Leave(Parting),
     Exit(Fatal),
@@ -112,7 +113,7 @@ impl Peer {
         }
     }
 
-    /// Lets these packets of the leader be the next ones that it reads.
+    /// Puts these packets from the leader at the front of the inbox.
     pub(super) fn read_again(&mut self, packets: Vec<Packet>) {
         let Learner { link: Some(link), leader, .. } = *self.learner() else { return };
         for body in packets.into_iter().rev().map(Body::Packet) {
@@ -158,7 +159,7 @@ impl Peer {
         }
     }
 
-    /// Takes a segment of its connection to the leader.
+    /// Handles a segment from the leader's connection.
     pub(super) fn on_learner(&mut self, body: Body, io: &mut Io<'_>) -> Result<(), Fatal> {
         let again_ms = Some(self.now_ms() + REDIAL_MS);
         let learner = self.learner();
@@ -210,7 +211,7 @@ impl Peer {
         if epoch < self.epochs.accepted {
             return Err(Parting::EpochTooLow((epoch, self.epochs.accepted)).into());
         }
-        // Only a promise that it makes for the first time counts, so no two leaders get a quorum for one epoch.
+        // Only the first acceptance of an epoch counts, so two leaders cannot both get a quorum for one epoch.
         let is_new = epoch > self.epochs.accepted;
         let current_epoch = if is_new { self.epochs.current } else { -1 };
         if is_new {
@@ -224,7 +225,7 @@ impl Peer {
         Ok(())
     }
 
-    /// Takes a packet of the broadcast.
+    /// Handles a broadcast packet.
     #[expect(
         clippy::wildcard_enum_match_arm,
         reason = "the others come earlier, or go the other way"
@@ -245,7 +246,7 @@ impl Peer {
                 self.take_commit(proposal.zxid(), None, io)?;
             }
             Packet::InformAndActivate { proposal, leader } => {
-                // The file of the new configuration is written in between.
+                // The new configuration is written to disk between the proposal and the commit.
                 let zxid = proposal.zxid();
                 let commit = Packet::CommitAndActivate { zxid, leader };
                 self.read_again(vec![Packet::Proposal(proposal), commit]);
@@ -265,7 +266,7 @@ impl Peer {
         Ok(())
     }
 
-    /// A proposal must be readable, and since 3.9.4 the one that follows `last`.
+    /// Checks that a proposal is readable and, as since 3.9.4, that it directly follows `last`.
     pub(super) fn check_proposal(&self, last: Zxid, proposal: &Proposal) -> Result<(), Parting> {
         if let Some(exception) = broadcast::unreadable(&proposal.0) {
             return Err(Parting::Protocol(exception));
@@ -284,7 +285,7 @@ impl Peer {
         designated: Option<ServerId>,
         io: &mut Io<'_>,
     ) -> Result<(), Fatal> {
-        // A real follower only warns of a commit when nothing is pending.
+        // Upstream only logs a warning for a commit when nothing is pending.
         let Some(pending) = self.uncommitted.front() else { return Ok(()) };
         if pending.zxid() != zxid {
             let reason = format!("Committing zxid {zxid} but next pending txn {}", pending.zxid());

@@ -1,4 +1,4 @@
-//! The configuration of an ensemble: its servers, and which of them are a quorum.
+//! An ensemble's configuration: its servers and its quorum rule.
 //!
 //! ```text
 //! server.1=n1:2888:3888:participant;0.0.0.0:2181     host, quorum port, election port, role, client address
@@ -6,7 +6,8 @@
 //! version=100000000                                  hexadecimal
 //! ```
 //!
-//! Left out: groups and weights, and several addresses for one server.
+//! Not implemented: groups, weights, and multiple addresses per server.
+//!
 //! Source: release-3.8, `QuorumMaj.java`, `QuorumPeer.QuorumServer`.
 
 use std::fmt;
@@ -16,37 +17,37 @@ use ordered::Map;
 
 use crate::Zxid;
 
-/// A server's number: what its file `myid` contains.
+/// A server ID, as stored in `myid`.
 pub type ServerId = i64;
 
 /// One server of a configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// Its host.
+    /// The host name or address.
     pub host: String,
-    /// Where it listens for learners while it leads.
+    /// The port for learners, open while the server leads.
     pub quorum_port: u16,
-    /// Where it listens for votes.
+    /// The port for election messages.
     pub election_port: u16,
-    /// Whether it has no vote.
+    /// Whether the server is a non-voting observer.
     pub is_observer: bool,
-    /// Where it listens for clients, if the list contains that.
+    /// The client address, if the configuration includes it.
     pub client_address: Option<String>,
 }
 
-/// A configuration.
+/// An ensemble configuration.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Members {
     /// The servers.
     pub servers: Map<ServerId, Member>,
-    /// 0 for a list from `zoo.cfg`, else the transaction that made it.
+    /// The zxid that created this configuration, or 0 if it comes from `zoo.cfg`.
     pub version: Zxid,
 }
 
-/// Why a text is no configuration, in the words of a real server.
+/// A configuration parse error, with ZooKeeper's message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MembersError {
-    /// An address lacks a part, or has a wrong one.
+    /// A server address is incomplete or malformed.
     #[error(
         "{0} does not have the form server_config or server_config;client_config where server_config is the pipe \
          separated list of host:port:port or host:port:port:type and client_config is port or host:port"
@@ -73,7 +74,7 @@ impl Members {
         self.servers.get(&id).is_some_and(|member| member.is_observer)
     }
 
-    /// Whether something holds for more than half of the voters.
+    /// Whether `holds` is true for a majority of the voters.
     pub fn is_quorum(&self, holds: &dyn Fn(ServerId) -> bool) -> bool {
         self.voters().filter(|id| holds(*id)).count() > self.voters().count() / 2
     }
@@ -87,7 +88,7 @@ impl Members {
         Ok(())
     }
 
-    /// The lines of the servers, as a file has them: its version is in its name.
+    /// Returns the `server.N` lines for a configuration file. The version goes in the file name.
     pub(super) fn lines(&self) -> String {
         let lines = self.servers.iter().map(|(id, member)| format!("server.{id}={member}"));
         lines.collect::<Vec<_>>().join("\n")

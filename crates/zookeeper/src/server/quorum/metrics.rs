@@ -4,11 +4,11 @@
 /// The counters of an ensemble member.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Metrics {
-    /// `looking_count`: elections that the process has begun.
+    /// `looking_count`: elections started by this process.
     pub elections: usize,
-    /// `diff_count`: learners that it has synchronised by `DIFF` or `TRUNC`.
+    /// `diff_count`: learners synchronized by `DIFF` or `TRUNC`.
     pub diffs: usize,
-    /// `snap_count`: learners that it has synchronised by `SNAP`.
+    /// `snap_count`: learners synchronized by `SNAP`.
     pub snaps: usize,
     /// The last, smallest and largest proposal in its current role, in bytes.
     pub proposal_bytes: Option<[usize; 3]>,

@@ -1,31 +1,31 @@
-//! A member of an ensemble: election, discovery, synchronisation, broadcast.
+//! An ensemble member, which runs the Zab phases: election, discovery, synchronization and broadcast.
 //!
 //! ```text
 //!             ┌ LEADING ─────────────┐
-//! LOOKING ────┼ FOLLOWING, OBSERVING ┴─ discovery ─ synchronisation ─ broadcast ─ anything goes wrong ─ LOOKING
+//! LOOKING ────┼ FOLLOWING, OBSERVING ┴─ discovery ─ synchronization ─ broadcast ─ any failure ─ LOOKING
 //! ```
 //!
-//! Nothing is repaired inside a role. A server that leaves one closes its clients' connections, waits for its log, and
-//! applies all of it: so it votes with everything that it has ever acknowledged.
+//! Any failure ends the current role. The server then closes its client connections, waits until its log is durable,
+//! and applies the whole log. Its next vote therefore covers everything that it has ever acknowledged.
 //!
-//! A [`Server`](super::Server) whose settings have an [`EnsembleConfig`] is such a member. Database, log and clients are
-//! those of a server alone; only the way of a request between them is another one.
+//! A [`Server`](super::Server) is a member if its settings include an [`EnsembleConfig`]. It shares the database, log
+//! and connection code with a standalone server; only the request pipeline between them differs.
 //!
-//! | file | the original's |
+//! | file | upstream class |
 //! |---|---|
-//! | `mod`, `roles` | `QuorumPeer`: the loop over the states |
-//! | `chores`, `epochs` | its thread, while that waits for the disk; its two files |
+//! | `mod`, `roles` | `QuorumPeer`: the main state loop |
+//! | `chores`, `epochs` | `QuorumPeer`: blocking disk I/O and the epoch files |
 //! | `channels`, `election` | `QuorumCnxManager`, `FastLeaderElection` |
 //! | `leader`, `history`, `broadcast` | `Leader`, `LearnerHandler` |
 //! | `learner`, `catch_up`, `truncate` | `Learner`, `Follower`, `Observer` |
 //! | `commit` | `CommitProcessor`, and the first processor of each role |
-//! | `members`, `reconfig`, `dynamic` | `QuorumMaj`; `reconfig`, and its files |
+//! | `members`, `reconfig`, `dynamic` | `QuorumMaj`; `reconfig` and its files |
 //!
-//! Messages are those of 3.8. Where releases differ in what they make durable when, the order is that of 3.9.4, which
-//! loses nothing. Beyond that release, a member checks what its files prove before it relies on them: see `history` and
-//! `truncate`.
+//! Messages follow 3.8. Where releases differ in the order of durable writes, this module follows 3.9.4, which loses no
+//! data. Unlike 3.9.4, a member also validates its files before it relies on them; see `history` and `truncate`.
 //!
-//! Left out: groups and weights, observer masters, local sessions, read-only mode, throttling of synchronisations.
+//! Not implemented: groups and weights, observer masters, local sessions, read-only mode and sync throttling.
+//!
 //! Source: release-3.8, `QuorumPeer.java`.
 
 mod broadcast;
@@ -79,12 +79,12 @@ use leader::Leader;
 use learner::Learner;
 use roles::Between;
 
-/// The number with which an epoch begins. No transaction has it.
+/// Returns the epoch's zxid with counter 0, which no transaction uses.
 pub fn epoch_start(epoch: i64) -> Zxid {
     Zxid(epoch << 32)
 }
 
-/// What a step works on besides the server.
+/// The disk and the effects of the current step.
 pub(super) struct Io<'a> {
     pub(super) disk: &'a mut Disk,
     pub(super) effects: &'a mut Effects,
@@ -98,10 +98,10 @@ enum Role {
     Learning(Box<Learner>),
 }
 
-/// All that a member has in memory.
+/// A member's in-memory state.
 ///
-/// Invariants: `recent`, then `uncommitted`, are consecutive transactions of one history; the tree has applied the
-/// former and none of the latter. While it is looking, `uncommitted` is empty and the log is durable.
+/// Invariants: `recent` followed by `uncommitted` is a consecutive part of one history. The tree reflects all of
+/// `recent` and none of `uncommitted`. In the `LOOKING` state, `uncommitted` is empty and the log is durable.
 #[derive(Debug, Clone)]
 pub(super) struct Peer {
     pub(super) running: Running,
@@ -109,7 +109,7 @@ pub(super) struct Peer {
     config: Arc<EnsembleConfig>,
     epochs: Epochs,
     members: Arc<Members>,
-    /// The newest configuration that was proposed to it: `lastSeenQuorumVerifier`.
+    /// `lastSeenQuorumVerifier`: the newest proposed configuration.
     last_seen: Arc<Members>,
     /// Whether upstream would have forgotten `last_seen` by now: see `dynamic`.
     is_proposal_old: bool,
@@ -120,13 +120,13 @@ pub(super) struct Peer {
     elected: Ballot,
     channels: Channels,
     chores: Chores,
-    /// What has come from other servers while it waits for the disk.
+    /// Segments received while the member waits for the disk.
     inbox: VecDeque<(ServerId, Segment)>,
     recent: VecDeque<Proposal>,
     uncommitted: VecDeque<Proposal>,
     waiting: Waiting,
     last_sync: Option<SyncKind>,
-    /// The epoch whose leader it has to ask for the whole tree.
+    /// The epoch in which this learner must request a `SNAP`.
     wants_snapshot_in: Option<i64>,
     next_link: u64,
     random: Random,
@@ -134,7 +134,7 @@ pub(super) struct Peer {
 }
 
 impl Peer {
-    /// Reads the disk. The first election begins when what was read is durable.
+    /// Restores the state from disk. The first election starts once that state is durable.
     pub(super) fn boot(
         server: &Arc<ServerConfig>,
         config: &Arc<EnsembleConfig>,
@@ -177,13 +177,13 @@ impl Peer {
             random: Random::new(!seed.cast_signed()),
             metrics: Metrics::default(),
         });
-        // Before the first snapshot, which may be the only file that ever lists the members.
+        // Do this before the first snapshot, which may be the only file that ever lists the members.
         peer.publish_members();
         peer.settle(io)?;
         Ok(peer)
     }
 
-    /// Takes one input, and does all that follows from it without waiting.
+    /// Processes one input and everything that can follow without waiting.
     pub(super) fn step(&mut self, now_ns: u64, input: Input, io: &mut Io<'_>) -> Result<(), Fatal> {
         let input = match input {
             Input::Peer { from, segment } => {
@@ -205,7 +205,7 @@ impl Peer {
         self.settle(io)
     }
 
-    /// Does one thing after the other until the disk has to be waited for, or nothing is left.
+    /// Makes progress until the member must wait for the disk or has nothing left to do.
     fn settle(&mut self, io: &mut Io<'_>) -> Result<(), Fatal> {
         while self.do_chores(io)? {
             if self.take_durable(io) || self.advance(io)? || self.take_request(io) {
@@ -216,7 +216,7 @@ impl Peer {
             } else if self.due_ms() <= self.now_ms() {
                 self.time_out(io);
             } else {
-                // Only now, so that all that has come together shares a sync.
+                // Write last, so that everything that arrived together shares one sync.
                 self.running.work(io.disk, io.effects)?;
                 if !self.take_durable(io) {
                     return Ok(());
@@ -226,7 +226,7 @@ impl Peer {
         self.running.work(io.disk, io.effects)
     }
 
-    /// Takes the next step of its role that needs no input; false if there is none.
+    /// Takes the role's next step that needs no input. Returns false if there is none.
     fn advance(&mut self, io: &mut Io<'_>) -> Result<bool, Fatal> {
         match self.role {
             Role::Between(between) => Ok(self.advance_between(between, io)),
@@ -248,7 +248,7 @@ impl Peer {
         Ok(())
     }
 
-    /// When something is due by the clock. While it waits for the disk, only the database's own timers are.
+    /// Returns the next deadline. While the member waits for the disk, only the database's timers count.
     pub(super) fn due_ns(&self) -> u64 {
         let timer_ms = if self.chores.is_empty() { self.due_ms() } else { i64::MAX };
         let own_ns = u64::try_from(timer_ms).unwrap_or(0).saturating_mul(NANOS_PER_MILLI);
@@ -265,7 +265,7 @@ impl Peer {
         role_ms.min(self.channels.due_ms())
     }
 
-    /// Does one thing that is due.
+    /// Handles one expired timer.
     fn time_out(&mut self, io: &mut Io<'_>) {
         if self.channels.due_ms() <= self.now_ms() {
             return self.give_up_dials(io);
@@ -287,22 +287,22 @@ impl Peer {
         }
     }
 
-    /// Requests of its clients that wait for the leader.
+    /// Returns the number of client requests that are waiting for the leader.
     pub(super) fn outstanding_requests(&self) -> usize {
         self.waiting.len()
     }
 
-    /// Whether it still makes durable what it has read.
+    /// Whether the member is still syncing the files it read at startup.
     pub(super) fn is_booting(&self) -> bool {
         matches!(self.role, Role::Between(Between::Booting))
     }
 
-    /// The configuration whose quorum is needed as well.
+    /// Returns the proposed configuration, if its quorum is also required.
     fn next_members(&self) -> Option<&Arc<Members>> {
         (self.last_seen.version > self.members.version).then_some(&self.last_seen)
     }
 
-    /// Whether something holds for a quorum of the configuration, and of the next one.
+    /// Whether `holds` is true for a quorum of both the active and the proposed configuration.
     fn has_all_quorums(&self, holds: &dyn Fn(ServerId) -> bool) -> bool {
         self.members.is_quorum(holds)
             && self.next_members().is_none_or(|next| next.is_quorum(holds))
@@ -338,7 +338,7 @@ impl Peer {
         self.now_ms() + self.tick_ms() * i64::from(self.config.sync_limit.max(1))
     }
 
-    /// Begins a connection.
+    /// Opens a connection.
     fn dial(&mut self, to: ServerId, port: Port, io: &mut Io<'_>) -> Link {
         self.next_link = self.next_link.wrapping_add(1);
         let link = Link(self.next_link);
@@ -346,7 +346,7 @@ impl Peer {
         link
     }
 
-    /// Answers a segment for which it has no socket.
+    /// Rejects a segment that matches no open socket.
     fn reject(&mut self, from: ServerId, segment: &Segment, io: &mut Io<'_>) {
         if let Some(rejection) = segment.rejection() {
             self.send(from, rejection, io);

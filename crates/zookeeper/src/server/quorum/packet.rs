@@ -1,7 +1,8 @@
-//! What servers send each other.
+//! Messages between ensemble members.
 //!
-//! A [`Segment`] is one thing on one TCP connection: its beginning, a message, or its end. Segments of a connection
-//! must arrive in their order and once, or the connection must break.
+//! A [`Segment`] is one event on a TCP connection: setup, a message or teardown. The network must deliver a
+//! connection's segments in order and exactly once, or break the connection.
+//!
 //! Source: release-3.8, `Leader.java` (the types), `FastLeaderElection.Notification`.
 
 use std::sync::Arc;
@@ -15,7 +16,7 @@ use crate::request::Identity;
 use crate::server::prepare::Change;
 use crate::txn::Logged;
 
-/// The number of a connection between two servers, which the one that dials makes up. No two have the same.
+/// A unique ID for a connection between two servers, chosen by the dialing server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Link(pub u64);
 
@@ -28,14 +29,14 @@ pub enum Port {
     Quorum,
 }
 
-/// One thing on a connection.
+/// One event on a connection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Segment {
     /// The connection.
     pub link: Link,
     /// The port that was dialled.
     pub port: Port,
-    /// What it carries.
+    /// The payload.
     pub body: Body,
 }
 
@@ -44,15 +45,15 @@ pub struct Segment {
 pub enum Body {
     /// The sender dials.
     Connect,
-    /// The connection is there.
+    /// The connection is established.
     Accept,
-    /// Nobody listens on that port.
+    /// The port is closed.
     Refuse,
-    /// The sender has closed the connection, after all that it sent.
+    /// The sender closed the connection after sending all its data.
     Close,
-    /// The connection is broken, or the sender knows nothing of it.
+    /// The connection is broken or unknown to the sender.
     Reset,
-    /// The first bytes on an election connection: who has dialled.
+    /// The first message on an election connection, which identifies the dialing server.
     Hello,
     /// A vote.
     Notification(Notification),
@@ -61,7 +62,7 @@ pub enum Body {
 }
 
 impl Segment {
-    /// What a machine answers that has no socket for this segment. The end of a connection has no answer.
+    /// Returns the reply of a machine that has no socket for this segment. Teardown segments get no reply.
     pub fn rejection(&self) -> Option<Segment> {
         let body = match self.body {
             Body::Connect => Body::Refuse,
@@ -75,18 +76,18 @@ impl Segment {
 /// The state of a server in an ensemble.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub enum PeerState {
-    /// It runs the election.
+    /// The server is running an election.
     Looking,
-    /// It follows a leader.
+    /// The server follows a leader.
     Following,
-    /// It leads.
+    /// The server is the leader.
     Leading,
-    /// It follows without a vote.
+    /// The server follows a leader without voting.
     Observing,
 }
 
 impl PeerState {
-    /// As logs have it.
+    /// Returns the name used in ZooKeeper's logs.
     pub fn name(self) -> &'static str {
         match self {
             PeerState::Looking => "LOOKING",
@@ -97,47 +98,47 @@ impl PeerState {
     }
 }
 
-/// Who shall lead, and what speaks for it. The order of the fields is the order of votes.
+/// A vote for a candidate. Votes are compared field by field, in declaration order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Vote {
     /// The candidate's `currentEpoch`.
     pub epoch: i64,
-    /// Its last transaction.
+    /// The server's last zxid.
     pub zxid: Zxid,
     /// The candidate; [`Vote::NOBODY`] from a server that cannot lead.
     pub leader: ServerId,
 }
 
 impl Vote {
-    /// The candidate of a server that only listens.
+    /// The candidate in an observer's vote.
     pub const NOBODY: ServerId = i64::MIN;
 }
 
-/// The message of the election.
+/// An election message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Notification {
     /// The sender's state.
     pub state: PeerState,
-    /// Its vote.
+    /// The sender's vote.
     pub vote: Vote,
-    /// The number of the election, which has nothing to do with epochs.
+    /// The election round, which is unrelated to epochs.
     pub round: i64,
     /// The configuration that the sender has.
     pub members: Arc<Members>,
 }
 
-/// A transaction on its way.
+/// A proposed transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proposal(pub Arc<Logged>);
 
 impl Proposal {
-    /// Its number.
+    /// Returns the transaction's zxid.
     pub fn zxid(&self) -> Zxid {
         self.0.header.zxid
     }
 }
 
-/// The digest stands for the content.
+/// Serializes the digest in place of the content.
 impl Serialize for Proposal {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Logged { header, txn, digest } = &*self.0;
@@ -150,9 +151,9 @@ impl Serialize for Proposal {
 pub struct Forwarded {
     /// The client's session.
     pub session: i64,
-    /// The client's number of the request.
+    /// The client's request ID.
     pub cxid: i32,
-    /// Nothing for `sync`.
+    /// `None` for `sync`.
     #[serde(skip)]
     pub(in crate::server) change: Option<Arc<Change>>,
     #[serde(skip)]
@@ -160,12 +161,12 @@ pub struct Forwarded {
 }
 
 impl Forwarded {
-    /// The name of its type, such as `create` or `sync`.
+    /// Returns the request type, such as `create` or `sync`.
     pub fn name(&self) -> &'static str {
         self.change.as_deref().map_or("sync", Change::name)
     }
 
-    /// The node that it is about.
+    /// Returns the path of the target node, if any.
     pub fn path(&self) -> Option<&str> {
         self.change.as_deref()?.path()
     }
@@ -176,11 +177,11 @@ impl Forwarded {
 pub enum Packet {
     /// `FOLLOWERINFO` or `OBSERVERINFO`: a learner introduces itself.
     LearnerInfo {
-        /// Whether it is an observer.
+        /// Whether the learner is an observer.
         is_observer: bool,
-        /// Its `acceptedEpoch`.
+        /// The learner's `acceptedEpoch`.
         accepted_epoch: i64,
-        /// The version of its configuration.
+        /// The version of the learner's configuration.
         config_version: Zxid,
     },
     /// `LEADERINFO`: the leader proposes an epoch.
@@ -188,22 +189,22 @@ pub enum Packet {
         /// The epoch.
         epoch: i64,
     },
-    /// `ACKEPOCH`: the learner has accepted it.
+    /// `ACKEPOCH`: the learner has accepted the epoch.
     AckEpoch {
-        /// Its `currentEpoch`; -1 if it had accepted this epoch before.
+        /// The learner's `currentEpoch`, or -1 if it had already accepted this epoch.
         current_epoch: i64,
-        /// Its last transaction.
+        /// The server's last zxid.
         last: Zxid,
     },
     /// `DIFF`: the transactions up to this one follow.
     Diff(Zxid),
-    /// `TRUNC`: the learner cuts its log after this transaction.
+    /// `TRUNC`: the learner truncates its log after this transaction.
     Trunc(Zxid),
-    /// `SNAP`: the learner takes this tree in place of its own.
+    /// `SNAP`: the learner replaces its tree with this snapshot.
     Snap {
-        /// The state of the tree.
+        /// The snapshot's zxid.
         zxid: Zxid,
-        /// The tree, as a snapshot file has it.
+        /// The tree, in the snapshot file format.
         #[serde(skip)]
         snapshot: Bytes,
     },
@@ -218,7 +219,7 @@ pub enum Packet {
     UpToDate,
     /// `PROPOSAL`: the follower logs a transaction.
     Proposal(Proposal),
-    /// `ACK`: a transaction is durable; with the counter 0, all that came before `NEWLEADER`.
+    /// `ACK`: the transaction is durable. With counter 0, everything before `NEWLEADER` is durable.
     Ack(Zxid),
     /// `COMMIT`: the follower applies a transaction.
     Commit(Zxid),
@@ -226,49 +227,49 @@ pub enum Packet {
     Inform(Proposal),
     /// `COMMITANDACTIVATE`: the commit of a reconfiguration.
     CommitAndActivate {
-        /// The transaction.
+        /// The transaction's zxid.
         zxid: Zxid,
-        /// Who leads the new configuration.
+        /// The leader of the new configuration.
         leader: ServerId,
     },
-    /// `INFORMANDACTIVATE`: the same for an observer.
+    /// `INFORMANDACTIVATE`: the proposal and commit of a reconfiguration, for an observer.
     InformAndActivate {
-        /// The transaction.
+        /// The transaction's zxid.
         proposal: Proposal,
-        /// Who leads the new configuration.
+        /// The leader of the new configuration.
         leader: ServerId,
     },
-    /// `PING` of the leader, with its last proposal.
+    /// `PING` from the leader, with its last proposed zxid.
     Ping(Zxid),
-    /// `PING` of a learner, in answer.
+    /// A learner's reply to `PING`.
     Pong {
-        /// The leader's number again.
+        /// The zxid from the leader's `PING`.
         zxid: Zxid,
-        /// The sessions that it has heard from since its last one, with their timeouts in milliseconds.
+        /// The sessions that were active since the previous reply, with their timeouts in milliseconds.
         sessions: Vec<(i64, i32)>,
     },
     /// `REQUEST`: a write or `sync` of a learner's client.
     Request(Forwarded),
-    /// `REVALIDATE` of a learner: a client wants to go on with its session there.
+    /// `REVALIDATE` from a learner: a client wants to resume its session there.
     Revalidate {
-        /// The session.
+        /// The session ID.
         session: i64,
-        /// Its timeout in milliseconds.
+        /// The session timeout in milliseconds.
         timeout_ms: i32,
     },
-    /// `REVALIDATE` of the leader, in answer.
+    /// The leader's reply to `REVALIDATE`.
     Revalidated {
-        /// The session.
+        /// The session ID.
         session: i64,
-        /// Whether it lives.
+        /// Whether the session is alive.
         is_valid: bool,
     },
-    /// `SYNC`: all that was proposed before the learner's oldest `sync` is committed.
+    /// `SYNC`: everything proposed before the learner's oldest `sync` is committed.
     Sync,
 }
 
 impl Packet {
-    /// The name of its type.
+    /// Returns the name of the packet type.
     pub fn name(&self) -> &'static str {
         match self {
             Packet::LearnerInfo { is_observer: false, .. } => "FOLLOWERINFO",
@@ -293,7 +294,7 @@ impl Packet {
         }
     }
 
-    /// Its field `zxid`, as a real server fills it.
+    /// Returns the `zxid` field as ZooKeeper sets it.
     pub fn zxid(&self) -> Zxid {
         match self {
             Packet::LearnerInfo { accepted_epoch: epoch, .. } | Packet::LeaderInfo { epoch } => {

@@ -1,8 +1,9 @@
-//! Another configuration, without stopping.
+//! Dynamic reconfiguration.
 //!
-//! `reconfig` is a transaction that sets `/zookeeper/config`. From its proposal to its commit everything needs a quorum
-//! of the old and of the new list. Its commit names the leader: the old one if it still votes, else a voter that has the
-//! transaction, whom all follow without an election.
+//! `reconfig` is a transaction that sets `/zookeeper/config`. Between its proposal and its commit, every decision needs
+//! a quorum of both the old and the new configuration. The commit designates the leader: the old leader if it is still
+//! a voter, otherwise a voter that has the transaction. The others follow that leader without an election.
+//!
 //! Source: release-3.8, `PrepRequestProcessor.java`, `Leader.getDesignatedLeader`, `QuorumPeer.processReconfig`.
 
 use std::cmp::Reverse;
@@ -15,10 +16,10 @@ use crate::request::Reconfig;
 use crate::tree::CONFIG;
 use crate::txn::{Header, Txn};
 
-/// `standaloneEnabled` is on, as by default: an ensemble never shrinks to one voter.
+/// `standaloneEnabled` is on by default, so an ensemble cannot shrink to one voter.
 const VOTERS_MIN: usize = 2;
 
-/// The list that a request makes of this one.
+/// Applies a request to a configuration.
 fn changed(members: &Members, reconfig: &Reconfig) -> Option<Members> {
     fn items(list: Option<&str>) -> impl Iterator<Item = &str> {
         list.unwrap_or_default().split(',').map(str::trim).filter(|item| !item.is_empty())
@@ -41,7 +42,7 @@ fn changed(members: &Members, reconfig: &Reconfig) -> Option<Members> {
 }
 
 impl Peer {
-    /// The configuration that the leader proposes for a request, as its next transaction.
+    /// Returns the configuration that the leader proposes for a request as its next transaction.
     pub(super) fn reconfigured(&mut self, reconfig: &Reconfig) -> Result<String, Code> {
         if !self.config.is_reconfig_enabled {
             return Err(Code::ReconfigDisabled);
@@ -75,7 +76,7 @@ impl Peer {
         text.filter(|_| self.config.is_reconfig_enabled)?.parse().ok().map(Arc::new)
     }
 
-    /// Who leads the configuration of the oldest proposal.
+    /// Chooses the leader of the configuration in the oldest proposal.
     pub(super) fn designate(&self, members: &Members) -> ServerId {
         let address = |members: &Members| {
             members.servers.get(&self.id).map(|member| (member.host.clone(), member.quorum_port))
@@ -87,12 +88,12 @@ impl Peer {
         let acknowledged = |id: &ServerId| {
             leader.outstanding.iter().take_while(|one| one.acks.contains(id)).count()
         };
-        // Upstream takes the first of a hash set, which is the lowest of ids below 16.
+        // Upstream takes the first element of a hash set, which is the lowest ID when all IDs are below 16.
         let others = members.voters().filter(|id| *id != self.id);
         others.min_by_key(|id| Reverse(acknowledged(id))).unwrap_or(self.id)
     }
 
-    /// Commits the oldest proposal, which is this configuration.
+    /// Commits the oldest proposal, which is this reconfiguration.
     pub(super) fn commit_members(
         &mut self,
         members: &Arc<Members>,
@@ -103,7 +104,7 @@ impl Peer {
         if leader == self.elected.vote.leader && is_observer == members.is_observer(self.id) {
             self.commit(io);
         } else {
-            // Its clients are cut off before it applies the transaction, so who has asked for it gets no answer.
+            // Clients are disconnected before the transaction is applied, so the requester gets no response.
             self.report(QuorumEvent::Committed(members.version), io);
             (self.elected.vote.leader, self.elected.vote.zxid) = (leader, members.version);
             self.leave_for(Between::Leaving { is_designated: true }, Parting::Reconfigured, io);
@@ -111,7 +112,7 @@ impl Peer {
         self.activate(members, io);
     }
 
-    /// Puts a configuration in force if it is newer than its own; true if that has other servers.
+    /// Activates a configuration if it is newer than the current one. Returns true if the servers changed.
     pub(super) fn activate(&mut self, members: &Arc<Members>, io: &mut Io<'_>) -> bool {
         if !self.config.is_reconfig_enabled || members.version <= self.members.version {
             return false;
@@ -127,7 +128,7 @@ impl Peer {
         has_changed
     }
 
-    /// Sets `/zookeeper/config` to the configuration in force, without a transaction.
+    /// Sets `/zookeeper/config` to the active configuration, without a transaction.
     pub(super) fn publish_members(&mut self) {
         let time = self.running.config.wall_ms(self.running.now_ns);
         let header = Header { zxid: self.members.version, time, ..Header::default() };

@@ -1,24 +1,25 @@
-//! From one role to the next.
+//! Transitions between roles.
+//!
 //! Source: release-3.8, `QuorumPeer.run`, `ZooKeeperServer.shutdown`, `ZKDatabase.fastForwardDataBase`.
 
 use super::chores::Chore;
 use super::commit::Waiting;
 use super::{Bug, Io, Parting, Peer, PeerState, QuorumEvent, Role};
 
-/// `observer.election.DelayMs`: observers wait up to so long, so that voters elect undisturbed.
+/// `observer.election.DelayMs`: the maximum time that an observer waits so that voters can elect undisturbed.
 const OBSERVER_DELAY_MS: u64 = 200;
 
 /// A server without a role.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Between {
-    /// It has read its files.
+    /// The server has read its files.
     Booting,
-    /// It has left a role, and goes on when its log is durable.
+    /// The server has left a role and is waiting for its log to become durable.
     Leaving {
-        /// Whether it knows the next leader without an election.
+        /// Whether a reconfiguration has designated the next leader.
         is_designated: bool,
     },
-    /// It begins an election at this time.
+    /// The server starts an election at this time.
     Pausing { until_ms: i64 },
 }
 
@@ -29,7 +30,7 @@ impl Between {
 }
 
 impl Peer {
-    /// Ends its role.
+    /// Leaves the current role.
     pub(super) fn leave(&mut self, reason: Parting, io: &mut Io<'_>) {
         self.leave_for(Between::Leaving { is_designated: false }, reason, io);
     }
@@ -72,7 +73,7 @@ impl Peer {
         true
     }
 
-    /// Brings the tree to the end of the log. The next leader decides what of that stays.
+    /// Applies the rest of the log to the tree. The next leader decides which of those transactions survive.
     fn fast_forward(&mut self, io: &mut Io<'_>) {
         let transactions = self.uncommitted.len();
         while let Some(proposal) = self.uncommitted.pop_front() {
@@ -83,7 +84,7 @@ impl Peer {
         }
     }
 
-    /// Leads, follows or observes, as `elected` says.
+    /// Takes the role that `elected` implies.
     pub(super) fn take_role(&mut self, took_ms: Option<i64>, io: &mut Io<'_>) {
         let leader = self.elected.vote.leader;
         let state = match (leader == self.id, self.members.is_observer(self.id)) {

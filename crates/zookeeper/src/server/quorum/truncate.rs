@@ -1,11 +1,12 @@
-//! A learner discards transactions that are not in its leader's history.
+//! Discards a learner's transactions that are not in the leader's history.
 //!
-//! They may be in its tree, in its log and in its snapshots. The original cuts the log and reads its files again, so a
-//! snapshot that contains them brings them back. Here such snapshots are removed too, and the tree is the state at the
-//! transaction that the leader names. If the files cannot show that state, nothing is touched and the learner asks for
-//! a `SNAP`.
+//! Such transactions may be in the tree, the log and the snapshots. Upstream truncates the log and reloads its files,
+//! so a snapshot that contains them brings them back. This implementation also removes those snapshots, and restores
+//! the tree at exactly the leader's zxid. If the files cannot restore that state, the learner changes nothing and
+//! requests a `SNAP`.
 //!
-//! Files go one by one, the newest first, so that a power cut leaves a history without a hole.
+//! Files are removed one at a time, newest first, so that a power failure leaves no gap in the history.
+//!
 //! Source: release-3.8, `ZKDatabase.truncateLog`, `FileTxnLog.truncate`.
 
 use super::chores::Chore;
@@ -17,7 +18,7 @@ use crate::txnlog::LogFile;
 use crate::{Zxid, jute};
 
 impl Peer {
-    /// `TRUNC`.
+    /// Handles `TRUNC`.
     pub(super) fn truncate(&mut self, zxid: Zxid, io: &mut Io<'_>) -> Result<(), Stop> {
         let files = boot::files(&self.running.config, io.disk)?;
         let Some(restored) = state_at(zxid, &files) else {
@@ -32,7 +33,7 @@ impl Peer {
         Ok(())
     }
 
-    /// Writes the tree of a `SNAP`, and then removes what a start would prefer to it or replay over it.
+    /// Writes the tree from a `SNAP`, then removes the files that recovery would prefer to it or replay over it.
     pub(super) fn save_snap(&mut self, io: &mut Io<'_>) -> Result<(), Fatal> {
         let (zxid, files) = (self.last_applied(), boot::files(&self.running.config, io.disk)?);
         self.wants_snapshot_in = None;
@@ -43,7 +44,7 @@ impl Peer {
     }
 }
 
-/// The database after a transaction, from the newest snapshot that has nothing of a later one.
+/// Restores the database at `zxid` from the newest snapshot with no later changes.
 fn state_at(zxid: Zxid, files: &Files) -> Option<Restored> {
     let mut candidates = files.snapshots.iter().rev().filter(|file| file.zxid <= zxid);
     let mut restored = candidates.find_map(|file| {
@@ -51,7 +52,7 @@ fn state_at(zxid: Zxid, files: &Files) -> Option<Restored> {
         (snapshot.fuzzy_until(file.zxid) <= zxid).then(|| Restored::from(file.zxid, snapshot))
     })?;
     restored.replay(&files.logs, Some(zxid), jute::LENGTH_MAX).ok()?;
-    // No transaction has the number with which an epoch begins: the first one of that epoch shows the place.
+    // No transaction has counter 0, so the epoch's first transaction marks the position.
     let begins_epoch = || {
         let next = history::read(&files.logs, zxid).next();
         zxid.counter() == 0 && next.is_some_and(|next| next.zxid() == zxid.next())

@@ -1,16 +1,16 @@
-//! What panels and checks may look at in a member of an ensemble.
+//! A read-only view of an ensemble member, for the UI and the invariant checks.
 
 use super::leader::HandlerStage;
 use super::{Bug, Members, Metrics, Peer, PeerState, Role, ServerId, SyncKind, SyncReason, Vote};
 use crate::Zxid;
 use crate::txn::Logged;
 
-/// The phases of the protocol.
+/// The phases of Zab.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ZabState {
-    /// Who shall lead?
+    /// The servers choose a leader.
     Election,
-    /// In which epoch?
+    /// The servers agree on an epoch.
     Discovery,
     /// Learners get the leader's history.
     Synchronization,
@@ -19,7 +19,7 @@ pub enum ZabState {
 }
 
 impl ZabState {
-    /// As `mntr` has it.
+    /// Returns the name that `mntr` prints.
     pub fn name(self) -> &'static str {
         match self {
             ZabState::Election => "election",
@@ -30,31 +30,31 @@ impl ZabState {
     }
 }
 
-/// What a leader has decided for a learner that came.
+/// How the leader decided to synchronize a learner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Synchronization {
-    /// The learner's last transaction then.
+    /// The learner's last zxid when it connected.
     pub last: Zxid,
-    /// How it gets the leader's history, and why.
+    /// The synchronization method and its reason.
     pub reason: SyncReason,
-    /// Committed transactions that it is sent.
+    /// Number of committed transactions sent.
     pub transactions: usize,
 }
 
-/// A learner, as its leader knows it.
+/// The leader's view of a learner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LearnerView {
-    /// Its number.
+    /// The server ID.
     pub id: ServerId,
-    /// Whether it has introduced itself as an observer.
+    /// Whether the learner connected as an observer.
     pub is_observer: bool,
-    /// How far it has come.
+    /// The learner's phase.
     pub zab_state: ZabState,
-    /// How it was synchronised.
+    /// The synchronization method.
     pub sync: Option<SyncKind>,
-    /// Why it was.
+    /// The details of the synchronization.
     pub synchronization: Option<Synchronization>,
-    /// The last transaction that it has acknowledged.
+    /// The last transaction that the learner acknowledged.
     pub acknowledged: Zxid,
 }
 
@@ -63,12 +63,12 @@ pub struct LearnerView {
 pub struct PeerView<'a>(pub(in crate::server) &'a Peer);
 
 impl<'a> PeerView<'a> {
-    /// Its state. Between two roles it is looking.
+    /// Returns the member's state, which is `LOOKING` between roles.
     pub fn state(self) -> PeerState {
         self.0.state()
     }
 
-    /// How far it has come in that state.
+    /// Returns the Zab phase.
     pub fn zab_state(self) -> ZabState {
         match &self.0.role {
             Role::Between(_) | Role::Looking(_) => ZabState::Election,
@@ -77,22 +77,22 @@ impl<'a> PeerView<'a> {
         }
     }
 
-    /// `acceptedEpoch`, as it has it in memory.
+    /// Returns the in-memory `acceptedEpoch`.
     pub fn accepted_epoch(self) -> i64 {
         self.0.epochs.accepted
     }
 
-    /// `currentEpoch`, as it has it in memory.
+    /// Returns the in-memory `currentEpoch`.
     pub fn current_epoch(self) -> i64 {
         self.0.epochs.current
     }
 
-    /// The number of its last election.
+    /// The election round.
     pub fn round(self) -> i64 {
         self.0.round
     }
 
-    /// What it votes for, or has elected.
+    /// Returns the current vote, or the result of the last election.
     pub fn vote(self) -> Vote {
         match &self.0.role {
             Role::Looking(election) => election.proposal,
@@ -100,64 +100,64 @@ impl<'a> PeerView<'a> {
         }
     }
 
-    /// The vote with which it would begin an election now.
+    /// Returns the vote that the member would start an election with now.
     pub fn own_vote(self) -> Vote {
         self.0.first_vote()
     }
 
-    /// Whether an injected bug makes it compare votes without their epochs.
+    /// Whether an injected bug makes the member ignore epochs when it compares votes.
     pub fn ignores_epochs(self) -> bool {
         self.0.has(Bug::VotesIgnoreEpoch)
     }
 
-    /// The votes that it has counted in this round, by who cast them.
+    /// Returns the votes counted in this round, by voter.
     pub fn votes(self) -> Vec<(ServerId, Vote)> {
         let Role::Looking(election) = &self.0.role else { return Vec::new() };
         election.received.iter().map(|(id, ballot)| (*id, ballot.vote)).collect()
     }
 
-    /// Whom it follows, or itself if it leads.
+    /// Returns the leader's ID, which may be the member's own ID.
     pub fn leader(self) -> Option<ServerId> {
         (self.state() != PeerState::Looking).then_some(self.0.elected.vote.leader)
     }
 
-    /// How it was last synchronised as a learner, in this life and since it last led.
+    /// Returns the last synchronization method since the member last started or led.
     pub fn last_sync(self) -> Option<SyncKind> {
         self.0.last_sync
     }
 
-    /// When a learner gives its leader up unless it hears from it, in milliseconds of its clock.
+    /// Returns when a learner times out its leader, in milliseconds of uptime.
     pub fn gives_up_ms(self) -> Option<i64> {
         let Role::Learning(learner) = &self.0.role else { return None };
         Some(learner.deadline_ms)
     }
 
-    /// The configuration that is in force.
+    /// Returns the active configuration.
     pub fn members(self) -> &'a Members {
         &self.0.members
     }
 
-    /// The one that is proposed, while both need a quorum.
+    /// Returns the proposed configuration while its quorum is also required.
     pub fn next_members(self) -> Option<&'a Members> {
         self.0.next_members().map(|next| &**next)
     }
 
-    /// The last transaction that it has given to its log; the state of its tree if there is none beyond that.
+    /// Returns the last logged zxid, or the tree's zxid if the log has nothing newer.
     pub fn last_logged(self) -> Zxid {
         self.0.last_logged()
     }
 
-    /// Transactions that it has given to its log and not applied, oldest first.
+    /// Returns the logged but unapplied transactions, oldest first.
     pub fn uncommitted(self) -> impl DoubleEndedIterator<Item = &'a Logged> {
         self.0.uncommitted.iter().map(|proposal| &*proposal.0)
     }
 
-    /// The last transactions that it has applied, oldest first: `committedLog`.
+    /// Returns the most recently applied transactions (`committedLog`), oldest first.
     pub fn recent(self) -> impl DoubleEndedIterator<Item = &'a Logged> {
         self.0.recent.iter().map(|proposal| &*proposal.0)
     }
 
-    /// One of [`PeerView::uncommitted`] or [`PeerView::recent`].
+    /// Finds a transaction in [`PeerView::uncommitted`] or [`PeerView::recent`].
     pub fn transaction(self, zxid: Zxid) -> Option<&'a Logged> {
         [&self.0.uncommitted, &self.0.recent].into_iter().find_map(|proposals| {
             let place = proposals.binary_search_by_key(&zxid, super::Proposal::zxid).ok()?;
@@ -165,7 +165,7 @@ impl<'a> PeerView<'a> {
         })
     }
 
-    /// The leader's learners, as far as they have introduced themselves.
+    /// Returns the learners that have identified themselves to this leader.
     pub fn learners(self) -> Vec<LearnerView> {
         let Role::Leading(leader) = &self.0.role else { return Vec::new() };
         let known = leader.handlers.values().filter(|one| one.stage != HandlerStage::Connected);
@@ -180,13 +180,13 @@ impl<'a> PeerView<'a> {
         known.map(view).collect()
     }
 
-    /// The leader's proposals that wait for a quorum, each with who has acknowledged it.
+    /// Returns the proposals that await a quorum, each with the servers that acknowledged it.
     pub fn outstanding(self) -> Vec<(Zxid, Vec<ServerId>)> {
         let Role::Leading(leader) = &self.0.role else { return Vec::new() };
         leader.outstanding.iter().map(|one| (one.zxid, one.acks.clone())).collect()
     }
 
-    /// Its counters.
+    /// Returns the member's counters.
     pub fn metrics(self) -> Metrics {
         self.0.metrics
     }
@@ -196,7 +196,7 @@ impl<'a> PeerView<'a> {
         if let Role::Leading(leader) = &self.0.role { leader.syncs.len() } else { 0 }
     }
 
-    /// The server at which the leader last heard of a session's client.
+    /// Returns the server that owns a session, according to the leader.
     pub fn owner(self, session: i64) -> Option<ServerId> {
         let Role::Leading(leader) = &self.0.role else { return None };
         leader.owners.get(&session).copied()

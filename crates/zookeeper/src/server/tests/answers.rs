@@ -1,4 +1,4 @@
-//! Requests of one client after the other, and of several that wait for the same sync.
+//! Tests responses to sequential requests, and to concurrent requests that share a sync.
 
 use super::lab::{Lab, create, exists};
 use crate::acl::Acl;

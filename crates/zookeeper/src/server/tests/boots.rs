@@ -1,4 +1,4 @@
-//! What a server finds on its disk.
+//! Tests startup from various disk states.
 
 use super::lab::{Lab, create, exists};
 use crate::request::CreateMode;

@@ -1,4 +1,4 @@
-//! One machine whose syncs happen when the test says so.
+//! A test harness with one machine. The test controls when syncs complete.
 
 use std::collections::VecDeque;
 
@@ -74,7 +74,7 @@ impl Lab {
         self.input(Input::Boot);
     }
 
-    /// Ends the process. What it wrote stays in the machine's cache.
+    /// Kills the process. Its unsynced writes stay in the page cache.
     pub(super) fn kill(&mut self) {
         self.server = None;
         self.syncs.clear();
@@ -82,7 +82,7 @@ impl Lab {
         self.disk.disarm_crash();
     }
 
-    /// Cuts the power, with a decision for each thing that was not synced.
+    /// Cuts the power. `survives` decides the fate of each unsynced write.
     pub(super) fn power_cut(&mut self, survives: &mut dyn FnMut(Unsynced) -> bool) {
         self.kill();
         let _report = self.disk.crash(survives);
@@ -97,7 +97,7 @@ impl Lab {
         self.server.as_ref().is_some_and(|server| server.view().phase() == Phase::Serving)
     }
 
-    /// One input, and every sync that comes of it unless they are slow.
+    /// Processes one input, and completes its syncs unless `is_slow` is set.
     pub(super) fn input(&mut self, input: Input) {
         self.step(input);
         while !self.is_slow && self.sync() {}
@@ -148,7 +148,7 @@ impl Lab {
             .expect("a new session")
     }
 
-    /// Connects; nothing if the session is gone.
+    /// Connects. Returns `None` if the session has expired.
     pub(super) fn connect_with(&mut self, connect: Connect) -> Option<Client> {
         let connection = self.dial(connect);
         self.messages_to(connection).into_iter().find_map(|message| {
@@ -169,7 +169,7 @@ impl Lab {
         to.map(|(_, message)| message.clone()).collect()
     }
 
-    /// Asks without waiting.
+    /// Sends a request without waiting for the response.
     pub(super) fn ask(&mut self, client: Client, request: Request) -> i32 {
         self.xids += 1;
         let xid = self.xids;
@@ -193,7 +193,7 @@ impl Lab {
         self.call(client, create(path, mode))
     }
 
-    /// The events that a client has got, which are forgotten.
+    /// Removes and returns the events that a client has received.
     pub(super) fn take_events(&mut self, client: Client) -> Vec<WatchEvent> {
         let messages = std::mem::take(&mut self.messages);
         let events = messages.into_iter().filter(|(to, _)| *to == client.connection);

@@ -1,4 +1,4 @@
-//! A server with real steps and a real disk; the test is the clients, the clock and the cable.
+//! Tests the server on a simulated disk. The test controls the clients, the clock and the power.
 
 mod answers;
 mod boots;

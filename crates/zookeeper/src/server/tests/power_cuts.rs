@@ -1,4 +1,4 @@
-//! Random requests, and a power cut at any moment: what was answered is there afterwards.
+//! Tests that acknowledged writes survive a power failure at any point in a random workload.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use rand_core::{Rng as _, SeedableRng as _};
 use super::lab::{Client, Lab, create};
 use crate::request::{CreateMode, Request, Write};
 
-/// What became of the writes to a path: the data that an answer has confirmed, and those that came after it.
+/// The last acknowledged data for a path, and the unacknowledged writes after it.
 #[derive(Default)]
 struct History {
     confirmed: Option<String>,
@@ -114,7 +114,7 @@ fn answered_writes_survive_a_power_cut_at_any_operation_of_the_disk() {
             run.lab.messages.clear();
             run.lab.pass_ms(100);
             run.lab.boot();
-            // An entry whose middle is missing looks like damage, and a real server refuses it too.
+            // A record whose middle is missing looks like damage, and ZooKeeper rejects it too.
             if run.lab.died_of.as_ref().is_some_and(|fatal| fatal.reason.contains("CRC check")) {
                 refused += 1;
                 break;

@@ -1,4 +1,4 @@
-//! Sessions begin, end and are returned to.
+//! Tests session creation, expiry and resumption.
 
 use super::lab::{Client, Lab, exists};
 use crate::Zxid;

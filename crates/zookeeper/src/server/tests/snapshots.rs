@@ -1,4 +1,4 @@
-//! Snapshots while requests go on.
+//! Tests snapshots that are written while requests continue.
 
 use super::lab::Lab;
 use crate::acl::Acl;
@@ -18,7 +18,7 @@ fn a_fuzzy_snapshot_and_the_log_restore_what_was_applied() {
     let client = lab.connect();
     let mut fuzzy = 0;
     for number in 0..200 {
-        // The snapshot is written in the order of paths: some of these are behind it, some before it.
+        // The snapshot is written in path order, so it has already passed some of these nodes but not others.
         let place = number * 37 % 100;
         let request = match number % 4 {
             0 | 1 => big(format!("/{place:02}")),

@@ -1,4 +1,4 @@
-//! What clients are told of changes, and when.
+//! Tests the content and order of watch events.
 
 use super::lab::{Lab, create};
 use crate::Zxid;

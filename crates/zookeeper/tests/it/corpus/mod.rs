@@ -1,4 +1,4 @@
-//! Directories of real servers, with what those servers restore from them.
+//! Loads the corpus: data directories from real servers, with the state that those servers restore from them.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -9,7 +9,7 @@ use files::archive::{Collector, Limits};
 use serde_json::Value;
 use zookeeper::datadir::DataDir;
 
-/// One data directory, and what a real server says about it.
+/// A data directory and the result that a real server produced from it.
 pub(crate) struct Case {
     /// `d01-basic-3.8`, for a member of an ensemble with its number.
     pub(crate) name: String,
@@ -17,12 +17,12 @@ pub(crate) struct Case {
     pub(crate) truth: Value,
 }
 
-/// Where the cases are, or `None` after saying that the test is skipped.
+/// Returns the corpus folder, or `None` after logging that the test is skipped.
 pub(crate) fn folder() -> Option<PathBuf> {
     reference::data("corpus/zookeeper")
 }
 
-/// A directory that a user's report is about, or `None` after saying that the test is skipped.
+/// Returns the directory from a user report, or `None` after logging that the test is skipped.
 pub(crate) fn report(name: &str) -> Option<DataDir> {
     let archive = reference::data(&format!("reports-zookeeper/{name}.tar.gz"))?;
     Some(DataDir::from_files(unpack(&archive)).unwrap())

@@ -1,4 +1,4 @@
-//! One connection to a real server. Every frame on it is also compared with what `zookeeper::wire` reads and writes.
+//! A connection to a real server. Every frame is also compared with what `zookeeper::wire` reads and writes.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -23,13 +23,13 @@ pub(crate) struct RealClient {
 /// What came back for a request.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Answer {
-    /// What the client was told before.
+    /// The watch events received before the response.
     pub(crate) events: Vec<WatchEvent>,
     pub(crate) zxid: Zxid,
     pub(crate) result: Result<Reply, Code>,
 }
 
-/// The answer to a command for operators; a server that is starting may never give one.
+/// Sends a four-letter command. A server that is still starting may never respond.
 pub(super) fn four_letters(address: &str, command: &str) -> Option<String> {
     let mut stream = TcpStream::connect(address).ok()?;
     stream.set_read_timeout(Some(Duration::from_secs(1))).ok()?;

@@ -1,4 +1,4 @@
-//! A real ZooKeeper on loopback, spoken to in its own protocol; one that stays for a whole test.
+//! Runs a real ZooKeeper on loopback for the duration of a test.
 
 mod client;
 mod wire;
@@ -20,13 +20,13 @@ const LOGGER: &str = "/usr/share/java/slf4j-simple.jar";
 /// The password of `super` is `test`.
 pub(crate) const SUPER_DIGEST: &str = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
 
-/// A running server; it ends with this value.
+/// A running server, which is stopped on drop.
 pub(crate) struct RealZooKeeper {
     child: Child,
     address: String,
 }
 
-/// Whether Debian's ZooKeeper is there; says so when it is not.
+/// Whether Debian's ZooKeeper is installed. Logs a message if it is not.
 pub(crate) fn is_there() -> bool {
     let jar = reference::found(Path::new(PROGRAM).exists(), "ZooKeeper 3.8");
     jar && reference::program("Java", Command::new("java").arg("-version"), "version")
@@ -52,8 +52,8 @@ pub(crate) fn files(folder: &Path) -> Files {
 }
 
 impl RealZooKeeper {
-    /// Starts a lone server on the folder's `data`, and waits until it serves. If it ends before that, the error is what
-    /// it has logged.
+    /// Starts a standalone server on the folder's `data` and waits until it serves. If it exits first, the error is its
+    /// log.
     pub(crate) fn start(folder: &Path) -> Result<RealZooKeeper, String> {
         let address = reference::own_address();
         let config = folder.join("zoo.cfg");

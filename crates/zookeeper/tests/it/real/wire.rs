@@ -1,4 +1,4 @@
-//! Requests and answers as they travel.
+//! An independent client-side encoder for requests and decoder for responses.
 
 use zookeeper::jute::{Reader, Writer};
 use zookeeper::request::{

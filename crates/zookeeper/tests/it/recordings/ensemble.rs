@@ -1,4 +1,4 @@
-//! Our servers with the settings of the recorded ones, on disks whose syncs take no time, and their clients.
+//! Runs this crate's servers with the recorded settings, on disks with instant syncs, together with their clients.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ pub(super) struct Ensemble {
     pub(super) machines: BTreeMap<ServerId, Machine>,
     pub(super) network: Network,
     pub(super) heard: Heard,
-    /// With what each client comes back to its session.
+    /// The connect request with which each client resumes its session.
     clients: BTreeMap<String, Connect>,
     connections: BTreeMap<ConnectionId, (String, ServerId)>,
     /// Numbers connections, and seeds servers.
@@ -140,7 +140,7 @@ impl Ensemble {
         self.input(id, Input::Client { connection, said });
     }
 
-    /// One input, and every sync that comes of it.
+    /// Processes one input and completes all resulting syncs.
     fn input(&mut self, id: ServerId, input: Input) {
         let Machine { server, disk, .. } = self.machines.get_mut(&id).unwrap();
         let (server, mut effects) = (server.as_mut().unwrap(), Effects::default());

@@ -1,5 +1,5 @@
-//! Each recording of a real ensemble is played again by ours: the same messages between the same servers, the same
-//! answers to clients, the same files in the end. `docs/internals/recordings.md` lists what may differ.
+//! Replays each recording of a real ensemble with this crate's servers. The messages between servers, the client
+//! responses and the final files must match. `docs/internals/recordings.md` lists the allowed differences.
 
 mod ensemble;
 mod network;
@@ -86,8 +86,8 @@ fn machines(folder: &Path) -> BTreeMap<ServerId, Machine> {
     settings.into_iter().map(machine).collect()
 }
 
-/// Of each connection between a learner and its leader: discovery and synchronisation in both directions as one
-/// sequence. Then one for each thread of a real server, since their packets overtake each other.
+/// Splits each learner-leader connection into sequences. Discovery and synchronization form one sequence in both
+/// directions. After that, each upstream thread gets its own sequence, because their packets can overtake each other.
 fn packets(all: &[Sent]) -> Sequences {
     let mut sequences = Sequences::new();
     // By learner and leader: how many connections they have had, and whether the last one is past NEWLEADER.
@@ -118,8 +118,8 @@ fn packets(all: &[Sent]) -> Sequences {
     sequences
 }
 
-/// The different votes of each server that no race decides: for itself, for the winner, and its answer to a server
-/// that then joins an ensemble which serves.
+/// Returns each server's votes that do not depend on a race: for itself, for the winner, and in reply to a server that
+/// joins a serving ensemble.
 fn decisive_votes(all: &[Sent]) -> BTreeSet<(ServerId, &str)> {
     let is_decisive = |(place, vote): &(usize, &Sent)| {
         let (before, later) = all.split_at(*place);

@@ -1,7 +1,7 @@
-//! Connections between our servers that are as slow as the recorded ones.
+//! A network that reproduces the delays of a recording.
 //!
-//! A packet that the recording has too arrives no earlier than it did there; anything else at once. Nothing is
-//! changed, added or reordered: the recording decides races, and never what a server sends.
+//! A packet that appears in the recording arrives no earlier than it did there; any other packet arrives immediately.
+//! Nothing is changed, added or reordered, so the recording decides races but never what a server sends.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,12 +11,12 @@ use super::wire::{self, Sent, Sessions};
 
 const NEVER: u64 = u64::MAX;
 
-/// From whom, to whom.
+/// Sender and receiver.
 type Way = (ServerId, ServerId);
 
 #[derive(Default)]
 pub(super) struct Network {
-    /// When the recording has each message, as far as ours has not been sent yet.
+    /// The recorded arrival times of the messages that have not been sent yet.
     arrivals: BTreeMap<(Way, String), VecDeque<u64>>,
     /// Segments with their earliest times.
     on_their_way: BTreeMap<(Way, Link), VecDeque<(u64, Segment)>>,

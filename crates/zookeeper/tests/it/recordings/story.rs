@@ -1,8 +1,8 @@
-//! `story.txt`: what was done to the servers, what clients asked, and what they were answered.
+//! Parses `story.txt`: the actions on the servers, the client requests and the responses.
 //!
-//! The story says what happened, and the wire when: a JVM takes seconds to start, and concurrent writes are ordered
-//! by whichever thread is first. So a server starts when the real one sent its first vote, and a write is sent when
-//! the real leader proposed it.
+//! `story.txt` says what happened, and `wire.txt` says when. A JVM takes seconds to start, and thread scheduling orders
+//! concurrent writes. A server therefore starts when the real server sent its first vote, and a write is sent when the
+//! real leader proposed it.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use zookeeper::server::quorum::ServerId;
 
 use super::wire::{Sent, Sessions, field, next_leader, rest_of_connection, timed};
 
-/// One thing that is done from outside.
+/// An external action.
 #[derive(Clone, Debug)]
 pub(super) enum Act {
     Start(ServerId),
@@ -32,7 +32,7 @@ pub(super) enum Does {
     Drop,
 }
 
-/// What each client heard, in its order.
+/// The responses and events that each client received, in order.
 pub(super) type Heard = BTreeMap<String, Vec<String>>;
 
 pub(super) struct Story {
@@ -91,7 +91,8 @@ impl Reader<'_> {
         self.story.acts.push((at_ns, act));
     }
 
-    /// Not before its leader: the others would elect without that one, and sooner than real ones do.
+    /// A server must not start before its leader, or the others would elect a different leader sooner than the real
+    /// servers did.
     fn starts(&mut self, at_ns: u64, id: ServerId) {
         let later = &self.wire[self.wire.partition_point(|sent| sent.at_ns <= at_ns)..];
         let leader = next_leader(later, id).unwrap();

@@ -1,7 +1,7 @@
-//! Messages between servers, read from `wire.txt` or made of ours, in one form.
+//! Converts messages between servers, from `wire.txt` or from this crate, to a common form.
 //!
-//! The form is that of the recording without what cannot be equal: digests, which contain times, and lengths. A
-//! session is named after its server and its place among the sessions of that server: `1.2`.
+//! The form is the recording's, without the fields that cannot match: lengths, and digests, which depend on times. A
+//! session is named by its server and its index on that server: `1.2`.
 
 use std::collections::BTreeMap;
 
@@ -127,7 +127,7 @@ fn deletes<'a>(paths: impl Iterator<Item = &'a str>) -> String {
     format!("deletes=[{}]", paths.join(" "))
 }
 
-/// One of our messages; nothing for a ping and for what only concerns a connection.
+/// Converts a message from this crate. Returns `None` for pings and for connection setup or teardown.
 pub(super) fn text(body: &Body, sessions: &mut Sessions) -> Option<String> {
     match body {
         Body::Notification(notification) => Some(vote(notification)),

@@ -1,4 +1,4 @@
-//! Several machines and the connections between them. The test decides what happens next.
+//! A test harness with several machines and their connections. The test controls the order of events.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -30,13 +30,13 @@ pub(super) struct Machine {
 pub(super) struct Lab {
     now_ns: u64,
     pub(super) machines: BTreeMap<ServerId, Machine>,
-    /// What is on its way, by sender, receiver and connection.
+    /// Segments in flight, by sender, receiver and connection.
     pub(super) wires: BTreeMap<(ServerId, ServerId, Link), VecDeque<Segment>>,
-    /// Servers that hear nobody, and that nobody hears.
+    /// Servers that can neither send nor receive.
     pub(super) isolated: Vec<ServerId>,
     pub(super) messages: Vec<(ConnectionId, Message)>,
     pub(super) events: Vec<(ServerId, QuorumEvent)>,
-    /// Counts lives, connections and requests.
+    /// Numbers restarts, connections and requests.
     counter: u32,
 }
 
@@ -52,7 +52,7 @@ pub(super) fn line(id: ServerId) -> String {
 }
 
 impl Lab {
-    /// An ensemble that has not started. A machine beyond the voters has those and itself in its list.
+    /// Creates a stopped ensemble. Each extra machine is configured with the voters and itself.
     pub(super) fn of(voters: i64, machines: u8, change: fn(&mut ServerConfig)) -> Lab {
         let machine = |id: u8| {
             let lines: Vec<String> = (1..=voters).chain([id.into()]).map(line).collect();
@@ -82,7 +82,7 @@ impl Lab {
         }
     }
 
-    /// Three servers that serve; the third leads.
+    /// Starts three servers; the third is the leader.
     pub(super) fn new() -> Lab {
         Lab::of(3, 3, |_| {}).started()
     }
@@ -113,7 +113,7 @@ impl Lab {
         self.step(id, Input::Boot);
     }
 
-    /// Ends the process. What it wrote stays in the machine's cache.
+    /// Kills the process. Its unsynced writes stay in the page cache.
     pub(super) fn kill(&mut self, id: ServerId) {
         let machine = self.machine(id);
         machine.server = None;
@@ -161,7 +161,7 @@ impl Lab {
         true
     }
 
-    /// The connections on which something can arrive.
+    /// Returns the connections with segments to deliver.
     pub(super) fn busy(&self) -> Vec<(ServerId, ServerId, Link)> {
         let is_heard = |id: &ServerId| !self.isolated.contains(id);
         self.wires.keys().filter(|(from, to, _)| is_heard(from) && is_heard(to)).copied().collect()
@@ -179,7 +179,7 @@ impl Lab {
         }
     }
 
-    /// Breaks a connection: what is on it is lost, and both ends are told.
+    /// Breaks a connection. Segments in flight are lost, and both ends are notified.
     pub(super) fn reset(&mut self, (from, to, link): (ServerId, ServerId, Link)) {
         let Some(port) = self.wires[&(from, to, link)].front().map(|one| one.port) else { return };
         for wire in [(from, to, link), (to, from, link)] {
@@ -187,7 +187,7 @@ impl Lab {
         }
     }
 
-    /// Everything that needs no time.
+    /// Runs everything that does not require time to pass.
     pub(super) fn settle(&mut self) {
         loop {
             let (busy, mut has_synced) = (self.busy(), false);
@@ -239,7 +239,7 @@ impl Lab {
         self.serving().into_iter().find(leads)
     }
 
-    /// The paths of a server's tree but its own.
+    /// Returns the paths in a server's tree, without the reserved nodes.
     pub(super) fn paths(&self, id: ServerId) -> Vec<String> {
         let nodes = self.view(id).database().expect("it runs").tree.nodes();
         let paths = nodes.map(|(path, _)| path.to_owned());
@@ -270,7 +270,7 @@ impl Lab {
         own.map(|(_, message)| message.clone()).collect()
     }
 
-    /// Asks without waiting.
+    /// Sends a request without waiting for the response.
     pub(super) fn ask(
         &mut self,
         Client { server, connection, .. }: Client,

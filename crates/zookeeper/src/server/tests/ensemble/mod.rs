@@ -1,4 +1,4 @@
-//! Members of an ensemble with real steps and real disks; the test is the clients, the clock and the network.
+//! Tests ensemble members on simulated disks. The test controls the clients, the clock and the network.
 
 mod lab;
 mod refusals;
@@ -62,7 +62,7 @@ fn a_write_that_was_never_committed_is_cut_off_even_from_a_snapshot() {
     assert_eq!(lab.paths(3), ["/all", "/alone"], "it votes with its whole log");
     let machine = lab.machine(3);
     let ensemble = machine.config.ensemble.take();
-    // A server alone takes a snapshot when it starts.
+    // A standalone server takes a snapshot at startup.
     lab.boot(3);
     lab.settle();
     let snapshot = "/var/lib/zookeeper/version-2/snapshot.100000003";

@@ -1,4 +1,4 @@
-//! Packets and files that no server writes: a refusal in the real server's words, never a panic.
+//! Tests that invalid packets and files produce ZooKeeper's error message, never a panic.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::server::quorum::{
 use crate::txn::{Header, Logged, Txn};
 use crate::{Zxid, on_disk};
 
-/// What n1 exits with when it finds this text in a file of its data directory.
+/// Returns n1's exit message when the named file contains this text.
 fn refusal(name: &str, text: &str) -> Option<String> {
     let mut lab = Lab::new();
     let client = lab.connect(1);

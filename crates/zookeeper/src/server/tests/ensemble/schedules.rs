@@ -1,4 +1,5 @@
-//! Any order of segments, syncs, timers and crashes: one history, and what was answered is in it.
+//! Tests random orders of segments, syncs, timers and crashes. All servers must agree on one history that includes
+//! every acknowledged write.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -69,7 +70,7 @@ impl Run {
         }
     }
 
-    /// Starts a server that is down, after what an operator does if it has refused to.
+    /// Starts a stopped server, first applying an operator's fix if it refused to start.
     fn restart(&mut self, id: ServerId) {
         let list = self.list_with(id);
         let machine = self.lab.machine(id);
@@ -85,7 +86,8 @@ impl Run {
         }
     }
 
-    /// The newest configuration and this server. With an older list, removed servers could be a quorum of their own.
+    /// Returns the newest configuration plus this server. With an older configuration, removed servers could form a
+    /// separate quorum.
     fn list_with(&self, id: ServerId) -> Option<Members> {
         let activated = self.lab.events.iter().filter_map(|(_, event)| {
             if let QuorumEvent::Activated(members) = event { Some(members) } else { None }
@@ -95,7 +97,7 @@ impl Run {
         lines.join("\n").parse().ok()
     }
 
-    /// Ends all faults. False if a server cannot start, as after some power cuts a real one cannot.
+    /// Ends all faults. Returns false if a server cannot start, which also happens upstream after some power failures.
     fn heal(&mut self) -> bool {
         self.lab.isolated.clear();
         for id in self.lab.ids() {
@@ -118,7 +120,7 @@ fn small(config: &mut ServerConfig) {
     config.ensemble.iter_mut().for_each(|ensemble| ensemble.commit_log_count = 4);
 }
 
-/// Gives the writes that were answered.
+/// Returns the number of acknowledged writes.
 fn run(seed: u64) -> usize {
     let (voters, machines) =
         [(3, 3), (5, 5), (3, 5), (2, 2)][usize::from(seed.to_le_bytes()[0] % 4)];
