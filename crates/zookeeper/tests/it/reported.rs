@@ -222,8 +222,8 @@ fn log_files_among_the_snapshots_stop_a_server_with_a_log_directory() {
     assert!(found.reason.ends_with(message), "{}", found.reason);
     assert_eq!(
         cure(&found),
-        "move the files log.* from data/version-2/ to datalog/version-2/, except those that are \
-                              there already; `repair` does it in a copy"
+        "move log.* from data/version-2/ to datalog/version-2/ without overwriting any file, or use `repair` to do \
+         this in a copy"
     );
     assert_eq!(directory.state().unwrap().database.last_processed, Zxid(0xb1));
     let (_, repaired) = repair(&directory, "3.8.0");
