@@ -1,40 +1,41 @@
-//! The log in parts: intact transactions of one file without damage or missing transactions between them.
+//! Splits the log into parts: ranges of consecutive, intact transactions within one file.
 
 use super::super::state::is_unwritten;
 use super::super::{DataDir, Record, Records};
 use crate::Zxid;
-use crate::txnlog::{EndKind, LogFile};
+use crate::jute::LENGTH_MAX;
+use crate::txnlog::{EndKind, FRAME_BYTES, HEADER_BYTES, LogFile};
 
 /// What comes before a part.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Before {
-    /// Its predecessor, or nothing: the log begins.
+    /// The previous transaction, or the start of the log.
     Nothing,
-    /// The end of a file that a server was writing when it crashed. It has logged again what was cut off there.
+    /// The torn tail of a file that was being written during a crash. After the restart, the server reused those zxids.
     TornTail,
     /// Missing transactions.
     Hole,
-    /// Damage.
+    /// A damaged record.
     Damage,
 }
 
-/// Transactions that follow each other in one file.
+/// Consecutive transactions in one file.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Part<'a> {
     pub(super) log: &'a LogFile,
     pub(super) before: Before,
-    /// Where the first one begins.
+    /// Offset of the first record.
     pub(super) offset: u64,
-    /// Where the last one ends.
+    /// End offset of the last record.
     pub(super) end: u64,
     pub(super) first: Zxid,
     pub(super) last: Zxid,
     pub(super) transactions: u64,
-    /// Whether it is one that is longer than a server reads.
+    /// Whether the part is a single transaction that exceeds `jute.maxbuffer`.
     pub(super) is_too_long: bool,
 }
 
-/// The first damage of a file.
+/// The first damage in a file.
 #[derive(Debug, Clone)]
 pub(super) struct Damage<'a> {
     pub(super) log: &'a LogFile,
@@ -42,11 +43,24 @@ pub(super) struct Damage<'a> {
     pub(super) kind: EndKind,
 }
 
-/// Divides the whole log.
+/// A damaged record that may have held a transaction.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Unreadable<'a> {
+    pub(super) log: &'a LogFile,
+    pub(super) offset: u64,
+    /// The lowest zxid that the record can have held.
+    pub(super) zxid: Zxid,
+    /// Whether the record looks like an interrupted write at the end of its file. Such a write was never synced, so it
+    /// was never acknowledged.
+    pub(super) is_torn: bool,
+}
+
+/// The intact parts and the damage of the whole log.
 #[derive(Debug, Default)]
 pub(super) struct Parts<'a> {
     pub(super) intact: Vec<Part<'a>>,
     pub(super) damage: Vec<Damage<'a>>,
+    pub(super) unreadable: Vec<Unreadable<'a>>,
     /// What comes before the next record.
     before: Option<Before>,
 }
@@ -71,19 +85,42 @@ impl<'a> Parts<'a> {
                 if self.damage.last().is_none_or(|damage| !std::ptr::eq(damage.log, log)) {
                     self.damage.push(Damage { log, offset, kind: kind.clone() });
                 }
-                // With any other damage no server has started and written the next file.
+                // An unwritten file or a damaged file header holds no transaction.
+                if !is_unwritten && offset + record.length > HEADER_BYTES {
+                    self.add_unreadable(record, kind);
+                }
+                // Any other damage prevents startup, so the next file cannot have been written after it.
                 let is_tail = is_unwritten || !kind.is_fatal();
                 let before = if is_tail { Before::TornTail } else { Before::Damage };
                 self.before = self.before.max(Some(before));
                 return;
             }
         };
+        // A damaged record with an intact record after it is not the tail of its file.
+        if let Some(last) = self.unreadable.last_mut()
+            && std::ptr::eq(last.log, log)
+        {
+            last.is_torn = false;
+        }
         let before = match self.before.take() {
-            // What follows in the same file was written before the damage.
+            // Later records in the same file were written before the damage occurred.
             Some(Before::TornTail) if !is_first => Before::Damage,
             before => before.unwrap_or(Before::Nothing),
         };
         self.transaction(record, logged.header.zxid, before);
+    }
+
+    fn add_unreadable(&mut self, record: &Record<'a>, kind: &EndKind) {
+        let Record { log, offset, .. } = *record;
+        let previous = self.intact.last().filter(|part| std::ptr::eq(part.log, log));
+        // A log file is named after its first transaction.
+        let zxid = previous.map_or(log.zxid, |part| part.last.next());
+        // A server rejects a length above its limit before it notices that the file is too short.
+        let length_max = u64::from(LENGTH_MAX.unsigned_abs()) + FRAME_BYTES;
+        let is_torn =
+            matches!(kind, EndKind::Zeros | EndKind::Cut { .. } | EndKind::Partial { .. })
+                && kind.length().is_none_or(|length| length <= length_max);
+        self.unreadable.push(Unreadable { log, offset, zxid, is_torn });
     }
 
     fn transaction(&mut self, record: &Record<'a>, zxid: Zxid, before: Before) {

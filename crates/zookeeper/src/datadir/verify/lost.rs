@@ -1,5 +1,7 @@
-//! What a server drops without a message: transactions after damage that it takes for the end of a file, those that no
-//! file contains, those of a snapshot that it skips, and nodes that it deletes by mistake.
+//! Finds data that ZooKeeper loses silently at startup.
+//!
+//! This covers transactions after damage that it treats as the end of a file, transactions missing from every file,
+//! transactions in a skipped snapshot, and nodes that it deletes by mistake.
 
 use files::report::{Lost, LostKind};
 use phrase::{Say, say, text};
@@ -18,9 +20,9 @@ pub(super) fn find(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
             let file = file_of(directory, *next);
             let until = restored.complete_until;
             let detail = if (begin..=end).contains(&until) {
-                say!("no file contains them, but the snapshot has the changes up to {until}")
+                say!("missing from the log, but the snapshot has the changes up to {until}")
             } else {
-                say!("no file contains them")
+                say!("missing from every file")
             };
             lost.push(missing(&file, begin, end, &detail));
         }
@@ -33,19 +35,19 @@ pub(super) fn find(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
     lost
 }
 
-/// Transactions at the end of an epoch. An epoch may end anywhere, so only the digests show that they are missing.
+/// Detects missing transactions at the end of an epoch. An epoch may end at any zxid, so only the digests reveal them.
 fn before_epoch(directory: &DataDir, restored: &Restored) -> Option<Lost> {
     let zxid = *restored.mismatches.first().filter(|zxid| restored.snapshot != Some(**zxid))?;
     (zxid.epoch() > 0 && zxid.counter() == 1).then(|| {
         let detail = say!(
-            "the digest of {zxid}, the first transaction of its epoch, does not fit the tree: transactions before it \
-             are missing, unless this member has some that were never committed"
+            "digest mismatch at {zxid}, the first transaction of its epoch: earlier transactions are missing, or \
+             this member has uncommitted ones"
         );
         Lost::new(LostKind::Transactions, &file_of(directory, zxid), detail)
     })
 }
 
-/// Intact transactions in a part of a file that a server does not read.
+/// Returns the intact transactions that follow the point where ZooKeeper stops reading a file.
 fn after_damage(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
     let from = restored.complete_until.next();
     let of_file = |log| {
@@ -55,13 +57,13 @@ fn after_damage(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
         let first = first.header.zxid;
         let last = beyond.last().map_or(first, |(_, logged)| logged.header.zxid);
         let detail =
-            text!("they are intact, after damage at which a server stops reading the file");
+            text!("intact, but ZooKeeper stops reading the file at the damage before them");
         Some(Lost { offset: Some(offset), ..missing(&log.file.path, first, last, &detail) })
     };
     directory.database.logs.iter().filter_map(of_file).collect()
 }
 
-/// Transactions up to a snapshot that a server skips, if the log does not get as far.
+/// Returns the transactions that are only in a skipped snapshot, because the log ends earlier.
 fn in_snapshot(directory: &DataDir, restored: &Restored) -> Option<Lost> {
     let newest = directory.database.snapshots.last()?;
     let last = restored.last();
@@ -70,11 +72,9 @@ fn in_snapshot(directory: &DataDir, restored: &Restored) -> Option<Lost> {
         return None;
     }
     let detail = if newest.read(i32::MAX).is_ok() {
-        text!(
-            "they are in this snapshot, which is intact, but has a longer node than jute.maxbuffer allows: a server skips it"
-        )
+        text!("ZooKeeper skips this intact snapshot because a znode exceeds jute.maxbuffer")
     } else {
-        text!("they were in this snapshot, which is damaged, and the log does not contain them")
+        text!("stored only in this damaged snapshot, not in the log")
     };
     Some(missing(&newest.file.path, first, newest.zxid, &detail))
 }
@@ -84,7 +84,7 @@ fn missing(file: &str, first: Zxid, last: Zxid, detail: &dyn Say) -> Lost {
     Lost { zxid: Some(first), last_zxid: Some(last), ..Lost::new(what, file, detail) }
 }
 
-/// The first transaction that is missing: of the same epoch, or the first one of the next.
+/// Returns the first missing zxid: the successor of `after`, or the first zxid in the epoch of `next`.
 fn first_after(after: Zxid, next: Zxid) -> Zxid {
     if after.epoch() == next.epoch() { after.next() } else { Zxid((next.epoch() << 32) + 1) }
 }

@@ -1,4 +1,4 @@
-//! Damage to snapshots, and what they lack.
+//! Finds damage and missing ACLs in snapshots.
 
 use files::report::{DamageAt, DamageKind};
 use phrase::{Say, say, text};
@@ -9,7 +9,7 @@ use crate::database::Restored;
 use crate::jute::ErrorKind;
 use crate::snapshot::{Compression, SnapshotError, SnapshotErrorKind, SnapshotFile};
 
-/// Every snapshot is read, also those that a server does not need.
+/// Checks every snapshot, including snapshots that recovery does not need.
 pub(super) fn find(directory: &DataDir) -> Vec<DamageAt> {
     directory.database.snapshots.iter().filter_map(of_file).collect()
 }
@@ -18,7 +18,7 @@ fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
     let SnapshotError { offset, kind } = file.read(i32::MAX).err()?;
     let path = &file.file.path;
     if file.file.is_empty() {
-        let detail = text!("the file has no bytes, as after a full disk");
+        let detail = text!("the file is empty (often a full disk)");
         return Some(DamageAt::new(
             path,
             (0, 0),
@@ -31,7 +31,7 @@ fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
     let zeros = is_plain.then(|| tail_of_zeros(&file.file)).flatten();
     if let Some(first) = zeros {
         let detail = say!(
-            "all bytes from {first} on are zeros, as after a power cut: the file system had not written them yet"
+            "the file is all zeros from offset {first}, typically because power failed before it was synced"
         );
         let place = (first, file.file.len() - first);
         let mut damage = DamageAt::new(
@@ -54,22 +54,24 @@ fn of_file(file: &SnapshotFile) -> Option<DamageAt> {
         SnapshotErrorKind::Field(_) => (DamageKind::Record, text!("part of a file" => "snapshot")),
         SnapshotErrorKind::Magic(_) => (DamageKind::Magic, text!("part of a file" => "header")),
         SnapshotErrorKind::Parent(_) => (DamageKind::Order, text!("part of a file" => "node")),
-        SnapshotErrorKind::Checksum { .. } => (DamageKind::Crc, text!("part of a file" => "seal")),
+        SnapshotErrorKind::Checksum { .. } => {
+            (DamageKind::Crc, text!("part of a file" => "checksum"))
+        }
     };
     let detail = SnapshotError { offset, kind }.say();
     let mut damage = DamageAt::new(path, (offset, 0), damage, record, detail);
     damage.zxid = Some(file.zxid);
     if let [flip] = *flipped_bits::in_snapshot(file) {
         (damage.byte, damage.bit) = (Some(flip.byte), u8::try_from(flip.bit).ok());
-        damage.detail = say!("{}: {flip}", damage.detail);
+        damage.detail = say!("{}; {flip}", damage.detail);
     }
     Some(damage)
 }
 
-/// Zeros that a node can have in a row. A file that was cut may end with them.
+/// The longest run of zeros expected in a valid node. A truncated file may end with such a run.
 const ZEROS_MAX: u64 = 128;
 
-/// Where the zeros begin with which a file ends. An intact snapshot ends with its seal.
+/// Returns the offset of the file's trailing zeros. An intact snapshot ends with a checksum and `/`.
 fn tail_of_zeros(file: &files::DataFile) -> Option<u64> {
     const PIECE_BYTES: u64 = 1 << 16;
     let mut end = file.len();
@@ -85,7 +87,7 @@ fn tail_of_zeros(file: &files::DataFile) -> Option<u64> {
     (end + ZEROS_MAX < file.len()).then_some(end)
 }
 
-/// Nodes that are left without an access list when the log is replayed.
+/// Returns the nodes that still have no ACL after the log is replayed.
 pub(super) fn missing_acls(directory: &DataDir, restored: &Restored) -> Vec<DamageAt> {
     let snapshot = restored.snapshot.unwrap_or_default();
     let mut snapshots = directory.database.snapshots.iter();
@@ -95,8 +97,8 @@ pub(super) fn missing_acls(directory: &DataDir, restored: &Restored) -> Vec<Dama
     let damage = tree.without_acl().map(|path| {
         let acl = tree.node(path).map_or(0, |node| node.acl.0);
         let detail = say!(
-            "its access list, number {acl}, is missing: get, set, getAcl and delete of {path} fail with MarshallingError. \
-             `repair` gives it one for the superuser alone"
+            "ACL {acl} is missing, so get, set, getAcl and delete on {path} fail with MarshallingError. `repair` \
+             sets a superuser-only ACL"
         );
         let record = say!("part of a file" => "node {path}");
         DamageAt::new(&file, (0, 0), DamageKind::Record, record, detail)
