@@ -47,7 +47,7 @@ fn replaced_keys_are_exported_and_their_loss_is_announced() {
 #[test]
 fn replaced_keys_that_a_real_server_has_lost_are_restored() {
     let Some(file) = report("replaced-keys-lost-called-clean.tar.gz") else { return };
-    assert!(verify(&file, 1).contains("entry 6 of the log puts /cfg/c"));
+    assert!(verify(&file, 1).contains("WAL entry 6 puts /cfg/c"));
     let (out, _) = written("replaced-lost", &["repair", &file]);
     assert_eq!(
         stdout(&["get", &out, "/cfg/", "--prefix", "--print-value-only"]),
@@ -58,7 +58,7 @@ fn replaced_keys_that_a_real_server_has_lost_are_restored() {
 #[test]
 fn a_restored_database_in_a_live_directory_is_named_and_not_merged() {
     let Some(file) = report("restored-database-in-live-directory.tar.gz") else { return };
-    assert!(verify(&file, 1).contains("other store"));
+    assert!(verify(&file, 1).contains("WAL mismatch"));
     for command in ["repair", "export"] {
         let (out, report) = written("two-histories", &[command, &file]);
         let hash = json(&quorarium(&["hashkv", &out, "--json"]));
@@ -80,15 +80,12 @@ fn deltas_and_other_files_that_are_not_read_are_named() {
     let [export, repair] = ["export", "repair"]
         .map(|command| written("deltas", &[command, &file]).1["given_up"].to_string());
     for text in [verify(&file, 1), errors, export, repair] {
-        assert!(
-            text.contains("continue to revision 23") && text.contains("Incr-00000020-"),
-            "{text}"
-        );
+        assert!(text.contains("up to revision 23") && text.contains("Incr-00000020-"), "{text}");
     }
     let full = "backup/v2/Full-00000000-00000011-1790000000.gz";
     let unpacked = crate::reports::unpacked(&file, "deltas-unpacked");
     for source in [Path::new(&file), &unpacked] {
-        assert!(verify(source.join(full).to_str().unwrap(), 1).contains("continue to revision 23"));
+        assert!(verify(source.join(full).to_str().unwrap(), 1).contains("up to revision 23"));
     }
     // Deltas of an earlier full snapshot have nothing new.
     let (out, _) = written("older-deltas", &["repair", &file]);
@@ -109,7 +106,8 @@ fn a_learner_is_called_one_and_exported_as_a_voter() {
     let found = verify(&file, 0);
     assert!(
         found.contains("as a learner")
-            && found.contains("(removed all voters): `quorarium export`"),
+            && found
+                .contains("(removed all voters). If all voters are lost, use `quorarium export`"),
         "{found}"
     );
     let (out, _) = written("learner", &["export", &file]);
@@ -145,7 +143,10 @@ fn a_backup_without_content_is_called_a_failed_one() {
         builder.finish().unwrap();
         for source in [folder.join(name), folder, archive] {
             let error = refusal(&quorarium(&["verify", source.to_str().unwrap()]));
-            assert!(error.contains(words) && error.contains("saving it failed"), "{error}");
+            assert!(
+                error.contains(words) && error.contains("if this is a backup, it failed"),
+                "{error}"
+            );
         }
     }
 }

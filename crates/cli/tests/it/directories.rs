@@ -124,7 +124,8 @@ fn snapshots_among_other_files_are_named_and_open_one_by_one() {
     for source in [&folder.join("daily"), &archive] {
         let error = refusal(&quorarium(&["hashkv", source.to_str().unwrap()]));
         assert!(
-            error.contains("several databases; choose one: ") && error.contains("monday.db"),
+            error.contains("several databases and no data directory; choose one: ")
+                && error.contains("monday.db"),
             "{error}"
         );
     }
@@ -210,7 +211,7 @@ fn other_kinds_are_recognised_and_what_is_not_read_is_said() {
     let Some(corpus) = corpus() else { return };
     for (path, kind, reason) in [
         ("etcd/D_A1_snapshot.db", "etcd-snapshot", None),
-        ("etcd/I_bbolt_ps16k.tar.gz", "bbolt", Some("not a file of etcd")),
+        ("etcd/I_bbolt_ps16k.tar.gz", "bbolt", Some("not an etcd database")),
     ] {
         let path = corpus.join(path);
         let summary = json(&quorarium(&["inspect", path.to_str().unwrap(), "--json"]));
@@ -233,7 +234,7 @@ fn inspect_hashes_a_backend_as_etcdctl_does_and_says_when_its_log_goes_on() {
     assert_eq!(summary["snapshot_hash"], 874_404_114, "{summary}");
     let text = String::from_utf8(quorarium(&["inspect", path]).stdout).unwrap();
     assert!(text.contains("consistent index  259\n"), "{text}");
-    assert!(text.contains("log               continues to entry 261"), "{text}");
+    assert!(text.contains("WAL               committed up to entry 261"), "{text}");
 }
 
 #[test]
@@ -317,9 +318,7 @@ fn entries_that_a_cluster_may_have_committed_are_named_where_they_are_left_out()
         } else {
             assert_eq!(quorum["uncommitted"]["first"], 10);
             let words = said.map(|said| String::from_utf8(said).unwrap());
-            assert!(
-                words.iter().all(|words| words.contains("entry 10 of its log is not included"))
-            );
+            assert!(words.iter().all(|words| words.contains("WAL entry 10 is not included")));
             left_out.push(node);
         }
     }
@@ -406,7 +405,7 @@ fn inspect_shows_the_fields_of_the_piece_that_holds_a_byte() {
     assert!(text.contains("member/snap/db at 0 (4096 bytes): meta"), "{text}");
     assert!(text.contains("checksum = 13153402184293306086  ok"), "{text}");
     for (place, words) in [
-        ("member/snap/none", "not there"),
+        ("member/snap/none", "not found"),
         ("member/snap/db:99999999", "nothing was written"),
         ("member/snap/db:x", "no offset"),
     ] {
@@ -559,7 +558,7 @@ fn a_database_of_another_program_is_not_repaired() {
     fs::write(&source, &bytes).unwrap();
     let repair = ["repair", source.to_str().unwrap(), "--out", out.to_str().unwrap()];
     let error = refusal(&quorarium(&repair));
-    assert!(error.contains("only etcd's") && !out.exists(), "{error}");
+    assert!(error.contains("only etcd data directories") && !out.exists(), "{error}");
 }
 
 #[test]

@@ -84,7 +84,10 @@ fn an_archive_beside_a_note_opens_and_two_are_a_choice() {
     assert_eq!(hash(&folder)["revision"], 6, "what `tar -P` packed");
     fs::copy(&archive, folder.join("n2.tar.gz")).unwrap();
     let error = refusal(&quorarium(&["hashkv", folder.to_str().unwrap()]));
-    assert!(error.contains("several archives; choose one: n1.tar.gz, n2.tar.gz"), "{error}");
+    assert!(
+        error.contains("several archives and no data directory; choose one: n1.tar.gz, n2.tar.gz"),
+        "{error}"
+    );
 }
 
 #[test]
@@ -232,8 +235,7 @@ fn of_a_restored_database_and_an_older_log_one_is_read_and_the_other_is_named() 
         [written["warnings"].to_string(), errors(&["get", &file]), errors(&["hashkv", &file])]
     {
         assert!(
-            warning
-                .contains("Only the log is used, which is complete. For the keys of the database"),
+            warning.contains("Only the WAL is used, because it is complete. To read the database"),
             "{warning}"
         );
     }
@@ -243,13 +245,13 @@ fn of_a_restored_database_and_an_older_log_one_is_read_and_the_other_is_named() 
 fn keys_of_api_2_are_named() {
     let Some(file) = report("keys-of-api2-advice-in-a-circle.tar.gz") else { return };
     assert_eq!(json(&quorarium(&["inspect", &file, "--json"]))["v2_keys"][0], "/app/color");
-    assert!(text(&["inspect", &file]).contains("Keys of API 2\n  /app/color"));
+    assert!(text(&["inspect", &file]).contains("v2 keys\n  /app/color"));
     for key in ["/app/color", "/app"] {
         assert_eq!(text(&["get", &file, key]), "", "as etcdctl");
         assert!(errors(&["get", &file, key]).contains("/app/color is a key of API 2"));
     }
     assert_eq!(errors(&["get", &file, "/ap"]), "");
     let file = report("etcd2-directory-called-damaged.tar.gz").unwrap();
-    assert!(text(&["inspect", &file]).contains("Keys of API 2\n"));
+    assert!(text(&["inspect", &file]).contains("v2 keys\n"));
     assert!(errors(&["get", &file]).contains("is a key of API 2"));
 }

@@ -39,7 +39,7 @@ pub enum BuildError {
     #[say("keys out of order")]
     Order,
     /// The store refuses.
-    #[say("cannot be written: {0}")]
+    #[say("write failed: {0}")]
     Write(Phrase),
 }
 
@@ -324,6 +324,6 @@ mod tests {
         build.put(b"a", b"1").unwrap();
         assert_eq!(build.put(b"a", b"2"), Err(BuildError::Order));
         let told = build.finish().unwrap_err().to_string();
-        assert_eq!(told, "cannot be written: no space left on device");
+        assert_eq!(told, "write failed: no space left on device");
     }
 }

@@ -47,7 +47,7 @@ pub enum Fault {
         high_water: u64,
     },
     /// An element, or the meta page, refers to a page that there is not.
-    #[say("it refers to page {child}: out of bounds: {high_water}")]
+    #[say("refers to page {child}: out of bounds: {high_water}")]
     ChildOutOfBounds {
         /// The page's number.
         child: u64,
@@ -55,7 +55,7 @@ pub enum Fault {
         high_water: u64,
     },
     /// The page lies beyond the end of the file.
-    #[say("beyond the end of the file, which has {len} bytes")]
+    #[say("beyond the end of the file ({len} bytes)")]
     PastEnd {
         /// Length of the file.
         len: u64,
@@ -73,7 +73,7 @@ pub enum Fault {
         flags: u16,
     },
     /// A page of another type belongs here.
-    #[say("a {found} page where {expected} belongs")]
+    #[say("expected {expected} page, found a {found} page")]
     WrongType {
         /// What belongs here.
         expected: Text,
@@ -81,7 +81,7 @@ pub enum Fault {
         found: PageKind,
     },
     /// The number in the page is another one.
-    #[say("the page says that it is page {found}")]
+    #[say("the page header has ID {found}")]
     WrongId {
         /// Its number.
         found: u64,
@@ -95,7 +95,7 @@ pub enum Fault {
         bytes: u64,
     },
     /// Key or value of an element reaches out of the page.
-    #[say("element {index} reaches out of its page")]
+    #[say("element {index} extends past its page")]
     ElementOutOfPage {
         /// Which one.
         index: usize,
@@ -110,19 +110,19 @@ pub enum Fault {
         index: usize,
     },
     /// A key is not above the one before it.
-    #[say("the key of element {index} is not above the key before it")]
+    #[say("the key of element {index} is out of order")]
     KeyOrder {
         /// Which one.
         index: usize,
     },
     /// A key does not lie between the keys of the branch that led here.
-    #[say("the key of element {index} is out of the bounds that the branch above sets")]
+    #[say("the key of element {index} is outside the range of its parent branch")]
     KeyBounds {
         /// Which one.
         index: usize,
     },
     /// The value of a bucket is too short.
-    #[say("element {index} is a bucket of {bytes} bytes")]
+    #[say("element {index} is a bucket of only {bytes} bytes")]
     ShortBucket {
         /// Which one.
         index: usize,
@@ -136,7 +136,7 @@ pub enum Fault {
         index: usize,
     },
     /// The tree is deeper than any writer makes it: it leads back into itself.
-    #[say("more than {limit} pages deep")]
+    #[say("the tree is over {limit} pages deep")]
     TooDeep {
         /// The limit.
         limit: usize,

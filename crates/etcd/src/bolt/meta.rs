@@ -58,7 +58,7 @@ pub enum MetaFault {
         expected: u64,
     },
     /// The page size is none, or not the distance between the meta pages.
-    #[say("page size {found}")]
+    #[say("invalid page size {found}")]
     PageSize {
         /// What it says.
         found: u32,

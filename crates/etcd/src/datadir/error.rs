@@ -18,7 +18,7 @@ pub enum DataDirError {
         files: usize,
     },
     /// No data directory, but a file that should be a backup and has no content.
-    #[say("{}: if it is a backup, saving it failed. Use an older one, or save it again", empty(path, *len))]
+    #[say("{}: if this is a backup, it failed. Use an older backup or take a new one", empty(path, *len))]
     Empty {
         /// Where it is.
         path: String,
@@ -26,7 +26,7 @@ pub enum DataDirError {
         len: u64,
     },
     /// No data directory, but a file that is named as a database and has something else.
-    #[say("{path} is no database of etcd: it has {len} bytes, and begins with `{head}`")]
+    #[say("{path} is not an etcd database: it has {len} bytes and begins with `{head}`")]
     NoDatabase {
         /// Where it is.
         path: String,
@@ -36,13 +36,13 @@ pub enum DataDirError {
         head: String,
     },
     /// No data directory, but databases among other files, such as a folder of snapshots.
-    #[say("no data directory found, but several databases; choose one: {}", first_of(paths))]
+    #[say("found several databases and no data directory; choose one: {}", first_of(paths))]
     Databases {
         /// Where they are.
         paths: Vec<String>,
     },
     /// Neither a data directory nor a database, but archives that may contain one.
-    #[say("no data directory found, but several archives; choose one: {}", first_of(paths))]
+    #[say("found several archives and no data directory; choose one: {}", first_of(paths))]
     Archives {
         /// Where they are.
         paths: Vec<String>,
@@ -89,7 +89,7 @@ fn several(roots: &[String], clusters: &[Option<u64>]) -> Phrase {
     if different < 2 {
         say!("{count} data directories found, choose one: {named}")
     } else {
-        say!("{count} data directories found, of {different} clusters, choose one: {named}")
+        say!("{count} data directories found from {different} clusters, choose one: {named}")
     }
 }
 

@@ -29,7 +29,7 @@ pub(super) fn turned_back(directory: &DataDir) -> (DataDir, Scan, Vec<Phrase>) {
 
 fn words(flip: &Flip) -> Phrase {
     let Flip { file, byte, bit } = flip;
-    say!("{file}: bit {bit} of byte {byte} was flipped, by the record's checksum; it is restored")
+    say!("{file}: corrected flipped bit {bit} of byte {byte}, using the record's checksum")
 }
 
 fn turned(file: &DataFile, flips: &[Flip]) -> DataFile {

@@ -21,8 +21,8 @@ pub(super) fn deltas(directory: &DataDir) -> Option<Lost> {
     paths.retain(|path| last_of(path) > Some(newest));
     let last = paths.iter().filter_map(|path| last_of(path)).max()?;
     let detail = say!(
-        "the snapshot ends at revision {newest}. Gardener's deltas continue to revision {last} and are not applied: {}. \
-         `etcdbrctl restore` applies them",
+        "the snapshot ends at revision {newest}. Gardener deltas up to revision {last} are not applied: {}. Use \
+         `etcdbrctl restore` to apply them",
         first_of(&paths)
     );
     let revisions = Lost::new(LostKind::Revisions, &paths[0], detail);

@@ -201,7 +201,7 @@ impl Contents {
 
     /// The members after the last entry that is known to be committed, by the hard state or the database.
     pub(super) fn members(&self, directory: &DataDir) -> Result<Members, Phrase> {
-        self.replay.as_ref().ok_or(text!("the log is damaged"))?;
+        self.replay.as_ref().ok_or(text!("the WAL is damaged"))?;
         let backend = directory.backend().ok();
         let applied =
             backend.as_ref().and_then(|backend| backend.consistent_index().ok()).unwrap_or(0);

@@ -39,7 +39,7 @@ impl Members {
 pub(super) fn of_snapshot(directory: &DataDir, term: u64, index: u64) -> Result<Cluster, Phrase> {
     let name = SnapName { term, index };
     let is_it = |file: &&DataFile| snap::name(file) == Some(name);
-    let file = directory.files().iter().find(is_it).ok_or(text!("its .snap file is missing"))?;
+    let file = directory.files().iter().find(is_it).ok_or(text!("the .snap file is missing"))?;
     let snapshot = snap::read(file).map_err(|error| say!("{error}"))?;
     let in_file = |error: Phrase| say!("{}: {error}", file.path);
     cluster_of(&snapshot).map_err(in_file)
@@ -82,7 +82,7 @@ impl Rows {
                 .then(|| self.cluster.apply_v2_put(VERSION_PATH, &version));
             return put.unwrap_or(Ok(())).map_err(|error| say!("{error}"));
         }
-        let id = u64::from_str_radix(&name, 16).map_err(|_| say!("{name} is no id"))?;
+        let id = u64::from_str_radix(&name, 16).map_err(|_| say!("{name} is not an ID"))?;
         if bucket == Bucket::MembersRemoved {
             self.cluster.remove(id);
             return Ok(());

@@ -20,8 +20,8 @@ impl Inspection {
             (text!("overview" => "Damage"), list(&self.damage, damage)),
             (text!("overview" => "Directory"), directory(self)),
             (text!("overview" => "Keys"), keys(self)),
-            (text!("Keys of API 2"), self.v2_keys.iter().map(|path| v2_key(path)).collect()),
-            (text!("etcd's overview" => "Log"), self.wal.as_ref().map(wal).unwrap_or_default()),
+            (text!("v2 keys"), self.v2_keys.iter().map(|path| v2_key(path)).collect()),
+            (text!("etcd's overview" => "WAL"), self.wal.as_ref().map(wal).unwrap_or_default()),
             (
                 text!("overview" => "Members"),
                 list(self.members.as_deref().unwrap_or_default(), member),
@@ -126,8 +126,8 @@ fn v2_key(path: &str) -> Fact {
 fn later_entries(inspection: &Inspection) -> Option<Fact> {
     let commit = inspection.wal.as_ref()?.hard_state.commit;
     let is_behind = inspection.consistent_index? < commit;
-    let text = say!("continues to entry {commit}, whose changes the backend lacks");
-    is_behind.then(|| fact(text!("overview" => "log"), text))
+    let text = say!("committed up to entry {commit}, ahead of the database");
+    is_behind.then(|| fact(text!("overview" => "WAL"), text))
 }
 
 fn wal(wal: &WalSummary) -> Vec<Fact> {
@@ -181,7 +181,7 @@ fn backend(backend: &BackendSummary) -> Vec<Fact> {
     vec![
         fact(text!("overview" => "file"), &backend.file),
         fact(text!("overview" => "bytes"), say!("{size}, {size_in_use} in use")),
-        fact(text!("overview" => "pages"), say!("of {page_size} bytes, {free_pages} free")),
+        fact(text!("overview" => "pages"), say!("{page_size} bytes each, {free_pages} free")),
         fact(text!("etcd's overview" => "transaction"), backend.transaction.to_string()),
         fact(text!("overview" => "buckets"), backend.buckets.to_string()),
         fact(
@@ -195,7 +195,7 @@ fn key_space(key: &NameSpace) -> Fact {
     let (name, text) = subtree_space(key);
     match key.bytes - key.last_bytes {
         0 => (name, text),
-        older => (name, say!("{text}, {older} bytes are older revisions")),
+        older => (name, say!("{text}, {older} bytes in older revisions")),
     }
 }
 
@@ -220,7 +220,7 @@ fn alarm(alarm: &AlarmSummary) -> Fact {
 }
 
 fn lease(lease: &LeaseSummary) -> Fact {
-    fact(say!("lease {:x}", lease.id), say!("granted for {} s", lease.ttl))
+    fact(say!("lease {:x}", lease.id), say!("TTL {} s", lease.ttl))
 }
 
 /// Nothing where there never was a user or a role.

@@ -142,7 +142,7 @@ pub(super) fn base(
     let found = SOURCES.into_iter().find_map(|source| sources.base(source));
     let mut base = found.ok_or_else(|| sources.nothing_left())?;
     if sources.path != DB {
-        base.done.insert(0, say!("{} is used as the database", sources.path));
+        base.done.insert(0, say!("used {} as the database", sources.path));
     }
     if sources.is_of_other_store() {
         base.is_database_foreign = true;
@@ -248,7 +248,7 @@ impl Sources<'_> {
             }
         }
         let applied = made.applied_index();
-        let done = vec![say!("{}: all revisions are restored from the log", self.path)];
+        let done = vec![say!("{}: restored all revisions from the WAL", self.path)];
         let mut store = Store::restore(backend, self.rules).ok()?;
         store.set_consistent_index(applied);
         Some(Base { done, ..Base::new(store, applied) })
@@ -302,12 +302,12 @@ impl Sources<'_> {
         base.not_checked.extend(losses.warning());
         for LostPuts { index, rows, is_revision_assumed } in losses.certain {
             base.done.push(say!(
-                "{}: {} keys that a compaction had lost are restored from entry {index} of the log",
+                "{}: restored {} keys lost in a compaction, from WAL entry {index}",
                 self.path,
                 rows.len()
             ));
             base.not_checked.extend(is_revision_assumed.then(|| {
-                say!("the revision of the keys of entry {index}: they get the revision of the log's next compaction")
+                say!("the revision of the keys in entry {index}: assumed to be that of the next compaction")
             }));
             for (revision, kv) in rows {
                 backend.put(Bucket::Key, &revision.to_bytes(), kv.encode_to_vec().into());
@@ -374,12 +374,11 @@ impl Sources<'_> {
         let mut base = Base { store, ..base };
         base.done.extend(changed.iter().min().map(|first| {
             say!(
-                "{path}: {count} damaged or missing revisions are restored from the log, from revision \
-                 {first} on"
+                "{path}: restored {count} damaged or missing revisions from the WAL, starting at revision {first}"
             )
         }));
         base.given_up.extend(kept.iter().map(|revision| {
-            say!("{path}: revision {revision}: the log has another value (kept unchanged)")
+            say!("{path}: revision {revision}: the WAL has a different value (kept unchanged)")
         }));
         base
     }
@@ -418,14 +417,13 @@ impl Sources<'_> {
         {
             return None;
         }
-        let done = vec![say!("{}: everything that can be read is kept", self.path)];
+        let done = vec![say!("{}: salvaged all readable data", self.path)];
         let (mut base, told) = self.beside(Base { done, ..Base::new(store, applied) }, gone);
         base.not_checked.extend(not_checked);
         base.not_checked.extend(beyond(&told, base.store.revision()));
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok()).into_iter();
-        base.given_up.extend(
-            unreadable.map(|flaw| say!("{}: {}: it cannot be read", self.path, flaw.record)),
-        );
+        base.given_up
+            .extend(unreadable.map(|flaw| say!("{}: {}: unreadable", self.path, flaw.record)));
         if !are_revisions {
             self.add_what_the_log_has(&mut base);
         }
@@ -460,7 +458,7 @@ impl Sources<'_> {
             Ok(last) => (self.last_common(None) == i64::MAX).then(|| self.rebuilt(*last)),
             Err(reason) => {
                 let last = consecutive(self.entries, 0).last().filter(|_| is_missing)?;
-                let before = say!("what the store held before its log begins: {reason}");
+                let before = say!("data from before the first WAL entry: {reason}");
                 Some(Base { given_up: vec![before], ..self.rebuilt(last.index) })
             }
         }
@@ -469,7 +467,7 @@ impl Sources<'_> {
     /// An empty store, for the log to fill up to its `last` entry. A database of another store is no witness of what the
     /// entries did.
     fn rebuilt(&self, last: u64) -> Base {
-        let done = vec![say!("{} is rebuilt from the {last} entries of the log", self.path)];
+        let done = vec![say!("rebuilt {} from {last} WAL entries", self.path)];
         let file = self.backend.as_ref().ok().filter(|_| !self.is_of_other_store());
         let left = file.and_then(|file| salvage(file, self.rules).ok());
         let witness = left.map(|(store, _)| store.backend().clone());
@@ -508,10 +506,8 @@ impl Sources<'_> {
             }
         }
         if count > 0 {
-            base.done.push(say!(
-                "{}: {count} leases, users and roles are restored from the log",
-                self.path
-            ));
+            base.done
+                .push(say!("{}: restored {count} leases, users and roles from the WAL", self.path));
             base.replace(backend);
         }
     }
@@ -526,12 +522,11 @@ impl Sources<'_> {
         store.set_consistent_index(made_last.unwrap_or(all));
         match made_last {
             Some(index) => say!(
-                "which entries the database contains: its consistent index is lost; its last revision is \
-                 that of entry {index}"
+                "the consistent index: it was lost. Entry {index} wrote the last revision and is used instead"
             ),
             None => say!(
-                "which entries the database contains: its consistent index is lost, and it is assumed to \
-                 contain all, up to {all}; if it does not, the writes of the later ones are missing"
+                "the consistent index: it was lost, and the last entry, {all}, is used instead. Any writes that \
+                 the database had not applied yet are missing"
             ),
         }
     }
@@ -540,7 +535,7 @@ impl Sources<'_> {
         let missing = || say!("{} is missing", self.path);
         let backend = self.damage.first().map_or_else(missing, |damage| self.words(damage));
         let log = match &self.log {
-            Ok(last) => say!("it ends at entry {last} and contains another history"),
+            Ok(last) => say!("it ends at entry {last} and has a different history"),
             Err(reason) => reason.clone(),
         };
         RepairError::NothingLeft { backend, log }
@@ -571,10 +566,10 @@ fn beyond(told: &[RangeInclusive<i64>], last: i64) -> Option<Phrase> {
     let range =
         |one: &RangeInclusive<i64>| say!("range" => "{} to {}", one.start(), last.min(*one.end()));
     Some(if told.is_empty() {
-        say!("values that the log does not contain: all revisions")
+        say!("all revisions: the WAL does not cover them")
     } else {
         say!(
-            "values that the log does not contain: all revisions except {}",
+            "all revisions except {}: the WAL does not cover them",
             Phrase::list(told.iter().map(range))
         )
     })

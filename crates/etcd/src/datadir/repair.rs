@@ -38,18 +38,17 @@ use crate::mvcc::{Backend as _, Bucket, Compaction, Rules};
 
 /// For a server whose log was in another folder, or seems to have been.
 const OWN_LOG: Text = text!(
-    "the log is in member/wal of the new directory: start the server without the --wal-dir of before, or it \
-                       applies the old log again"
+    "the WAL is now in member/wal of the new directory. Start etcd without the old --wal-dir, or it replays the \
+     old WAL"
 );
 /// For a member that may have acknowledged what it no longer has.
 const REJOIN: Text = text!(
-    "do not start this member in its old cluster: it may have acknowledged entries that it \
-                      no longer has. Remove it there, and add it again with an empty directory"
+    "do not start this member in its old cluster: it may have lost entries that it acknowledged. Remove the \
+     member, then add it again with an empty data directory"
 );
 /// For a member that has lost its log, and with it its cluster.
 const APART: Text = text!(
-    "the database names other members: keep this one apart from them, since it accepts \
-                     writes on its own"
+    "the database lists other members. Isolate this member from them, because it accepts writes on its own"
 );
 
 /// The files of a repaired directory.
@@ -83,10 +82,10 @@ impl From<Repaired> for NewFiles {
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RepairError {
     /// No server of etcd would read it.
-    #[say("only etcd's directories and snapshot files can be repaired")]
+    #[say("only etcd data directories and snapshot files can be repaired")]
     NotEtcd,
     /// Neither the backend nor the log has all of the state.
-    #[say("{backend}; and it cannot be rebuilt from the log: {log}")]
+    #[say("{backend}; cannot rebuild it from the WAL: {log}")]
     NothingLeft {
         /// What is wrong with the backend.
         backend: Phrase,
@@ -95,8 +94,8 @@ pub enum RepairError {
     },
     /// The other members would go on with other revisions.
     #[say(
-        "the revision of one member alone cannot be bumped, since the others keep theirs: `export` makes a cluster of \
-         one, or a snapshot file to restore on all members"
+        "cannot bump the revision of only one member of a cluster. Use `export` to write a single-member cluster, \
+         or a snapshot file to restore on all members"
     )]
     BumpOfOne,
     /// What is left cannot be written.
@@ -109,7 +108,7 @@ pub enum RepairError {
     #[say("{0}")]
     Files(#[from] DataDirError),
     /// The result is still not right.
-    #[say("after the repair a server still refuses to start: {0}")]
+    #[say("etcd still refuses to start after the repair: {0}")]
     NotMended(Phrase),
 }
 
@@ -149,7 +148,7 @@ fn of_own_files(
     let (mended, scan, mut done) = flipped_bits::turned_back(directory);
     let with_database = etcd_2::with_database(&mended)?;
     done.extend(with_database.is_some().then(|| {
-        say!("an empty database is added: the directory is of etcd 2, whose keys are in its snapshots and log")
+        say!("added an empty database: this is an etcd 2 directory, with its keys in the snapshots and the WAL")
     }));
     let mended = with_database.unwrap_or(mended);
     let repaired = match cut(&mended, &scan) {
@@ -176,8 +175,7 @@ fn of_own_files(
 fn missing_end(scan: &Scan) -> Phrase {
     let last = scan.records.iter().filter_map(|good| good.index).max();
     say!(
-        "what followed entry {} in the log, if anything did: its file was cut, so that acknowledged writes may be \
-         missing",
+        "anything after entry {}: the WAL file was truncated, so acknowledged writes may be missing",
         last.unwrap_or(0)
     )
 }
@@ -227,7 +225,7 @@ fn snapshot(
     let mut given_up: Vec<Phrase> = lost.iter().map(Loss::say).collect();
     let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
     let exported = export::export_state(directory, state, export, store)?;
-    let done = vec![say!("the content was written to a new file, with a correct digest")];
+    let done = vec![say!("wrote the contents to a new file with a correct SHA-256 digest")];
     given_up.extend(exported.given_up);
     let (files, served) = (exported.files, Some(exported.revision));
     Ok(Repaired {
@@ -256,12 +254,12 @@ fn without_log(
     } else {
         export::export_state(directory, state, export, store)?
     };
-    let done = vec![say!("database, log and snapshot are new files: there was no log")];
+    let done = vec![say!("wrote a new database, WAL and snapshot: the WAL was missing")];
     let mut given_up = exported.given_up;
     given_up.extend(lost.iter().map(Loss::say));
     given_up.push(
-        say!("the log, with everything after the database's last commit and the name of the member: a server \
-         continues as the only member of a new cluster"),
+        say!("the WAL, including the member ID and all writes after the last database commit: etcd starts as a new \
+            single-member cluster"),
     );
     let mut warnings = vec![OWN_LOG.into()];
     warnings.extend((members > 1).then(|| APART.into()));
@@ -283,8 +281,7 @@ fn without_foreign_log(
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let mut repaired = without_log(&directory.database_alone(), bump_revision, store)?;
-    repaired.done =
-        vec![say!("database, log and snapshot are new files, made from the database alone")];
+    repaired.done = vec![say!("wrote a new database, WAL and snapshot from the database only")];
     repaired.given_up.insert(0, Chosen::Database.other().into());
     Ok(repaired)
 }
@@ -318,7 +315,7 @@ fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
         let broken = || file.at(format!("{}.broken", file.path));
         if let Some(offset) = damaged {
             repaired.done.push(say!(
-                "{} is cut at offset {offset}; the complete file is kept as .broken",
+                "truncated {} at offset {offset}; the original is kept as .broken",
                 file.path
             ));
             repaired.files.push(broken());
@@ -328,10 +325,10 @@ fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
             repaired.given_up.push(say!("{}: it follows the damage", file.path));
             repaired.files.push(broken());
         } else if snap::name(file).is_some() && snap::read(file).is_err() {
-            repaired.done.push(say!("{} is renamed to .broken", file.path));
+            repaired.done.push(say!("renamed {} to .broken", file.path));
             repaired.files.push(broken());
         } else if verify::is_stray(file) {
-            repaired.done.push(say!("{} is left out", file.path));
+            repaired.done.push(say!("left out {}", file.path));
         } else {
             repaired.files.push(file.clone());
         }
@@ -369,8 +366,8 @@ fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairE
     repaired.is_one_of_several = found.quorum.is_some();
     repaired.warnings.extend(found.quorum.filter(|quorum| !quorum.is_learner).map(|quorum| {
         say!(
-            "the member is one of {} voters, and serves clients only together with a majority of them. \
-             `export` makes a directory for a single server",
+            "this member is one of {} voters and needs a quorum to serve clients. To run a single-member cluster, \
+             use `export`",
             quorum.voters
         )
     }));
@@ -378,7 +375,7 @@ fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairE
         found
             .damage
             .iter()
-            .map(|damage| say!("{}: {}; the server does not need it", damage.file, damage.detail)),
+            .map(|damage| say!("{}: {}; etcd does not need it", damage.file, damage.detail)),
     );
     repaired.warnings.extend(found.warnings);
     Ok(repaired)
@@ -408,7 +405,7 @@ fn rebuilt(
     } = base;
     done.extend(base.compactions().last().map(|compaction| {
         let revision = compaction.revision();
-        say!("an interrupted compaction is completed: history up to revision {revision} is gone")
+        say!("finished an interrupted compaction: history up to revision {revision} is gone")
     }));
     let log = Contents::of(directory);
     let identity = Identity::of_member(directory, &log, &entries);
@@ -441,7 +438,7 @@ fn rebuilt(
     let identity = match identity {
         Ok(identity) => identity.at(applied, &entries, tail),
         Err(reason) => {
-            given_up.push(say!("the identity of the member ({reason}): it begins a new cluster"));
+            given_up.push(say!("the member's identity ({reason}): it starts a new cluster"));
             export::restored(directory, applied.max(1))
         }
     };
@@ -455,7 +452,7 @@ fn rebuilt(
     let last = state.store().revision();
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: true };
     let files = export::write(state, None, &identity, ExportAs::Directory, range, store)?;
-    done.push(say!("database, log and snapshot are new files, as of entry {applied}"));
+    done.push(say!("wrote a new database, WAL and snapshot as of entry {applied}"));
     Ok(Repaired {
         files,
         served: None,
@@ -476,7 +473,7 @@ fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
     let at_risk = replaced_keys::at_risk(state.store().backend(), due[0]).into_iter();
     at_risk
         .filter(|one| due.contains(&one.revision))
-        .map(|one| say!("the compaction at revision {} is done, and keeps the keys that were replaced there", one.revision))
+        .map(|one| say!("finished the compaction at revision {} and kept the keys replaced in that revision", one.revision))
         .collect()
 }
 
@@ -500,8 +497,8 @@ fn lost_entries(
     let mut gone = entries.range(kept.saturating_add(1)..).map(|(index, _)| index);
     let first = gone.next()?;
     Some(match gone.next_back() {
-        Some(last) => say!("log from entry {first} to {last}: entries before it are missing"),
-        None => say!("log from entry {first}: entries before it are missing"),
+        Some(last) => say!("WAL entries {first} to {last}: earlier entries are missing"),
+        None => say!("WAL entry {first}: earlier entries are missing"),
     })
 }
 
@@ -516,7 +513,7 @@ fn known_of(
     let backend = directory.backend().and_then(|backend| backend.consistent_index());
     let backend = backend.ok().filter(|_| !is_database_foreign);
     let last = snapshots.chain(backend).chain([scan.commit]).max()?;
-    let words = || say!("entries {} to {last}: they existed and are gone", applied + 1);
+    let words = || say!("entries {} to {last}: missing from the WAL", applied + 1);
     (last > applied).then(words)
 }
 

@@ -91,17 +91,17 @@ impl Say for Loss {
             Held::Revisions(from, Some(to)) => {
                 say!("{path}: revisions {from} to {to}: {wrong}")
             }
-            Held::Revisions(from, None) => say!("{path}: revisions from {from} on: {wrong}"),
-            Held::PartOfRevision(one) => say!("{path}: a part of revision {one}: {wrong}"),
+            Held::Revisions(from, None) => say!("{path}: revisions {from} and later: {wrong}"),
+            Held::PartOfRevision(one) => say!("{path}: part of revision {one}: {wrong}"),
             Held::Keys(bucket) => {
-                say!("{path}: keys of bucket {}: {wrong}", bucket.name())
+                say!("{path}: keys in bucket {}: {wrong}", bucket.name())
             }
             Held::Tree => say!(
-                "{path}: the root of its pages: revisions are taken from all pages that contain any. Keys \
-                 that were deleted and compacted may be back; leases, alarms, users and roles are gone"
+                "{path}: the root page. Revisions were salvaged from all other pages, so deleted and compacted \
+                 keys may reappear. Leases, alarms, users and roles are lost"
             ),
             Held::More(count, bucket) => {
-                say!("{path}: {count} more places in bucket {}", bucket.name())
+                say!("{path}: {count} more losses in bucket {}", bucket.name())
             }
         }
     }
@@ -139,7 +139,7 @@ pub(super) fn salvage(
                         let kept =
                             with_possible_version(key, &value).filter(|_| bucket == Bucket::Key);
                         losses.note(if kept.is_some() {
-                            say!("{detail}; it is kept as an earlier version")
+                            say!("{detail}; kept with a lower version")
                         } else {
                             detail
                         });
@@ -269,8 +269,8 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(Held, Phra
     });
     for ((_, wrong), count) in lost.iter_mut().zip(found).filter(|(_, count)| *count > 0) {
         *wrong = say!(
-            "{wrong}; {count} revisions were found on other pages and are kept; others may be missing, and keys that \
-             were deleted and compacted may be back"
+            "{wrong}; salvaged {count} revisions from other pages. Others may be missing, and deleted and \
+             compacted keys may reappear"
         );
     }
 }

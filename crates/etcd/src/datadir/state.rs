@@ -70,7 +70,7 @@ pub enum StateError {
     },
     /// The log begins after what the backend has.
     #[say(
-        "the log continues from index {from}, the database ({path}) ends at index {backend}: the entries \
+        "the WAL continues from index {from}, but the database ({path}) ends at index {backend}: the entries \
          between are missing"
     )]
     Gap {
@@ -278,10 +278,10 @@ impl State {
     pub fn permission_warning(&self) -> Option<Phrase> {
         (!self.disputed.is_empty()).then(|| {
             say!(
-                "the log has transactions that the database lacks, and whose user lacks a permission. They write to {}. \
-                 etcd since 3.4.44, 3.5.30 and 3.6.11 denies them, and older releases may apply them. `get`, `hashkv` \
-                 and `export` leave them out. So does `repair` if it writes a new database, unless `--as` names a release \
-                 that applies them",
+                "the WAL has unapplied transactions whose user lacks a permission. They write to {}. etcd since \
+                 3.4.44, 3.5.30 and 3.6.11 denies them; older releases may apply them. `get`, `hashkv` and `export` \
+                 skip them. `repair` skips them when it writes a new database, unless `--as` names a release that \
+                 applies them",
                 named(&self.disputed.iter().collect::<Vec<_>>())
             )
         })
@@ -386,7 +386,7 @@ impl Source {
         let mut log = Contents::of(directory);
         let is_lone = log.is_lone(directory);
         let Some(replay) = log.replay.take() else {
-            let reason = say!("the log cannot be read");
+            let reason = say!("the WAL cannot be read");
             let nowhere = End { file: None, offset: None, reason };
             return Err(StateError::Log { end: log.end.unwrap_or(nowhere) });
         };

@@ -111,9 +111,9 @@ impl MemberSummary {
         match (self.in_raft, self.is_learner) {
             (None, false) => None,
             (None, true) => Some(Text::of("learner")),
-            (Some(RaftRole::Voter), _) => Some(text!("listed as a learner, has a vote")),
-            (Some(RaftRole::Learner), _) => Some(text!("listed as a voter, has no vote")),
-            (Some(RaftRole::None), _) => Some(text!("listed, though it was removed")),
+            (Some(RaftRole::Voter), _) => Some(text!("listed as a learner, but a voter")),
+            (Some(RaftRole::Learner), _) => Some(text!("listed as a voter, but a learner")),
+            (Some(RaftRole::None), _) => Some(text!("removed, but still listed")),
         }
     }
 }

@@ -41,17 +41,19 @@ impl Chosen {
     pub(super) fn other(self) -> Text {
         match self {
             Chosen::Log => text!(
-                "the database is of another history than the log, as after a restore next to the old log. Only the \
-                 log is used, which is complete. For the keys of the database, add member/snap/db to the path"
+                "the database and the WAL have different histories, as after a restore next to the old WAL. Only \
+                 the WAL is used, because it is complete. To read the database instead, add member/snap/db to the \
+                 path"
             ),
             Chosen::Database => text!(
-                "the log is of another history than the database, and lacks its beginning. Only the database is used. \
-                 For the keys of the log, put its own database back; `quorarium log` prints its entries"
+                "the WAL and the database have different histories. Only the database is used, because the WAL is \
+                 incomplete. To read the WAL's keys, put its original database back; `quorarium log` prints its \
+                 entries"
             ),
             Chosen::Both => text!(
-                "the database has none of the log's writes, and the files do not show that it is the log's own. The log \
-                 is applied to it, which is right if the server was killed just after these writes. If the database is a \
-                 backup that was copied here, add member/snap/db to the path to read it alone"
+                "the database has none of the WAL's writes and may not belong to this WAL. The WAL is applied to \
+                 it, which is correct if etcd was killed just after these writes. If the database is a backup that \
+                 was copied here, add member/snap/db to the path to read only the database"
             ),
         }
     }

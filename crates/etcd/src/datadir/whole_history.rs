@@ -25,11 +25,11 @@ pub(super) fn entries(directory: &DataDir) -> Result<Vec<raft::Entry>, Phrase> {
 pub(super) fn check(directory: &DataDir, first_index: Option<u64>) -> Result<(), Phrase> {
     match first_index {
         Some(1) if is_restored(directory) => {
-            Err(say!("the store is older than the log, as after a restore"))
+            Err(say!("the database predates the WAL, as after a restore"))
         }
         Some(1) => Ok(()),
-        Some(first) => Err(say!("the log begins at index {first}")),
-        None => Err(say!("the log has no entries")),
+        Some(first) => Err(say!("the WAL begins at index {first}")),
+        None => Err(say!("the WAL has no entries")),
     }
 }
 
@@ -45,8 +45,7 @@ pub(super) enum OlderLog {
 /// A warning if a server has applied an older log to a restored store.
 pub(super) fn mix_warning(directory: &DataDir) -> Option<Text> {
     (older_log(directory) == Some(OlderLog::Applied)).then_some(text!(
-        "a snapshot was restored here, and the log of before was then applied to it: keys that had been deleted \
-         may be back"
+        "a snapshot was restored here and etcd replayed the old WAL over it, so deleted keys may have reappeared"
     ))
 }
 

@@ -293,5 +293,5 @@ fn damage_is_told_and_what_it_hides_is_not_read() {
     assert_eq!(damaged(&folder, "E18_db_truncated_half").revision, None);
     let removed = corpus::open(&folder, "E19_db_removed").inspect();
     assert!(removed.damage.is_empty() && removed.revision.is_none());
-    assert_eq!(removed.not_read[0].reason, "member/snap/db: not there");
+    assert_eq!(removed.not_read[0].reason, "member/snap/db: not found");
 }

@@ -24,9 +24,9 @@ const PLACES: [(&str, &str, u64, &str); 32] = [
     ("E05_wal_wrong_crc_last", FIRST_SEGMENT, 31571, "#392 state"),
     ("E06_wal_zero_frame_mid", FIRST_SEGMENT, 19792, "#237 entry, index 118, term 2"),
     ("E07_wal_huge_len", FIRST_SEGMENT, 14568, "#199 entry, index 99, term 2"),
-    ("E08_snap_newest_bitflip", "-0000000000000132.snap", 3557, "snapshot of index 306, term 2"),
-    ("E09_snap_all_bitflip", "-0000000000000066.snap", 2371, "snapshot of index 102, term 2"),
-    ("E10_snap_newest_empty", "-0000000000000132.snap", 0, "snapshot of index 306, term 2"),
+    ("E08_snap_newest_bitflip", "-0000000000000132.snap", 3557, "snapshot at index 306, term 2"),
+    ("E09_snap_all_bitflip", "-0000000000000066.snap", 2371, "snapshot at index 102, term 2"),
+    ("E10_snap_newest_empty", "-0000000000000132.snap", 0, "snapshot at index 306, term 2"),
     ("E11_db_meta0_bitflip", "db", 48, "meta page 0"),
     ("E12_db_meta1_bitflip", "db", 4144, "meta page 1"),
     ("E13_db_both_meta", "db", 4144, "meta page 1"),
@@ -40,7 +40,7 @@ const PLACES: [(&str, &str, u64, &str); 32] = [
     ),
     ("E17_db_root_zeroed", "db", 40960, "page 10"),
     ("E18_db_truncated_half", "db", 40960, "page 10"),
-    ("E19_db_removed", "db", 0, "the backend"),
+    ("E19_db_removed", "db", 0, "the database"),
     ("E20_wal_missing_middle_segment", "0000000000000001-*.wal", 0, "segment 1"),
     ("E21_wal_second_segment_crcrec", "0000000000000001-000000000000006c.wal", 0, "#0 crc"),
     ("E22_wal_metadata_conflict", "0000000000000001-000000000000006c.wal", 16, "#1 metadata"),
@@ -392,7 +392,7 @@ fn a_directory_whose_log_names_no_member_is_repaired_as_a_new_cluster() {
         let files = changed(&files, ".wal", |bytes| bytes.truncate(len));
         let repaired = DataDir::from_files(files).unwrap().repair(None, 0, Vec::new()).unwrap();
         assert_eq!(repaired.served, Some(164), "{len}: all that the backend has");
-        let is_told = |given_up: &phrase::Phrase| given_up.ends_with("it begins a new cluster");
+        let is_told = |given_up: &phrase::Phrase| given_up.ends_with("it starts a new cluster");
         let given_up = &repaired.given_up;
         assert_eq!(given_up.iter().any(is_told), is_new, "{len}: {given_up:?}");
         let found = DataDir::from_files(repaired.files).unwrap().verify(None);
@@ -452,7 +452,7 @@ fn a_database_without_its_root_is_repaired_with_all_revisions_that_lie_in_it() {
     let keys = |state: &etcd::datadir::State| state.range(&all).unwrap().kvs;
     assert_eq!(keys(&state), keys(&whole), "{:?}", repaired.given_up);
     assert!(
-        repaired.given_up.iter().any(|told| told.contains("from all pages that contain any")),
+        repaired.given_up.iter().any(|told| told.contains("salvaged from all other pages")),
         "it is told"
     );
 }
@@ -513,7 +513,7 @@ fn an_export_lists_what_a_server_would_lose_or_read_wrongly() {
         exported.unwrap().given_up.join("\n")
     };
     let told = given_up("E16_db_silent_value_bitflip");
-    assert!(told.contains("revision 134_0") && told.contains("it differs from the log"), "{told}");
+    assert!(told.contains("revision 134_0") && told.contains("differs from the WAL"), "{told}");
     let told = given_up("E29_wal_midfile_zero_hole");
     assert!(told.contains("burst/"), "{told}");
     assert_eq!(given_up("A3_smallseg"), "", "nothing");

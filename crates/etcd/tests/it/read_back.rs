@@ -54,7 +54,9 @@ fn a_wrong_byte_in_a_new_database_is_an_error() {
         ];
         assert_eq!(
             errors,
-            [(); 3].map(|()| format!("the new files were read back and are discarded: {why}"))
+            [(); 3].map(|()| format!(
+                "the new files failed the read-back check and were discarded: {why}"
+            ))
         );
     }
 }

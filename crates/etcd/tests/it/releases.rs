@@ -57,7 +57,7 @@ fn promotions_that_the_database_lacks_stop_3_6() {
     let found = directory.verify(None);
     assert_eq!((found.verdict, &*found.release), (Verdict::Boots, "3.5.12"), "{found:#?}");
     assert!(found.is_clean() && found.warnings.len() == 1, "{:?}", found.warnings);
-    assert!(found.warnings[0].contains("come back as learners in 3.6"), "{:?}", found.warnings);
+    assert!(found.warnings[0].contains("3.6 will list them as learners"), "{:?}", found.warnings);
     let found = verify(&directory, "3.6.4");
     assert_eq!(found.verdict, Verdict::Refuses);
     assert!(found.reason.ends_with("membership: too many learner members in cluster"), "{found:?}");
@@ -72,9 +72,7 @@ fn a_removed_member_that_the_database_still_has_comes_back_in_3_6() {
     let mut made = lone();
     made.row("members", "2", etcd::membership::join_context(&member(2, "alpha", false)));
     made.row("members_removed", "2", "removed");
-    for (release, words) in
-        [("3.5.12", "comes back in the member list of 3.6"), ("3.6.4", "is listed again")]
-    {
+    for (release, words) in [("3.5.12", "3.6 will list it again"), ("3.6.4", "is listed again")] {
         let found = verify(&made.directory(), release);
         assert_eq!(found.verdict, Verdict::Boots, "{release}");
         assert!(found.warnings[0].starts_with("member alpha (2)"), "{:?}", found.warnings);
@@ -115,7 +113,7 @@ fn a_newer_release_is_judged_by_the_newest_rules_and_that_is_said() {
     let found = verify(&lone_since_36("3.7.0").directory(), "3.9.2");
     assert_eq!((found.verdict, &*found.release), (Verdict::Boots, "3.9.2"));
     assert!(
-        found.not_checked.last().unwrap().ends_with("the rules are those of 3.7.1"),
+        found.not_checked.last().unwrap().ends_with("the rules of 3.7.1 were used"),
         "{found:?}"
     );
 }
@@ -144,7 +142,8 @@ fn a_learner_whose_url_was_changed_is_listed_as_a_voter_and_has_no_vote() {
     assert_eq!((found.verdict, found.quorum), (Verdict::Boots, None), "the first is alone");
     assert!(found.warnings[0].contains("cannot be promoted. Remove it"), "{:?}", found.warnings);
     let found = verify(&made.directory(), "3.5.31");
-    let has_no_vote = |warning: &phrase::Phrase| warning.contains("has no vote");
+    let has_no_vote =
+        |warning: &phrase::Phrase| warning.contains("is listed as a voter, but is a learner");
     assert!(!found.warnings.iter().any(has_no_vote), "it stays a learner: {:?}", found.warnings);
     let members = made.directory().inspect().members.unwrap();
     assert_eq!((members[1].is_learner, members[1].in_raft), (false, Some(RaftRole::Learner)));
@@ -173,7 +172,7 @@ fn requests_of_api_2_stop_3_6_alone() {
     assert!(cure(&found).contains("etcdutl check v2store"), "{found:?}");
     assert_eq!(verify(&made.directory(), "3.5.12").verdict, Verdict::Boots);
     let found = verify(&made.directory(), "3.7.1");
-    assert!(found.not_checked.iter().any(|what| what.starts_with("entries of API 2")), "{found:?}");
+    assert!(found.not_checked.iter().any(|what| what.starts_with("v2 entries")), "{found:?}");
 }
 
 /// 3.4.23 refuses to start with such a directory, and starts with the repaired one; 3.1.12 starts with both.
@@ -189,7 +188,7 @@ fn snapshots_of_etcd_2_get_the_database_that_later_servers_need() {
     let directory = DataDir::from_files(files).unwrap();
     let found = directory.verify(None);
     assert_eq!((found.verdict, &found.damage[..]), (Verdict::Refuses, &[][..]));
-    assert!(cure(&found).starts_with("start it with etcd 3.0"), "{found:#?}");
+    assert!(cure(&found).starts_with("start etcd 3.0"), "{found:#?}");
     let repaired = directory.repair(None, 0, Vec::new()).unwrap();
     assert_eq!(repaired.given_up, [""; 0]);
     let mended = DataDir::from_files(repaired.files).unwrap();
@@ -203,8 +202,8 @@ fn a_start_that_was_interrupted_stored_nothing_and_a_joining_member_is_healthy()
     let nothing = ByHand::default();
     let found = nothing.directory().verify(None);
     assert_eq!(found.verdict, Verdict::Refuses, "it waits for ever");
-    assert!(cause(&found).contains("nothing was ever stored"), "{found:#?}");
-    assert!(cure(&found).contains("start the server with an empty one"), "{found:#?}");
+    assert!(cause(&found).contains("before any data was stored"), "{found:#?}");
+    assert!(cure(&found).contains("start etcd with an empty one"), "{found:#?}");
     assert_eq!(found.damage, [], "nothing is damaged");
     // Of a cluster with more members than this one.
     let log = nothing.files().pop().unwrap();
@@ -213,7 +212,7 @@ fn a_start_that_was_interrupted_stored_nothing_and_a_joining_member_is_healthy()
         let directory = DataDir::from_files(files).unwrap();
         let found = directory.verify(None);
         assert_eq!((found.verdict, found.revision()), (Verdict::Boots, None));
-        assert!(found.is_clean() && cure(&found).starts_with("start it"), "{found:#?}");
+        assert!(found.is_clean() && cure(&found).starts_with("start the member"), "{found:#?}");
         let repaired = directory.repair(None, 0, Vec::new()).unwrap();
         let kept =
             |files: &[DataFile]| files.iter().map(|file| file.path.clone()).collect::<Vec<_>>();
@@ -266,7 +265,7 @@ fn alarms_come_with_what_still_works_and_the_cure() {
     }
     let found = made.directory().verify(None);
     let has = |words: &str| found.warnings.iter().any(|warning| warning.contains(words));
-    assert!(has("First compact") && has("reads are served. Replace the member"), "{found:#?}");
+    assert!(has("Run `etcdctl compact") && has("serves reads. Replace the member"), "{found:#?}");
 }
 
 #[test]
@@ -295,7 +294,7 @@ fn a_database_whose_first_pages_were_never_written_is_reported_in_the_words_of_t
     }
     let found = directory.verify(None);
     assert!(found.damage.iter().any(|damage| damage.kind == DamageKind::Page), "{found:#?}");
-    assert!(cause(&found).contains("nothing was ever stored"), "{found:#?}");
+    assert!(cause(&found).contains("before any data was stored"), "{found:#?}");
 }
 
 #[test]
@@ -316,11 +315,7 @@ fn a_peer_url_that_the_database_lacks_comes_back_with_3_6() {
     made.add(&member(2, "m2", false));
     made.update(2, "http://elsewhere:2380");
     let found = made.directory().verify(None);
-    assert!(
-        found.warnings[0].contains("gets back in 3.6 its old peer URL"),
-        "{:?}",
-        found.warnings
-    );
+    assert!(found.warnings[0].contains("with its old peer URL"), "{:?}", found.warnings);
 }
 
 /// `etcdctl snapshot restore` of 3.4 leaves the old members in the database, and does not add the new one.
@@ -350,7 +345,7 @@ fn a_database_that_is_older_than_the_snapshot_is_the_cause() {
     let others = exported.into_iter().filter(|file| file.path != "member/snap/db");
     let found = DataDir::from_files(others.chain([old.files().remove(0)])).unwrap().verify(None);
     assert_eq!(found.verdict, Verdict::Refuses);
-    let words = format!("entries up to 1, and the snapshot is of entry {}", source.last());
+    let words = format!("ends at entry 1, before the snapshot at entry {}", source.last());
     assert!(cause(&found).contains(&words), "{found:#?}");
 }
 

@@ -32,10 +32,13 @@ fn a_snapshot_restored_next_to_the_log_of_before_is_reported_and_brings_nothing_
     assert_eq!(found.revision(), Some(7), "3.5.30 mixes the two");
     assert_eq!(found.verdict, Verdict::Boots);
     assert_eq!(found.damage[0].kind, DamageKind::OtherStore, "{found:#?}");
-    assert!(cause(&found).contains("deleted keys come back"), "{found:#?}");
+    assert!(
+        cause(&found).contains("deleted keys and writes made after the snapshot reappear"),
+        "{found:#?}"
+    );
     assert!(cure(&found).contains("with an empty --wal-dir"), "{found:#?}");
     let (repaired, new) = repaired(&directory);
-    assert!(repaired.warnings[0].contains("without the --wal-dir of before"), "{repaired:?}");
+    assert!(repaired.warnings[0].contains("without the old --wal-dir"), "{repaired:?}");
     assert_eq!(hash(&new), (6, 232_946_175), "the log, which is the whole history");
     assert!(new.verify(None).is_clean(), "{:#?}", new.verify(None));
 }
@@ -74,14 +77,18 @@ fn a_damaged_log_of_etcd_2_is_cut_and_keeps_what_precedes_the_damage() {
 fn a_database_ahead_of_the_log_keeps_clients_of_3_6_waiting() {
     let Some(directory) = reported("index-ahead-36-serves-nobody") else { return };
     let found = verify(&directory, "3.6.5");
-    assert!(found.reason.contains("No client gets an answer for about 6 minutes"), "{found:#?}");
+    assert!(found.reason.contains("Clients get no response for about 6 minutes"), "{found:#?}");
     for older in ["3.4.23", "3.5.30"] {
         let found = verify(&directory, older);
-        assert!(!found.reason.contains("No client"), "{older} answers at once: {}", found.reason);
+        assert!(
+            !found.reason.contains("Clients get no"),
+            "{older} answers at once: {}",
+            found.reason
+        );
     }
     let (repaired, new) = repaired(&directory);
     assert_eq!(repaired.served, Some(52));
-    assert!(!verify(&new, "3.6.5").reason.contains("No client"));
+    assert!(!verify(&new, "3.6.5").reason.contains("Clients get no"));
 }
 
 #[test]
@@ -93,7 +100,7 @@ fn a_log_without_its_snapshots_is_repaired_and_not_given_to_another_release() {
     ] {
         let found = verify(&directory, as_release);
         assert_eq!((found.verdict, &*found.reason), (Verdict::Refuses, words));
-        assert!(cause(&found).contains("the log begins with entry 48"), "{found:#?}");
+        assert!(cause(&found).contains("the WAL begins at entry 48"), "{found:#?}");
         assert!(cure(&found).starts_with("`quorarium repair`"), "{found:#?}");
     }
     let (_, new) = repaired(&directory);
@@ -112,12 +119,12 @@ fn keys_of_api_2_are_to_be_removed_before_3_6() {
     let Some(directory) = reported("keys-of-api2-advice-in-a-circle") else { return };
     let found = verify(&directory, "3.6.5");
     assert_eq!(found.verdict, Verdict::Refuses);
-    assert!(cause(&found).starts_with("there are keys of API 2 (/app)"), "{found:#?}");
-    for words in ["3.5.33 and --enable-v2 --snapshot-count=1", "etcdctl rm --recursive KEY`"] {
+    assert!(cause(&found).starts_with("found v2 keys (/app)"), "{found:#?}");
+    for words in ["3.5.33 with --enable-v2 --snapshot-count=1", "etcdctl rm --recursive KEY`"] {
         assert!(cure(&found).contains(words), "{words}: {found:#?}");
     }
     let found = directory.verify(None);
-    assert!(found.warnings[0].starts_with("there are keys of API 2 (/app)"), "{found:#?}");
+    assert!(found.warnings[0].starts_with("found v2 keys (/app)"), "{found:#?}");
 }
 
 #[test]
@@ -125,11 +132,11 @@ fn a_repair_for_3_6_lists_the_keys_of_api_2_as_lost() {
     for (name, keys) in [
         (
             "etcd2-directory-called-damaged",
-            "13 keys of API 2, which etcd no longer has since 3.6: /app/",
+            "13 v2 keys, which etcd 3.6 and later do not support: /app/",
         ),
         (
             "keys-of-api2-advice-in-a-circle",
-            "keys of API 2, which etcd no longer has since 3.6: /app/",
+            "v2 keys, which etcd 3.6 and later do not support: /app/",
         ),
     ] {
         let Some(directory) = reported(name) else { return };
@@ -147,12 +154,12 @@ fn a_log_in_a_folder_of_its_own_is_found() {
     let Some(directory) = reported("log-on-its-own-volume-called-missing") else { return };
     let found = directory.verify(None);
     assert!(found.is_clean(), "{found:#?}");
-    assert!(found.warnings[0].contains("etcd/wal/: start the server with --wal-dir"), "{found:#?}");
+    assert!(found.warnings[0].contains("etcd/wal/: start etcd with --wal-dir"), "{found:#?}");
     assert_eq!(hash(&directory).1, 4_005_852_802, "as the real server has it");
     let mut files = directory.files().to_vec();
     files.retain(|file| !file.path.starts_with("member/wal/"));
     let alone = DataDir::from_files(files.clone()).unwrap().verify(None);
-    assert!(cure(&alone).contains("link that to member/wal"), "{alone:#?}");
+    assert!(cure(&alone).contains("link that directory to member/wal"), "{alone:#?}");
     // A backup inside the directory is no log of the server's.
     let log = directory.files().iter().filter(|file| file.path.starts_with("member/wal/"));
     let backup = log.clone().map(|file| file.at(format!("backup/{}", file.path)));
@@ -184,7 +191,7 @@ fn a_removal_after_the_snapshot_stops_3_5_0_alone() {
 fn a_release_that_is_too_old_or_skips_one_is_reported() {
     let Some(directory) = reported("snapshots-deleted-advice-is-37") else { return };
     let found = verify(&directory, "3.4.23");
-    assert!(cure(&found).ends_with("repair without --as, and start etcd 3.5.33"), "{found:#?}");
+    assert!(cure(&found).ends_with("repair without --as, then start etcd 3.5.33"), "{found:#?}");
     assert!(!cure(&verify(&directory, "3.5.30")).contains("--as"));
     assert!(verify(&repaired(&directory).1, "3.5.33").is_clean(), "the advice can be followed");
     assert!(verify(&directory, "3.7.1").warnings.concat().contains("3.7.1 skips 3.6"));

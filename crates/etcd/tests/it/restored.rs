@@ -115,7 +115,7 @@ fn a_restore_next_to_the_log_of_before_is_reported_and_repaired_from_the_log() {
     assert_eq!(found.damage[0].kind, DamageKind::OtherStore, "{found:#?}");
     let repaired = mixed.repair(None, 0, Vec::new()).unwrap();
     assert!(
-        repaired.warnings.iter().any(|it| it.contains("without the --wal-dir")),
+        repaired.warnings.iter().any(|it| it.contains("without the old --wal-dir")),
         "{repaired:?}"
     );
     assert_eq!(listed(&directory(repaired.files), 0), before);
@@ -123,7 +123,7 @@ fn a_restore_next_to_the_log_of_before_is_reported_and_repaired_from_the_log() {
     let served = directory(gone_on(mixed.files(), [("new".to_owned(), "value".to_owned())]));
     let found = served.verify(None);
     assert!(found.is_clean(), "{found:#?}");
-    assert!(found.warnings[0].contains("may be back"), "{found:#?}");
+    assert!(found.warnings[0].contains("may have reappeared"), "{found:#?}");
     let repaired = served.repair(None, 0, Vec::new()).unwrap();
     assert_eq!(listed(&directory(repaired.files), 0), listed(&served, 0));
 }
@@ -311,7 +311,7 @@ fn marks_of_compactions_with_a_flipped_bit_are_told_and_cost_no_revision_unheard
                 row[mark.len() + 7 - bit / 8] ^= 1 << (bit % 8);
             }));
             let found = damaged.verify(None);
-            let is_told = |what: &phrase::Phrase| what.contains("a compaction is under way");
+            let is_told = |what: &phrase::Phrase| what.contains("a compaction was interrupted");
             let is_warned = found.warnings.iter().any(is_told);
             assert!(is_warned || !found.is_clean(), "bit {bit}: {found:#?}");
             let repaired = damaged.repair(None, 0, Vec::new()).unwrap();
@@ -334,7 +334,7 @@ fn a_revision_that_a_search_does_not_find_is_told() {
     let revision = Revision::new(13, 0).to_bytes();
     let files = struck(machine.files(), &revision, |key| key[8] ^= 1);
     let found = directory(files).verify(None);
-    let deadly = found.lost.iter().filter(|lost| lost.detail.contains("reads it panics"));
+    let deadly = found.lost.iter().filter(|lost| lost.detail.contains("panics when it is read"));
     assert_eq!((found.verdict, deadly.count()), (Verdict::Boots, 1), "{:#?}", found.lost);
 }
 
@@ -433,7 +433,7 @@ fn a_flipped_bit_of_a_records_checksum_is_turned_back() {
         let at = usize::try_from(offset).unwrap() + 11 + bit / 7;
         *log = changed(log, |bytes| bytes[at] ^= 1 << (bit % 7));
         let repaired = directory(files).repair(None, 0, Vec::new()).unwrap();
-        assert!(repaired.done[0].contains("is restored"), "{offset} {bit}: {repaired:?}");
+        assert!(repaired.done[0].contains("corrected flipped bit"), "{offset} {bit}: {repaired:?}");
         assert_eq!(repaired.given_up, <[&str; 0]>::default(), "{offset} {bit}");
     }
 }
@@ -490,7 +490,7 @@ fn a_put_that_a_log_only_tells_of_replaces_no_value_a_bit_away() {
     assert_eq!(before.iter().map(|kv| &kv.value[..]).collect::<Vec<_>>()[1], b"1", "{before:?}");
     assert_eq!(directory.verify(None).damage.len(), 1, "a flipped bit, or another put");
     let repaired = directory.repair(None, 0, Vec::new()).unwrap();
-    assert!(repaired.given_up[0].contains("another value"), "{:?}", repaired.given_up);
+    assert!(repaired.given_up[0].contains("a different value"), "{:?}", repaired.given_up);
     assert_eq!(listed(&DataDir::from_files(repaired.files).unwrap(), 0), before);
 }
 
@@ -587,7 +587,7 @@ fn what_a_backend_has_of_entries_that_were_taken_back_is_no_damage_and_stays() {
     let directory = directory(parted("value", 2));
     let found = directory.verify(None);
     assert_eq!(found.damage, []);
-    assert!(found.not_checked.concat().contains("different histories"), "{:?}", found.not_checked);
+    assert!(found.not_checked.concat().contains("a different history"), "{:?}", found.not_checked);
     let repaired =
         DataDir::from_files(directory.repair(None, 0, Vec::new()).unwrap().files).unwrap();
     assert_eq!(listed(&repaired, 0), listed(&directory, 0));
@@ -652,7 +652,10 @@ fn any_flipped_bit_of_a_records_header_is_turned_back() {
         bytes[usize::try_from(at).unwrap() + bit / 8] ^= 1 << (bit % 8);
         *log = DataFile::new(WAL, bytes, log.len());
         let repaired = directory(files).repair(None, 0, Vec::new()).unwrap();
-        assert!(repaired.done.concat().contains("is restored"), "{at}, {bit}: {repaired:?}");
+        assert!(
+            repaired.done.concat().contains("corrected flipped bit"),
+            "{at}, {bit}: {repaired:?}"
+        );
         assert_eq!(listed(&directory(repaired.files), 0), whole, "{at}, bit {bit}");
     }
 }
@@ -669,7 +672,11 @@ fn revisions_whose_way_is_lost_are_kept_from_where_they_lie() {
         bytes.chunks_mut(4096).filter(is_branch).for_each(|page| page.fill(0));
     });
     let repaired = directory(files).repair(None, 0, Vec::new()).unwrap();
-    assert!(repaired.given_up.concat().contains("found on other pages"), "{:?}", repaired.given_up);
+    assert!(
+        repaired.given_up.concat().contains("revisions from other pages"),
+        "{:?}",
+        repaired.given_up
+    );
     assert_eq!(listed(&directory(repaired.files), 0), before);
 }
 

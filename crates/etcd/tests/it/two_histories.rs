@@ -54,7 +54,7 @@ fn assert_never_merged(start: &[DataFile], own: &[u32], prefix: &str) {
         let (index, last) = (found.consistent_index.unwrap(), found.wal.unwrap().last_index);
         // A partial log whose puts all come after the database: a server that is killed early leaves the same files.
         if let Some(doubt) =
-            mixed.history_warning().filter(|it| it.contains("none of the log's writes"))
+            mixed.history_warning().filter(|it| it.contains("none of the WAL's writes"))
         {
             assert!(!start.is_empty() && index + LIVE_WRITES <= last, "{case}");
             assert!(

@@ -422,13 +422,13 @@ impl Collector {
             || path.split(['/', '\\']).any(|part| part == "..")
             || path.as_bytes().get(1) == Some(&b':');
         if leads_out {
-            return Err(self.refused(path, say!("a path that leads out of the archive")));
+            return Err(self.refused(path, say!("the path points outside the archive")));
         }
         Ok(path)
     }
 
     fn foreign(&self, program: &str) -> ArchiveError {
-        self.refused("", say!("packed with {program}, which is not read here: unpack it first"))
+        self.refused("", say!("{program} archives are not supported: unpack it first"))
     }
 
     fn damaged(&self, entry: &str, error: &dyn std::fmt::Display) -> ArchiveError {
@@ -440,7 +440,7 @@ impl Collector {
         let source_name = format!("{}{separator}{entry}", self.source_name);
         if CUT_OFF.iter().any(|words| detail.contains(words)) {
             detail = say!(
-                "{detail}: the archive is incomplete. Unpack what it still contains, and open the folder",
+                "{detail}: the archive is incomplete. Unpack what you can, then open the directory",
             );
         }
         ArchiveError::Damaged { source_name, detail }

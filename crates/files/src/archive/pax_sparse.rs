@@ -68,12 +68,12 @@ impl Holes {
             (1, 0) => map_before_data(&mut stored)?,
             (major, minor) => {
                 return refuse(format!(
-                    "holes of version {major}.{minor}; expected 0.0, 0.1 or 1.0"
+                    "unsupported sparse format version {major}.{minor}; expected 0.0, 0.1 or 1.0"
                 ));
             }
         };
         let Some(size) = self.size else {
-            return refuse("holes without GNU.sparse.size or GNU.sparse.realsize".into());
+            return refuse("sparse file without GNU.sparse.size or GNU.sparse.realsize".into());
         };
         Ok(Filled { stored, pieces: pieces(&map, size)?.into_iter().peekable(), at: 0, size })
     }
@@ -110,7 +110,7 @@ impl<R: Read> Read for Filled<R> {
             return refuse(format!("the archive ends; expected {left} bytes of data"));
         }
         if left == 0 && self.stored.read(&mut [0])? > 0 {
-            return refuse("more data are stored; expected the end as its map has it".into());
+            return refuse("more data is stored than the sparse map lists".into());
         }
         self.at += read as u64;
         Ok(read)
@@ -122,7 +122,7 @@ fn map_before_data(stored: &mut impl Read) -> io::Result<Vec<u64>> {
     let (mut map, mut line, mut block) = (Vec::new(), Vec::new(), [0; BLOCK_BYTES]);
     loop {
         stored.read_exact(&mut block).map_err(|error| {
-            let words = format!("number {} of the map of its holes: {error}", map.len());
+            let words = format!("number {} of the sparse map: {error}", map.len());
             io::Error::new(error.kind(), words)
         })?;
         for byte in block {
@@ -145,7 +145,7 @@ fn pieces(map: &[u64], size: u64) -> io::Result<Vec<Range<u64>>> {
     if numbers.len() as u64 != count.saturating_mul(2) {
         let found = numbers.len();
         return refuse(format!(
-            "a map of {found} numbers; expected two for each of {count} pieces"
+            "the sparse map has {found} numbers; expected two for each of {count} extents"
         ));
     }
     let (mut pieces, mut end, mut stored) = (Vec::new(), 0, 0);
@@ -170,10 +170,7 @@ fn pieces(map: &[u64], size: u64) -> io::Result<Vec<Range<u64>>> {
 fn number(text: &[u8]) -> io::Result<u64> {
     let number = std::str::from_utf8(text).ok().and_then(|text| text.parse().ok());
     let shown = text[..text.len().min(20)].escape_ascii();
-    number.map_or_else(
-        || refuse(format!("\"{shown}\" in the map of its holes; expected a number")),
-        Ok,
-    )
+    number.map_or_else(|| refuse(format!("\"{shown}\" in the sparse map; expected a number")), Ok)
 }
 
 fn refuse<T>(words: String) -> io::Result<T> {

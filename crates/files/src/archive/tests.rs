@@ -151,7 +151,7 @@ fn a_zip_that_leads_out_or_links_is_refused() {
         zip.start_file(path, options).unwrap();
         let error = refusal(&zip.finish().unwrap().into_inner());
         assert!(
-            error.contains(path.trim_start_matches('/')) && error.contains("leads out"),
+            error.contains(path.trim_start_matches('/')) && error.contains("points outside"),
             "{path}: {error}"
         );
     }
@@ -175,7 +175,7 @@ fn a_file_that_is_no_archive_is_itself() {
 fn paths_that_lead_out_are_refused() {
     for path in ["../up", "a/../../b", "C:/x", "a\\..\\b"] {
         let error = refusal(&tar_of(path, tar::EntryType::Regular, b"x"));
-        assert!(error.contains(path) && error.contains("leads out"), "{path}: {error}");
+        assert!(error.contains(path) && error.contains("points outside"), "{path}: {error}");
     }
 }
 
@@ -324,10 +324,10 @@ fn a_map_of_holes_that_lies_is_refused() {
         ("4096,1024", 1024, "offset 4096: 1024 bytes of data; expected from 0 to 5000"),
         ("1,18446744073709551615", 9, "offset 1: 18446744073709551615 bytes of data; expected"),
         ("0,100,512,100", 200, "offset 512: expected whole blocks of data before it"),
-        ("0,512,7", 512, "a map of 3 numbers; expected two for each of 1 pieces"),
-        ("0,many", 512, "\"many\" in the map of its holes; expected a number"),
+        ("0,512,7", 512, "the sparse map has 3 numbers; expected two for each of 1 extents"),
+        ("0,many", 512, "\"many\" in the sparse map; expected a number"),
         ("0,1024", 512, "offset 512: the archive ends; expected 512 bytes of data"),
-        ("0,512", 1024, "offset 5000: more data are stored"),
+        ("0,512", 1024, "offset 5000: more data is stored"),
     ] {
         let error = refusal(map, stored);
         assert!(error.contains("/db: ") && error.contains(words), "{map}: {error}");
@@ -342,7 +342,7 @@ fn holes_are_bounded_as_all_files_are() {
     let endless = map_before_data(&format!("18446744073709551615{}", ",0,0".repeat(300_000)));
     assert!(refusal(&tar_with_holes(&new("5000"), &endless)).contains("more than 1 MiB"), "a map");
     let short = refusal(&tar_with_holes(&new("5000"), &map_before_data("2,0,512")));
-    assert!(short.contains("a/db: number 3 of the map of its holes"), "{short}");
+    assert!(short.contains("a/db: number 3 of the sparse map"), "{short}");
     let error = refusal(&tar_with_holes(&[("major", "2"), ("size", "1")], b""));
     assert!(error.contains("version 2.0; expected 0.0, 0.1 or 1.0"), "{error}");
 }

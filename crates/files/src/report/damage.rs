@@ -246,7 +246,7 @@ impl DamageKind {
             DamageKind::Bucket => text!("damage" => "bucket"),
             DamageKind::Meta | DamageKind::ConsistentIndex => text!("damage" => "meta"),
             DamageKind::CompactRevision => text!("damage" => "compact revision"),
-            DamageKind::OtherStore => text!("damage" => "other store"),
+            DamageKind::OtherStore => text!("damage" => "WAL mismatch"),
             DamageKind::Revision => text!("damage" => "revision"),
             DamageKind::MissingRevision => text!("damage" => "missing revision"),
             DamageKind::Value => text!("damage" => "value"),

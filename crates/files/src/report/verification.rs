@@ -120,12 +120,9 @@ pub struct Quorum {
 impl Say for Quorum {
     fn say(&self) -> Phrase {
         let majority = if self.is_learner {
-            say!(
-                "as a learner, which depends on a majority of its cluster's {} voters",
-                self.voters
-            )
+            say!("as a learner, if a quorum of the cluster's {} voters is up", self.voters)
         } else {
-            say!("together with a majority of its cluster's {} voters", self.voters)
+            say!("if a quorum of the cluster's {} voters is up", self.voters)
         };
         match self.uncommitted {
             Some(entries) => say!("{majority}; {entries}"),
@@ -137,7 +134,7 @@ impl Say for Quorum {
 /// Entries in the log of a member that does not know whether its cluster has committed them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Say)]
 #[say(
-    "{}: this directory does not show whether the cluster has committed them; if it has, it serves them too",
+    "{} (not known to be committed, but possibly acknowledged)",
     self.left_out()
 )]
 pub struct Uncommitted {
@@ -151,9 +148,9 @@ impl Uncommitted {
     fn left_out(self) -> Phrase {
         let Uncommitted { first, last } = self;
         if first == last {
-            say!("entry {first} of its log is not included")
+            say!("WAL entry {first} is not included")
         } else {
-            say!("entries {first} to {last} of its log are not included")
+            say!("WAL entries {first} to {last} are not included")
         }
     }
 }

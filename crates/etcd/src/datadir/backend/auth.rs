@@ -17,7 +17,7 @@ pub(super) fn read(backend: &BackendFile) -> Result<AuthSummary, BackendError> {
             b"authEnabled" => found.enabled = item.value[..] == [1],
             b"authRevision" => {
                 let number = item.value[..].try_into().map(u64::from_be_bytes);
-                found.revision = number.map_err(|_| say!("authRevision is no number"))?;
+                found.revision = number.map_err(|_| say!("authRevision is not a number"))?;
             }
             _ => {}
         }

@@ -63,7 +63,8 @@ pub(in crate::datadir) fn each(
     let Some(bucket) = bucket else { return Ok(()) };
     let mut cursor = bucket.cursor();
     while let Some(item) = cursor.next().map_err(damage)? {
-        let detail = if item.is_bucket { Err(say!("a bucket in it")) } else { visit(&item) };
+        let detail =
+            if item.is_bucket { Err(say!("unexpected nested bucket")) } else { visit(&item) };
         detail.map_err(|detail| BackendError::Malformed {
             path: file.path().into(),
             offset: item.offset,
@@ -76,14 +77,14 @@ pub(in crate::datadir) fn each(
 
 /// The value of the consistent index.
 pub(super) fn index(bytes: &[u8]) -> Result<u64, Phrase> {
-    let words = |_| say!("consistent_index holds {}, expected 8 bytes", hex(bytes));
+    let words = |_| say!("consistent_index is {}, expected 8 bytes", hex(bytes));
     bytes.try_into().map(u64::from_be_bytes).map_err(words)
 }
 
 fn revision(bytes: &[u8]) -> Result<Revision, Phrase> {
     let stored = Revision::from_bytes(bytes).map(|stored| stored.revision);
     let stored = stored.filter(|revision| revision.main < REVISION_END);
-    stored.ok_or_else(|| say!("{} is no revision", hex(bytes)))
+    stored.ok_or_else(|| say!("{} is not a revision", hex(bytes)))
 }
 
 fn check_revision(key: &[u8], value: &Bytes) -> Result<(), Phrase> {
@@ -99,7 +100,7 @@ pub(in crate::datadir) fn check_row(key: &[u8], kv: &KeyValue) -> Result<(), Phr
     let Revision { main, sub } = revision(key)?;
     // Every version of a key took a revision of its own.
     if !(0..=main).contains(&kv.version) {
-        return Err(say!("version {} of a key at revision {main}_{sub}", kv.version));
+        return Err(say!("invalid key version {} at revision {main}_{sub}", kv.version));
     }
     Ok(())
 }

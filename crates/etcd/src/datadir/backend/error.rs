@@ -9,7 +9,7 @@ use crate::mvcc::RestoreError;
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum BackendError {
     /// The file is not there.
-    #[say("{path}: not there")]
+    #[say("{path}: not found")]
     Missing {
         /// Where it would be.
         path: String,

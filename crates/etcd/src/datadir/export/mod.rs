@@ -55,8 +55,8 @@ const PAGE_KEYS: i64 = 256;
 
 /// New files have right checksums and no log, so nothing in them shows the damage any more.
 const DAMAGED: Text = text!(
-    "the source is damaged, and the new files contain what a server reads from it, wrong values included. \
-                       Run `quorarium repair` on the source, and export its result"
+    "the source is damaged, so the new files may contain wrong values. Run `quorarium repair` on the source, then \
+     export the result"
 );
 
 /// What is written.
@@ -127,9 +127,7 @@ pub enum ExportError {
     #[say("{0}")]
     Revision(#[from] MvccError),
     /// There is no such revision to raise the last one to.
-    #[say(
-        "the revision cannot be bumped from {last} by {by}: it must stay between {last} and 2^62"
-    )]
+    #[say("cannot bump revision {last} by {by}: the result must be between {last} and 2^62")]
     Bump {
         /// The last revision.
         last: i64,
@@ -140,10 +138,10 @@ pub enum ExportError {
     #[say("members: {0}")]
     Members(Phrase),
     /// The new backend cannot be written.
-    #[say("backend: {0}")]
+    #[say("database: {0}")]
     Build(#[from] BuildError),
     /// The new files do not contain what was to be written.
-    #[say("the new files were read back and are discarded: {0}")]
+    #[say("the new files failed the read-back check and were discarded: {0}")]
     ReadBack(Phrase),
 }
 
@@ -197,7 +195,7 @@ pub(super) fn export(
 /// What the new files lack because of damage.
 fn lost_to(DamageAt { file, record, detail, kind, .. }: &DamageAt) -> Phrase {
     if is_harmful(*kind) {
-        say!("the undamaged state of {file}: {record}: {detail}")
+        say!("the original data in {file}: {record}: {detail}")
     } else {
         say!("{file}: {record}: {detail}")
     }
@@ -248,7 +246,7 @@ fn bound(state: &State, revision: i64, given_up: &mut Vec<Phrase>) -> Result<i64
     if revision > current {
         return Err(MvccError::FutureRevision.into());
     }
-    given_up.push(say!("revisions {} to {current}: later than requested", revision + 1));
+    given_up.push(say!("revisions {} to {current}: after the requested one", revision + 1));
     Ok(revision)
 }
 
@@ -272,7 +270,7 @@ fn ended_leases(history: &State, state: &State, at: i64) -> Result<Vec<Phrase>, 
     let backend = state.store().backend();
     let ended = |lease: &i64| backend.get(Bucket::Lease, &lease.to_be_bytes()).is_none();
     let words = |(&lease, &count): (&i64, &u64)| {
-        say!("lease {lease:x}, which has ended since then; {count} keys had it")
+        say!("lease {lease:x}, which has since ended; {count} keys were attached")
     };
     Ok(keys.iter().filter(|(lease, _)| ended(lease)).map(words).collect())
 }
@@ -295,8 +293,7 @@ fn identity(
     let known = log.replay.as_ref().and_then(|replay| replay.entries.last());
     if let Some(last) = known.filter(|last| last.index > state.applied_index()) {
         given_up.push(say!(
-            "entries {} to {}: this directory does not show that they were committed; the cluster may have \
-             acknowledged them",
+            "entries {} to {}: not known to be committed, but the cluster may have acknowledged them",
             state.applied_index() + 1,
             last.index
         ));
@@ -305,27 +302,27 @@ fn identity(
     let term = log.last_term_at(index);
     if form == ExportAs::Snapshot {
         if cluster.v2().has_keys() || cluster.v2().not_applied() > 0 {
-            given_up.push(say!("keys of API 2: a snapshot of the database does not contain them"));
+            given_up.push(say!("v2 keys: a snapshot file cannot contain them"));
         }
         // A snapshot contains all members; its restoration names new ones.
         let cluster_id = metadata.cluster_id;
         return Ok(Identity::lone(id, cluster_id, cluster, term, index));
     }
     if cluster.member(id).is_none() {
-        given_up.push(say!("the cluster, from which member {id:x} was removed: this is a new one"));
+        given_up.push(say!("the old cluster, which removed member {id:x}: this is a new cluster"));
         return Ok(Identity { term, vote: (term, 0), ..restored(directory, index) });
     }
     let gone: Vec<u64> =
         cluster.members().map(|member| member.id).filter(|other| *other != id).collect();
     for other in gone {
         given_up.push(say!(
-            "member {other:x}: the new directory is a cluster of one. Keep it apart from the old members, \
-             which would consider themselves removed"
+            "member {other:x}: the new directory is a single-member cluster. Isolate it from the old members, or \
+             they will consider themselves removed"
         ));
         cluster.remove(other);
     }
     if !cluster.has_vote(id) {
-        given_up.push(say!("that member {id:x} was a learner: it has a vote now"));
+        given_up.push(say!("the learner status of member {id:x}: it is now a voter"));
         let promoted = cluster.add(id, promote_context(id).as_bytes());
         promoted.map_err(|error| ExportError::Members(say!("{error}")))?;
     }
@@ -459,14 +456,14 @@ impl Identity {
             Some(Metadata { node_id: record.member_id?, cluster_id: record.cluster_id? })
         });
         let Metadata { node_id: id, cluster_id } =
-            metadata.ok_or(text!("the log does not name its member"))?;
+            metadata.ok_or(text!("the WAL has no member ID"))?;
         let (cluster, index) = match &log.snapshot {
             Some(mark) => (members::of_snapshot(directory, mark.term, mark.index)?, mark.index),
             None if entries.contains_key(&1) => (Cluster::default(), 0),
             None => match members::newest(directory) {
                 Some(cluster) => (cluster, 0),
                 None => in_backend(directory)
-                    .ok_or(text!("neither a snapshot nor the database names its members"))?,
+                    .ok_or(text!("neither a snapshot nor the database lists the members"))?,
             },
         };
         let term = log.snapshot.as_ref().map_or(1, |mark| mark.term);
@@ -509,8 +506,8 @@ impl Identity {
     /// Names what must be configured before others can join the member.
     fn without_urls(&self) -> Phrase {
         say!(
-            "the member's peer URL: it is http://localhost:2380 now. Before you add members, run `etcdctl member update \
-             {:x} --peer-urls=URL`",
+            "the member's peer URL, which is now http://localhost:2380. Before you add members, run `etcdctl \
+             member update {:x} --peer-urls=URL`",
             self.id
         )
     }
@@ -524,7 +521,7 @@ impl Identity {
     /// What entries of the log would have changed below `/1` of the v2 store.
     pub(super) fn passed_over(&self) -> Option<Phrase> {
         let count = self.cluster.v2().not_applied();
-        let words = || say!("{count} requests of API 2, and what they changed");
+        let words = || say!("{count} v2 API requests and their changes");
         (count > 0).then(words)
     }
 

@@ -79,10 +79,10 @@ pub struct PageRole<'a> {
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum FieldsError {
     /// There is no such file.
-    #[say("{0}: not there")]
+    #[say("{0}: not found")]
     Missing(String),
     /// The file has no form that is known here.
-    #[say("{0}: not a log segment, a .snap file or a database")]
+    #[say("{0}: not a WAL segment, a .snap file or a database")]
     Unknown(String),
     /// The database does not open.
     #[say("{0}")]

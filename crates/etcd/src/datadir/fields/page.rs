@@ -142,7 +142,7 @@ impl Pages {
                 piece.summary = summary(kind, &piece);
                 let is_wrong = |field: &Field| field.ok == Some(false);
                 if id < 2 && piece.fields.iter().any(is_wrong) {
-                    piece.damage = Some(say!("wrong checksum: servers use the other meta page"));
+                    piece.damage = Some(say!("checksum mismatch: etcd uses the other meta page"));
                 }
             }
             Err(error) => piece.damage = Some(error.say()),

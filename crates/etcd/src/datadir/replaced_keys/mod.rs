@@ -102,8 +102,8 @@ impl Losses {
     pub(super) fn warning(&self) -> Option<Phrase> {
         let index = self.undecided.values().max().filter(|_| !self.is_replayed)?;
         Some(say!(
-            "whether a compaction has lost these keys (etcd issue 22376) or a client has deleted them: {}. The files do \
-             not show which requests took effect, so `repair` does not restore them. See entry {index} in \
+            "whether these keys were lost in a compaction (etcd issue 22376) or deleted by a client: {}. The files \
+             do not show which requests took effect, so `repair` does not restore the keys. See entry {index} in \
              `quorarium log`",
             named(&self.undecided.keys().collect::<Vec<_>>())
         ))

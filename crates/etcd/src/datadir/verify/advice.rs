@@ -40,11 +40,10 @@ pub(super) enum Cause {
     RemovedTwice,
 }
 
-const EMPTY_DIRECTORY: Text = text!(
-    "remove the directory, and start the server with an empty one: no write was acknowledged"
-);
+const EMPTY_DIRECTORY: Text =
+    text!("remove the directory and start etcd with an empty one. No write was acknowledged");
 const REPAIR: Text = text!(
-    "`quorarium repair` saves everything that can still be read to a new directory, from which etcd starts"
+    "`quorarium repair` writes all readable data to a new directory that etcd can start from"
 );
 
 /// Advice on a member's directory; nothing if a server starts and nothing is wrong.
@@ -58,11 +57,12 @@ pub(super) fn on_member(
     let mut advice = match found.verdict {
         _ if is_foreign && older_log(directory) != Some(OlderLog::ToBeApplied) => advice(
             text!(
-                "the database and the log are of different histories, as after a restored database was copied into the directory"
+                "the database and the WAL have different histories, as when a restored database is copied into a \
+                 live directory"
             ),
             text!(
-                "to continue from the database, restore it into an empty directory. `quorarium repair` uses the log if \
-                 that is complete, and otherwise the database; it never merges them"
+                "to continue from the database, restore it into an empty directory. `quorarium repair` uses the \
+                 WAL if it is complete, and otherwise the database; it never merges them"
             ),
         ),
         Verdict::Refuses => on_refusal(directory, release, boot, found),
@@ -79,7 +79,7 @@ fn no_downgrade(directory: &DataDir, release: Release, cure: &Phrase) -> Option<
     let versions = cluster_versions(directory, &Contents::of(directory));
     let version = versions.iter().find(|version| release.is_below_cluster(version))?;
     Some(say!(
-        "{cure}. The cluster has version {version}, which etcd {release} refuses even then: repair without --as, and start {}",
+        "{cure}. etcd {release} will still reject cluster version {version}: repair without --as, then start {}",
         server_of(version)
     ))
 }
@@ -87,7 +87,7 @@ fn no_downgrade(directory: &DataDir, release: Release, cure: &Phrase) -> Option<
 /// The server for a cluster version.
 fn server_of(version: &str) -> Phrase {
     let newest = Release::newest_of(version);
-    newest.map_or_else(|| say!("a release of {version}"), |it| format!("etcd {it}").into())
+    newest.map_or_else(|| say!("etcd {version}"), |it| format!("etcd {it}").into())
 }
 
 /// Advice for a server that does not start.
@@ -97,58 +97,58 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
     let other_or_cure = || other().unwrap_or_else(|| cure(directory));
     match cause {
         Some(Cause::NothingStored) => advice(
-            text!("nothing was ever stored here: the first start was interrupted"),
+            text!("the first startup was interrupted before any data was stored"),
             EMPTY_DIRECTORY,
         ),
         Some(Cause::DatabaseBehind { database, snapshot }) => behind(directory, database, snapshot),
         Some(Cause::TooOld(version)) => {
             let back = if release.has(Rule::LogsByZapAlone) {
-                text!("A downgrade begins with `etcdctl downgrade enable`, from 3.6 on")
+                text!("To downgrade from 3.6 or later, first run `etcdctl downgrade enable`")
             } else {
                 text!(
                     "A downgrade from 3.5 needs 3.4.32 or later and --next-cluster-version-compatible"
                 )
             };
             advice(
-                say!("the cluster has version {version}, and etcd {release} is older"),
+                say!("etcd {release} is older than the cluster version, {version}"),
                 say!("start it with {}. {back}", server_of(&version)),
             )
         }
         Some(Cause::NewerRequest) => advice(
-            text!("the log has requests of a newer release that the database does not have yet"),
+            text!("the WAL has unapplied requests from a newer etcd release"),
             other().unwrap_or_else(|| REPAIR.into()),
         ),
         Some(Cause::Api2) => api_2::advice(directory, release),
         Some(Cause::TooManyLearners) => advice(
             text!(
-                "the database still lists members as learners that were promoted: 3.5.1 to 3.5.19 do not write a \
-             promotion to it"
+                "the database still lists promoted members as learners: etcd 3.5.1 to 3.5.19 do not write \
+                 promotions to it"
             ),
             text!("go back to 3.5, upgrade all members to 3.5.24 or later, and then to 3.6"),
         ),
         Some(Cause::NotListed) => advice(
             text!("the database does not list this member, as after a restore by etcdctl 3.4"),
             text!(
-                "restore the snapshot again with etcdutl 3.5 or later. For a single server `quorarium repair` adds the entry"
+                "restore the snapshot again with etcdutl 3.5 or later. In a single-member cluster, `quorarium \
+                 repair` adds the member"
             ),
         ),
         Some(Cause::LongRecord) if found.damage.is_empty() => advice(
             text!(
-                "a record of the log has 10 MiB or more, which servers up to 3.4 and 3.5.4 write and do not read again"
+                "a WAL record is 10 MiB or larger. etcd 3.4 and 3.5.0 to 3.5.4 write such records but cannot read them"
             ),
             other().unwrap_or_else(|| REPAIR.into()),
         ),
         Some(Cause::NoSnapshot) => {
             let first = log_outline(directory).first().map_or(0, |first| first.index);
             let cause = say!(
-                "the log begins with entry {first}, and the snapshot before it is missing or damaged"
+                "the WAL begins at entry {first}, and the snapshot before it is missing or damaged"
             );
             advice(cause, other_or_cure())
         }
         Some(Cause::RemovedTwice) => advice(
             text!(
-                "etcd 3.5.0 takes the members from the database, and exits when the log removes one that is no longer \
-             there (etcd issue 13466)"
+                "etcd 3.5.0 exits when the WAL removes a member that the database no longer lists (etcd issue 13466)"
             ),
             other_or_cure(),
         ),
@@ -160,35 +160,34 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
 fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Advice> {
     if boot.notes.contains(&Note::Joining) {
         return Some(advice(
+            text!("the member was stopped during its first startup and has no cluster data yet"),
             text!(
-                "the member was stopped during its first start, and has nothing of its cluster yet"
-            ),
-            text!(
-                "start it: the leader sends it everything. If its cluster no longer lists it, add it again and begin with \
-             an empty directory"
+                "start the member, and the leader sends it the data. If the cluster no longer lists it, add it \
+                 again with an empty data directory"
             ),
         ));
     }
     if older_log(directory) == Some(OlderLog::ToBeApplied) {
         return Some(advice(
             text!(
-                "a snapshot was restored, but the log is still the one of before. The server applies it over the restored \
-             keys: deleted keys come back, and so does what was written after the snapshot"
+                "a snapshot was restored next to the old WAL. etcd replays that WAL over the restored keys, so \
+                 deleted keys and writes made after the snapshot reappear"
             ),
             text!(
-                "to continue from the snapshot, restore it again with an empty --wal-dir. To continue from the last entry \
-             of the old log, use `quorarium repair`"
+                "to continue from the snapshot, restore it again with an empty --wal-dir. To continue from the end \
+                 of the old WAL, use `quorarium repair`"
             ),
         ));
     }
     if boot.notes.contains(&Note::NoLog) {
         return Some(advice(
             text!(
-                "the log is missing. With --initial-cluster-state=existing the server begins a new one over this database"
+                "the WAL is missing. With --initial-cluster-state=existing, etcd starts a new WAL on top of this \
+                 database"
             ),
             say!(
-                "with --wal-dir (ETCD_WAL_DIR) the log is in another folder: link that to member/wal, and verify again. \
-                 If the log is lost, {}",
+                "if etcd ran with --wal-dir (ETCD_WAL_DIR), link that directory to member/wal and verify again. If \
+                 the WAL is lost, {}",
                 cure(directory)
             ),
         ));
@@ -196,9 +195,9 @@ fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Ad
     let cause = if let Some(gap) = log_behind(boot) {
         gap
     } else if !found.lost.is_empty() {
-        say!("the server starts, and drops what is listed as lost")
+        say!("etcd starts, but silently drops the data listed as lost")
     } else if found.damage.iter().any(|damage| is_harmful(damage.kind)) {
-        say!("the server starts, and does not notice the damage. {}", first_damage(found))
+        say!("etcd starts despite the damage: {}", first_damage(found))
     } else {
         return None;
     };
@@ -220,7 +219,7 @@ fn first_damage(found: &Verification) -> Phrase {
             if damage.kind == DamageKind::MissingFile {
                 return say!("{} is missing", damage.file);
             }
-            say!("{} is damaged, first at {}", damage.file, damage.record)
+            say!("{} is damaged (first finding: {})", damage.file, damage.record)
         },
     )
 }
@@ -231,8 +230,8 @@ fn log_behind(boot: &Boot) -> Option<Phrase> {
     let last = boot.read.as_ref()?.entries.last().map_or(boot.snapshot.index, |entry| entry.index);
     (*database > last).then(|| {
         say!(
-            "the database is at entry {database}, but the log ends at {last}: it was copied first, or its end is \
-             missing. The server ignores new writes until the log has passed entry {database}"
+            "the database is at entry {database}, but the WAL ends at {last}: the WAL was truncated, or copied \
+             before the database. etcd ignores new writes until the WAL passes entry {database}"
         )
     })
 }
@@ -242,30 +241,30 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
     if etcd_2::is_one(directory) {
         return advice(
             text!(
-                "the directory is of etcd 2 and has no database, which later servers need with a snapshot"
+                "this etcd 2 directory has a snapshot but no database, which later releases require"
             ),
             text!(
-                "start it with etcd 3.0, which creates one, and upgrade by one minor version at a time. `quorarium repair` \
-             adds an empty one, with which 3.4 and 3.5 start"
+                "start etcd 3.0 to create the database, then upgrade one minor version at a time. Or run \
+                 `quorarium repair` to add an empty database for 3.4 or 3.5"
             ),
         );
     }
     let first = log_outline(directory).first().map(|first| first.index);
     let cause = if database == 0 {
         say!(
-            "the database is missing or empty, and the server starts from the snapshot of entry {snapshot}"
+            "the database is missing or empty, but etcd needs it for the snapshot at entry {snapshot}"
         )
     } else {
         say!(
-            "the database has the entries up to {database}, and the snapshot is of entry {snapshot}: it is an old \
-             copy, or the one that came with the snapshot is missing"
+            "the database ends at entry {database}, before the snapshot at entry {snapshot}: it is an old copy, or \
+             the database received with the snapshot is missing"
         )
     };
     match first.filter(|first| *first <= database + 1) {
         Some(first) => advice(
             cause,
             say!(
-                "the log still has the entries from {first} on: `quorarium repair` adds them to the database"
+                "the WAL still has entry {first} and later: `quorarium repair` applies them to the database"
             ),
         ),
         None => advice(cause, cure(directory)),
@@ -286,8 +285,9 @@ fn cure(directory: &DataDir) -> Phrase {
     }
     let id = id.map_or_else(|| "ID".to_owned(), |id| format!("{id:x}"));
     say!(
-        "replace the member while a majority of the others runs: `etcdctl member remove {id}`, `etcdctl member add`, \
-         and a start with an empty directory and --initial-cluster-state=existing. If all members are lost, {REPAIR}"
+        "if the cluster still has a quorum, replace the member: run `etcdctl member remove {id}` and `etcdctl \
+         member add`, then start it with an empty data directory and --initial-cluster-state=existing. If all \
+         members are lost, {REPAIR}"
     )
 }
 
@@ -306,19 +306,19 @@ pub(super) fn on_file(kind: Kind, found: &Verification) -> Option<Advice> {
         Some(advice(
             text!("the file was changed after it was saved, or is incomplete"),
             text!(
-                "save the snapshot again. `quorarium repair` writes what can still be read to a new file"
+                "take a new snapshot, or run `quorarium repair` to write the readable data to a new file"
             ),
         ))
     } else if !found.damage.is_empty() {
         Some(advice(
             text!("the file is damaged"),
-            text!("`quorarium repair` writes what can still be read to a new snapshot file"),
+            text!("`quorarium repair` writes the readable data to a new snapshot file"),
         ))
     } else if kind == Kind::Bbolt && found.served.is_some() {
         Some(advice(
             text!("a copy of member/snap/db has no digest"),
             text!(
-                "restore it with --skip-hash-check, or let `quorarium export --as etcd-snapshot` add one"
+                "restore it with --skip-hash-check, or add a digest with `quorarium export --as etcd-snapshot`"
             ),
         ))
     } else {

@@ -65,8 +65,7 @@ pub(super) fn check(
 ) -> Vec<Told> {
     if whole_history::older_log(directory) == Some(OlderLog::ToBeApplied) {
         let detail = text!(
-            "a snapshot was restored, but the log is the one of before: a server applies it over the \
-                      restored keys"
+            "a snapshot was restored next to the old WAL, which etcd replays over the restored keys"
         );
         found.push(other_store(path, detail));
         return Vec::new();
@@ -76,7 +75,7 @@ pub(super) fn check(
     let store = StoreBeside { directory, path, contents, unloaded, rules, opened };
     let mut compared = store.log(&log);
     if store.unloaded.has_failed() {
-        compared = Err(Unlike::Log(say!("the log has changed while it was read")));
+        compared = Err(Unlike::Log(say!("the WAL changed while it was read")));
     }
     // Damage explains a newest revision that the log does not have, and so does a wrong consistent index.
     let is_of_index = |damage: &DamageAt| damage.kind == DamageKind::ConsistentIndex;
@@ -101,13 +100,13 @@ pub(super) fn check(
             compared.told
         }
         Err(Unlike::Log(reason)) => {
-            not_checked.push(say!("the database against the log: {reason}"));
+            not_checked.push(say!("whether the database matches the WAL: {reason}"));
             Vec::new()
         }
         Err(Unlike::Store) => {
             let detail = text!(
-                "its revisions are not those that the log produces: it belongs to another cluster, \
-                          or is an older copy; a server mixes the two"
+                "its revisions do not match the WAL: it belongs to another cluster or is an older copy. etcd would \
+                 mix the two"
             );
             found.push(other_store(path, detail));
             Vec::new()
@@ -198,8 +197,8 @@ impl StoreBeside<'_> {
         match self.entries(log, last) {
             Ok(mut further) if further.ends_with(Some(main_of(&newest.key))) => {
                 let detail = say!(
-                    "it is {index}, but the database has revisions of later entries: a server would apply \
-                     these again"
+                    "the index is {index}, but the database has revisions from later entries, which etcd would \
+                     apply again"
                 );
                 let kind = DamageKind::ConsistentIndex;
                 let record = "meta consistent_index";
@@ -255,7 +254,7 @@ impl StoreBeside<'_> {
             Err(reason) => {
                 let joined = self.join(applied).ok_or_else(|| reason.clone())?;
                 let after = joined.begins_after();
-                let words = say!("values up to revision {after} against the log: {reason}");
+                let words = say!("values up to revision {after}: {reason}");
                 compared.not_checked.push(words);
                 joined
             }
@@ -281,10 +280,8 @@ impl StoreBeside<'_> {
             }
         }
         if !compared.told.iter().any(Told::is_all) {
-            let words = text!(
-                "users, roles, leases and members against the log: it is not the store's whole \
-                         history"
-            );
+            let words =
+                text!("users, roles, leases and members: the WAL does not cover the full history");
             compared.not_checked.push(words.into());
         }
         Ok(compared)
@@ -349,7 +346,8 @@ impl StoreBeside<'_> {
                 buckets::check(self.path, self.contents, &told.made, &loaded, not_checked)?;
             differences.extend(others);
             if !compaction.is_made(made, log, later) {
-                let detail = say!("compacted at revision {stored}; by the log it is {made}");
+                let detail =
+                    say!("compacted at revision {stored}, but at {made} according to the WAL");
                 let record = "bucket meta";
                 differences.push(DamageAt::new(
                     self.path,
@@ -384,7 +382,7 @@ impl StoreBeside<'_> {
             Some(pair) => found.push(extra(self.path, self.contents, pair)),
             None => {
                 let Revision { main, sub } = Revision::from_bytes(key).expect("it is one").revision;
-                let detail = text!("missing, although the log produces it");
+                let detail = text!("in the WAL, but not in the database");
                 let record = say!("revision {main}_{sub}");
                 found.push(DamageAt::new(
                     self.path,
@@ -402,19 +400,17 @@ impl StoreBeside<'_> {
 /// What cannot be compared behind a stretch.
 fn not_told(last: i64, parted: Option<i64>, next: Option<&State>) -> Option<Phrase> {
     let Some(since) = parted else {
-        let words = || say!("values after revision {last} against the log: it ends there");
+        let words = || say!("values after revision {last}: the readable WAL ends there");
         return (last < i64::MAX).then(words);
     };
     let differ = match next {
-        None => say!(
-            "values against the log: from revision {since} on they contain different histories"
-        ),
+        None => say!("values from revision {since}: the WAL has a different history"),
         Some(next) => say!(
-            "values against the log: in revisions {since} to {} they contain different histories",
+            "values in revisions {since} to {}: the WAL has a different history",
             next.begins_after()
         ),
     };
-    Some(say!("{differ}, as after --force-new-cluster or if the log was cut"))
+    Some(say!("{differ}, as after --force-new-cluster or a WAL truncation"))
 }
 
 /// The store that a log made, of which a database is left.
@@ -517,8 +513,7 @@ fn differs(path: &str, contents: &Contents, pair: &Pair, made: Option<&Bytes>) -
         bytes.get(same).map_or_else(|| say!("byte" => "nothing"), |b| format!("0x{b:02x}").into())
     };
     let detail = say!(
-        "it differs from the log: byte {at} is {}, expected {}; the server cannot notice, since pages have \
-         no checksum",
+        "differs from the WAL: byte {at} is {}, expected {}. etcd cannot detect this, because pages have no checksum",
         byte(&pair.value),
         byte(expected)
     );
@@ -537,7 +532,7 @@ fn alike<'a>(ours: impl Iterator<Item = &'a u8>, theirs: impl Iterator<Item = &'
 
 fn extra(path: &str, contents: &Contents, pair: &Pair) -> DamageAt {
     let at = pair.value_offset - pair.key.len() as u64;
-    let detail = text!("no entry of the log produces this revision");
+    let detail = text!("no WAL entry writes this revision");
     let length = (pair.key.len() + pair.value.len()) as u64;
     DamageAt::new(path, (at, length), DamageKind::Revision, record(contents, pair), detail)
 }

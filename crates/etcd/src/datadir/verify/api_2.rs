@@ -14,12 +14,12 @@ use crate::v2store::{KEYS_PREFIX, Node};
 
 /// For directories of etcd 2.
 const OF_ETCD_2: Text = text!(
-    "the directory is of etcd 2, and its keys are of API 2: 3.4 and 3.5 show them with --enable-v2, \
-                         3.6 refuses to start with them"
+    "this is an etcd 2 directory with v2 keys: 3.4 and 3.5 serve them with --enable-v2, and 3.6 refuses to start \
+     with them"
 );
 const MIGRATE: Text = text!(
-    "Upgrade by one minor version at a time, from 2.3 to 3.0 and on to 3.4. With the server stopped, its \
-                       `ETCDCTL_API=3 etcdctl migrate --data-dir DIR` copies the keys to API 3"
+    "Upgrade one minor version at a time, from 2.3 through 3.0 to 3.4. Then stop etcd and run `ETCDCTL_API=3 \
+     etcdctl migrate --data-dir DIR` from 3.4 to copy the keys to v3"
 );
 /// Directories at the top that a warning names.
 const SHOWN: usize = 5;
@@ -37,8 +37,8 @@ pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) 
     }
     let keys = top(&keys(directory))?;
     Some(say!(
-        "there are keys of API 2 ({keys}): only a server with --enable-v2 shows them, and 3.6 refuses to start with \
-         them. Remove them before that upgrade"
+        "found v2 keys ({keys}): etcd serves them only with --enable-v2, and 3.6 refuses to start with them. \
+         Remove them before you upgrade to 3.6"
     ))
 }
 
@@ -56,7 +56,7 @@ pub(in crate::datadir) fn lacks_them(release: Release) -> bool {
 pub(in crate::datadir) fn lost(directory: &DataDir) -> Option<Phrase> {
     let keys = keys(directory);
     let named = named(&keys, LISTED)?;
-    Some(say!("{} keys of API 2, which etcd no longer has since 3.6: {named}", keys.len()))
+    Some(say!("{} v2 keys, which etcd 3.6 and later do not support: {named}", keys.len()))
 }
 
 /// Advice for a release that refuses keys or requests of API 2.
@@ -65,21 +65,20 @@ pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
         return Advice { cause: OF_ETCD_2.into(), cure: MIGRATE.into() };
     }
     let last = release.line_before().unwrap_or(release);
-    let until = text!("Once `etcdutl check v2store` finds nothing, upgrade");
+    let until = text!("Upgrade when `etcdutl check v2store` finds nothing");
     let (cause, cure) = match top(&keys(directory)) {
         Some(keys) => (
-            say!("there are keys of API 2 ({keys}), which etcd no longer has since 3.6"),
+            say!("found v2 keys ({keys}), which etcd 3.6 and later do not support"),
             say!(
-                "start it with etcd {last} and --enable-v2 --snapshot-count=1. Copy what you need, remove each of these \
-                 keys (`ETCDCTL_API=2 etcdctl rm --recursive KEY`), and write a few others, so that a snapshot without \
-                 them is taken. {until}"
+                "start etcd {last} with --enable-v2 --snapshot-count=1. Copy the v2 keys that you need, remove \
+                 them all (`ETCDCTL_API=2 etcdctl rm --recursive KEY`), then write a few other keys to trigger a \
+                 snapshot. {until}"
             ),
         ),
         None => (
-            say!("the log has requests of API 2, which etcd no longer has since 3.6"),
+            say!("the WAL has v2 requests, which etcd 3.6 and later do not support"),
             say!(
-                "start it with etcd {last} and --snapshot-count=1, and write a few keys, so that the requests lie \
-                 before a snapshot. {until}"
+                "start etcd {last} with --snapshot-count=1 and write a few keys to trigger a snapshot. {until}"
             ),
         ),
     };

@@ -282,9 +282,9 @@ impl Opened {
             }
             let Some((main, sub)) = last.filter(|_| met == CHUNK) else { return Ok(runs) };
             // Out of order, a search may lead back, and the server reads for ever.
-            left = left.checked_sub(met).ok_or_else(|| {
-                Dies::new(text!("the restore does not end: keys are out of order"))
-            })?;
+            left = left
+                .checked_sub(met)
+                .ok_or_else(|| Dies::new(text!("the restore never ends: keys are out of order")))?;
             from = Revision::new(main, sub.wrapping_add(1)).to_bytes();
         }
     }

@@ -71,17 +71,17 @@ impl Say for Note {
     fn say(&self) -> Phrase {
         match self {
             Note::LogRepaired => "repaired WAL: unexpected EOF".into(),
-            Note::NoLog => say!("no WAL: the server begins a new log over this backend"),
+            Note::NoLog => say!("no WAL: etcd starts a new WAL on top of this database"),
             Note::SnapshotUnreadable(reason) => {
                 format!("failed to read a snap file: {reason}").into()
             }
             Note::Removed => REMOVED.into(),
             Note::Joining => {
-                say!("ready to serve client requests, once its cluster's leader has reached it")
+                say!("ready to serve client requests, once the leader has reached it")
             }
             Note::Unpublished(seconds) => say!(
-                "failed to publish local member to cluster through raft: etcdserver: request timed out. No client gets \
-                 an answer for about {}",
+                "failed to publish local member to cluster through raft: etcdserver: request timed out. Clients \
+                 get no response for about {}",
                 duration(*seconds)
             ),
         }

@@ -44,7 +44,7 @@ impl Flaw {
         let name = if kind == DamageKind::Lease { hex(key) } else { excerpt(key) };
         let (detail, is_unreadable) = match fault {
             Fault::Unreadable(words) => (words, true),
-            Fault::Misnamed(name) => (say!("the value names {name}"), false),
+            Fault::Misnamed(name) => (say!("the value belongs to {name}"), false),
         };
         let key = key.to_vec();
         Some(Flaw {
@@ -79,7 +79,7 @@ fn lease(key: &[u8], value: &Bytes) -> Result<(), Fault> {
 
 fn member(key: &[u8], value: &Bytes) -> Result<(), Fault> {
     let id = std::str::from_utf8(key).ok().and_then(|key| u64::from_str_radix(key, 16).ok());
-    let id = id.ok_or_else(|| Fault::Unreadable(say!("the key is no id")))?;
+    let id = id.ok_or_else(|| Fault::Unreadable(say!("the key is not an ID")))?;
     let added = Cluster::default().add(id, value);
     added.map_err(|error| Fault::Unreadable(say!("{error}")))
 }

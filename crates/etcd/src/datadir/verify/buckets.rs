@@ -71,7 +71,7 @@ pub(super) fn check(
         beside(contents, bucket, expected, &mut |key, stored, made| match (stored, made) {
             (Some(stored), _) if is_flawed(bucket, stored) => {}
             (Some(stored), Some(made)) if !is_same(&stored.value, made) => {
-                differs(stored, say!("the log has another value; the server cannot notice"));
+                differs(stored, say!("the WAL has a different value; etcd cannot detect this"));
             }
             (Some(_), Some(_)) => {}
             (Some(stored), None) => others.push(stored.clone()),
@@ -79,12 +79,12 @@ pub(super) fn check(
         })?;
         for other in others.into_iter().take(SHOWN) {
             if let Some(name) = missing.iter().find(|name| is_a_bit_away(name, &other.key)) {
-                differs(&other, say!("in the log its name is {}", excerpt(name)));
+                differs(&other, say!("its name in the WAL is {}", excerpt(name)));
             }
         }
         if is_never_cut {
             found.extend(missing.into_iter().take(SHOWN).map(|name| {
-                let detail = text!("missing, although the log produces it");
+                let detail = text!("in the WAL, but not in the database");
                 DamageAt::new(
                     path,
                     (0, 0),
@@ -207,18 +207,15 @@ fn passwords(
         left += usize::from(is_same.is_none());
         if is_same == Some(false) {
             let place = (pair.value_offset, pair.value.len() as u64);
-            let detail = text!("it differs from the one in the log, which no longer works");
+            let detail = text!("it does not match the password in the WAL, which no longer works");
             let record = say!("the password of user {}", excerpt(&pair.key));
             found.push(DamageAt::new(path, place, DamageKind::User, record, detail));
         }
         Ok(())
     })?;
-    not_checked.extend((left > 0).then(|| {
-        say!(
-            "the passwords of {left} users, since hashing them takes \
-                                                   long"
-        )
-    }));
+    not_checked.extend(
+        (left > 0).then(|| say!("the passwords of {left} users: hashing them is too slow")),
+    );
     Ok(())
 }
 

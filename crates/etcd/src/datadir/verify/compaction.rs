@@ -38,15 +38,17 @@ impl Compaction {
     pub(super) fn flaw(self, newest: i64) -> Option<Phrase> {
         let Compaction { scheduled, finished } = self;
         if scheduled < finished {
-            let completed = say!("the last one that was completed went up to revision {finished}");
+            let completed = say!("the finished compaction is at revision {finished}");
             Some(if scheduled == 0 {
-                say!("{completed}, the last one that began is none")
+                say!("{completed}, but none was scheduled")
             } else {
-                say!("{completed}, the last one that began is one up to {scheduled}")
+                say!("{completed}, but the scheduled one is at {scheduled}")
             })
         } else if scheduled > finished && scheduled > newest {
             // The last revisions go with the batch that completes it.
-            Some(say!("one up to revision {scheduled} began, and the last revision is {newest}"))
+            Some(say!(
+                "a compaction is scheduled at revision {scheduled}, but the last revision is {newest}"
+            ))
         } else {
             None
         }
@@ -61,7 +63,8 @@ impl Compaction {
     pub(super) fn broken_off(self) -> Option<Phrase> {
         let Compaction { scheduled, finished } = self;
         (scheduled > finished).then(|| {
-            say!("a compaction is under way: the server completes it when it starts, and history up to revision {scheduled} is gone")
+            say!("a compaction was interrupted: etcd finishes it at startup and removes history up to revision \
+                {scheduled}")
         })
     }
 

@@ -32,18 +32,17 @@ pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
             && snap::files(directory).next().is_none() => {}
         None if etcd_2::is_one(directory) => {}
         None => {
-            let detail =
-                text!("without a snapshot, a server creates a new one and fills it from the log");
-            let record = text!("part of a directory" => "the backend");
+            let detail = text!("if there is no snapshot, etcd rebuilds the database from the WAL");
+            let record = text!("part of a directory" => "the database");
             found.push(DamageAt::new(&db, (0, 0), DamageKind::MissingFile, record, detail));
         }
         Some(file) if file.is_empty() => {
-            let detail = text!("the file is empty: a server creates a new database in it");
+            let detail = text!("the file is empty: etcd creates a new database in it");
             found.push(DamageAt::new(
                 &db,
                 (0, 0),
                 DamageKind::Truncated,
-                text!("part of a directory" => "the backend"),
+                text!("part of a directory" => "the database"),
                 detail,
             ));
         }
@@ -73,7 +72,7 @@ fn empty_databases(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in directory.files().iter().filter(|file| file.is_empty()) {
         let name = file.path.strip_prefix(SNAP_DIRECTORY).and_then(DatabaseName::parse);
         if name.is_some() {
-            let detail = text!("the file is empty: a server that needs it starts without keys");
+            let detail = text!("the file is empty: if etcd needs it, etcd starts without keys");
             found.push(DamageAt::new(
                 &file.path,
                 (0, 0),
@@ -105,7 +104,7 @@ fn stray_words(path: &str) -> Option<Text> {
     if name.starts_with("db.tmp") {
         Some(Text::of("found orphaned defragmentation file; deleting"))
     } else if name.starts_with("tmp") {
-        Some(text!("left over from a snapshot that was being received; a server removes it"))
+        Some(text!("left over from an interrupted snapshot transfer; etcd removes it"))
     } else {
         (!is_known).then_some(Text::of("found unexpected non-snap file; skipping"))
     }
@@ -117,8 +116,8 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     let Some(first) = segments.first() else {
         if directory.files().iter().any(|file| file.path == format!("{SNAP_DIRECTORY}db")) {
             let detail =
-                text!("a server would begin a new log; with --wal-dir it is in another folder");
-            let record = text!("part of a directory" => "the log");
+                text!("etcd would start a new WAL; if it ran with --wal-dir, the WAL is there");
+            let record = text!("part of a directory" => "the WAL");
             found.push(DamageAt::new(
                 WAL_DIRECTORY,
                 (0, 0),
@@ -131,7 +130,7 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     };
     for segment in segments.iter().filter(|segment| segment.used() == 0) {
         let file = format!("{WAL_DIRECTORY}{}", segment.name);
-        let detail = text!("no records: every segment begins with a checksum and metadata");
+        let detail = text!("no records: a segment must begin with a checksum and metadata");
         found.push(DamageAt::new(&file, (0, segment.len), DamageKind::Truncated, "#0", detail));
     }
     for pair in segments.windows(2) {
@@ -148,8 +147,8 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     if first.name.sequence > 0 && segments.len() < KEPT_BY_DEFAULT && !was_purged(directory) {
         let from = (first.name.sequence == 1).then_some(0);
         let detail = say!(
-            "the log begins with {}, but a server keeps --max-wals segments, {KEPT_BY_DEFAULT} by default, \
-             and no snapshot was removed. With a lower --max-wals this is no damage",
+            "the WAL begins with {}, but etcd keeps --max-wals segments ({KEPT_BY_DEFAULT} by default) and no \
+             snapshot was purged. Ignore this if --max-wals is lower",
             first.name
         );
         found.push(missing_segment(first.name.sequence - 1, from, detail));
@@ -204,8 +203,7 @@ fn tail(directory: &DataDir, scan: &Scan) -> Option<DamageAt> {
     let number = scan.records.iter().filter(|good| good.segment + 1 == directory.segments().len());
     let record = say!("after #{}", number.count().saturating_sub(1));
     let detail = text!(
-        "the file ends directly after a record, where a server reserves space for more: records \
-                  may be missing"
+        "the file ends right after a record, without preallocated space: records may be missing"
     );
     Some(DamageAt::new(&file, (last.len, 0), DamageKind::Truncated, record, detail))
 }
@@ -256,7 +254,7 @@ fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
             Ok(snapshot) => {
                 let (index, term) = (snapshot.metadata.index, snapshot.metadata.term);
                 if snap::name(file).is_some_and(|name| (name.index, name.term) != (index, term)) {
-                    (0, say!("the file contains the snapshot of index {index}, term {term}"))
+                    (0, say!("the file contains the snapshot at index {index}, term {term}"))
                 } else if let Err(reason) = members::cluster_of(&snapshot) {
                     (0, reason)
                 } else {
@@ -267,7 +265,7 @@ fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
         };
         let record = snap::name(file).map_or_else(
             || say!("part of a directory" => "a snapshot"),
-            |name| say!("snapshot of index {}, term {}", name.index, name.term),
+            |name| say!("snapshot at index {}, term {}", name.index, name.term),
         );
         found.push(DamageAt::new(
             &file.path,
@@ -281,8 +279,8 @@ fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
         let name = SnapName { index: mark.index, term: mark.term };
         if !directory.files().iter().any(|file| snap::name(file) == Some(name)) {
             let path = format!("{SNAP_DIRECTORY}{:016x}-{:016x}.snap", mark.term, mark.index);
-            let record = say!("snapshot of index {}, term {}", mark.index, mark.term);
-            let detail = text!("the log refers to it, but the file is missing");
+            let record = say!("snapshot at index {}, term {}", mark.index, mark.term);
+            let detail = text!("the WAL refers to it, but the file is missing");
             found.push(DamageAt::new(&path, (0, 0), DamageKind::MissingFile, record, detail));
         }
     }

@@ -50,7 +50,7 @@ impl Grammar {
             RecordKind::Entry | RecordKind::State | RecordKind::Snapshot => number > 1,
         };
         if !is_placed {
-            return Some(say!("a record of type {} as number {number}", kind.as_str()));
+            return Some(say!("unexpected {} record at #{number}", kind.as_str()));
         }
         let (shape, name): (&Shape, _) = match kind {
             RecordKind::Crc => return None,
@@ -60,7 +60,7 @@ impl Grammar {
             RecordKind::Snapshot => (&strict::SNAPSHOT_MARK, "walpb.Snapshot"),
         };
         if let Err(refused) = strict::check(shape, data) {
-            return Some(say!("protobuf" => "no {name}: {}", refused.words()));
+            return Some(say!("protobuf" => "invalid {name}: {}", refused.words()));
         }
         match kind {
             RecordKind::Entry => self.entry(&raftpb::Entry::decode(data).ok()?),
@@ -79,13 +79,13 @@ impl Grammar {
         let before = self.last_index.replace(entry.index);
         let index = entry.index;
         if !(0..=2).contains(&entry.r#type) {
-            return Some(say!("an entry of type {}", entry.r#type));
+            return Some(say!("unknown entry type {}", entry.r#type));
         }
         if index <= self.commit {
-            return Some(say!("entry {index} in place of one that is committed"));
+            return Some(say!("entry {index} overwrites a committed entry"));
         }
         let leap = before.filter(|before| index > before.saturating_add(1))?;
-        Some(say!("entry {index} after {leap}"))
+        Some(say!("entry {index} follows entry {leap}"))
     }
 
     fn state(&mut self, state: &raftpb::HardState) -> Option<Phrase> {

@@ -146,7 +146,7 @@ impl Scanner {
         let (byte, bit) = (header + u64::from(bit / 8), (bit % 8) as u8);
         (damage.byte, damage.bit) = (Some(byte), Some(bit));
         damage.detail =
-            say!("{}; bit {bit} of byte {byte}, in the length, is flipped", damage.detail);
+            say!("{}; bit {bit} of byte {byte} in the length field is flipped", damage.detail);
         self.found.flips.push(Flip { file: damage.file.clone(), byte, bit });
     }
 
@@ -186,9 +186,9 @@ impl Scanner {
             Ok(record) => record,
             Err(words) => {
                 let (kind, detail) = if frame.body.iter().all(|byte| *byte == 0) {
-                    (DamageKind::Torn, say!("the record has a length, and contains only zeros"))
+                    (DamageKind::Torn, say!("the record has a length but contains only zeros"))
                 } else {
-                    (DamageKind::Record, say!("no walpb.Record: {words}"))
+                    (DamageKind::Record, say!("invalid walpb.Record: {words}"))
                 };
                 return self.damaged(segment, frame, count, (kind, detail), is_last, budget);
             }
@@ -329,8 +329,7 @@ impl Scanner {
                 DamageKind::ZeroHole
             };
             let detail = say!(
-                "{zeros} bytes of zeros in place of a length: a server stops reading here, but records \
-                 follow"
+                "{zeros} zero bytes instead of a record length: etcd stops reading here, but records follow"
             );
             self.push(segment, (at, next - at), count, (what, detail), head(segment, at));
             self.crc = None;
@@ -338,9 +337,7 @@ impl Scanner {
         } else {
             let from = (at + leading_zeros(segment, at)) / 8 * 8;
             let used = segment.used();
-            let detail = text!(
-                "bytes after the end of the log, which should be zeros; a server overwrites them"
-            );
+            let detail = text!("nonzero bytes after the end of the WAL; etcd overwrites them");
             let what = (DamageKind::Garbage, detail.into());
             self.push(segment, (from, used - from), count, what, None);
         }
@@ -441,8 +438,8 @@ fn mismatch(
     let zeros = zero_sectors(frame);
     if is_last && let Some((from, to)) = zeros {
         let detail = say!(
-            "bytes {from} to {to} are zeros, so a server treats the record as torn; checksum {stored:08x} \
-             stored, {computed:08x} computed"
+            "bytes {from} to {to} are zeros, so etcd treats the record as torn; checksum {stored:08x} stored, \
+             {computed:08x} computed"
         );
         return ((DamageKind::Torn, detail), Some((from, None)));
     }
@@ -455,8 +452,7 @@ fn mismatch(
     let mut wrong = flipped_in_checksum(frame, end, stored ^ computed);
     let detail = if follows(computed) {
         say!(
-            "{sums}; the next record continues the computed one: the data are intact, the stored checksum \
-             is damaged"
+            "{sums}; the next record confirms the computed checksum, so only the stored checksum is damaged"
         )
     } else if let Some((within, bit)) =
         record.data.as_ref().and_then(|data| flipped_bit(data, stored ^ computed))
@@ -467,7 +463,7 @@ fn mismatch(
     } else if (stored ^ computed).is_power_of_two() {
         say!("{sums}: they differ in one bit, so the stored checksum may be damaged")
     } else if follows(stored) {
-        say!("{sums}; the next record continues the stored one: the data are damaged")
+        say!("{sums}; the next record confirms the stored checksum, so the data is damaged")
     } else {
         sums
     };

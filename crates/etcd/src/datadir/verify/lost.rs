@@ -70,8 +70,9 @@ fn entries_behind(directory: &DataDir, boot: &Boot, scan: &Scan, found: &mut Vec
     }
     if is_held {
         let name = directory.segments()[segment].name;
-        let detail =
-            text!("they follow the end that the server finds; the database has their changes");
+        let detail = text!(
+            "etcd stops reading the WAL before these entries; the database has their changes"
+        );
         let mut one = Lost::new(LostKind::Entries, &format!("{WAL_DIRECTORY}{name}"), detail);
         one.index = Some(last_index(boot) + 1);
         one.last_index = Some(consistent);
@@ -85,9 +86,8 @@ fn ahead_of_log(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     let last = last_index(boot);
     if let Some((consistent, path)) = boot.backend.as_ref().filter(|backend| backend.0 > last) {
         let detail = say!(
-            "the consistent index is {consistent}, but the log ends at {last}: the entries between are \
-             missing in the log, and the server drops new writes up to index {consistent}, which it \
-             considers applied"
+            "the consistent index is {consistent}, but the WAL ends at {last}. etcd considers entries up to \
+             {consistent} applied, so it drops new writes until the WAL passes that index"
         );
         let mut one = Lost::new(LostKind::Entries, path, detail);
         one.index = Some(last + 1);
@@ -100,7 +100,7 @@ fn ahead_of_log(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     for file in snap::files(directory) {
         let Some(name) = snap::name(file).filter(|name| name.index > last) else { continue };
         let detail = say!(
-            "a snapshot of index {}, term {}, but the log ends at {last}",
+            "the snapshot is at index {}, term {}, but the WAL ends at {last}",
             name.index,
             name.term
         );
@@ -114,10 +114,8 @@ fn ahead_of_log(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
 /// Revisions on the pages that the restore does not come to, or that no search finds afterwards.
 fn unread_revisions(boot: &Boot, found: &mut Vec<Lost>) {
     let path = boot.backend.as_ref().map_or("member/snap/db", |backend| backend.1.as_str());
-    let dies = text!("a server that reads it panics: range failed to find revision pair");
-    for (listed, why) in
-        [(&boot.hidden, text!("the server does not find it")), (&boot.deadly, dies)]
-    {
+    let dies = text!("etcd panics when it is read: range failed to find revision pair");
+    for (listed, why) in [(&boot.hidden, text!("etcd does not find it")), (&boot.deadly, dies)] {
         found.extend(listed.shown.iter().map(|pair| unread_revision(path, pair, why)));
         let more = listed.count - listed.shown.len();
         if more > 0 {
@@ -153,7 +151,7 @@ fn missing_revisions(
     let lacking = |told| lacking(told, state.store(), |key| boot.hidden.has(key));
     let missing: Vec<Revision> = told.iter().flat_map(lacking).take(SHOWN).collect();
     if let Some(problem) = state.problem() {
-        not_checked.push(say!("revisions against the log: {problem}"));
+        not_checked.push(say!("whether the revisions match the WAL: {problem}"));
     } else {
         let path = boot.backend.as_ref().map_or("member/snap/db", |backend| backend.1.as_str());
         found.extend(missing.into_iter().map(|revision| missing_revision(path, revision)));
@@ -180,7 +178,7 @@ fn lacking(
 }
 
 fn missing_revision(path: &str, Revision { main, sub }: Revision) -> Lost {
-    let detail = say!("the log produces revision {main}_{sub}, which the server does not have");
+    let detail = say!("the WAL writes revision {main}_{sub}, but etcd will not have it");
     Lost { revision: Some(main), ..Lost::new(LostKind::Revision, path, detail) }
 }
 
@@ -200,8 +198,7 @@ fn resurrected(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
         let text =
             request_of(kind, &entry.data).map_or_else(|reason| reason, |request| request.text);
         let detail = say!(
-            "an overwritten entry comes back in place of the one that the cluster agreed on (etcd issue \
-             22442): {}",
+            "an overwritten entry reappears instead of the entry that the cluster agreed on (etcd issue 22442): {}",
             cut(&text)
         );
         let mut one = Lost::new(LostKind::Resurrected, WAL_DIRECTORY, detail);

@@ -15,16 +15,15 @@ use crate::membership::{Cluster, Member, promote_context};
 
 /// For clusters that have not reached 3.6 yet.
 const UPGRADE: Text = text!(
-    "Upgrade all members to 3.5.26 or later, wait until they are healthy, and only then to 3.6"
+    "Upgrade all members to 3.5.26 or later and wait until they are healthy before you upgrade to 3.6"
 );
 /// For a member that its cluster has removed.
 const LEFT: Text = text!(
-    "the cluster has removed this member: the server exits a second after its start. To join again, add \
-                    the member (`etcdctl member add`) and start it with an empty directory"
+    "the cluster has removed this member, so etcd exits a second after startup. To rejoin, run `etcdctl member \
+     add` and start it with an empty data directory"
 );
 /// For clusters that have reached 3.6.
-const RESTORE: Text =
-    text!("A snapshot of the leader that is restored on all members has the right list");
+const RESTORE: Text = text!("To correct the list, restore a snapshot of the leader on all members");
 
 impl Members {
     /// The members with which a server of a release starts.
@@ -152,14 +151,12 @@ impl Database {
         if stops && !is_now {
             let who = Phrase::join(wrong, text!("list" => " and "));
             found.push(say!(
-                "{who} come back as learners in 3.6, though they have votes: their promotions are missing in the \
-                 database. 3.6 then refuses to start (`too many learner members in cluster`). {cure}"
+                "{who} are voters, but 3.6 will list them as learners because the database lacks their promotions. \
+                 3.6 then refuses to start (`too many learner members in cluster`). {cure}"
             ));
         }
         if !is_now && listed.member(self.own).is_none() {
-            found.push(say!(
-                "the database does not list this member, without which 3.6 panics. {cure}"
-            ));
+            found.push(say!("the database does not list this member, so 3.6 will panic. {cure}"));
         }
         for row in self.rows.members() {
             let is_learner = !stops && listed.member(row.id).is_some_and(|it| it.is_learner);
@@ -174,29 +171,29 @@ impl Database {
         let who = self.name(row);
         let Some(known) = self.raft.member(row.id) else {
             return Some(if is_now {
-                say!("{who} is listed again, though it was removed: the database still has it")
+                say!("{who} was removed, but is listed again because the database still has it")
             } else {
                 say!(
-                    "{who} comes back in the member list of 3.6, though it was removed: the database still has it"
+                    "{who} was removed, but 3.6 will list it again because the database still has it"
                 )
             });
         };
         if is_learner && self.raft.has_vote(row.id) {
             return Some(if is_now {
                 say!(
-                    "{who} is listed as a learner, though it has a vote: its promotion is missing in the database"
+                    "{who} is a voter, but is listed as a learner because the database lacks its promotion"
                 )
             } else {
                 say!(
-                    "{who} comes back as a learner in 3.6, though it has a vote: its promotion is missing in the database"
+                    "{who} is a voter, but 3.6 will list it as a learner because the database lacks its promotion"
                 )
             });
         }
         let url = (row.peer_urls != known.peer_urls).then(|| row.peer_urls.join(","))?;
         Some(if is_now {
-            say!("{who} is listed with its old peer URL, {url}: the database still has it")
+            say!("{who} is listed with its old peer URL, {url}, which the database still has")
         } else {
-            say!("{who} gets back in 3.6 its old peer URL, {url}: the database still has it")
+            say!("3.6 will list {who} with its old peer URL, {url}, which the database still has")
         })
     }
 
@@ -211,8 +208,8 @@ fn without_vote(listed: &Member, raft: &Cluster) -> Option<Phrase> {
     let is_learner = raft.member(listed.id).is_some() && !raft.has_vote(listed.id);
     (is_learner && !listed.is_learner).then(|| {
         say!(
-            "{} is listed as a voter, but has no vote: it is a learner whose peer URL was changed. It cannot be \
-             promoted. Remove it and add it again",
+            "{} is listed as a voter, but is a learner whose peer URL was changed. It cannot be promoted. Remove \
+             it and add it again",
             name(listed)
         )
     })

@@ -184,8 +184,8 @@ fn member(directory: &DataDir, release: Release, loses_replaced_keys: bool) -> V
 /// Warns that etcd's usual way back from a lost majority does not work for a learner.
 fn learner_warning(boot: &boot::Boot) -> Option<Phrase> {
     let words = text!(
-        "the member is a learner. If all voters are lost, --force-new-cluster panics with this directory (removed all \
-         voters): `quorarium export` writes one in which it is the only voter"
+        "this member is a learner, so --force-new-cluster panics (removed all voters). If all voters are lost, use \
+         `quorarium export` to make it the only voter of a new directory"
     );
     boot.quorum.filter(|quorum| quorum.is_learner).map(|_| words.into())
 }
@@ -193,7 +193,7 @@ fn learner_warning(boot: &boot::Boot) -> Option<Phrase> {
 /// Warns of a log that is not where a server looks for it, or not that of the store.
 fn log_warning(directory: &DataDir) -> Option<Phrase> {
     if let Some(folder) = directory.log_folder() {
-        return Some(say!("the log is in {folder}: start the server with --wal-dir"));
+        return Some(say!("the WAL is in {folder}: start etcd with --wal-dir"));
     }
     mix_warning(directory).map(Phrase::from)
 }
@@ -204,7 +204,7 @@ fn api_2_in_log(boot: &boot::Boot, release: Release) -> Option<Phrase> {
     let is_there = release.has(Rule::StartsWithoutSnapFiles)
         && entries.iter().any(|entry| v2_request(entry).is_some_and(|it| !it.path.is_empty()));
     let words = text!(
-        "entries of API 2 in the log, on which 3.7.0 and 3.7.1 may panic: let 3.6 take a snapshot first"
+        "v2 entries in the WAL, which may make 3.7.0 and 3.7.1 panic: let 3.6 take a snapshot first"
     );
     is_there.then(|| words.into())
 }
@@ -212,7 +212,7 @@ fn api_2_in_log(boot: &boot::Boot, release: Release) -> Option<Phrase> {
 /// Says that a release is newer than the rules that are known.
 fn newer(release: Release) -> Option<Phrase> {
     let judged_as = release.judged_as()?;
-    Some(say!("what is new in etcd {release}: the rules are those of {judged_as}"))
+    Some(say!("changes in etcd {release}: the rules of {judged_as} were used"))
 }
 
 /// What is wrong with a backend, beside the log too, and what the log tells of it; adds what could not be
@@ -241,7 +241,7 @@ fn name_death(dies: &Dies, damage: &mut Vec<DamageAt>) {
             && (known.offset..=known.offset.saturating_add(known.length)).contains(&offset)
     };
     if !damage.iter().any(is_named) {
-        let record = text!("where the server exits");
+        let record = text!("where etcd exits");
         damage.push(DamageAt::new(file, (offset, 0), DamageKind::Fatal, record, &dies.reason));
     }
 }

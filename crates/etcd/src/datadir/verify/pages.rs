@@ -130,7 +130,7 @@ pub(super) fn unreadable(path: &str, dies: &Dies) -> DamageAt {
         path,
         (dies.offset.unwrap_or(0), 0),
         DamageKind::Page,
-        text!("the tree of pages"),
+        text!("the page tree"),
         detail,
     )
 }
@@ -152,7 +152,7 @@ pub(super) fn file(
         let (_, detail) = error.parts();
         found.verdict = Verdict::Refuses;
         found.reason.clone_from(&detail);
-        let record = text!("SHA-256 of all bytes before it");
+        let record = text!("the SHA-256 digest");
         let at = (error.offset().unwrap_or(0), 32);
         found.damage.push(DamageAt::new(&only.path, at, DamageKind::Digest, record, detail));
     }
@@ -187,13 +187,13 @@ pub(super) fn file(
             opens.into()
         } else {
             // What `snapshot save` wrote has one: it may have been cut off.
-            say!("{opens}; without a digest `etcdctl snapshot restore` needs --skip-hash-check")
+            say!("{opens}; it has no digest, so `etcdctl snapshot restore` needs --skip-hash-check")
         };
     }
     if only.is_packed() {
         let words = text!(
-            "the file is in an archive, which etcdctl does not read (`snapshot missing hash but \
-                     --skip-hash-check=false`): unpack it first"
+            "the file is in an archive, which etcdctl cannot read (`snapshot missing hash but \
+             --skip-hash-check=false`): unpack it first"
         );
         found.warnings.push(words.into());
     }
@@ -232,7 +232,7 @@ pub(super) fn check(
     }
     let contents = contents(directory, &walked.path, opened);
     if contents.is_none() && walked.check.problems.is_empty() {
-        let (record, detail) = (text!("the tree of pages"), text!("it cannot be followed"));
+        let (record, detail) = (text!("the page tree"), text!("it cannot be traversed"));
         found.push(DamageAt::new(&walked.path, (0, 0), DamageKind::Page, record, detail));
     }
     contents
@@ -267,7 +267,10 @@ fn length(path: &str, len: u64, bolt: &File, found: &mut Vec<DamageAt>) {
     let (kind, detail) = if len < expected {
         (DamageKind::Truncated, say!("the file ends after {len} of {expected} bytes"))
     } else if !len.is_multiple_of(page_bytes) {
-        (DamageKind::Length, say!("{len} bytes are not a multiple of the page size, {page_bytes}"))
+        (
+            DamageKind::Length,
+            say!("the file size, {len}, is not a multiple of the page size, {page_bytes}"),
+        )
     } else {
         return;
     };

@@ -24,8 +24,8 @@ const LAST_PATCHES: [u16; 4] = [45, 33, 14, 1];
 /// The text is no release that is known here.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 #[say(
-    "unknown version {text:?}: 3.4.0 to 3.4.45, 3.5.0 to 3.5.33, 3.6.0 to 3.6.14 and 3.7.0 to 3.7.1 are known; \
-     a newer one is judged by the newest rules"
+    "unknown version {text:?}: expected 3.4.0 to 3.4.45, 3.5.0 to 3.5.33, 3.6.0 to 3.6.14 or 3.7.0 to 3.7.1; newer \
+     versions use the newest known rules"
 )]
 pub struct UnknownRelease {
     /// The text.
@@ -188,8 +188,8 @@ impl Release {
         let next = minor.saturating_add(1);
         (next < u64::from(self.0.minor)).then(|| {
             say!(
-                "the data are of etcd 3.{minor}, and {self} skips 3.{next}: etcd supports upgrades by one minor version at \
-                 a time. Upgrade to the newest 3.{next} first"
+                "the data is from etcd 3.{minor}, and {self} skips 3.{next}: etcd upgrades one minor version at a \
+                 time. Upgrade to the newest 3.{next} first"
             )
         })
     }

@@ -44,8 +44,8 @@ pub(super) fn check(
     if found.verdict != Verdict::Refuses && is_lost {
         found.advice = Some(Advice {
             cause: text!(
-                "a compaction at a revision that deletes keys and puts them again loses these keys, on every member \
-                 (etcd issue 22376)"
+                "every member loses keys that were deleted and put again in the revision of a compaction (etcd \
+                 issue 22376)"
             )
             .into(),
             cure: text!(
@@ -62,8 +62,8 @@ pub(super) fn check(
 
 fn loss(path: &str, Replacement { revision, key, count }: &Replacement) -> Lost {
     let detail = say!(
-        "revision {revision} deletes and puts {count} keys, the first of them {}, and a compaction at that revision \
-         is due. etcd since 3.4.34 and 3.5.16 loses these keys, and exits when one is read: range failed to find \
+        "revision {revision} deletes and puts {count} keys, starting with {}, and a compaction at that revision is \
+         pending. etcd since 3.4.34 and 3.5.16 loses these keys and exits when one is read: range failed to find \
          revision pair",
         excerpt(key)
     );
@@ -72,8 +72,8 @@ fn loss(path: &str, Replacement { revision, key, count }: &Replacement) -> Lost 
 
 fn warning(Replacement { revision, key, count }: &Replacement) -> Phrase {
     say!(
-        "revision {revision} deletes and puts {count} keys, the first of them {}. etcd since 3.4.34 and 3.5.16 loses \
-         these keys in a compaction at exactly that revision (etcd issue 22376)",
+        "revision {revision} deletes and puts {count} keys, starting with {}. Do not compact at exactly that \
+         revision: etcd since 3.4.34 and 3.5.16 loses these keys (etcd issue 22376)",
         excerpt(key)
     )
 }
@@ -84,8 +84,7 @@ fn damage(path: &str, LostPuts { index, rows, is_revision_assumed }: &LostPuts) 
         let key = excerpt(&kv.key);
         let revision = (!is_revision_assumed).then_some(*main);
         let record = revision.map_or_else(|| say!("key {key}"), |_| say!("revision {main}_{sub}"));
-        let detail =
-            say!("entry {index} of the log puts {key}, and a compaction has removed that put");
+        let detail = say!("WAL entry {index} puts {key}, but a compaction removed that put");
         found.push(DamageAt {
             revision,
             ..DamageAt::new(path, (0, 0), DamageKind::MissingRevision, record, detail)

@@ -56,15 +56,15 @@ pub(in crate::datadir) fn alarm_warning(key: &[u8]) -> Option<Phrase> {
     let words = match AlarmMember::decode(key).ok()?.alarm() {
         AlarmType::Nospace => {
             text!(
-                "alarm NOSPACE: writes that take space are refused until it is disarmed. First compact (`etcdctl compact \
-                 REVISION`), then defragment (`etcdctl defrag`), then disarm (`etcdctl alarm disarm`). If that frees too little, delete keys or raise \
+                "alarm NOSPACE: etcd rejects writes that need space. Run `etcdctl compact REVISION`, `etcdctl \
+                 defrag` and `etcdctl alarm disarm`, in that order. If that frees too little, delete keys or raise \
                  --quota-backend-bytes"
             )
         }
         AlarmType::Corrupt => {
             text!(
-                "alarm CORRUPT: the members have different data. Writes are refused, reads are served. Replace the member that \
-                 differs, then disarm (`etcdctl alarm disarm`), which by itself cures nothing"
+                "alarm CORRUPT: the members have different data. etcd rejects writes but serves reads. Replace the \
+                 member that differs, then run `etcdctl alarm disarm`. Disarming does not fix the data"
             )
         }
         AlarmType::None => return None,
@@ -117,7 +117,7 @@ impl Checker<'_> {
                 Ok(())
             })?;
             if !BUCKETS.contains(&name) {
-                let detail = say!("{keys} keys in a bucket that etcd does not know");
+                let detail = say!("unknown bucket with {keys} keys");
                 let record = say!("bucket {:?}", excerpt(name.as_bytes()));
                 let at = (first.unwrap_or(0), 0);
                 self.found.push(DamageAt::new(self.path, at, DamageKind::Bucket, record, detail));
@@ -131,7 +131,7 @@ impl Checker<'_> {
                 self.path,
                 (0, 0),
                 DamageKind::CompactRevision,
-                text!("compactions in bucket meta"),
+                text!("compaction markers in bucket meta"),
                 detail,
             )
         }));
@@ -161,12 +161,12 @@ impl Checker<'_> {
             b"confState" => serde_json::from_slice::<serde::de::IgnoredAny>(&pair.value).is_ok(),
             b"storageVersion" => pair.value.is_ascii(),
             _ => {
-                let detail = say!("a key that etcd does not know");
+                let detail = say!("unknown key");
                 return self.add(pair, DamageKind::Meta, &say!("meta {name:?}"), detail);
             }
         };
         if !is_right {
-            let detail = say!("it holds {}", excerpt(&pair.value));
+            let detail = say!("invalid value {}", excerpt(&pair.value));
             let is_index = pair.key[..] == *b"consistent_index";
             let kind = if is_index { DamageKind::ConsistentIndex } else { DamageKind::Meta };
             self.add(pair, kind, &say!("meta {name}"), detail);
@@ -188,7 +188,7 @@ impl Checker<'_> {
         contents.each("key", &mut |pair| {
             self.nested(pair, "key");
             let Some(stored) = Revision::from_bytes(&pair.key) else {
-                let detail = say!("{} is no revision", excerpt(&pair.key));
+                let detail = say!("{} is not a revision", excerpt(&pair.key));
                 self.add(pair, DamageKind::Revision, &say!("bucket key"), detail);
                 return Ok(());
             };
@@ -229,7 +229,7 @@ impl Checker<'_> {
         let expected = expected.max(Revision::new(compact.saturating_add(1), 0));
         if stored.revision > expected && main > compact {
             let detail = say!(
-                "revisions {}_{} to before {main}_{sub} are missing",
+                "revisions from {}_{} are missing, up to but excluding {main}_{sub}",
                 expected.main,
                 expected.sub
             );
@@ -256,7 +256,7 @@ impl Checker<'_> {
         let wrong = if is_tombstone {
             let rest = KeyValue { key: Bytes::new(), ..kv.clone() };
             if rest != KeyValue::default() {
-                Some(say!("a tombstone that contains more than its key"))
+                Some(say!("the tombstone contains more than a key"))
             } else if before.is_none() && main > compact {
                 Some(say!("it deletes a key that did not exist"))
             } else {
@@ -273,7 +273,7 @@ impl Checker<'_> {
         } else if (kv.version == 1) != (kv.create_revision == main) && sub == 0 {
             Some(say!("version {} with create_revision {}", kv.version, kv.create_revision))
         } else if is_first && kv.version > 1 && main > compact {
-            Some(say!("version {} of a key whose previous version is missing", kv.version))
+            Some(say!("the key has version {}, but its previous version is missing", kv.version))
         } else {
             before.filter(|_| !is_first).and_then(|before| follows(before, kv))
         };

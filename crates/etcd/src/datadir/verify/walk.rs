@@ -90,9 +90,10 @@ struct Walk<'a> {
 
 impl Walk<'_> {
     fn spend(&mut self, page: &PageAt) -> Result<(), Dies> {
-        self.budget = self.budget.checked_sub(1).ok_or_else(|| {
-            Dies::at(text!("elements lie over each other without end"), page.offset)
-        })?;
+        self.budget = self
+            .budget
+            .checked_sub(1)
+            .ok_or_else(|| Dies::at(text!("overlapping elements form a loop"), page.offset))?;
         Ok(())
     }
 

@@ -148,7 +148,7 @@ fn an_export_of_the_past_lists_the_leases_that_have_ended_since() {
             .unwrap();
         exported.given_up.into_iter().filter(|what| what.contains("lease")).collect::<Vec<_>>()
     };
-    assert_eq!(exported(revision), ["lease 7, which has ended since then; 1 keys had it"]);
+    assert_eq!(exported(revision), ["lease 7, which has since ended; 1 keys were attached"]);
     assert_eq!(exported(0), [""; 0], "now nothing is missing");
 }
 
