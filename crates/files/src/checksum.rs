@@ -1,7 +1,7 @@
-//! CRC-32C, the checksum of etcd's files and of links.
+//! Computes CRC-32C, the checksum used in etcd's files and in shared links.
 //!
-//! Native builds use the processor's instruction. WebAssembly has none, and the tables of a software CRC do not compress,
-//! so there they are computed at the first use instead of being downloaded.
+//! Native builds use the CPU instruction. WebAssembly has none, and CRC tables do not compress well, so the wasm build
+//! computes its tables on first use instead of downloading them.
 
 /// The CRC-32C of some bytes.
 pub fn crc32c(bytes: &[u8]) -> u32 {
@@ -22,7 +22,7 @@ fn with_computed_tables(previous: u32, bytes: &[u8]) -> u32 {
 
     use crc::{CRC_32_ISCSI, Crc, Table};
 
-    // Boxed, and from a hidden argument, so that neither the tables nor room for them is in the program's data.
+    // The box and `black_box` keep the tables, and the space for them, out of the binary.
     static CRC: LazyLock<Box<Crc<u32, Table<16>>>> =
         LazyLock::new(|| Box::new(Crc::<u32, Table<16>>::new(std::hint::black_box(&CRC_32_ISCSI))));
     // The library takes the register before its reflection, and a finished CRC is inverted.

@@ -1,4 +1,4 @@
-//! One file of a data directory: its bytes, or where they can be had.
+//! A file of a data directory, either in memory or read on demand.
 
 use std::io::{self, Read, Seek, SeekFrom};
 
@@ -6,7 +6,7 @@ use bytes::{Buf as _, Bytes};
 
 use crate::{PIECE_BYTES, Paged, ReadError};
 
-/// One file of the source.
+/// A file with its path and contents.
 #[derive(Debug, Clone)]
 pub struct DataFile {
     /// Path in the source, '/'-separated.
@@ -15,52 +15,52 @@ pub struct DataFile {
     is_packed: bool,
 }
 
-/// The bytes of a file, or where they can be read.
+/// The contents of a file.
 #[derive(Debug, Clone)]
 pub enum Content {
     /// In memory.
     Kept {
-        /// The bytes; zeros at the end may be left out.
+        /// The bytes. Trailing zeros may be omitted.
         bytes: Bytes,
         /// Length of the file.
         len: u64,
     },
-    /// Bytes that are read when they are asked for.
+    /// Read on demand.
     Paged(Paged),
 }
 
 impl DataFile {
-    /// A file in memory. Zeros at its end may be left out of `bytes`: it has `len` bytes.
+    /// Creates an in-memory file of `len` bytes. `bytes` may omit trailing zeros.
     pub fn new(path: impl Into<String>, bytes: impl Into<Bytes>, len: u64) -> DataFile {
         let bytes = bytes.into();
         let len = len.max(bytes.len() as u64);
         DataFile { path: path.into(), content: Content::Kept { bytes, len }, is_packed: false }
     }
 
-    /// A file that is read piece by piece: a database, which may be larger than memory.
+    /// Creates a file that is read on demand, such as a database that is larger than memory.
     pub fn paged(path: impl Into<String>, paged: Paged) -> DataFile {
         DataFile { path: path.into(), content: Content::Paged(paged), is_packed: false }
     }
 
-    /// The same file at another path.
+    /// Returns a copy with a different path.
     #[must_use]
     pub fn at(&self, path: String) -> DataFile {
         DataFile { path, ..self.clone() }
     }
 
-    /// The same file, known to come out of an archive.
+    /// Marks the file as coming from an archive.
     #[must_use]
     pub fn packed(self) -> DataFile {
         DataFile { is_packed: true, ..self }
     }
 
-    /// Whether it came out of an archive, so that a server or its tools cannot read it there.
+    /// Whether the file came from an archive, where a server or its tools cannot read it.
     pub fn is_packed(&self) -> bool {
         self.is_packed
     }
 
-    /// The file as it is seen from a folder, if it lies there; all do in the folder without a name.
-    /// If the path is that of the file itself, the file is returned under its name alone.
+    /// Makes the path relative to `folder`, or returns `None` if the file is outside it. An empty `folder` contains all
+    /// files. If `folder` is the file's own path, the result has only the file name.
     #[must_use]
     pub fn below(mut self, folder: &str) -> Option<DataFile> {
         let folder = folder.trim_end_matches('/');
@@ -85,7 +85,7 @@ impl DataFile {
         self.len() == 0
     }
 
-    /// The bytes in memory, zeros at the end left out; `None` of a file that is read piece by piece.
+    /// The bytes in memory, without trailing zeros. `None` for a file that is read on demand.
     pub fn kept(&self) -> Option<&Bytes> {
         match &self.content {
             Content::Kept { bytes, .. } => Some(bytes),
@@ -93,7 +93,7 @@ impl DataFile {
         }
     }
 
-    /// `len` bytes from `offset` on; they all must lie in the file. Shared where they can be.
+    /// Reads `len` bytes at `offset`, without copying if possible. The range must be within the file.
     pub fn range(&self, offset: u64, len: u64) -> Result<Bytes, ReadError> {
         match &self.content {
             Content::Kept { bytes, len: file_len } => {
@@ -114,7 +114,7 @@ impl DataFile {
         }
     }
 
-    /// The first bytes, at most `len`. A file that is read piece by piece keeps none of them.
+    /// Reads up to `len` bytes from the start, without caching them.
     pub fn head(&self, len: u64) -> Result<Bytes, ReadError> {
         let len = len.min(self.len());
         match &self.content {
@@ -123,12 +123,12 @@ impl DataFile {
         }
     }
 
-    /// The bytes from the beginning to the end, for a caller that reads them in order.
+    /// Returns a sequential reader for the whole file.
     pub fn reader(&self) -> FileReader<'_> {
         FileReader { file: self, offset: 0, piece: Bytes::new() }
     }
 
-    /// The file as far as `len`.
+    /// Returns a copy truncated to `len` bytes.
     #[must_use]
     pub fn until(&self, len: u64) -> DataFile {
         let content = match &self.content {
@@ -141,17 +141,17 @@ impl DataFile {
         DataFile { path: self.path.clone(), content, is_packed: self.is_packed }
     }
 
-    /// Its bytes, or where they can be read.
+    /// The file's contents.
     pub fn content(&self) -> &Content {
         &self.content
     }
 }
 
-/// Reads a file in order, one piece of it in memory.
+/// Reads a file sequentially, with one chunk in memory.
 #[derive(Debug)]
 pub struct FileReader<'a> {
     file: &'a DataFile,
-    /// Where the next piece begins.
+    /// File offset of the next chunk.
     offset: u64,
     piece: Bytes,
 }

@@ -1,10 +1,10 @@
-//! The files of a data directory of any engine, and the terms in which their content and state are reported.
+//! Represents the files of a data directory and the reports about them, for any engine.
 //!
-//! [`DataFile`] is one file: its bytes, or where they can be read ([`PageSource`]). [`archive`] collects them from
-//! archives, within limits. What an engine finds in them is reported in the vocabulary of [`report`], which the
-//! command line and the page print without knowing the engine.
+//! [`DataFile`] is one file, either in memory or read on demand from a [`PageSource`]. [`archive`] reads files from
+//! archives, within resource limits. Engines describe their findings with the types in [`report`], which the CLI and
+//! the web app display without engine-specific code.
 //!
-//! Nothing here knows a file system or a format of a server.
+//! This crate does not access a file system or parse any server's formats.
 
 pub mod archive;
 pub mod checksum;

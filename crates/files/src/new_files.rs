@@ -1,29 +1,29 @@
-//! Files that were made of a directory, repaired or exported, and what became of its content.
+//! The output of `repair` or `export`: the new files and a report of what changed.
 
 use phrase::{Phrase, Say};
 
 use crate::DataFile;
 use crate::report::{Note, NoteKind, Served};
 
-/// New files.
+/// Repaired or exported files, with notes for the user.
 #[derive(Debug, Clone, Default)]
 pub struct NewFiles {
     /// Paths are relative to the new directory.
     pub files: Vec<DataFile>,
-    /// Whether they are a single snapshot file in place of a directory.
+    /// Whether the output is a single snapshot file instead of a directory.
     pub is_snapshot: bool,
-    /// The last change that a server will have, if it is known.
+    /// The last revision or transaction that a server will serve, if it is known.
     pub served: Option<Served>,
     /// What was changed.
     pub done: Vec<Phrase>,
-    /// What the source has and they have not.
+    /// Data in the source that the new files do not contain.
     pub given_up: Vec<Phrase>,
-    /// What must be known before a server starts with them.
+    /// What the operator must know before starting a server with the files.
     pub warnings: Vec<Phrase>,
 }
 
 impl NewFiles {
-    /// All that is to be known of them, in the order in which it is read.
+    /// Returns all notes in display order.
     pub fn notes(&self) -> Vec<Note> {
         let notes = |kind, texts: &[Phrase]| -> Vec<Note> {
             texts.iter().map(|text| Note { kind, text: text.clone() }).collect()

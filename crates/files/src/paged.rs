@@ -1,8 +1,7 @@
-//! A file too large for memory, read piece by piece when it is asked for.
+//! Reads a large file on demand, in chunks.
 //!
-//! A caller that has the file implements [`PageSource`]: positioned reads, nothing else. [`Paged`] keeps
-//! the pieces that were read last, so that a walk in order reads each byte once and memory stays
-//! bounded ([`CACHE_BYTES_MAX`]) whatever the file's length.
+//! The caller implements [`PageSource`], which needs only positioned reads. [`Paged`] caches the most recent chunks, so
+//! a sequential scan reads each byte once and memory stays within [`CACHE_BYTES_MAX`] for any file size.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,26 +10,26 @@ use bytes::Bytes;
 use ordered::Map;
 use phrase::{Phrase, Say};
 
-/// Bytes that are read at a time.
+/// The chunk size in bytes.
 pub const PIECE_BYTES: u64 = 64 << 10;
-/// Pieces in each half of the cache.
+/// Chunks in each half of the cache.
 const HALF_PIECES: usize = 64;
-/// Bytes that are kept at most, without those that the caller holds.
+/// Maximum cache size, not counting chunks that callers still hold.
 pub const CACHE_BYTES_MAX: u64 = 2 * HALF_PIECES as u64 * PIECE_BYTES;
-/// One page with its overflow, that is one value: etcd takes no request of more than 1.5 MiB.
+/// Maximum size of one read. A read covers one page with its overflow, and etcd limits requests to 1.5 MiB by default.
 const RANGE_BYTES_MAX: u64 = 64 << 20;
 
-/// Where the bytes are: a file of the host, or one that was dropped on a page.
+/// A source of positioned reads, such as a host file or a file dropped on the web app.
 pub trait PageSource: Send {
     /// Length of the file.
     fn len(&self) -> u64;
 
-    /// Whether there is nothing in it.
+    /// Whether the file is empty.
     fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// Fills `into` with the bytes from `offset` on; they lie in the file. The error says why not.
+    /// Fills `into` with the bytes at `offset`. The range is always within the file.
     fn read_at(&mut self, offset: u64, into: &mut [u8]) -> Result<(), String>;
 }
 
@@ -44,9 +43,9 @@ impl<S: PageSource + ?Sized> PageSource for Box<S> {
     }
 }
 
-/// A file that is made first, and read afterwards: one of the host, or in memory.
+/// A file, on the host or in memory, that is written first and read back afterwards.
 pub trait PageStore: PageSource {
-    /// Writes bytes at `offset`, which is at most the file's length. The error says why not.
+    /// Writes bytes at `offset`, which is at most the file's length.
     fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), Phrase>;
 }
 
@@ -75,33 +74,33 @@ impl PageStore for Vec<u8> {
     }
 }
 
-/// A file read piece by piece. Clones share the pieces.
+/// A file that is read on demand. Clones share the cache.
 #[derive(Clone)]
 pub struct Paged {
     len: u64,
     inner: Arc<Mutex<Inner>>,
 }
 
-/// Why bytes cannot be had.
+/// An error while reading a file.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum ReadError {
-    /// Not all of them lie in the file.
+    /// The range extends past the end of the file.
     #[say("beyond the end of the file")]
     PastEnd,
-    /// The source refuses, or they are too many for one read.
+    /// The source returned an error, or the range is too large for one read.
     #[say("cannot be read: {0}")]
     Unreadable(String),
 }
 
-/// The pieces read last, in two halves: when the younger one is full it becomes the older one, and
-/// what was in that and not asked for since is forgotten.
+/// A cache with two generations. When the young generation is full, it replaces the old one, which evicts the chunks
+/// that were not used in the meantime.
 struct Inner {
     source: Box<dyn PageSource>,
     /// Length of the source.
     len: u64,
     young: Map<u64, Bytes>,
     old: Map<u64, Bytes>,
-    /// Pieces in each half.
+    /// Chunks in each generation.
     half_pieces: usize,
     /// The first read that failed.
     problem: Option<ReadError>,
@@ -117,14 +116,14 @@ impl Paged {
         Paged { len, inner: Arc::new(Mutex::new(inner)) }
     }
 
-    /// The same with only a few pieces in memory: for one of many files that are read in order.
+    /// Shrinks the cache to a few chunks, for one of many files that are read sequentially.
     #[must_use]
     pub fn read_in_order(self) -> Paged {
         self.inner().half_pieces = 2;
         self
     }
 
-    /// The same without what follows the first `len` bytes.
+    /// Truncates the view to the first `len` bytes.
     #[must_use]
     pub fn until(mut self, len: u64) -> Paged {
         self.len = self.len.min(len);
@@ -136,13 +135,13 @@ impl Paged {
         self.len
     }
 
-    /// Whether there is nothing in it.
+    /// Whether the file is empty.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// `len` bytes from `offset` on. Within one piece they are shared with the cache: a caller that keeps
-    /// them keeps the piece.
+    /// Reads `len` bytes at `offset`. A range within one chunk shares the cached chunk, so holding the result keeps the
+    /// whole chunk in memory.
     pub fn range(&self, offset: u64, len: u64) -> Result<Bytes, ReadError> {
         let end = offset.checked_add(len).filter(|end| *end <= self.len);
         let end = end.ok_or(ReadError::PastEnd)?;
@@ -164,12 +163,12 @@ impl Paged {
         Ok(bytes.into())
     }
 
-    /// The first read that failed: of a caller that goes on with zeros, the answers since then are not to be trusted.
+    /// The first failed read. If a caller substituted zeros for it, later results are unreliable.
     pub fn problem(&self) -> Option<ReadError> {
         self.inner().problem.clone()
     }
 
-    /// The first `len` bytes, which are not kept: a look at what the file is.
+    /// Reads the first `len` bytes without caching them, for file type detection.
     pub(crate) fn head(&self, len: u64) -> Result<Bytes, ReadError> {
         let mut bytes = vec![0; to_usize(len.min(self.len).min(PIECE_BYTES))];
         self.inner().source.read_at(0, &mut bytes).map_err(ReadError::Unreadable)?;
@@ -223,7 +222,7 @@ impl fmt::Debug for Paged {
     }
 }
 
-/// A length of at most [`RANGE_BYTES_MAX`].
+/// `len` must be at most [`RANGE_BYTES_MAX`].
 fn to_usize(len: u64) -> usize {
     usize::try_from(len).expect("a bounded length")
 }
@@ -234,7 +233,7 @@ mod tests {
 
     use super::*;
 
-    /// Bytes whose value is told by their place; counts what is read.
+    /// A source whose bytes are a function of their offset. It counts the bytes read.
     struct Counting {
         len: u64,
         read: Arc<AtomicU64>,

@@ -304,7 +304,7 @@ fn a_whole_directory_has_nothing_wrong_and_its_inspection_is_in_words() {
     let overview = &description.overview;
     assert_eq!((&*description.name, &*overview.kind), ("n1.etcd", "etcd data directory"));
     let titles: Vec<&str> = overview.topics.iter().map(|topic| topic.title.english()).collect();
-    assert!(["Keys", "Log", "Files"].iter().all(|title| titles.contains(title)), "{titles:?}");
+    assert!(["Keys", "WAL", "Files"].iter().all(|title| titles.contains(title)), "{titles:?}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A bucket: a tree of pages, or one leaf inside a value.
+//! Reads a bbolt bucket, which is either a tree of pages or a single leaf stored inline in a value.
 
 use bytes::Bytes;
 
@@ -8,10 +8,10 @@ use super::{
     Cursor, Fault, File, Item, PageKind, Problem, Take, Visit, lookup::Finger, salvage, walk,
 };
 
-/// Bytes of a bucket's value in front of an inline page.
+/// The slow lookup path, which handles pages of any shape.
 pub(super) const BUCKET_BYTES: usize = 16;
 
-/// A bucket of a file.
+/// A read-only bucket in an open file.
 #[derive(Debug, Clone)]
 pub struct Bucket<'a> {
     file: &'a File,
@@ -19,24 +19,24 @@ pub struct Bucket<'a> {
     sequence: u64,
 }
 
-/// Where a bucket's keys are, in the state that it was taken from.
+/// The root of a bucket. It is valid only for the file state that it was taken from.
 #[derive(Debug, Clone)]
 pub struct Tree(Root, u64);
 
 #[derive(Debug, Clone)]
 pub(super) enum Root {
-    /// The tree begins at this page.
+    /// The ID of the root page.
     Page(u64),
-    /// All of it.
+    /// The only page of an inline bucket.
     Inline(Page),
 }
 
-/// What a key of a bucket holds.
+/// The value stored under a key.
 #[derive(Debug, Clone)]
 pub enum Value<'a> {
-    /// Bytes.
+    /// A plain value.
     Bytes(Bytes),
-    /// Another bucket.
+    /// A nested bucket.
     Bucket(Bucket<'a>),
 }
 
@@ -46,7 +46,7 @@ impl<'a> Bucket<'a> {
         Bucket { file, root: Root::Page(meta.root), sequence: meta.sequence }
     }
 
-    /// The bucket that an element of a leaf holds.
+    /// Opens the bucket stored in a leaf element.
     pub(super) fn of_element(
         file: &'a File,
         page: &Page,
@@ -73,7 +73,7 @@ impl<'a> Bucket<'a> {
         Ok(Bucket { file, root: Root::Inline(inline), sequence })
     }
 
-    /// Where its keys are: finds it again in the same state without its name.
+    /// Returns the root, which reopens the bucket in the same file state without a name lookup.
     pub fn tree(&self) -> Tree {
         Tree(self.root.clone(), self.sequence)
     }
@@ -82,12 +82,12 @@ impl<'a> Bucket<'a> {
         Bucket { file, root: tree.0.clone(), sequence: tree.1 }
     }
 
-    /// The bucket's counter, which etcd does not use.
+    /// The bucket's sequence number, which etcd does not use.
     pub fn sequence(&self) -> u64 {
         self.sequence
     }
 
-    /// The page that the tree begins at; `None` for an inline bucket.
+    /// The ID of the root page, or `None` for an inline bucket.
     pub fn root_page(&self) -> Option<u64> {
         match self.root {
             Root::Page(page) => Some(page),
@@ -99,13 +99,12 @@ impl<'a> Bucket<'a> {
         &self.root
     }
 
-    /// A cursor in front of the first key.
+    /// Returns a cursor positioned before the first key.
     pub fn cursor(&self) -> Cursor<'a> {
         Cursor::new(self.file, self.root.clone())
     }
 
-    /// Visits the keys from `from` on, in order, with values that are only lent; those that hold
-    /// buckets are left out.
+    /// Visits the keys in order, starting at `from`, with borrowed values. Nested buckets are skipped.
     pub fn walk(&self, from: &[u8], visit: &mut Visit<'_>) -> Result<(), Problem> {
         let root = match &self.root {
             Root::Page(id) => self.file.page(*id)?,
@@ -114,12 +113,12 @@ impl<'a> Bucket<'a> {
         walk::walk(self.file, root, from, visit)
     }
 
-    /// Visits whatever can still be read, in order, and what cannot, where it was.
+    /// Visits all readable pairs in order, and reports each unreadable part at its position.
     pub fn salvage(&self, take: &mut Take<'_>) {
         salvage::salvage(self.file, self, take);
     }
 
-    /// What `key` holds.
+    /// Looks up `key`.
     pub fn get(&self, key: &[u8]) -> Result<Option<Value<'a>>, Problem> {
         let mut cursor = self.cursor();
         match cursor.seek(key)? {
@@ -130,20 +129,19 @@ impl<'a> Bucket<'a> {
         }
     }
 
-    /// The bytes under `key`; `None` also if it holds a bucket.
+    /// Returns the value of `key`, or `None` if the key is missing or is a nested bucket.
     pub fn value(&self, key: &[u8]) -> Result<Option<Bytes>, Problem> {
         let mut value = None;
         self.lend(key, &mut |lent| value = Some(Bytes::copy_from_slice(lent)))?;
         Ok(value)
     }
 
-    /// Calls `read` with the bytes under `key`, only lent; not if there is none, or a bucket.
+    /// Calls `read` with the borrowed value of `key`, unless the key is missing or is a nested bucket.
     pub fn lend(&self, key: &[u8], read: &mut dyn FnMut(&[u8])) -> Result<(), Problem> {
         self.lend_each(std::iter::once(key), |_, value| read(value))
     }
 
-    /// Calls `read` with the bytes under each of the keys, only lent, and which key of them it is.
-    /// Ascending keys are found with less.
+    /// Calls `read` with the position and borrowed value of each key that exists. Ascending keys are faster.
     pub fn lend_each<K: AsRef<[u8]>>(
         &self,
         keys: impl Iterator<Item = K>,
@@ -193,7 +191,7 @@ impl<'a> Bucket<'a> {
         Err(page.problem(Fault::TooDeep { limit: DEPTH_MAX }))
     }
 
-    /// The bucket of that name inside this one.
+    /// Opens a nested bucket by name.
     pub fn bucket(&self, name: &[u8]) -> Result<Option<Bucket<'a>>, Problem> {
         Ok(match self.get(name)? {
             Some(Value::Bucket(bucket)) => Some(bucket),

@@ -1,15 +1,14 @@
-//! A new file, written in one go.
+//! Writes a new bbolt file in a single pass.
 //!
-//! Buckets come in the order of their names, keys in theirs, so a page is written as soon as it is
-//! full: leaves one behind the other, a branch when it is full, the root of each bucket at its end.
-//! Memory holds one page a level, whatever the file's length. The meta pages come last: until then
-//! the file is none.
+//! Buckets and keys must arrive in ascending order, so each leaf or branch page is written as soon as it is full, and a
+//! bucket's root is written when the bucket ends. The builder keeps one page per tree level in memory, whatever the
+//! file size. The meta pages are written last, so an unfinished file is not a valid database.
 //!
 //! ```text
 //! meta · meta · leaf leaf … branch leaf … branch root │ next bucket … │ root of all buckets
 //! ```
 //!
-//! Nothing is free, and there is no freelist. Pages are filled as [`super::Compact`] fills them.
+//! The file has no free pages and no freelist. Pages are as full as [`super::Compact`] makes them.
 
 use bytes::Bytes;
 use phrase::{Phrase, Say};
@@ -19,26 +18,26 @@ use super::node::{Inode, Node};
 use super::tx::{BucketId, TxError, check_element};
 use super::{Meta, PageStore};
 
-/// Bytes of a page, as etcd on Linux has them.
+/// The page size that etcd uses on Linux.
 const PAGE_BYTES: u32 = 4096;
 const PAGE_SIZE: usize = PAGE_BYTES as usize;
-/// A page is closed before it holds more: 90 %, as etcd fills those of revisions.
+/// Pages are filled to at most 90%, as etcd fills the pages of the `key` bucket.
 const FULL_BYTES: usize = PAGE_SIZE * 90 / 100;
-/// Keys that a page has at least, but for the last one of its level.
+/// Minimum number of keys in a page, except for the last page of a level.
 const KEYS_MIN: usize = 2;
-/// Pages are handed on when there are so many bytes of them.
+/// Buffered pages are written to the store when they reach this size.
 const BUFFER_BYTES: usize = 256 << 10;
 
-/// Why a file is not finished.
+/// An error while building a file.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum BuildError {
-    /// No bbolt file can hold it.
+    /// The key or value exceeds bbolt's limits.
     #[say("{0}")]
     Element(#[from] TxError),
-    /// A key or a bucket is not above the one before it.
+    /// A key or bucket name is not greater than the previous one.
     #[say("keys out of order")]
     Order,
-    /// The store refuses.
+    /// The store returned an error.
     #[say("write failed: {0}")]
     Write(Phrase),
 }
@@ -47,20 +46,20 @@ pub enum BuildError {
 pub struct Build<'a> {
     pages: Pages<'a>,
     root: Levels,
-    /// The bucket that keys go to.
+    /// The bucket that receives new keys.
     open: Option<(Bytes, Levels)>,
 }
 
 impl<'a> Build<'a> {
-    /// Begins a file in a store that has no bytes.
+    /// Starts a file. The store must be empty.
     pub fn begin(store: &'a mut dyn PageStore) -> Build<'a> {
         assert!(store.is_empty(), "a new file begins empty");
-        // Room for the meta pages.
+        // Reserve space for the meta pages.
         let pages = Pages { store, next: 2, buffer: vec![0; 2 * PAGE_SIZE] };
         Build { pages, root: Levels::new(), open: None }
     }
 
-    /// Begins a bucket; its name is above those before it.
+    /// Starts a bucket. Bucket names must ascend.
     pub fn bucket(&mut self, name: &[u8]) -> Result<(), BuildError> {
         self.close()?;
         check_element(name, &[])?;
@@ -68,7 +67,7 @@ impl<'a> Build<'a> {
         Ok(())
     }
 
-    /// Puts a key into the bucket that was begun last; it is above those before it.
+    /// Adds a key to the current bucket. Keys must ascend.
     pub fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), BuildError> {
         check_element(key, value)?;
         let (key, value) = (Bytes::copy_from_slice(key), Bytes::copy_from_slice(value));
@@ -76,14 +75,14 @@ impl<'a> Build<'a> {
         levels.push(0, Inode { key, value, page: 0, is_bucket: false }, &mut self.pages)
     }
 
-    /// Writes what is left; gives the file's length.
+    /// Writes the remaining pages and returns the file length.
     pub fn finish(mut self) -> Result<u64, BuildError> {
         self.close()?;
         let root = self.root.finish(&mut self.pages)?;
         self.pages.finish(root)
     }
 
-    /// Ends the open bucket: a small one lies in the value of its name.
+    /// Ends the current bucket. A small bucket is stored inline.
     fn close(&mut self) -> Result<(), BuildError> {
         let Some((key, levels)) = self.open.take() else { return Ok(()) };
         let mut value = vec![0; BUCKET_BYTES];
@@ -116,7 +115,7 @@ impl Levels {
         Levels(vec![Level::new(true)])
     }
 
-    /// The only page, if it is small enough to lie in a value.
+    /// Returns the only page if it is small enough to be stored inline.
     fn inline(&self) -> Option<&Node> {
         let [only] = &self.0[..] else { return None };
         (only.bytes <= PAGE_SIZE / 4).then_some(&only.node)
@@ -140,7 +139,7 @@ impl Levels {
         Ok(())
     }
 
-    /// Writes the open page of a level, and tells the level above.
+    /// Writes the open page of a level and adds it to the parent level.
     fn flush(&mut self, at: usize, pages: &mut Pages<'_>) -> Result<(), BuildError> {
         let Level { node, .. } = std::mem::replace(&mut self.0[at], Level::new(at == 0));
         let page = pages.write(&node)?;
@@ -148,7 +147,7 @@ impl Levels {
         self.push(at + 1, Inode { key, value: Bytes::new(), page, is_bucket: false }, pages)
     }
 
-    /// Writes the open pages from below; gives the root's.
+    /// Writes the open pages bottom up and returns the root page ID.
     fn finish(mut self, pages: &mut Pages<'_>) -> Result<u64, BuildError> {
         let mut at = 0;
         while at + 1 < self.0.len() {
@@ -159,12 +158,12 @@ impl Levels {
     }
 }
 
-/// Pages on their way into the store.
+/// Buffers pages and writes them to the store.
 struct Pages<'a> {
     store: &'a mut dyn PageStore,
-    /// The page after the last one.
+    /// The ID of the next page.
     next: u64,
-    /// Those before it that the store has not got yet.
+    /// Pages that are not written to the store yet.
     buffer: Vec<u8>,
 }
 
@@ -187,7 +186,7 @@ impl Pages<'_> {
         Ok(())
     }
 
-    /// The meta pages, of the last transaction and of the one before, show the same.
+    /// Writes both meta pages. They have consecutive transaction IDs and the same root.
     fn finish(&mut self, root: u64) -> Result<u64, BuildError> {
         self.flush()?;
         let mut metas = vec![0; 2 * PAGE_SIZE];
@@ -216,7 +215,7 @@ mod tests {
 
     type Pairs = Vec<(Vec<u8>, Vec<u8>)>;
 
-    /// What a bucket is to hold: as many keys as are asked for, with values of that length.
+    /// Generates `keys` pairs with values of the given length.
     fn pairs(keys: u32, value_bytes: usize) -> Pairs {
         let value = |key: u32| vec![key.to_le_bytes()[0]; value_bytes];
         (0..keys).map(|key| (key.to_be_bytes().to_vec(), value(key))).collect()

@@ -1,7 +1,8 @@
-//! The walk over everything: each page in use or free, exactly once; keys in order and in bounds.
+//! Checks the consistency of a whole file: every page is either used exactly once or free, and keys are ordered and
+//! within the bounds of their parent branch.
 //!
-//! The walk is iterative. A page is entered once, so cycles end; elements are counted against the
-//! bytes of the file, so elements that lie over each other end too.
+//! The walk is iterative and always terminates. Each page is entered once, which breaks cycles. The number of elements
+//! is limited by the file size, which bounds overlapping elements.
 
 use bytes::Bytes;
 use phrase::text;
@@ -11,44 +12,44 @@ use super::cursor::DEPTH_MAX;
 use super::page::{ELEMENT_BYTES, HEADER_BYTES, Page};
 use super::{Fault, File, PageKind, Problem};
 
-/// A check ends after so many problems.
+/// A check stops after this many problems.
 pub const PROBLEMS_MAX: usize = 1000;
 
-/// What a check found.
+/// The result of a check.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Check {
-    /// What is wrong, in the order in which it was met; at most [`PROBLEMS_MAX`].
+    /// The problems in the order found, at most [`PROBLEMS_MAX`].
     pub problems: Vec<Problem>,
-    /// What the file is made of, as far as it could be reached.
+    /// Statistics for the reachable part of the file.
     pub statistics: Statistics,
 }
 
-/// What a file is made of. The root bucket, which names the others, counts as pages and bytes.
+/// Page and key counts of a file. The root bucket is included in the page and byte counts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Statistics {
     /// Branch pages, without overflow.
     pub branch_pages: u64,
-    /// Pages that continue branch pages.
+    /// Overflow pages of branches.
     pub branch_overflow_pages: u64,
     /// Leaf pages, without overflow.
     pub leaf_pages: u64,
-    /// Pages that continue leaf pages.
+    /// Overflow pages of leaves.
     pub leaf_overflow_pages: u64,
     /// Pages of the freelist, if the file has one.
     pub freelist_pages: u64,
-    /// Pages that nothing uses.
+    /// Unused pages below the high water mark.
     pub free_pages: u64,
-    /// Buckets, nested ones too, without the root.
+    /// Buckets, including nested buckets but not the root bucket.
     pub buckets: u64,
     /// Buckets without a page of their own.
     pub inline_buckets: u64,
-    /// Keys that hold bytes.
+    /// Keys with a plain value, not counting nested buckets.
     pub keys: u64,
-    /// Pages from a bucket's root to its deepest leaf, the most of any; 1 for inline buckets.
+    /// The maximum tree depth of any bucket, in pages. An inline bucket has depth 1.
     pub depth: u64,
-    /// Bytes of branch pages that hold something.
+    /// Bytes used in branch pages.
     pub branch_bytes_in_use: u64,
-    /// Bytes of leaf pages that hold something, inline buckets included.
+    /// Bytes used in leaf pages, including inline buckets.
     pub leaf_bytes_in_use: u64,
 }
 
@@ -56,7 +57,7 @@ pub(super) fn check(file: &File) -> Check {
     walk(file).finish().0
 }
 
-/// The check, and the pages that nothing uses, as runs: first page and how many.
+/// Runs the check and also returns the unused pages as (first page, count) runs.
 pub(super) fn check_and_free(file: &File) -> (Check, Vec<(u64, u64)>) {
     walk(file).finish()
 }
@@ -65,7 +66,7 @@ fn walk(file: &File) -> Walk<'_> {
     let mut walk = Walk::new(file);
     walk.claim_metas();
     walk.claim_freelist();
-    // The newer transaction is in the page of its parity.
+    // The parity of the transaction ID selects the meta page.
     let meta = file.meta().transaction & 1;
     let root = Place { page: meta, offset: file.offset(meta) + META_ROOT };
     walk.tree(file.meta().root, root, true);
@@ -78,7 +79,7 @@ fn walk(file: &File) -> Walk<'_> {
     walk
 }
 
-/// What a page is known to be for.
+/// How a page is used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Use {
     Unknown,
@@ -86,7 +87,7 @@ enum Use {
     Listed,
 }
 
-/// An element of a page, or the field of a meta page, that refers to another page.
+/// The location of a page reference: a page element or a meta page field.
 #[derive(Debug, Clone, Copy)]
 struct Place {
     page: u64,
@@ -99,20 +100,20 @@ impl Place {
     }
 }
 
-/// Where a meta page has the number of the root page.
+/// Offset of the root page ID in a meta page.
 const META_ROOT: u64 = 32;
 
-/// A page to enter, and what the branch above says of it.
+/// A page to visit, with the constraints that its parent branch sets.
 struct Step {
-    /// What refers to the page.
+    /// The location of the reference to this page.
     by: Place,
     page: u64,
-    /// Pages from the bucket's root to this one, itself included.
+    /// Depth in the bucket's tree. The root page has depth 1.
     depth: u64,
     is_of_root_bucket: bool,
-    /// No key is below.
+    /// Inclusive lower bound for keys.
     from: Bytes,
-    /// All keys are below.
+    /// Exclusive upper bound for keys.
     to: Option<Bytes>,
 }
 
@@ -120,7 +121,7 @@ struct Walk<'a> {
     file: &'a File,
     uses: Vec<Use>,
     open: Vec<Step>,
-    /// Elements that the file can still hold.
+    /// How many more elements can fit in the file.
     room: u64,
     found: Check,
 }
@@ -156,7 +157,7 @@ impl<'a> Walk<'a> {
         self.uses.get_mut(usize::try_from(page).ok()?)
     }
 
-    /// The meta pages belong to nobody else.
+    /// Marks the two meta pages as used.
     fn claim_metas(&mut self) {
         self.uses.iter_mut().take(2).for_each(|usage| *usage = Use::Reached);
     }
@@ -175,7 +176,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Notes a page of the freelist.
+    /// Marks a page as listed in the freelist.
     fn list(&mut self, id: u64) {
         let high_water = self.file.meta().high_water;
         match self.usage(id) {
@@ -187,7 +188,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Notes a page in use with its overflow; `false` if it is in use already.
+    /// Marks a page and its overflow pages as used. Returns `false` if one was already used.
     fn reach(&mut self, page: &Page) -> bool {
         let mut is_new = true;
         for id in page.id..=page.id + u64::from(page.overflow) {
@@ -218,7 +219,7 @@ impl<'a> Walk<'a> {
             Err(Problem { fault: Fault::OutOfBounds { high_water }, .. })
                 if step.page >= high_water =>
             {
-                // What is wrong is the reference: there is no such page to look at.
+                // The page does not exist, so report the reference to it.
                 let Place { page, offset } = step.by;
                 let fault = Fault::ChildOutOfBounds { child: step.page, high_water };
                 return self.report(Problem { page, offset, fault });
@@ -369,7 +370,7 @@ impl<'a> Walk<'a> {
         self.report(page.element_problem(index, fault));
     }
 
-    /// Takes room for one element.
+    /// Counts one element against the limit.
     fn spend(&mut self, page: &Page) -> bool {
         let left = self.room.checked_sub(1);
         self.room = left.unwrap_or(0);
@@ -394,7 +395,7 @@ impl<'a> Walk<'a> {
                 Some(_) | None => free.push((id, 1)),
             }
         }
-        // Pages that the file was never long enough for have not been used either.
+        // Pages beyond the end of the file were never used, so they are free too.
         let (end, high_water) = (self.file.pages_in_file(), self.file.meta().high_water);
         if end < high_water {
             free.push((end, high_water - end));

@@ -1,13 +1,13 @@
-//! A commit under way: what is written when, and what it waits for.
+//! The state machine of a commit, which orders its writes and syncs.
 //!
 //! ```text
 //! begin ─ file too short ─→ longer → sync ─┐
 //!       └────────────────────────────────→ data pages → sync → meta page → sync → done
 //! ```
 //!
-//! Data pages go where the older state has nothing, and the meta page is one sector: until that
-//! sector is durable a power cut leaves the old state, afterwards the new one. Source: bbolt 1.3.6
-//! `tx.go` (`Commit`), `db.go` (`grow`).
+//! Data pages never overwrite the previous state, and the meta page fits in one sector. A power failure therefore
+//! leaves the old state until that sector is durable, and the new state afterwards. Source: bbolt 1.3.6 `tx.go`
+//! (`Commit`), `db.go` (`grow`).
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use disk::{Disk, Ticket};
 use super::db::{Db, DbError};
 use super::spill::Plan;
 
-/// A commit that waits for the disk.
+/// A commit that is waiting for a sync.
 #[derive(Debug, Clone)]
 pub struct Commit {
     plan: Arc<Plan>,
@@ -31,10 +31,10 @@ enum Phase {
     Meta,
 }
 
-/// What a completed sync meant to a commit.
+/// The state of a commit after a sync completes.
 #[derive(Debug, Clone)]
 pub enum Progress {
-    /// It goes on.
+    /// The commit is still waiting for a sync.
     Waiting(Commit),
     /// The transaction is durable.
     Done,
@@ -52,12 +52,12 @@ impl Commit {
         Commit::write_data(db, plan, disk)
     }
 
-    /// The sync that it waits for.
+    /// The sync that the commit is waiting for.
     pub fn ticket(&self) -> Ticket {
         self.ticket
     }
 
-    /// Takes a completed sync; others than its own change nothing.
+    /// Handles a completed sync. Unrelated tickets are ignored.
     pub fn on_synced(
         self,
         ticket: Ticket,
@@ -100,7 +100,7 @@ impl Commit {
     }
 }
 
-/// The length that the file must get, if a higher high water mark makes it too short.
+/// Returns the new file length if the file must grow for a higher high water mark.
 fn wanted_bytes(db: &Db, plan: &Plan) -> Option<u64> {
     let grows = db.options.grows_ahead || db.options.has_freelist;
     if !grows || plan.meta.high_water <= db.file.meta().high_water {

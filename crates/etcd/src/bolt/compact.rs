@@ -1,13 +1,11 @@
-//! Copying a database into a new file, without what is free: etcd's defragmentation.
+//! Implements etcd's defragmentation, which copies a database to a new file without its free pages.
 //!
-//! Bucket by bucket in order of their names, key by key, with pages filled to 90 %, in
-//! transactions of at most [`ITEMS_PER_TX`] items. The copy is built under a temporary name, and
-//! takes the place of the original when all of it is durable: a power cut leaves the one or the
-//! other. Buckets inside buckets and counters are copied too, which etcd has no use for.
+//! Buckets and keys are copied in order, with pages filled to 90%, in transactions of at most [`ITEMS_PER_TX`] items.
+//! The copy has a temporary name and replaces the original only when it is durable, so a power failure leaves one
+//! complete file. Nested buckets and sequence numbers are copied too, although etcd does not use them.
 //!
-//! One step more than etcd: the copy counts only once the directory is synced, since what is
-//! written to it later would else be lost with its name. Source: etcd release-3.4,
-//! `mvcc/backend/backend.go` (`defrag`, `defragdb`).
+//! Unlike etcd, this also syncs the directory before it uses the copy. Otherwise a power failure could undo the rename
+//! and lose later writes. Source: etcd release-3.4, `mvcc/backend/backend.go` (`defrag`, `defragdb`).
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, Ticket};
@@ -17,21 +15,21 @@ use super::db::{Db, DbError};
 use super::tx::{BucketId, Tx, sound};
 use super::{Bucket, Cursor, File, Item};
 
-/// Items of one transaction.
+/// Maximum number of items copied in one transaction.
 pub const ITEMS_PER_TX: usize = 10_000;
-/// How full pages are made, in percent.
+/// Page fill, in percent.
 const FILL_PERCENT: u32 = 90;
 
-/// A copy that waits for the disk. The original must not change meanwhile.
+/// A defragmentation that is waiting for a sync. The original must not change until it is done.
 #[derive(Debug, Clone)]
 pub struct Compact {
     source: File,
     copy: Db,
     path: String,
     temporary: String,
-    /// Names of the buckets around the place, and the last key that was copied there.
+    /// The path of buckets being copied, each with its last copied key.
     place: Vec<(Bytes, Option<Bytes>)>,
-    /// The last bucket that was copied or begun in the root.
+    /// The last top-level bucket that was copied or started.
     root_after: Option<Bytes>,
     phase: Phase,
 }
@@ -43,18 +41,17 @@ enum Phase {
     Rename(Ticket),
 }
 
-/// What a completed sync meant to a copy.
+/// The state of a defragmentation after a sync completes.
 #[derive(Debug, Clone)]
 pub enum CompactProgress {
-    /// It goes on.
+    /// The copy is still waiting for a sync.
     Waiting(Box<Compact>),
-    /// The copy has taken the place of the original.
+    /// The copy has replaced the original.
     Done(Box<Db>),
 }
 
 impl Compact {
-    /// Begins to copy the database at `path` by way of a file named `temporary`, which must not be
-    /// there, in the same directory.
+    /// Starts copying the database at `path` to `temporary`, which must be a new file in the same directory.
     pub fn begin(
         db: &Db,
         disk: &mut Disk,
@@ -76,7 +73,7 @@ impl Compact {
         })
     }
 
-    /// The sync that it waits for.
+    /// The sync that the copy is waiting for.
     pub fn ticket(&self) -> Ticket {
         match &self.phase {
             Phase::Create(ticket) | Phase::Rename(ticket) => *ticket,
@@ -84,7 +81,7 @@ impl Compact {
         }
     }
 
-    /// The name of the copy until it takes the place of the original.
+    /// The name of the copy until it replaces the original.
     pub fn temporary(&self) -> &str {
         &self.temporary
     }
@@ -94,7 +91,7 @@ impl Compact {
         matches!(self.phase, Phase::Rename(_))
     }
 
-    /// Takes a completed sync; others than its own change nothing.
+    /// Handles a completed sync. Unrelated tickets are ignored.
     pub fn on_synced(
         mut self,
         ticket: Ticket,
@@ -126,7 +123,7 @@ impl Compact {
         Ok(Phase::Rename(disk.sync_dir(directory_of(&self.path))?))
     }
 
-    /// Copies what one transaction holds.
+    /// Copies one transaction's worth of items.
     fn copy_some(&mut self, disk: &mut Disk) -> Result<Phase, DbError> {
         let source = self.source.clone();
         let mut tx = self.copy.begin();
@@ -136,7 +133,7 @@ impl Compact {
         Ok(Phase::Commit { commit, is_last })
     }
 
-    /// Copies up to `left` items; `true` if there are no more.
+    /// Copies up to `left` items. Returns `true` if none remain.
     fn copy_items(&mut self, source: &File, tx: &mut Tx, left: &mut usize) -> bool {
         loop {
             let (bucket, after) = self.here(source);
@@ -172,7 +169,7 @@ impl Compact {
         }
     }
 
-    /// The bucket at the place, and the last key that was copied of it.
+    /// Returns the current source bucket and its last copied key.
     fn here<'a>(&self, source: &'a File) -> (Bucket<'a>, Option<Bytes>) {
         let mut bucket = source.root();
         for (name, _) in &self.place {
@@ -182,7 +179,7 @@ impl Compact {
         (bucket, after.clone())
     }
 
-    /// The bucket at the place, in the copy.
+    /// Returns the current bucket in the copy.
     fn target(&self, tx: &mut Tx, source: &Bucket<'_>) -> BucketId {
         let mut bucket = tx.root();
         for (name, _) in &self.place {
@@ -197,7 +194,7 @@ impl Compact {
     }
 }
 
-/// The directory that an absolute path names something in.
+/// Returns the parent directory of an absolute path.
 pub(crate) fn directory_of(path: &str) -> &str {
     path.rsplit_once('/')
         .map(|(directory, _)| directory)
@@ -213,7 +210,7 @@ fn go_after(cursor: &mut Cursor<'_>, after: Option<&[u8]>) -> Option<Item> {
     }
 }
 
-/// Removes what defragmentations that did not finish have left in a directory; gives the names.
+/// Removes the temporary files of interrupted defragmentations and returns their names.
 pub fn remove_leftovers(disk: &mut Disk, directory: &str) -> Result<Vec<String>, DiskError> {
     let mut removed = Vec::new();
     let prefix = directory.trim_end_matches('/');

@@ -1,7 +1,7 @@
-//! A place in a bucket that moves both ways.
+//! A bidirectional cursor over a bucket.
 //!
-//! Keys must ascend on the way, strictly: a tree that leads back into itself, or whose pages lie
-//! out of order, ends the walk with a problem. So every walk ends, whatever the bytes are.
+//! The cursor requires strictly ascending keys. It returns a problem for a cycle or for pages that are out of order, so
+//! iteration terminates on any input.
 
 use bytes::Bytes;
 
@@ -9,23 +9,23 @@ use super::bucket::Root;
 use super::page::Page;
 use super::{Bucket, Fault, File, PageKind, Problem};
 
-/// More pages from a root to a leaf than any file needs.
+/// Maximum tree depth. No valid file reaches it.
 pub(super) const DEPTH_MAX: usize = 64;
 
-/// A key of a bucket.
+/// The pages from the root to a leaf, each with the selected element. Empty before the first key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Item {
     /// The key.
     pub key: Bytes,
-    /// Its value; of a bucket the raw one.
+    /// The value. For a nested bucket, this is the raw bucket header and inline page.
     pub value: Bytes,
     /// Whether the value is a bucket.
     pub is_bucket: bool,
-    /// Where the value begins in the file.
+    /// File offset of the value.
     pub offset: u64,
 }
 
-/// A place in a bucket. After a problem, and after either end, it is in front of the first key.
+/// A position in a bucket. After an error or after passing either end, the cursor resets to before the first key.
 #[derive(Debug, Clone)]
 pub struct Cursor<'a> {
     file: &'a File,
@@ -47,17 +47,17 @@ impl<'a> Cursor<'a> {
         Cursor { file, root, path: Vec::new() }
     }
 
-    /// Goes to the first key.
+    /// Moves to the first key.
     pub fn first(&mut self) -> Result<Option<Item>, Problem> {
         self.go(|cursor| cursor.enter(Pick::First))
     }
 
-    /// Goes to the last key.
+    /// Moves to the last key.
     pub fn last(&mut self) -> Result<Option<Item>, Problem> {
         self.go(|cursor| cursor.enter(Pick::Last))
     }
 
-    /// Goes to `key`, or if it is not there to the first one above.
+    /// Moves to the first key that is greater than or equal to `key`.
     pub fn seek(&mut self, key: &[u8]) -> Result<Option<Item>, Problem> {
         self.go(|cursor| {
             cursor.enter(Pick::AtOrAbove(key))?;
@@ -68,7 +68,7 @@ impl<'a> Cursor<'a> {
         })
     }
 
-    /// Goes to the next key; to the first one from the beginning.
+    /// Moves to the next key. A new or reset cursor moves to the first key.
     #[expect(clippy::should_implement_trait, reason = "a cursor also goes back, and may fail")]
     pub fn next(&mut self) -> Result<Option<Item>, Problem> {
         let Some(before) = self.key()? else { return self.first() };
@@ -78,7 +78,7 @@ impl<'a> Cursor<'a> {
         })
     }
 
-    /// Goes to the key before; to the last one from the beginning.
+    /// Moves to the previous key. A new or reset cursor moves to the last key.
     pub fn prev(&mut self) -> Result<Option<Item>, Problem> {
         let Some(before) = self.key()? else { return self.last() };
         self.go(|cursor| {
@@ -87,7 +87,7 @@ impl<'a> Cursor<'a> {
         })
     }
 
-    /// The bucket at this place, if there is one.
+    /// Opens the nested bucket at the cursor, if there is one.
     pub fn bucket(&self) -> Result<Option<Bucket<'a>>, Problem> {
         let Some((leaf, index)) = self.path.last() else { return Ok(None) };
         let element = leaf.leaf(*index)?;
@@ -97,7 +97,7 @@ impl<'a> Cursor<'a> {
         Bucket::of_element(self.file, leaf, *index, &element).map(Some)
     }
 
-    /// Moves, and says where that led. A problem leaves the cursor at the beginning.
+    /// Performs a move and returns the item at the new position. An error resets the cursor.
     fn go(
         &mut self,
         step: impl FnOnce(&mut Self) -> Result<(), Problem>,
@@ -193,8 +193,7 @@ impl<'a> Cursor<'a> {
     }
 }
 
-/// The element to take; of a leaf it may be the one after the last. Pages of other kinds have none:
-/// nothing is known of what stands where elements would.
+/// Selects an element. In a leaf, the index may be one past the end. Only branches and leaves have elements.
 fn choose(page: &Page, pick: Pick<'_>, is_root: bool) -> Result<usize, Problem> {
     if !matches!(page.kind, PageKind::Branch | PageKind::Leaf) {
         let (expected, found) = (Fault::OF_TREE, page.kind);
@@ -209,7 +208,7 @@ fn choose(page: &Page, pick: Pick<'_>, is_root: bool) -> Result<usize, Problem> 
         Pick::First => Ok(0),
         Pick::Last => Ok(page.len() - 1),
         Pick::AtOrAbove(key) if is_leaf => page.partition(|other| other < key),
-        // The last child whose first key is not above.
+        // The last child whose first key is not greater than `key`.
         Pick::AtOrAbove(key) => Ok(page.partition(|other| other <= key)?.saturating_sub(1)),
     }
 }

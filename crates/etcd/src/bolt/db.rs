@@ -1,6 +1,6 @@
-//! A database: a file of a disk, and the state that its last transaction left.
+//! A writable bbolt database in a file on the simulated disk.
 //!
-//! Source of the rules: bbolt 1.3.6 `db.go`; the options are those that etcd sets.
+//! Source: bbolt 1.3.6 `db.go`, with the options that etcd sets.
 
 use disk::{Disk, DiskError, FileId, Ticket};
 use phrase::Say;
@@ -12,24 +12,24 @@ use super::node::Node;
 use super::tx::{BucketId, Tx};
 use super::{File, OpenError, Problem, Stream, check, freelist};
 
-/// How a database is kept.
+/// Options that control the file layout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DbOptions {
-    /// Bytes of a page of a new file: a power of two, 1 KiB to 64 KiB.
+    /// Page size of a new file: a power of two from 1 KiB to 64 KiB.
     pub page_bytes: u32,
-    /// Whether free pages are listed in the file. etcd does not: it finds them by walking.
+    /// Whether the file stores a freelist. etcd stores none and finds free pages by walking the file.
     pub has_freelist: bool,
-    /// A file that becomes too short grows by so much more than is needed.
+    /// Extra bytes to allocate when the file grows.
     pub grow_bytes: u64,
-    /// Whether it does so without a freelist too: in bbolt 1.3.7 and later. Before, such a file is as
-    /// long as its pages.
+    /// Whether a file without a freelist also grows by `grow_bytes`, as in bbolt 1.3.7 and later. In older versions,
+    /// such a file ends with its last page.
     pub grows_ahead: bool,
-    /// Whether a page with a flag that stands for nothing is damaged: for bbolt 1.3.7 and later.
+    /// Whether an unknown page flag counts as damage, as in bbolt 1.3.7 and later.
     pub minds_stray_flags: bool,
 }
 
 impl Default for DbOptions {
-    /// As etcd on Linux.
+    /// The options of etcd on Linux.
     fn default() -> Self {
         Self {
             page_bytes: 4096,
@@ -41,42 +41,42 @@ impl Default for DbOptions {
     }
 }
 
-/// Why a database cannot be opened, or not be written.
+/// An error while opening or writing a database.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum DbError {
-    /// The disk refused.
+    /// The disk returned an error.
     #[say("{0}")]
     Disk(#[from] DiskError),
-    /// There is no whole meta page.
+    /// Neither meta page is valid.
     #[say("{0}")]
     Open(#[from] OpenError),
-    /// A page is damaged. The first problem, and how many there are.
+    /// At least one page is damaged.
     #[say("{problem} ({count} in all)")]
     Damaged {
-        /// The first one.
+        /// The first problem.
         problem: Problem,
-        /// How many, up to [`super::PROBLEMS_MAX`].
+        /// The number of problems, up to [`super::PROBLEMS_MAX`].
         count: usize,
     },
 }
 
-/// An open database. Cloning it costs nothing: pages stay on the disk.
+/// An open database. Cloning is cheap because the pages stay on the disk.
 ///
-/// * Every page that `file` can reach was checked, or written by this database.
-/// * `free` has every page below the high water mark that `file` cannot reach.
+/// * Every page reachable from `file` was either checked or written by this database.
+/// * `free` contains every page below the high water mark that is not reachable from `file`.
 #[derive(Debug, Clone)]
 pub struct Db {
     pub(super) id: FileId,
     pub(super) file: File,
     pub(super) free: FreePages,
     pub(super) options: DbOptions,
-    /// Length that this process has given the file; 0 if it has not yet.
+    /// The length to which this process has grown the file, or 0 if it has not.
     pub(super) grown_bytes: u64,
 }
 
 impl Db {
-    /// Makes a database in a file that has no bytes. It is there once the ticket is done; its name
-    /// is the caller's to sync.
+    /// Creates a database in an empty file. The contents are durable when the ticket completes. The caller must sync
+    /// the directory.
     pub fn create(
         disk: &mut Disk,
         id: FileId,
@@ -93,9 +93,10 @@ impl Db {
         Ok((Db::open(disk, id, options)?, ticket))
     }
 
-    /// Opens a database, checks every page, and finds the free ones. bbolt checks less: it believes
-    /// elements that reach out of their page, and before 1.3.7 keys that are out of order. A page size
-    /// in the file goes before that of the options.
+    /// Opens a database, checks every page and finds the free pages. The page size in the file overrides the options.
+    ///
+    /// bbolt checks less: it accepts elements that extend past their page and, before 1.3.7, keys that are out of
+    /// order.
     pub fn open(disk: &Disk, id: FileId, options: DbOptions) -> Result<Db, DbError> {
         let file = File::open_mapped(disk.map(id)?)?;
         let (check, runs) = check::check_and_free(&file);
@@ -112,40 +113,40 @@ impl Db {
         Ok(Db { id, file, free, options, grown_bytes: 0 })
     }
 
-    /// The state that is read: that of the last commit whose data is written.
+    /// The state that readers see: the last commit whose data is written.
     pub fn file(&self) -> &File {
         &self.file
     }
 
-    /// The file's identity.
+    /// The ID of the file on the disk.
     pub fn id(&self) -> FileId {
         self.id
     }
 
-    /// Begins a transaction on the state that is read. Of several only one may be committed.
+    /// Starts a transaction on the current state. Only one of several concurrent transactions may be committed.
     pub fn begin(&self) -> Tx {
         Tx::new(self.file.clone(), self.free.clone())
     }
 
-    /// Begins to write a transaction; no other may begin before the commit is done.
+    /// Starts committing a transaction. No other commit may start until this commit is done.
     pub fn commit(&mut self, tx: Tx, disk: &mut Disk) -> Result<Commit, DbError> {
         let is_next = tx.id() == self.file.meta().transaction + 1;
         assert!(is_next, "transaction {} is not the next one", tx.id());
         Commit::begin(self, tx.finish(self.options.has_freelist), disk)
     }
 
-    /// Bytes of the pages below the high water mark: what etcd calls the size of the database.
+    /// The size of all pages below the high water mark, which etcd reports as the database size.
     pub fn size_bytes(&self) -> u64 {
         self.file.size_bytes()
     }
 
-    /// The same without the free pages.
+    /// The database size without free pages.
     pub fn in_use_bytes(&self) -> u64 {
         let free = self.free.count().saturating_mul(self.file.page_bytes());
         self.size_bytes().saturating_sub(free)
     }
 
-    /// The whole file as it is sent and saved.
+    /// Streams the whole file, as for a snapshot.
     pub fn stream(&self) -> Stream {
         Stream::new(self.file.clone())
     }

@@ -1,4 +1,4 @@
-//! What can be wrong with a file, and where.
+//! The kinds of damage in a bbolt file, and their locations.
 
 use std::fmt;
 
@@ -6,21 +6,21 @@ use phrase::{Phrase, Say, Text, say, text};
 
 use super::{MetaFault, PageKind};
 
-/// Damage at one place.
+/// Damage at one location in the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
-    /// The page; for an inline bucket the one that holds it.
+    /// The page ID. For an inline bucket, this is the containing page.
     pub page: u64,
-    /// Byte of the file: of the page, or of the element that it is about.
+    /// File offset of the damaged page or element.
     pub offset: u64,
-    /// What.
+    /// The kind of damage.
     pub fault: Fault,
 }
 
 impl Say for Problem {
     fn say(&self) -> Phrase {
         let Problem { page, offset, fault } = self;
-        // A page that there is not is nowhere.
+        // A page that does not exist has no offset.
         if matches!(fault, Fault::OutOfBounds { .. }) {
             say!("page {page}: {fault}")
         } else {
@@ -37,21 +37,21 @@ impl fmt::Display for Problem {
 
 impl std::error::Error for Problem {}
 
-/// A kind of damage, in bbolt's words where it has some.
+/// A kind of damage. The messages use bbolt's wording where bbolt has one.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum Fault {
-    /// The page's number is not below the high water mark.
+    /// The page ID is not below the high water mark.
     #[say("out of bounds: {high_water}")]
     OutOfBounds {
-        /// Pages in the file, by the meta page.
+        /// The number of pages according to the meta page.
         high_water: u64,
     },
-    /// An element, or the meta page, refers to a page that there is not.
+    /// An element or the meta page refers to a page that does not exist.
     #[say("refers to page {child}: out of bounds: {high_water}")]
     ChildOutOfBounds {
-        /// The page's number.
+        /// The ID of the missing page.
         child: u64,
-        /// Pages in the file, by the meta page.
+        /// The number of pages according to the meta page.
         high_water: u64,
     },
     /// The page lies beyond the end of the file.
@@ -60,115 +60,115 @@ pub enum Fault {
         /// Length of the file.
         len: u64,
     },
-    /// The bytes cannot be had from where the file is.
+    /// Reading from the underlying source failed.
     #[say("cannot be read: {detail}")]
     Unreadable {
-        /// Why.
+        /// The error from the source.
         detail: String,
     },
-    /// The flags name no type of page.
+    /// The flags do not specify a page type.
     #[say("invalid type: unknown<{flags:02x}>")]
     InvalidType {
-        /// The flags.
+        /// The flags in the page header.
         flags: u16,
     },
-    /// A page of another type belongs here.
+    /// The page has the wrong type for its position.
     #[say("expected {expected} page, found a {found} page")]
     WrongType {
-        /// What belongs here.
+        /// The expected page type.
         expected: Text,
-        /// What is there.
+        /// The actual page type.
         found: PageKind,
     },
-    /// The number in the page is another one.
+    /// The ID in the page header does not match the page's position.
     #[say("the page header has ID {found}")]
     WrongId {
-        /// Its number.
+        /// The ID in the header.
         found: u64,
     },
     /// The elements do not fit in the page.
     #[say("{count} elements do not fit in {bytes} bytes")]
     TooManyElements {
-        /// How many.
+        /// The element count in the header.
         count: u64,
-        /// Bytes of the page.
+        /// The page size, including overflow.
         bytes: u64,
     },
-    /// Key or value of an element reaches out of the page.
+    /// An element's key or value extends past the page.
     #[say("element {index} extends past its page")]
     ElementOutOfPage {
-        /// Which one.
+        /// Index of the element in its page.
         index: usize,
     },
     /// A page other than a bucket's root has no elements.
     #[say("no elements")]
     Empty,
-    /// A key has no bytes.
+    /// A key is empty.
     #[say("element {index} has an empty key")]
     EmptyKey {
-        /// Which one.
+        /// Index of the element in its page.
         index: usize,
     },
-    /// A key is not above the one before it.
+    /// A key is not greater than the previous key.
     #[say("the key of element {index} is out of order")]
     KeyOrder {
-        /// Which one.
+        /// Index of the element in its page.
         index: usize,
     },
-    /// A key does not lie between the keys of the branch that led here.
+    /// A key is outside the range that its parent branch sets.
     #[say("the key of element {index} is outside the range of its parent branch")]
     KeyBounds {
-        /// Which one.
+        /// Index of the element in its page.
         index: usize,
     },
     /// The value of a bucket is too short.
     #[say("element {index} is a bucket of only {bytes} bytes")]
     ShortBucket {
-        /// Which one.
+        /// Index of the element in its page.
         index: usize,
-        /// Bytes of its value.
+        /// Length of the value.
         bytes: usize,
     },
-    /// A bucket inside an inline bucket: only buckets with pages of their own can hold some.
+    /// An inline bucket contains a bucket. Only buckets with their own pages can.
     #[say("element {index} is a bucket inside an inline bucket")]
     BucketInInline {
-        /// Which one.
+        /// Index of the element in its page.
         index: usize,
     },
-    /// The tree is deeper than any writer makes it: it leads back into itself.
+    /// The tree is deeper than any valid tree, which indicates a cycle.
     #[say("the tree is over {limit} pages deep")]
     TooDeep {
-        /// The limit.
+        /// The maximum depth.
         limit: usize,
     },
-    /// Two places lead to the page.
+    /// The page is referenced more than once.
     #[say("multiple references")]
     MultipleReferences,
     /// The page is in use and in the freelist.
     #[say("reachable freed")]
     ReachableFreed,
-    /// The freelist has the page twice.
+    /// The freelist contains the page twice.
     #[say("already freed")]
     AlreadyFreed,
     /// The page is neither in use nor in the freelist.
     #[say("unreachable unfreed")]
     UnreachableUnfreed,
-    /// There are more elements than the file has bytes for: some lie over each other.
+    /// The file has more elements than can fit, so some overlap.
     #[say("elements overlap")]
     Overlap,
 }
 
 impl Fault {
-    /// What a page of a tree is expected to be.
+    /// The expected type of a page in a tree.
     pub(super) const OF_TREE: Text = text!("a branch or leaf");
 
-    /// Whether it is a bit of the flags that stands for nothing: what is read is what was written.
+    /// Whether the only damage is an unknown flag bit, which does not affect the page's data.
     pub(super) fn is_stray_flag(&self) -> bool {
         matches!(self, Fault::InvalidType { flags } if PageKind::of(*flags).is_some())
     }
 }
 
-/// A file that cannot be opened: neither meta page is whole.
+/// The file cannot be opened because neither meta page is valid.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 #[say("meta page 0: {first}; meta page 1: {second}")]
 pub struct OpenError {

@@ -1,4 +1,4 @@
-//! A file as a whole: its meta pages, and its pages by number.
+//! Opens a bbolt file for reading, selects its meta page and returns pages by ID.
 
 use std::ops::Range;
 
@@ -19,8 +19,8 @@ use super::{
 
 /// An open file.
 ///
-/// * `meta` is whole, and of the later of the transactions whose meta page is.
-/// * Pages are only given out if they lie in the file and below the high water mark.
+/// * `meta` is the valid meta page with the higher transaction ID.
+/// * A page is returned only if it is within the file and below the high water mark.
 #[derive(Debug, Clone)]
 pub struct File {
     image: Image,
@@ -30,18 +30,17 @@ pub struct File {
 }
 
 impl File {
-    /// Opens a file of `len` bytes; zeros at the end of `bytes` may have been left out. One meta
-    /// page may be damaged: then the other one's transaction is the state.
+    /// Opens a file of `len` bytes. `bytes` may omit trailing zeros. If one meta page is damaged, the other is used.
     pub fn open(bytes: Bytes, len: u64) -> Result<File, OpenError> {
         File::from_image(Image::new(bytes, len))
     }
 
-    /// Opens a file of a disk as it is at this moment; changes that come later are not seen.
+    /// Opens a file on the simulated disk. Later changes to the file are not visible.
     pub fn open_mapped(mapping: Mapping) -> Result<File, OpenError> {
         File::from_image(Image::mapped(mapping))
     }
 
-    /// Opens a file of a data directory.
+    /// Opens a file from a data directory.
     pub fn of(file: &DataFile) -> Result<File, OpenError> {
         match file.content() {
             Content::Kept { bytes, len } => File::open(bytes.clone(), *len),
@@ -49,12 +48,12 @@ impl File {
         }
     }
 
-    /// Opens a file that is read piece by piece.
+    /// Opens a file that is read on demand.
     pub fn open_paged(paged: Paged) -> Result<File, OpenError> {
         File::from_image(Image::paged(paged))
     }
 
-    /// Moves on to the state of a transaction that has written these ranges of the file.
+    /// Advances to the state of a transaction that wrote the given file ranges.
     pub(super) fn refresh(
         &mut self,
         disk: &Disk,
@@ -67,7 +66,7 @@ impl File {
         Ok(())
     }
 
-    /// Bytes as they are; zeros where the file ends before the high water mark.
+    /// Returns raw bytes, padded with zeros if the file ends before the high water mark.
     pub(super) fn raw(&self, offset: u64, len: u64) -> Bytes {
         let there = self.len().saturating_sub(offset).min(len);
         let bytes = self.image.range(offset, there).unwrap_or_default();
@@ -94,12 +93,12 @@ impl File {
         Ok(File { image, meta, faults })
     }
 
-    /// The root of the state that is read.
+    /// The meta page in use.
     pub fn meta(&self) -> &Meta {
         &self.meta
     }
 
-    /// What is wrong with the meta pages that are not whole, by page number.
+    /// The invalid meta pages, each with its page ID and fault.
     pub fn meta_faults(&self) -> impl Iterator<Item = (u64, MetaFault)> {
         (0..).zip(self.faults).filter_map(|(page, fault)| Some((page, fault?)))
     }
@@ -109,48 +108,48 @@ impl File {
         self.image.len()
     }
 
-    /// Whether the file has no bytes, which no open file is.
+    /// Always `false`, because an empty file cannot be opened.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// Bytes of the pages below the high water mark: what etcd calls the size of the database.
+    /// The size of all pages below the high water mark, which etcd reports as the database size.
     pub fn size_bytes(&self) -> u64 {
         self.meta.high_water.saturating_mul(self.page_bytes())
     }
 
-    /// The bucket of all buckets.
+    /// The root bucket, which contains the top-level buckets.
     pub fn root(&self) -> Bucket<'_> {
         Bucket::root_of(self)
     }
 
-    /// A bucket by the place of its keys; the tree must be of this state.
+    /// Reopens a bucket by its root. `tree` must come from the same file state.
     pub fn bucket_at(&self, tree: &Tree) -> Bucket<'_> {
         Bucket::of_tree(self, tree)
     }
 
-    /// The numbers of the free pages, if the file has a freelist.
+    /// The IDs of the free pages, if the file has a freelist.
     pub fn freelist(&self) -> Result<Option<Vec<u64>>, Problem> {
         let Some(id) = self.meta.freelist else { return Ok(None) };
         freelist::read(&self.page(id)?).map(Some)
     }
 
-    /// Which bucket each page belongs to, by the first page of each; free pages belong to none.
+    /// Maps each used page to its bucket. Overflow pages and free pages are not included.
     pub fn owners(&self) -> SharedMap<u64, Owner> {
         owners::owners(self)
     }
 
-    /// Visits the pairs of all leaves, also of those that nothing leads to any more.
+    /// Visits the pairs in all leaf pages, including unreachable pages.
     pub fn each_strewn(&self, take: &mut dyn FnMut(&[u8], &[u8])) {
         salvage::strewn(self, take);
     }
 
-    /// Walks all pages and says what is wrong, and what the file is made of.
+    /// Checks all pages and returns the problems and statistics.
     pub fn check(&self) -> Check {
         check::check(self)
     }
 
-    /// Where a page begins.
+    /// The file offset of a page.
     pub(super) fn offset(&self, id: u64) -> u64 {
         id.saturating_mul(self.page_bytes())
     }
@@ -159,18 +158,18 @@ impl File {
         u64::from(self.meta.page_bytes)
     }
 
-    /// How many whole or begun pages the file has room for.
+    /// The number of pages below the high water mark that start within the file.
     pub(super) fn pages_in_file(&self) -> u64 {
         self.meta.high_water.min(self.len().div_ceil(self.page_bytes()))
     }
 
-    /// The bytes of a page without overflow, if they can be lent.
+    /// Borrows the bytes of a page, without overflow, if that needs no copy.
     pub(super) fn lent(&self, id: u64) -> Option<&[u8]> {
         let is_page = id < self.meta.high_water;
         if is_page { self.image.lent(self.offset(id), self.page_bytes()) } else { None }
     }
 
-    /// A page with its overflow.
+    /// Reads a page, including its overflow pages.
     pub(super) fn page(&self, id: u64) -> Result<Page, Problem> {
         let offset = self.offset(id);
         let problem = |fault| Problem { page: id, offset, fault };
@@ -212,7 +211,7 @@ fn meta_at(image: &Image, offset: u64) -> Result<Meta, MetaFault> {
     Ok(meta)
 }
 
-/// Meta page 1 when meta page 0 does not say where: at the place of the page size it states.
+/// Finds meta page 1 when meta page 0 is invalid, by trying each page size as its offset.
 fn second_meta(image: &Image) -> Result<Meta, MetaFault> {
     let sizes = (0..).map(|shift| u64::from(PAGE_BYTES_MIN) << shift);
     let sizes = sizes.take_while(|size| *size <= u64::from(PAGE_BYTES_MAX));

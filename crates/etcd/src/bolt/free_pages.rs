@@ -1,29 +1,28 @@
-//! Which pages are free, and which will be once the transaction that gave them up is durable.
+//! Tracks free pages, and pending pages that become free when their transaction is durable.
 //!
-//! Source of the rules: bbolt `freelist.go`, `array.go`: the lowest run that is long enough is
-//! taken, from its front. Readers keep what they read by themselves (see [`disk::Mapping`]), so
-//! pending pages wait for their own transaction only.
+//! Allocation takes the start of the lowest run that is long enough. Source: bbolt `freelist.go`, `array.go`. Readers
+//! hold their own references to pages (see [`disk::Mapping`]), so pending pages never wait for readers.
 
 use ordered::SharedMap;
 
-/// Free pages as runs. Cloning costs nothing.
+/// Free pages, stored as runs. Cloning is cheap.
 ///
-/// * Runs do not touch each other, and no page is in two of them.
-/// * A pending page is not in a run: nobody gets it before [`FreePages::release`].
+/// * Runs never touch or overlap.
+/// * A pending page is not in a run and cannot be allocated before [`FreePages::release`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct FreePages {
-    /// First page of a run to the number of its pages.
+    /// Maps the first page of each run to its length.
     runs: SharedMap<u64, u64>,
     pending: SharedMap<u64, u64>,
 }
 
 impl FreePages {
-    /// Takes a run that nobody uses.
+    /// Adds a run of unused pages.
     pub(super) fn add(&mut self, first: u64, pages: u64) {
         add(&mut self.runs, first, pages);
     }
 
-    /// Takes a run that the open transaction gives up.
+    /// Marks a run that the open transaction has freed as pending.
     pub(super) fn free(&mut self, first: u64, pages: u64) {
         assert!(first > 1, "page {first} is a meta page: it cannot be freed");
         let before = self.runs.range(..first + pages).next_back();
@@ -32,14 +31,14 @@ impl FreePages {
         add(&mut self.pending, first, pages);
     }
 
-    /// What the last transaction gave up can be used from now on.
+    /// Makes the pending pages available for allocation.
     pub(super) fn release(&mut self) {
         for (&first, &pages) in &std::mem::take(&mut self.pending) {
             self.add(first, pages);
         }
     }
 
-    /// Takes `pages` pages in a row, the lowest there are.
+    /// Allocates the lowest run of `pages` consecutive pages.
     pub(super) fn allocate(&mut self, pages: u64) -> Option<u64> {
         assert!(pages > 0, "nothing is no allocation");
         let (&first, &len) = self.runs.iter().find(|(_, len)| **len >= pages)?;
@@ -50,12 +49,12 @@ impl FreePages {
         Some(first)
     }
 
-    /// How many pages are free or pending: what a freelist lists.
+    /// The number of free and pending pages, which is the length of the freelist.
     pub(super) fn count(&self) -> u64 {
         self.runs.values().chain(self.pending.values()).sum()
     }
 
-    /// All of them, ascending.
+    /// The IDs of all free and pending pages, ascending.
     pub(super) fn listed(&self) -> Vec<u64> {
         let runs = self.runs.iter().chain(self.pending.iter());
         let mut ids: Vec<u64> = runs.flat_map(|(first, pages)| *first..*first + *pages).collect();

@@ -1,16 +1,16 @@
-//! The list of free pages, in both of its encodings.
+//! Reads and writes freelist pages, in both the short and the long encoding.
 
 use phrase::text;
 
 use super::page::{HEADER_BYTES, Page, u64_at};
 use super::{Fault, PageKind, Problem};
 
-/// A count that says that the real one follows.
+/// A header count that means the real count is in the first element.
 const COUNT_FOLLOWS: usize = 0xFFFF;
 const ID_BYTES: usize = 8;
 const FLAG: u16 = 0x10;
 
-/// The numbers in a freelist page.
+/// Returns the page IDs in a freelist page.
 pub(super) fn read(page: &Page) -> Result<Vec<u64>, Problem> {
     if page.kind != PageKind::Freelist {
         let (expected, found) = (text!("page" => "a freelist"), page.kind);
@@ -32,14 +32,14 @@ pub(super) fn read(page: &Page) -> Result<Vec<u64>, Problem> {
     Ok(ids.chunks_exact(ID_BYTES).take(count).map(|id| u64_at(id, 0)).collect())
 }
 
-/// Bytes of a page that lists so many pages.
+/// The size of a freelist with `count` page IDs.
 pub(super) fn bytes(count: u64) -> usize {
     let count = usize::try_from(count).expect("a list of free pages fits memory");
     let extra = usize::from(count >= COUNT_FOLLOWS);
     HEADER_BYTES + (count + extra) * ID_BYTES
 }
 
-/// A freelist page of `bytes` bytes.
+/// Encodes a freelist page of `bytes` bytes.
 pub(super) fn write(id: u64, listed: &[u64], bytes: usize, page_bytes: usize) -> Vec<u8> {
     let mut page = Vec::with_capacity(bytes);
     let overflow = u32::try_from(bytes / page_bytes - 1).expect("a freelist is at most 2 GiB");

@@ -1,5 +1,5 @@
-//! The bytes of a file: whole, with zeros at the end left out; mapped from a disk; or read piece by
-//! piece.
+//! Gives uniform access to a file's bytes, whether they are in memory (without trailing zeros), mapped from the
+//! simulated disk, or read on demand.
 
 use std::ops::Range;
 
@@ -8,11 +8,11 @@ use disk::{Disk, DiskError, FileId, Mapping};
 
 use super::{Paged, ReadError};
 
-/// A page that begins in the bytes and ends in the hole is filled up with at most so many zeros:
-/// what is longer has no writer, and would cost memory for a length that nobody checked.
+/// Maximum number of zeros added to a page that extends into the omitted tail. This keeps a corrupt length from
+/// allocating unbounded memory.
 const FILL_BYTES_MAX: u64 = 64 << 20;
 
-/// What lies between the end of the data and `len` reads as zero.
+/// The bytes of a file. Bytes between the end of the data and `len` read as zero.
 #[derive(Debug, Clone)]
 pub(super) struct Image {
     source: Source,
@@ -42,7 +42,7 @@ impl Image {
         Image { source: Source::Paged(paged), len }
     }
 
-    /// Takes over what was written into a mapped file.
+    /// Picks up writes to a mapped file.
     pub(super) fn refresh(
         &mut self,
         disk: &Disk,
@@ -64,7 +64,7 @@ impl Image {
         self.len
     }
 
-    /// The first `N` bytes from `offset` on; they all must lie in the file.
+    /// Reads `N` bytes at `offset`. The range must be within the file.
     pub(super) fn head<const N: usize>(&self, offset: u64) -> Result<[u8; N], ReadError> {
         if let Source::Mapped(mapping) = &self.source {
             let end = offset.checked_add(N as u64).filter(|end| *end <= self.len);
@@ -75,7 +75,7 @@ impl Image {
         Ok(self.range(offset, N as u64)?[..].try_into().expect("as many bytes as asked for"))
     }
 
-    /// The same bytes as [`Image::range`] only lent; `None` also where they would have to be copied.
+    /// Like [`Image::range`], but borrows the bytes. Also returns `None` if they would have to be copied.
     pub(super) fn lent(&self, offset: u64, len: u64) -> Option<&[u8]> {
         let end = offset.checked_add(len)?;
         match &self.source {
@@ -87,9 +87,8 @@ impl Image {
         }
     }
 
-    /// `len` bytes from `offset` on; they all must lie in the file. Shared where they do not reach
-    /// into the hole, of a mapped file where they lie in one page of the disk, and of a paged one
-    /// where they lie in one piece.
+    /// Reads `len` bytes at `offset`. The range must be within the file. The bytes are shared, not copied, unless they
+    /// extend into the omitted zeros or cross a disk page or a cached chunk.
     pub(super) fn range(&self, offset: u64, len: u64) -> Result<Bytes, ReadError> {
         let end = offset.checked_add(len).filter(|end| *end <= self.len);
         let end = end.ok_or(ReadError::PastEnd)?;

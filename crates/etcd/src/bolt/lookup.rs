@@ -1,9 +1,7 @@
-//! The short way to values: over lent bytes, without a page or an element being made, and lent
-//! themselves.
+//! The fast path for key lookups, which works on borrowed bytes and builds no page or element structs.
 //!
-//! It knows what nearly every page is like (in one page of the disk, without overflow) and gives up
-//! on everything else: [`super::Bucket::lend`] then goes the long way, which also finds the words
-//! for damage.
+//! It handles only the common case of a page that has no overflow and lies within one disk page. For any other page,
+//! [`super::Bucket::lend`] falls back to the slow path, which also reports damage.
 
 use super::cursor::DEPTH_MAX;
 use super::file::File;
@@ -12,33 +10,32 @@ use super::page::{ELEMENT_BYTES, HEADER_BYTES, Header, u32_at, u64_at};
 const BRANCH: u16 = 1;
 const LEAF: u16 = 2;
 
-/// Children that are looked at before all are searched.
+/// Number of children to probe before falling back to a binary search.
 const GUESSES: usize = 4;
 
-/// A page that is not like nearly every other.
+/// The page needs the slow path.
 pub(super) struct Unusual;
 
-/// Looks keys of one tree up. Of ascending keys the next one is mostly found from the branch that
-/// led to the one before.
+/// Looks up keys in one tree. For ascending keys, the search usually resumes from the previous key's branch.
 pub(super) struct Finger<'a> {
     file: &'a File,
     root: u64,
     last: Option<Parent<'a>>,
 }
 
-/// The branch above the last leaf.
+/// The parent branch of the last leaf visited.
 struct Parent<'a> {
     page: Plain<'a>,
     spread: Spread,
-    /// The child that was taken.
+    /// Index of the child that was visited.
     index: usize,
-    /// All keys below the branch are below; `None` for the last branch.
+    /// Exclusive upper bound for the keys under this branch. `None` for the last branch.
     bound: Option<Key<'a>>,
-    /// Keys with a higher head are at or behind the child that was taken.
+    /// Keys whose head is greater than this are in the visited child or a later child.
     from: u64,
 }
 
-/// A page without overflow whose elements lie in it.
+/// A page without overflow whose element array fits in the page.
 #[derive(Clone, Copy)]
 struct Plain<'a> {
     bytes: &'a [u8],
@@ -46,17 +43,17 @@ struct Plain<'a> {
     is_leaf: bool,
 }
 
-/// How the keys of a branch lie between its first and its last one. Its pages mostly hold about as many
-/// revisions each: then the way to a key is as far behind the first child as the key is behind its key.
+/// The key distribution of a branch, for interpolation search. Children usually hold similar numbers of revisions, so a
+/// key's position is roughly proportional to its distance from the first key.
 struct Spread {
     low: u64,
-    /// From the first key to the last one.
+    /// The distance from the first key to the last key.
     span: u64,
-    /// Children for a step of one, in units of 2^-32.
+    /// Children per unit of key distance, scaled by 2^32.
     children: u64,
 }
 
-/// Bytes and their [`head`], which nearly always is enough to tell revisions apart.
+/// A key with its [`head`], which is almost always enough to compare revisions.
 #[derive(Clone, Copy)]
 struct Key<'a> {
     head: u64,
@@ -68,7 +65,7 @@ impl<'a> Finger<'a> {
         Finger { file, root, last: None }
     }
 
-    /// What a key holds; nothing also if that is a bucket.
+    /// Returns the value of a key, or `None` if the key is missing or is a nested bucket.
     pub(super) fn value(&mut self, key: &[u8]) -> Result<Option<&'a [u8]>, Unusual> {
         let sought = Key::new(key);
         let (leaf, first) = match &mut self.last {
@@ -86,7 +83,7 @@ impl<'a> Finger<'a> {
         }
     }
 
-    /// The leaf in which a key would be, and the head of the key that led there.
+    /// Returns the leaf that would contain the key, and the head of the branch key that led there.
     fn descend(&mut self, sought: &Key<'_>) -> Result<(Plain<'a>, u64), Unusual> {
         self.last = None;
         let (mut page, mut first, mut bound) = (Plain::read(self.file, self.root)?, 0, None);
@@ -108,7 +105,7 @@ impl<'a> Finger<'a> {
 }
 
 impl Parent<'_> {
-    /// Whether the way to a key leads over the branch, at or behind the child that was taken.
+    /// Whether the key is under this branch, in the visited child or a later child.
     fn leads_to(&self, sought: &Key<'_>) -> bool {
         self.from < sought.head && self.bound.is_none_or(|bound| sought.is_below(&bound))
     }
@@ -127,7 +124,7 @@ impl<'a> Plain<'a> {
         if is_plain { Ok(Plain { bytes, elements, is_leaf }) } else { Err(Unusual) }
     }
 
-    /// The child of a branch in which a key would be, at or behind `first`.
+    /// Returns the child that would contain the key, starting the search at `first`.
     fn way(&self, first: usize, spread: &Spread, sought: &Key<'_>) -> Result<usize, Unusual> {
         let last = self.elements.len() - 1;
         let mut at = spread.child(sought).clamp(first, last);
@@ -147,8 +144,7 @@ impl<'a> Plain<'a> {
         Ok(above.saturating_sub(1).max(first))
     }
 
-    /// Where a key is in a leaf. Revisions mostly stand in a row: then it is as far from the `first` one
-    /// as their numbers are.
+    /// Finds a key in a leaf. Revisions are usually consecutive, so the first guess is the key's distance from `first`.
     fn position(&self, sought: &Key<'_>, first: u64) -> Result<Option<usize>, Unusual> {
         let is_at = |at: usize| Ok(at < self.elements.len() && self.key(at)?.bytes == sought.bytes);
         let guess = usize::try_from(sought.head.wrapping_sub(first)).unwrap_or(usize::MAX);
@@ -159,7 +155,7 @@ impl<'a> Plain<'a> {
         Ok(is_at(at)?.then_some(at))
     }
 
-    /// How many elements are below, those before `first` included.
+    /// Counts the elements below the key, including those before `first`.
     fn partition(
         &self,
         first: usize,
@@ -180,12 +176,12 @@ impl<'a> Plain<'a> {
     #[inline]
     fn key(&self, index: usize) -> Result<Key<'a>, Unusual> {
         let element = self.elements.get(index).ok_or(Unusual)?;
-        // Position and size stand side by side.
+        // The position and size fields are adjacent.
         let both = u64_at(element, if self.is_leaf { 4 } else { 0 });
         self.slice(index, both & u64::from(u32::MAX), both >> 32).map(Key::new)
     }
 
-    /// What an element of a leaf holds, unless that is a bucket.
+    /// Returns the value of a leaf element, unless it is a nested bucket.
     fn value(&self, index: usize, key_bytes: usize) -> Result<Option<&'a [u8]>, Unusual> {
         let element = self.elements.get(index).ok_or(Unusual)?;
         if u32_at(element, 0) & 1 != 0 {
@@ -195,7 +191,7 @@ impl<'a> Plain<'a> {
         self.slice(index, pos, u32_at(element, 12).into()).map(Some)
     }
 
-    /// `len` bytes at `pos` from an element on; both come from 32 bits, so that no sum overflows.
+    /// Returns `len` bytes at offset `pos` from an element. Both come from 32-bit fields, so the sum cannot overflow.
     #[inline]
     fn slice(&self, index: usize, pos: u64, len: u64) -> Result<&'a [u8], Unusual> {
         let start = (HEADER_BYTES + index * ELEMENT_BYTES) as u64 + pos;
@@ -207,7 +203,7 @@ impl<'a> Plain<'a> {
 }
 
 impl Spread {
-    /// Of a branch with at least one child.
+    /// The branch must have at least one child.
     fn of(branch: &Plain<'_>) -> Result<Spread, Unusual> {
         let last = branch.elements.len() - 1;
         let low = branch.key(0)?.head;
@@ -216,7 +212,7 @@ impl Spread {
         Ok(Spread { low, span, children })
     }
 
-    /// About where a key is: at most the last child.
+    /// Estimates the child that contains a key. The result is at most the last child.
     fn child(&self, sought: &Key<'_>) -> usize {
         let behind = sought.head.saturating_sub(self.low).min(self.span);
         usize::try_from((behind * self.children) >> 32).unwrap_or(usize::MAX)
@@ -235,7 +231,7 @@ impl Key<'_> {
     }
 }
 
-/// The first eight bytes as a number, of which those that are missing are 0: it rises with the key or stays.
+/// Returns the first eight bytes of a key as a number, padded with zeros. A greater key never has a smaller head.
 #[inline]
 pub(crate) fn head(bytes: &[u8]) -> u64 {
     if let Some(first) = bytes.first_chunk() {

@@ -1,72 +1,72 @@
-//! A meta page: where everything begins.
+//! Parses and encodes meta pages, which point to the root of a transaction's state.
 
 use phrase::Say;
 
 use super::page::{u32_at, u64_at};
 
-/// Smallest page that is read.
+/// The smallest supported page size.
 pub const PAGE_BYTES_MIN: u32 = 1 << 10;
-/// Largest page that is read.
+/// The largest supported page size.
 pub const PAGE_BYTES_MAX: u32 = 64 << 10;
 
-/// Bytes of a page up to the end of the meta.
+/// Length of the used part of a meta page, including the page header.
 pub(super) const META_END: usize = 80;
 const MAGIC: u32 = 0xED0C_DAED;
 const VERSION: u32 = 2;
 const META_FLAG: u16 = 4;
 const NO_FREELIST: u64 = u64::MAX;
 
-/// The root of one transaction.
+/// The contents of a meta page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Meta {
-    /// Bytes of a page.
+    /// The page size in bytes.
     pub page_bytes: u32,
-    /// The page of the root bucket.
+    /// The root page of the root bucket.
     pub root: u64,
-    /// The root bucket's counter, which etcd does not use.
+    /// The root bucket's sequence number, which etcd does not use.
     pub sequence: u64,
-    /// The page of the freelist, if it is kept in the file. etcd keeps none.
+    /// The freelist page, if the file has one. etcd stores no freelist.
     pub freelist: Option<u64>,
-    /// Pages in the file: all numbers are below.
+    /// The number of pages in the file. All page IDs are smaller.
     pub high_water: u64,
-    /// The transaction.
+    /// The transaction ID.
     pub transaction: u64,
 }
 
-/// Why a meta page is not used.
+/// Why a meta page is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Say, thiserror::Error)]
 pub enum MetaFault {
-    /// The file ends before it.
+    /// The file ends before the meta page.
     #[say("meta page" => "missing")]
     Missing,
-    /// The bytes cannot be had from where the file is.
+    /// Reading from the underlying source failed.
     #[say("cannot be read")]
     Unreadable,
-    /// It does not begin with the magic number.
+    /// The magic number is wrong.
     #[say("invalid database")]
     Magic,
-    /// The format is another one.
+    /// The format version is not supported.
     #[say("version mismatch: {found}")]
     Version {
-        /// Its version.
+        /// The version in the meta page.
         found: u32,
     },
     /// The checksum is wrong.
     #[say("checksum error: expected {expected:016x}")]
     Checksum {
-        /// What the page's bytes give.
+        /// The checksum computed from the page.
         expected: u64,
     },
-    /// The page size is none, or not the distance between the meta pages.
+    /// The page size is invalid, or does not match the distance between the meta pages.
     #[say("invalid page size {found}")]
     PageSize {
-        /// What it says.
+        /// The page size in the meta page.
         found: u32,
     },
 }
 
 impl Meta {
-    /// Reads the meta page that begins with these bytes.
+    /// Parses a meta page.
     pub(super) fn parse(page: &[u8]) -> Result<Meta, MetaFault> {
         if page.len() < META_END {
             return Err(MetaFault::Missing);
@@ -98,12 +98,12 @@ impl Meta {
 }
 
 impl Meta {
-    /// The meta page of this transaction, whichever of the two it is.
+    /// The ID of the meta page (0 or 1) that this transaction writes.
     pub(super) fn number(&self) -> u64 {
         self.transaction % 2
     }
 
-    /// The bytes of a meta page up to the end of the meta; the rest is zero.
+    /// Encodes the used part of a meta page. The rest of the page is zero.
     pub(super) fn to_bytes(self, page: u64) -> [u8; META_END] {
         let mut bytes = [0; META_END];
         bytes[..8].copy_from_slice(&page.to_le_bytes());
@@ -122,7 +122,7 @@ impl Meta {
     }
 }
 
-/// The checksum of a meta page, by its first bytes up to the end of the meta.
+/// Computes the checksum of a meta page.
 pub(crate) fn checksum(page: &[u8]) -> u64 {
     fnv1a(&page[16..72])
 }

@@ -1,8 +1,8 @@
-//! The bbolt file format, read from bytes: where etcd keeps its backend.
+//! Reads and writes the bbolt file format, in which etcd stores its backend.
 //!
-//! A file is a row of pages of one size, 1 KiB to 64 KiB, everything little endian. Pages 0 and 1
-//! are meta pages, written in turn: the transaction's parity chooses. All others form trees that
-//! are copied on write, so that the older meta page still shows the state before.
+//! A file is a sequence of equally sized pages (1 KiB to 64 KiB). All numbers are little endian. Pages 0 and 1 are meta
+//! pages, and the parity of the transaction ID selects which one is written. The other pages form copy-on-write trees,
+//! so the older meta page still describes the previous state.
 //!
 //! ```text
 //! page     0  u64 id          8  u16 flags: 1 branch, 2 leaf, 4 meta, 16 freelist
@@ -18,25 +18,23 @@
 //! free    16 + 8·i    u64 page; a count of FFFF means that the first u64 is the count
 //! ```
 //!
-//! Keys ascend bytewise in a page and through a tree. A branch's key is at most the first key of
-//! its child. There are no checksums but those of the meta pages: a flipped bit in a value cannot
-//! be seen here.
+//! Keys ascend bytewise within a page and across a tree. A branch key is at most the first key of its child. Only the
+//! meta pages have checksums, so this module cannot detect a flipped bit in a value.
 //!
-//! [`File`] opens bytes, or a file of a disk, and chooses the meta page; [`Bucket`] and [`Cursor`]
-//! read; [`File::check`] walks everything and finds what is damaged. Nothing panics on any bytes, no
-//! length is believed before it was compared with the page, and every walk ends. A checksum of 0
-//! is a wrong one here, as in bbolt 1.3.7; older ones took it for "not set".
+//! [`File`] opens bytes or a file on the simulated disk and selects the meta page. [`Bucket`] and [`Cursor`] read it,
+//! and [`File::check`] finds damage. No input causes a panic: every length is checked against its page, and every walk
+//! terminates. A checksum of 0 is invalid, as in bbolt 1.3.7; older versions treated it as "not set".
 //!
-//! [`Db`] writes: a [`Tx`] changes nodes in memory, a [`Commit`] makes pages of them in the order
-//! that lets a power cut at any moment leave the old or the new state:
+//! [`Db`] writes. A [`Tx`] changes nodes in memory, and a [`Commit`] writes them as pages in an order that leaves
+//! either the old or the new state after a power failure:
 //!
 //! ```text
 //! rebalance → spill → (longer file → sync) → data pages → sync → meta page → sync
 //! ```
 //!
-//! One transaction at a time; nobody waits for readers, who keep the pages they read by themselves.
-//! A file that is too large for memory is read piece by piece: see [`Paged`]. [`Build`] writes a new
-//! one of keys in their order, in one go.
+//! There is one write transaction at a time. It never waits for readers, which hold their own references to pages.
+//! [`Paged`] reads a file that is too large for memory on demand. [`Build`] writes a new file from sorted keys in a
+//! single pass.
 
 mod bucket;
 mod build;

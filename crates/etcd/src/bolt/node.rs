@@ -1,10 +1,10 @@
-//! A page taken apart for writing: its elements, and its place among its relatives.
+//! A node, which is the mutable in-memory form of a page.
 //!
 //! ```text
 //! page ─ read ─→ Node { inodes } ─ put, delete ─→ rebalance ─→ split ─→ bytes of new pages
 //! ```
 //!
-//! Source of the rules: bbolt 1.3.6 `node.go`. The fill percent is an integer here.
+//! Source: bbolt 1.3.6 `node.go`. Unlike in bbolt, the fill percentage is an integer.
 
 use bytes::Bytes;
 
@@ -12,22 +12,22 @@ use super::page::{ELEMENT_BYTES, HEADER_BYTES, Page};
 use super::tx::BucketId;
 use super::{PageKind, Problem};
 
-/// A node of a transaction.
+/// The index of a node in its transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct NodeId(pub(super) usize);
 
-/// No page is filled beyond this many elements: the header counts in 16 bits.
+/// Maximum number of elements in a page. The header's count has 16 bits.
 const INODES_MAX: usize = 0xFFFE;
-/// A page has at least so many keys, unless it is the only one of its bucket.
+/// Minimum number of keys in a page, unless it is the bucket's only page.
 const KEYS_PER_PAGE_MIN: usize = 2;
 
-/// One element: of a leaf a key with its value, of a branch a key with the page below.
+/// One element: a key and value in a leaf, or a key and child page in a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Inode {
     pub(super) key: Bytes,
     /// Empty in a branch.
     pub(super) value: Bytes,
-    /// The child; 0 in a leaf.
+    /// The child page, or 0 in a leaf.
     pub(super) page: u64,
     pub(super) is_bucket: bool,
 }
@@ -38,22 +38,22 @@ impl Inode {
     }
 }
 
-/// A page under change.
+/// A page that is being modified.
 ///
-/// * Keys of `inodes` ascend.
-/// * `children` are the nodes below that were taken apart too, in no order.
+/// * The keys of `inodes` ascend.
+/// * `children` lists, in no particular order, the child pages that were also loaded as nodes.
 #[derive(Debug, Clone)]
 pub(super) struct Node {
     pub(super) bucket: BucketId,
     pub(super) is_leaf: bool,
-    /// Something was removed: it may be too small.
+    /// An element was removed, so the node may need rebalancing.
     pub(super) is_unbalanced: bool,
     pub(super) is_spilled: bool,
-    /// The key under which the parent knows it; empty for a new one.
+    /// The node's key in its parent. Empty for a new node.
     pub(super) key: Bytes,
-    /// Where it was read from, or written to; 0 for nowhere.
+    /// The page that the node was read from or written to, or 0.
     pub(super) page: u64,
-    /// Pages that it takes there.
+    /// The number of pages that it occupies, including overflow.
     pub(super) pages: u64,
     pub(super) parent: Option<NodeId>,
     pub(super) children: Vec<NodeId>,
@@ -61,7 +61,7 @@ pub(super) struct Node {
 }
 
 impl Node {
-    /// A node that has no page yet.
+    /// Creates a node that has no page yet.
     pub(super) fn new(bucket: BucketId, is_leaf: bool, parent: Option<NodeId>) -> Node {
         Node {
             bucket,
@@ -77,7 +77,7 @@ impl Node {
         }
     }
 
-    /// Takes a page apart; `id` is 0 for an inline one.
+    /// Loads a page as a node. `id` is 0 for an inline page.
     pub(super) fn read(
         bucket: BucketId,
         parent: Option<NodeId>,
@@ -87,7 +87,7 @@ impl Node {
         let mut node = Node::new(bucket, page.kind == PageKind::Leaf, parent);
         node.page = id;
         node.pages = if id == 0 { 0 } else { u64::from(page.overflow) + 1 };
-        // Room for one more: most pages are taken apart to get an element.
+        // Most pages are loaded to insert an element, so reserve space for one more.
         node.inodes.reserve_exact(page.len() + 1);
         for index in 0..page.len() {
             node.inodes.push(if node.is_leaf {
@@ -104,14 +104,14 @@ impl Node {
         Ok(node)
     }
 
-    /// Bytes that the node takes when it is written.
+    /// The serialized size of the node.
     pub(super) fn bytes(&self) -> usize {
         HEADER_BYTES + self.inodes.iter().map(Inode::bytes).sum::<usize>()
     }
 
-    /// Position of the first element whose key is not below.
+    /// Position of the first element whose key is not less than `key`.
     pub(super) fn position(&self, key: &[u8]) -> usize {
-        // Revisions come in order: most often the place is the end.
+        // Revisions arrive in order, so the position is usually the end.
         if self.inodes.last().is_none_or(|last| last.key[..] < *key) {
             return self.inodes.len();
         }
@@ -133,7 +133,7 @@ impl Node {
         above.saturating_sub(1)
     }
 
-    /// Position of the child that lies at a page, and is known by a key.
+    /// Position of the child with the given page and key.
     pub(super) fn position_of(&self, page: u64, key: &[u8]) -> usize {
         let position = self.position(key);
         if self.inodes.get(position).is_some_and(|inode| inode.page == page) {
@@ -143,7 +143,7 @@ impl Node {
         found.expect("a parent lists the pages of its children")
     }
 
-    /// Puts an element in the place of the one with its key, or where it belongs.
+    /// Inserts an element, or replaces the element with the same key.
     pub(super) fn put(&mut self, inode: Inode) {
         assert!(!inode.key.is_empty(), "an element without a key");
         let position = self.position(&inode.key);
@@ -153,7 +153,6 @@ impl Node {
         }
     }
 
-    /// Removes an element.
     pub(super) fn delete(&mut self, key: &[u8]) {
         if let Some(position) = self.find(key) {
             self.inodes.remove(position);
@@ -161,14 +160,13 @@ impl Node {
         }
     }
 
-    /// Whether it has so few keys or bytes that it should be merged with a neighbour.
+    /// Whether the node has so few keys or bytes that it should be merged with a sibling.
     pub(super) fn is_small(&self, page_bytes: usize) -> bool {
         let keys_min = if self.is_leaf { 1 } else { 2 };
         self.bytes() <= page_bytes / 4 || self.inodes.len() <= keys_min
     }
 
-    /// Cuts the elements into those of one page each: this node keeps the first, the others are
-    /// returned.
+    /// Splits the elements into page-sized groups. The node keeps the first group and returns the others.
     pub(super) fn split(&mut self, page_bytes: usize, fill_percent: u32) -> Vec<Vec<Inode>> {
         let threshold = page_bytes * fill_percent.clamp(10, 100) as usize / 100;
         let mut lengths = Vec::new();
@@ -185,7 +183,7 @@ impl Node {
         cut
     }
 
-    /// The node as a page of its own, or as several that belong together.
+    /// Serializes the node as a page, with overflow pages if needed.
     pub(super) fn to_page(&self, id: u64, page_bytes: usize) -> Vec<u8> {
         let pages = self.bytes().div_ceil(page_bytes);
         let overflow = u32::try_from(pages - 1).expect("a page is at most 2 GiB");
@@ -195,14 +193,14 @@ impl Node {
         bytes
     }
 
-    /// The node as the page inside a bucket's value.
+    /// Serializes the node as the page of an inline bucket.
     pub(super) fn to_inline(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(self.bytes());
         self.write(0, 0, &mut bytes);
         bytes
     }
 
-    /// Header, elements, keys and values, at the end of `bytes`.
+    /// Appends the header, elements, keys and values to `bytes`.
     fn write(&self, id: u64, overflow: u32, bytes: &mut Vec<u8>) {
         assert!(self.inodes.len() <= INODES_MAX, "{} elements in a page", self.inodes.len());
         let flags: u16 = if self.is_leaf { 2 } else { 1 };
@@ -240,7 +238,7 @@ impl Node {
     }
 }
 
-/// How many elements the first page takes, when they do not all fit into one.
+/// The number of elements for the first page, if they do not all fit in one page.
 fn first_length(inodes: &[Inode], page_bytes: usize, threshold: usize) -> Option<usize> {
     if inodes.len() <= 2 * KEYS_PER_PAGE_MIN || fits(inodes, page_bytes) {
         return None;

@@ -1,4 +1,4 @@
-//! Which bucket each page belongs to.
+//! Maps pages to the buckets that own them.
 
 use std::sync::Arc;
 
@@ -7,16 +7,15 @@ use ordered::SharedMap;
 use super::bucket::{Bucket, Root};
 use super::{File, PageKind};
 
-/// What leads to a page.
+/// The bucket that owns a page.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Owner {
-    /// Names of the buckets from the root on, '/' between them; empty for the bucket of all
-    /// buckets.
+    /// The bucket path, separated by '/'. Empty for the root bucket.
     pub bucket: Arc<str>,
 }
 
-/// The first page of every branch and leaf that can be reached. Damage ends the way that leads over
-/// it; a page that two buckets lead to is the first one's.
+/// Finds the owner of every reachable branch and leaf. The walk does not continue below a damaged page. A page that two
+/// buckets refer to belongs to the first bucket.
 pub(super) fn owners(file: &File) -> SharedMap<u64, Owner> {
     let mut owners = SharedMap::new();
     let mut open: Vec<(u64, Arc<str>)> = vec![(file.meta().root, Arc::from(""))];

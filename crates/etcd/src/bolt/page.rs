@@ -1,4 +1,4 @@
-//! One page, its overflow included, and its elements.
+//! Parses a page, including its overflow pages, and its elements.
 
 use std::fmt;
 
@@ -6,31 +6,31 @@ use bytes::Bytes;
 
 use super::{Fault, Problem};
 
-/// Bytes of a page's header.
+/// Size of a page header.
 pub(super) const HEADER_BYTES: usize = 16;
-/// Bytes of an element in front of keys and values.
+/// Size of an element header. Keys and values follow the element headers.
 pub(super) const ELEMENT_BYTES: usize = 16;
 
-/// What a page holds.
+/// The type of a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PageKind {
-    /// Keys and the pages below them.
+    /// Keys and child page IDs.
     Branch,
     /// Keys and values.
     Leaf,
-    /// A root of everything.
+    /// The root of a transaction's state.
     Meta,
-    /// The numbers of free pages.
+    /// The IDs of free pages.
     Freelist,
 }
 
 impl PageKind {
-    /// The kinds, each with its bit.
+    /// The flag bit of each page type.
     const BITS: [(PageKind, u16); 4] =
         [(PageKind::Branch, 1), (PageKind::Leaf, 2), (PageKind::Meta, 4), (PageKind::Freelist, 16)];
 
-    /// As bbolt does it (`page.typ`), by single bits: one that stands for nothing is not seen. Of
-    /// several that stand for something bbolt believes one; here they are no kind.
+    /// Decodes the flags bit by bit and ignores unknown bits, as bbolt's `page.typ` does. If several type bits are set,
+    /// bbolt picks one, but this returns `None`.
     pub(super) fn of(flags: u16) -> Option<PageKind> {
         let mut kinds = Self::BITS.iter().filter(|(_, bit)| flags & bit != 0);
         let (kind, _) = kinds.next()?;
@@ -54,7 +54,7 @@ impl fmt::Display for PageKind {
     }
 }
 
-/// The fixed part of a page.
+/// A page header.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Header {
     pub(super) id: u64,
@@ -64,7 +64,7 @@ pub(super) struct Header {
 }
 
 impl Header {
-    /// Reads the header; the bytes are at least [`HEADER_BYTES`].
+    /// Parses the header. `bytes` must have at least [`HEADER_BYTES`].
     #[inline]
     pub(super) fn parse(bytes: &[u8]) -> Header {
         Header {
@@ -76,22 +76,22 @@ impl Header {
     }
 }
 
-/// A page whose header is sound: of a known type, and long enough for its elements.
+/// A page with a valid header: its type is known and its element headers fit.
 #[derive(Debug, Clone)]
 pub(super) struct Page {
-    /// The page's number; for an inline bucket that of the page around it.
+    /// The page ID. For an inline bucket, this is the containing page.
     pub(super) id: u64,
-    /// Where it begins in the file.
+    /// File offset of the page.
     pub(super) offset: u64,
     pub(super) kind: PageKind,
     flags: u16,
-    /// Pages that follow and belong to it.
+    /// The number of overflow pages.
     pub(super) overflow: u32,
     count: u16,
     bytes: Bytes,
 }
 
-/// A key and the page below it.
+/// A key and its child page.
 #[derive(Debug, Clone)]
 pub(super) struct BranchElement {
     pub(super) key: Bytes,
@@ -104,12 +104,12 @@ pub(super) struct LeafElement {
     pub(super) is_bucket: bool,
     pub(super) key: Bytes,
     pub(super) value: Bytes,
-    /// Where the value begins in the file.
+    /// File offset of the value.
     pub(super) value_offset: u64,
 }
 
 impl Page {
-    /// A page from all of its bytes.
+    /// Parses a page from all its bytes, including overflow.
     pub(super) fn new(id: u64, offset: u64, bytes: Bytes) -> Result<Page, Problem> {
         let problem = |fault| Problem { page: id, offset, fault };
         if bytes.len() < HEADER_BYTES {
@@ -126,7 +126,7 @@ impl Page {
         Ok(Page { id, offset, kind, flags, overflow, count, bytes })
     }
 
-    /// How many elements there are.
+    /// The number of elements.
     pub(super) fn len(&self) -> usize {
         usize::from(self.count)
     }
@@ -136,7 +136,7 @@ impl Page {
         &self.bytes
     }
 
-    /// What is wrong if its flags have more than its kind.
+    /// Returns a fault if the flags have bits beyond the page type.
     pub(super) fn stray_flags(&self) -> Option<Fault> {
         (self.flags != self.kind.flags()).then_some(Fault::InvalidType { flags: self.flags })
     }
@@ -151,12 +151,12 @@ impl Page {
         Problem { page: self.id, offset: self.element_offset(index), fault }
     }
 
-    /// Where an element is in the file.
+    /// File offset of an element.
     pub(super) fn element_offset(&self, index: usize) -> u64 {
         self.offset + element_at(index) as u64
     }
 
-    /// The key of an element, of a branch or a leaf.
+    /// The key of a branch or leaf element.
     pub(super) fn key(&self, index: usize) -> Result<Bytes, Problem> {
         match self.kind {
             PageKind::Branch => self.branch(index).map(|element| element.key),
@@ -166,7 +166,7 @@ impl Page {
         }
     }
 
-    /// The key of an element, only lent.
+    /// Borrows the key of an element.
     pub(super) fn lent_key(&self, index: usize) -> Result<&[u8], Problem> {
         let at = self.element(index);
         let skip = if self.kind == PageKind::Branch { 0 } else { 4 };
@@ -175,7 +175,7 @@ impl Page {
         Ok(&self.bytes[start..end])
     }
 
-    /// Key and value of an element of a leaf, only lent, and whether the value is a bucket.
+    /// Borrows the key and value of a leaf element, and returns whether the value is a bucket.
     pub(super) fn lent(&self, index: usize) -> Result<(&[u8], &[u8], bool), Problem> {
         let at = self.element(index);
         let [flags, pos, key_bytes, value_bytes] = fields(&self.bytes, at);
@@ -184,7 +184,7 @@ impl Page {
         Ok((&self.bytes[start..middle], &self.bytes[middle..end], flags & 1 != 0))
     }
 
-    /// How many elements, from the first one on, are below.
+    /// Counts the leading elements for which `is_below` is true.
     pub(super) fn partition(&self, is_below: impl Fn(&[u8]) -> bool) -> Result<usize, Problem> {
         let (mut low, mut high) = (0, self.len());
         while low < high {
@@ -194,12 +194,12 @@ impl Page {
         Ok(low)
     }
 
-    /// The page below an element of a branch.
+    /// The child page of a branch element.
     pub(super) fn child(&self, index: usize) -> u64 {
         u64_at(&self.bytes, self.element(index) + 8)
     }
 
-    /// The value of an element of a leaf, if it has this key and is no bucket.
+    /// Returns the value of a leaf element if it has this key and is not a bucket.
     pub(super) fn value_of(&self, index: usize, key: &[u8]) -> Result<Option<Bytes>, Problem> {
         if self.lent_key(index)? != key {
             return Ok(None);
@@ -212,7 +212,6 @@ impl Page {
         self.slice(index, pos, key_bytes, value_bytes).map(Some)
     }
 
-    /// An element of a branch.
     pub(super) fn branch(&self, index: usize) -> Result<BranchElement, Problem> {
         let at = self.element(index);
         let (pos, key_bytes) = (u32_at(&self.bytes, at), u32_at(&self.bytes, at + 4));
@@ -220,7 +219,6 @@ impl Page {
         Ok(BranchElement { key, child: u64_at(&self.bytes, at + 8) })
     }
 
-    /// An element of a leaf.
     pub(super) fn leaf(&self, index: usize) -> Result<LeafElement, Problem> {
         let at = self.element(index);
         let [flags, pos, key_bytes, value_bytes] = fields(&self.bytes, at);
@@ -235,7 +233,7 @@ impl Page {
         element_at(index)
     }
 
-    /// `len` bytes at `pos + skip` from an element on.
+    /// Returns `len` bytes at offset `pos + skip` from an element.
     fn slice(&self, index: usize, pos: u32, skip: u32, len: u32) -> Result<Bytes, Problem> {
         let (start, end) = self.bounds(index, pos, skip, len)?;
         Ok(self.bytes.slice(start..end))
@@ -260,13 +258,13 @@ fn element_at(index: usize) -> usize {
     HEADER_BYTES + index * ELEMENT_BYTES
 }
 
-/// The four numbers of a leaf's element.
+/// The four fields of a leaf element header.
 fn fields(bytes: &[u8], at: usize) -> [u32; 4] {
     let element = &bytes[at..at + ELEMENT_BYTES];
     [u32_at(element, 0), u32_at(element, 4), u32_at(element, 8), u32_at(element, 12)]
 }
 
-/// A number at a place that is known to lie in the bytes.
+/// Reads a number. The caller must have checked the bounds.
 #[inline]
 pub(super) fn u16_at(bytes: &[u8], at: usize) -> u16 {
     u16::from_le_bytes(bytes[at..at + 2].try_into().expect("two bytes"))

@@ -1,4 +1,4 @@
-//! A page as a transaction sees it: as it is in the file, or taken apart.
+//! A transaction's view of a page, which is either unchanged in the file or loaded as a node.
 
 use std::ops::Bound;
 
@@ -7,7 +7,7 @@ use super::node::{Inode, Node};
 use super::page::Page;
 use super::tx::{Element, sound};
 
-/// A page as it is in the file, or taken apart.
+/// An unchanged page or a node.
 #[derive(Clone)]
 pub(super) enum Place<'a> {
     Page(Page),
@@ -29,7 +29,7 @@ impl Place<'_> {
         }
     }
 
-    /// Of a leaf the first element at or above, of a branch the child to look in.
+    /// In a leaf, the first element at or after `from`. In a branch, the child to descend into.
     pub(super) fn position(&self, from: Bound<&[u8]>) -> usize {
         let is_below = |key: &[u8]| match from {
             Bound::Included(from) if self.is_leaf() => key < from,
@@ -65,7 +65,7 @@ impl Place<'_> {
         }
     }
 
-    /// Where it is in the file: first page, and how many.
+    /// The first page ID and the number of pages in the file.
     pub(super) fn extent(&self) -> Option<(u64, u64)> {
         let (first, pages) = match self {
             Place::Page(page) => (page.id, u64::from(page.overflow) + 1),

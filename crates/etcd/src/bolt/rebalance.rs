@@ -1,9 +1,9 @@
-//! Merging what removals have left too small.
+//! Merges nodes that deletions have left too small.
 //!
-//! A node at or below a quarter of a page, or with too few keys, is merged with a neighbour: with
-//! the next one if it is its parent's first child, else with the one before. That takes a key from
-//! the parent, which may then be too small itself. A merged node that is too large is split again
-//! when it is spilled. Source: bbolt 1.3.6 `node.go` (`rebalance`), `bucket.go`.
+//! A node that fills at most a quarter of a page, or has too few keys, is merged with a sibling: the next sibling if it
+//! is the first child, and otherwise the previous sibling. The parent loses a key and may then be too small itself. A
+//! merged node that is too large is split again when it is spilled. Source: bbolt 1.3.6 `node.go` (`rebalance`),
+//! `bucket.go`.
 
 use super::node::{Node, NodeId};
 use super::tx::{BucketId, Tx};
@@ -18,7 +18,7 @@ impl Tx {
             let nodes: Vec<(u64, NodeId)> =
                 self.open(bucket).nodes.iter().map(|(page, node)| (*page, *node)).collect();
             for (page, node) in nodes {
-                // It may have been merged into another one meanwhile.
+                // The node may already have been merged into a sibling.
                 if self.open(bucket).nodes.get(&page) == Some(&node) {
                     self.rebalance_up(node);
                 }
@@ -51,7 +51,7 @@ impl Tx {
             return Some(parent);
         }
         if self.nodes[parent.0].inodes.len() < 2 {
-            // No neighbour: bbolt writes no such branch, but others may.
+            // The node has no sibling. bbolt never writes such a branch, but other writers may.
             return Some(parent);
         }
         let Node { page, key, .. } = &self.nodes[id.0];
@@ -66,7 +66,7 @@ impl Tx {
         Some(parent)
     }
 
-    /// The only child of a root takes its place.
+    /// Replaces a root with its only child.
     fn collapse_root(&mut self, root: NodeId) {
         let child = self.child_node(root, 0);
         let Node { is_leaf, inodes, children, bucket, .. } = self.nodes[child.0].clone();
@@ -78,7 +78,7 @@ impl Tx {
         self.discard(child, bucket);
     }
 
-    /// Appends the right one of two neighbours to the left one.
+    /// Appends the right sibling to the left sibling.
     fn merge(&mut self, left: NodeId, right: NodeId, parent: NodeId) {
         let inodes = std::mem::take(&mut self.nodes[right.0].inodes);
         let children = std::mem::take(&mut self.nodes[right.0].children);
@@ -101,14 +101,14 @@ impl Tx {
         self.discard(id, bucket);
     }
 
-    /// Gives up a node's page; the node is not used any more.
+    /// Discards a node and frees its page.
     fn discard(&mut self, id: NodeId, bucket: BucketId) {
         let page = self.nodes[id.0].page;
         self.open_mut(bucket).nodes.remove(&page);
         self.free_node(id);
     }
 
-    /// Gives up the page that a node was read from.
+    /// Frees the page that a node was read from.
     pub(super) fn free_node(&mut self, id: NodeId) {
         let node = &mut self.nodes[id.0];
         if node.page != 0 {

@@ -1,21 +1,21 @@
-//! Removing a bucket: all of its pages, and those of the buckets inside, are given up.
+//! Deletes a bucket and frees its pages, including those of nested buckets.
 //!
-//! The walk keeps its own stack: buckets may lie in each other as deep as a file allows.
-//! Source: bbolt 1.3.6 `bucket.go` (`DeleteBucket`, `free`).
+//! The walk uses an explicit stack because buckets can be nested to any depth. Source: bbolt 1.3.6 `bucket.go`
+//! (`DeleteBucket`, `free`).
 
 use super::node::NodeId;
 use super::page::{Page, u64_at};
 use super::place::Place;
 use super::tx::{BucketId, Tx, sound};
 
-/// A bucket to give up.
+/// A bucket to free.
 enum Tree {
     Open(BucketId),
-    /// One that the transaction has not opened, at a page of its own.
+    /// The root page of a bucket that the transaction has not opened.
     Closed(u64),
 }
 
-/// A page to give up.
+/// A page to free.
 enum Visit {
     Page(u64),
     Inline(Page),
@@ -23,7 +23,7 @@ enum Visit {
 }
 
 impl Tx {
-    /// Gives up all pages of a bucket, and of those inside.
+    /// Frees all pages of a bucket and its nested buckets.
     pub(super) fn free_bucket(&mut self, bucket: BucketId) {
         let mut trees = vec![Tree::Open(bucket)];
         while let Some(tree) = trees.pop() {
@@ -44,7 +44,7 @@ impl Tx {
         }
     }
 
-    /// Gives up one page of a bucket, and says what is below it.
+    /// Frees one page of a bucket and queues its children.
     fn free_place(
         &mut self,
         tree: &Tree,

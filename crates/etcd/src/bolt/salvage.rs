@@ -1,4 +1,4 @@
-//! What can still be read of a bucket whose tree is damaged: what is wrong is told, and passed over.
+//! Reads what remains of a bucket with a damaged tree. Damage is reported and skipped.
 
 use ordered::SharedSet;
 
@@ -6,21 +6,22 @@ use super::bucket::{Bucket, Root};
 use super::page::Page;
 use super::{Fault, File, PageKind, Problem};
 
-/// What comes next in a damaged bucket.
+/// An item found in a damaged bucket.
 #[derive(Debug)]
 pub enum Salvaged<'a> {
-    /// A key and its value, both only lent.
+    /// A borrowed key and value.
     Pair(&'a [u8], &'a [u8]),
-    /// What was here, and below, cannot be read.
+    /// The element or subtree at this position is unreadable.
     Lost(Problem),
 }
 
-/// Called with each thing that was found.
+/// A callback for each item found.
 pub type Take<'t> = dyn FnMut(Salvaged<'_>) + 't;
 
-/// Visits what is there in the order of the tree, but for buckets within; a key is lost that is not above
-/// the one before it, or above the next one, which fits. It ends on any bytes: a page is entered once, and no
-/// more bytes are lent than the file has.
+/// Visits the pairs in tree order and skips nested buckets. A key is reported as lost if it is not greater than the
+/// previous key, or if it is greater than a next key that is in order.
+///
+/// Terminates on any input: each page is entered once, and the bytes visited are limited to the file size.
 pub(super) fn salvage(file: &File, bucket: &Bucket<'_>, take: &mut Take<'_>) {
     let mut salvage = Salvage { entered: SharedSet::new(), before: Vec::new(), left: file.len() };
     let mut open = match bucket.root() {
@@ -47,9 +48,8 @@ pub(super) fn salvage(file: &File, bucket: &Bucket<'_>, take: &mut Take<'_>) {
     }
 }
 
-/// Visits the pairs of every page that is a leaf, in the order of the pages, whether or not anything leads
-/// there: free pages hold what was there before. It ends on any bytes: no more of them are read than the
-/// file has twice.
+/// Visits the pairs of every leaf page in file order, including unreachable and free pages, which hold older data.
+/// Reads at most twice the file size, so it terminates on any input.
 pub(super) fn strewn(file: &File, take: &mut dyn FnMut(&[u8], &[u8])) {
     let page_bytes = u64::from(file.meta().page_bytes);
     let mut left = file.len().saturating_mul(2);
@@ -71,14 +71,14 @@ pub(super) fn strewn(file: &File, take: &mut dyn FnMut(&[u8], &[u8])) {
 
 struct Salvage {
     entered: SharedSet<u64>,
-    /// The last key that was lent.
+    /// The last key visited.
     before: Vec<u8>,
-    /// Bytes that may still be lent: elements can lie over each other.
+    /// The remaining byte budget. It is needed because damaged elements can overlap.
     left: u64,
 }
 
 impl Salvage {
-    /// Visits a leaf; `bound` is where the next one begins.
+    /// Visits a leaf. `bound` is the first key of the next leaf.
     fn leaf(&mut self, page: &Page, bound: Option<&[u8]>, take: &mut Take<'_>) {
         if page.kind != PageKind::Leaf {
             let (expected, found) = (Fault::OF_TREE, page.kind);

@@ -1,10 +1,9 @@
-//! From nodes to new pages.
+//! Turns a transaction's nodes into new pages.
 //!
-//! Bottom up: the children first, since their new pages stand in the parent. A node that is too
-//! large is split; a root that is split gets a new root above. A bucket that is one small leaf
-//! without buckets inside is written into its parent's value, any other gets pages.
-//! Source: bbolt 1.3.6 `node.go` (`spill`), `bucket.go` (`spill`, `inlineable`), `tx.go`
-//! (`Commit`, `allocate`), `freelist.go` (`write`).
+//! Children are written first, because the parent stores their new page IDs. A node that is too large is split, and a
+//! split root gets a new parent. A bucket that is one small leaf without nested buckets is stored inline in its parent.
+//! Source: bbolt 1.3.6 `node.go` (`spill`), `bucket.go` (`spill`, `inlineable`), `tx.go` (`Commit`, `allocate`),
+//! `freelist.go` (`write`).
 
 use bytes::Bytes;
 
@@ -15,7 +14,7 @@ use super::freelist;
 use super::node::{Inode, Node, NodeId};
 use super::tx::{BucketId, Tx};
 
-/// All that a transaction has to write.
+/// Everything that a transaction has to write.
 #[derive(Debug, Clone)]
 pub(super) struct Plan {
     /// Pages with their overflow, ascending.
@@ -25,7 +24,7 @@ pub(super) struct Plan {
 }
 
 impl Tx {
-    /// Makes pages of everything that was changed. With a freelist, or without.
+    /// Turns all changes into pages, and writes a freelist if `has_freelist` is set.
     pub(super) fn finish(mut self, has_freelist: bool) -> Plan {
         self.rebalance();
         self.spill_bucket(BucketId(0));
@@ -45,7 +44,7 @@ impl Tx {
         }
     }
 
-    /// Writes the freelist as it is before its own page is taken from it.
+    /// Writes the freelist as it was before its own page is allocated.
     fn write_freelist(&mut self) -> u64 {
         let page_bytes = self.page_bytes();
         let bytes = freelist::bytes(self.free.count());
@@ -86,7 +85,7 @@ impl Tx {
         }
     }
 
-    /// The root of a changed bucket that is small enough to lie in a value.
+    /// Returns the root of a changed bucket if it is small enough to be stored inline.
     fn inline_node(&self, bucket: BucketId) -> Option<NodeId> {
         let id = self.open(bucket).root_node?;
         let node = &self.nodes[id.0];
@@ -96,7 +95,7 @@ impl Tx {
         fits.then_some(id)
     }
 
-    /// Gives up the pages of a bucket that becomes inline.
+    /// Frees the pages of a bucket that becomes inline.
     fn free_inlined(&mut self, bucket: BucketId) {
         let open = self.open_mut(bucket);
         open.root = 0;
@@ -106,7 +105,7 @@ impl Tx {
         }
     }
 
-    /// Writes a node and those below; returns the topmost one there is then.
+    /// Writes a node and its descendants. Returns the resulting top node.
     fn spill_node(&mut self, id: NodeId) -> NodeId {
         if !self.nodes[id.0].is_spilled {
             let mut children = std::mem::take(&mut self.nodes[id.0].children);
@@ -134,7 +133,7 @@ impl Tx {
         self.nodes[id.0].is_spilled
     }
 
-    /// Cuts a node that is too large; the first part is the node itself.
+    /// Splits a node that is too large. The first part is the node itself.
     fn split(&mut self, id: NodeId) -> Vec<NodeId> {
         let page_bytes = self.page_bytes();
         let bucket = self.nodes[id.0].bucket;
@@ -154,7 +153,7 @@ impl Tx {
         parts
     }
 
-    /// Gives a node a new page, and tells its parent.
+    /// Allocates a new page for a node and updates its parent.
     fn write_node(&mut self, id: NodeId) {
         let before = self.nodes[id.0].page;
         self.free_node(id);

@@ -1,16 +1,16 @@
-//! A whole file as it is sent to another member and saved as a snapshot.
+//! Streams a whole database, as etcd does to save a snapshot or send it to another member.
 //!
-//! Meta page 0 is the state's own, meta page 1 the same with the transaction before; then all
-//! pages from 2 to the high water mark, as they are. Source: bbolt `tx.go` (`WriteTo`).
+//! Meta page 0 is the current meta page, and meta page 1 is a copy with the previous transaction ID. All pages from 2
+//! to the high water mark follow unchanged. Source: bbolt `tx.go` (`WriteTo`).
 
 use bytes::Bytes;
 
 use super::{File, Meta};
 
-/// Bytes of a piece; etcd reads as much at a time for a snapshot.
+/// The chunk size, which matches etcd's read size for snapshots.
 const PIECE_BYTES: u64 = 32 << 10;
 
-/// The pieces of a file, in order. It goes on giving the state that it began with.
+/// The chunks of a file, in order. Later commits do not affect the stream.
 #[derive(Debug, Clone)]
 pub struct Stream {
     file: File,
@@ -22,17 +22,17 @@ impl Stream {
         Stream { file, at: 0 }
     }
 
-    /// Bytes in all.
+    /// The total size in bytes.
     pub fn size_bytes(&self) -> u64 {
         self.file.size_bytes()
     }
 
-    /// Bytes that are still to come.
+    /// The number of bytes not returned yet.
     pub fn remaining_bytes(&self) -> u64 {
         self.size_bytes().saturating_sub(self.at)
     }
 
-    /// All of it that is still to come.
+    /// Returns all remaining bytes.
     pub fn bytes(self) -> Bytes {
         let len = usize::try_from(self.remaining_bytes()).unwrap_or_default();
         let mut bytes = Vec::with_capacity(len);

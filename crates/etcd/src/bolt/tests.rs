@@ -1,5 +1,5 @@
-//! The writing side against a model: after every commit the file is whole and holds what the model
-//! holds; a power cut at any operation leaves the state before or after.
+//! Tests the writer against a model. After every commit, the file must be consistent and match the model. A power
+//! failure at any disk operation must leave either the old or the new state.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -23,7 +23,7 @@ enum Entry {
     Bucket(Model),
 }
 
-/// One thing to do in a transaction; paths and keys are small numbers, so that they meet.
+/// One operation in a transaction. Paths and keys are small numbers so that operations collide.
 #[derive(Debug, Clone)]
 enum Act {
     Put { path: Vec<u8>, key: u16, len: usize },
@@ -104,7 +104,7 @@ fn perform_all(tx: &mut Tx, model: &mut Model, acts: &[Act]) {
     }
 }
 
-/// Does the same to the transaction and to the model.
+/// Applies an operation to both the transaction and the model.
 fn perform(tx: &mut Tx, model: &mut Model, act: &Act) {
     let (Act::Put { path, .. }
     | Act::PutMany { path, .. }
@@ -156,7 +156,7 @@ fn delete(tx: &mut Tx, place: &mut Model, bucket: BucketId, number: u16) {
     place.keys.remove(&key(number));
 }
 
-/// A bucket of a file as a model, read by the reading side.
+/// Reads a bucket from a file into a model.
 fn read(bucket: &Bucket<'_>) -> Model {
     let mut model = Model { sequence: bucket.sequence(), keys: BTreeMap::new() };
     let mut cursor = bucket.cursor();
@@ -172,7 +172,7 @@ fn read(bucket: &Bucket<'_>) -> Model {
     model
 }
 
-/// What a transaction sees, by its own search.
+/// Reads a bucket into a model through the transaction's own `seek`.
 fn seen(tx: &mut Tx, bucket: BucketId) -> Model {
     let mut model = Model { sequence: tx.sequence(bucket), keys: BTreeMap::new() };
     let mut found = tx.seek(bucket, Bound::Unbounded);
@@ -303,8 +303,8 @@ proptest! {
     }
 }
 
-/// Runs `work` with a power cut at each of its disk operations in turn, and with the survival of
-/// what was not synced drawn from `seed`; `check` gets the disk after the cut.
+/// Runs `work` with a power failure at each disk operation in turn. The seed decides which unsynced writes survive, and
+/// `check` receives the resulting disk.
 fn at_every_operation(
     disk: &Disk,
     seeds: u64,
@@ -337,7 +337,7 @@ fn at_every_operation(
     }
 }
 
-/// Commits without ever completing what the power cut would make meaningless.
+/// Commits a transaction and completes its syncs.
 pub(super) fn commit_all(db: &mut Db, disk: &mut Disk, tx: Tx) -> Result<(), DbError> {
     let commit = db.commit(tx, disk)?;
     settle(commit, db, disk)
@@ -421,7 +421,7 @@ fn a_compaction_goes_on_through_several_transactions() {
     assert!(copy.size_bytes() < db.size_bytes() * 8 / 10, "it is smaller");
 }
 
-/// The pages of the file that have other bytes than before.
+/// The pages whose bytes have changed.
 fn changed_pages(before: &[u8], after: &[u8], page_bytes: usize) -> Vec<usize> {
     let page = |bytes: &[u8], id: usize| {
         let from = (id * page_bytes).min(bytes.len());
@@ -482,7 +482,7 @@ fn pages_are_filled_as_asked_and_merged_when_they_are_small() {
         (0..2000).for_each(|at| tx.put(bucket, &key(at), value(at, 100).into()).unwrap());
         commit_all(&mut db, &mut disk, tx).unwrap();
         let statistics = db.file().check().statistics;
-        // One page is the root's; what fits the last one is not split.
+        // One page belongs to the root bucket. Keys that fit in the last page are not split.
         let pages = (2000_u64 - 32).div_ceil(keys_a_page) + 1;
         assert_eq!(statistics.leaf_pages - 1, pages, "filled by {fill}");
 

@@ -1,11 +1,11 @@
-//! A write transaction: buckets and nodes under change, until they become pages.
+//! A write transaction, which holds changed buckets and nodes until they are written as pages.
 //!
-//! A transaction sees what it wrote; nobody else does before its commit. It touches no disk: it
-//! reads pages of the state that it began from, takes apart those that it changes, and
-//! [`Tx::finish`] makes new pages of them. Dropping it is a rollback.
+//! A transaction sees its own writes, and readers see them only after the commit. It does not write to the disk: it
+//! loads the pages that it changes as nodes, and [`Tx::finish`] turns them into new pages. Dropping a transaction rolls
+//! it back.
 //!
-//! Source of the rules: bbolt 1.3.6 `tx.go`, `bucket.go`. Where the original walks a map of nodes
-//! or buckets in any order, here it is the order of pages and names.
+//! Source: bbolt 1.3.6 `tx.go`, `bucket.go`. Where bbolt iterates over a map in random order, this code sorts by page
+//! ID or name.
 
 use ordered::Map;
 use std::ops::Bound;
@@ -19,27 +19,27 @@ use super::page::{Page, u64_at};
 use super::place::Place;
 use super::{File, Meta, Problem};
 
-/// Longest key.
+/// Maximum key length in bytes.
 pub const KEY_BYTES_MAX: usize = 32_768;
-/// Longest value.
+/// Maximum value length in bytes.
 pub const VALUE_BYTES_MAX: usize = (1 << 31) - 2;
-/// How full a page is made when it is split, in percent.
+/// The default page fill after a split, in percent.
 pub const FILL_PERCENT: u32 = 50;
 
-/// A bucket that a transaction has opened. It is known to that transaction only.
+/// A handle to an open bucket, valid only in the transaction that opened it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BucketId(pub(super) usize);
 
-/// Why a change is refused. Nothing was changed.
+/// Why an operation was rejected. The transaction is unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TxError {
-    /// There is such a bucket.
+    /// A bucket with this name already exists.
     #[error("bucket already exists")]
     BucketExists,
-    /// There is no such bucket.
+    /// No bucket has this name.
     #[error("bucket not found")]
     BucketNotFound,
-    /// The key holds a bucket where bytes were expected, or the other way round.
+    /// The key is a bucket where a plain value was expected, or the reverse.
     #[error("incompatible value")]
     IncompatibleValue,
     /// The key is empty.
@@ -53,26 +53,26 @@ pub enum TxError {
     ValueTooLarge,
 }
 
-/// What a key of a bucket holds, as a transaction sees it.
+/// A key-value pair as a transaction sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Element {
     /// The key.
     pub key: Bytes,
-    /// Its value; of a bucket the raw one, as it was before the transaction.
+    /// The value. For a nested bucket, this is the raw value from before the transaction.
     pub value: Bytes,
     /// Whether the value is a bucket.
     pub is_bucket: bool,
 }
 
-/// A bucket under change.
+/// A bucket that the transaction has opened.
 #[derive(Debug, Clone)]
 pub(super) struct OpenBucket {
-    /// Its page; 0 for an inline bucket.
+    /// The root page, or 0 for an inline bucket.
     pub(super) root: u64,
     pub(super) sequence: u64,
     pub(super) inline: Option<Page>,
     pub(super) root_node: Option<NodeId>,
-    /// Page to the node made of it.
+    /// Maps page IDs to their loaded nodes.
     pub(super) nodes: Map<u64, NodeId>,
     pub(super) buckets: Map<Bytes, BucketId>,
     pub(super) fill_percent: u32,
@@ -82,7 +82,7 @@ pub(super) struct OpenBucket {
 /// A write transaction.
 #[derive(Debug, Clone)]
 pub struct Tx {
-    /// The state that it began from. All of its pages were checked.
+    /// The state at the start of the transaction. All its pages were checked.
     pub(super) file: File,
     pub(super) meta: Meta,
     pub(super) free: FreePages,
@@ -92,7 +92,7 @@ pub struct Tx {
     pub(super) written: Map<u64, Vec<u8>>,
 }
 
-/// What the checks of an open file have shown to be sound.
+/// Unwraps a page read. It cannot fail, because opening the database checked all pages.
 pub(crate) fn sound<T>(result: Result<T, Problem>) -> T {
     result.expect("all pages of a database are checked when it is opened")
 }
@@ -107,17 +107,17 @@ impl Tx {
         Tx { file, meta, free, buckets, nodes: Vec::new(), written: Map::new() }
     }
 
-    /// The bucket of all buckets.
+    /// The root bucket, which contains the top-level buckets.
     pub fn root(&self) -> BucketId {
         BucketId(0)
     }
 
-    /// The transaction's number.
+    /// The transaction ID.
     pub fn id(&self) -> u64 {
         self.meta.transaction
     }
 
-    /// The bucket of that name inside another one.
+    /// Opens a nested bucket by name.
     pub fn bucket(&mut self, parent: BucketId, name: &[u8]) -> Option<BucketId> {
         if let Some(known) = self.open(parent).buckets.get(name) {
             return Some(*known);
@@ -129,7 +129,7 @@ impl Tx {
         Some(self.add_bucket(parent, name, OpenBucket::new(root, sequence, inline)))
     }
 
-    /// Makes a bucket inside another one.
+    /// Creates a nested bucket.
     pub fn create_bucket(&mut self, parent: BucketId, name: &[u8]) -> Result<BucketId, TxError> {
         check_key(name)?;
         match self.get(parent, name) {
@@ -146,7 +146,7 @@ impl Tx {
         Ok(self.add_bucket(parent, name, OpenBucket::new(0, 0, inline)))
     }
 
-    /// Makes a bucket, or finds the one that is there.
+    /// Creates a nested bucket, or opens it if it exists.
     pub fn create_bucket_if_missing(
         &mut self,
         parent: BucketId,
@@ -158,7 +158,7 @@ impl Tx {
         }
     }
 
-    /// Removes a bucket with all that is in it.
+    /// Deletes a bucket and its contents.
     pub fn delete_bucket(&mut self, parent: BucketId, name: &[u8]) -> Result<(), TxError> {
         match self.get(parent, name) {
             None => return Err(TxError::BucketNotFound),
@@ -173,18 +173,18 @@ impl Tx {
         Ok(())
     }
 
-    /// A bucket's counter.
+    /// Returns a bucket's sequence number.
     pub fn sequence(&self, bucket: BucketId) -> u64 {
         self.open(bucket).sequence
     }
 
-    /// Sets a bucket's counter.
+    /// Sets a bucket's sequence number.
     pub fn set_sequence(&mut self, bucket: BucketId, sequence: u64) {
         self.root_node(bucket);
         self.open_mut(bucket).sequence = sequence;
     }
 
-    /// How full this transaction makes the bucket's pages when it splits them: 10 to 100.
+    /// Sets the page fill after a split for this bucket and transaction, from 10 to 100 percent.
     pub fn set_fill_percent(&mut self, bucket: BucketId, percent: u32) {
         self.open_mut(bucket).fill_percent = percent;
     }
@@ -194,7 +194,7 @@ impl Tx {
         self.put_bytes(bucket, &Bytes::copy_from_slice(key), value)
     }
 
-    /// Sets a key that is shared already.
+    /// Like `put`, but shares the key instead of copying it.
     pub fn put_bytes(
         &mut self,
         bucket: BucketId,
@@ -216,7 +216,7 @@ impl Tx {
         Ok(())
     }
 
-    /// Removes a key; nothing if it is not there.
+    /// Deletes a key. A missing key is not an error.
     pub fn delete(&mut self, bucket: BucketId, key: &[u8]) -> Result<(), TxError> {
         match self.get(bucket, key) {
             None => return Ok(()),
@@ -228,12 +228,12 @@ impl Tx {
         Ok(())
     }
 
-    /// What a key holds.
+    /// Looks up a key.
     pub fn get(&self, bucket: BucketId, key: &[u8]) -> Option<Element> {
         self.seek(bucket, Bound::Included(key)).filter(|found| found.key[..] == *key)
     }
 
-    /// The first key at, or above, a place.
+    /// Returns the first element within the lower bound `from`.
     pub fn seek(&self, bucket: BucketId, from: Bound<&[u8]>) -> Option<Element> {
         let mut path: Vec<(Place<'_>, usize)> = Vec::new();
         let mut place = self.root_place(bucket);
@@ -249,7 +249,7 @@ impl Tx {
             path.push((place, position));
             place = self.place(bucket, child);
         }
-        // The leaf has nothing there; the next one begins above, unless it was emptied.
+        // This leaf has no match. Continue with the next leaf that is not empty.
         while let Some((branch, position)) = path.pop() {
             if position + 1 < branch.len() {
                 let mut place = self.place(bucket, branch.child(position + 1));
@@ -283,7 +283,7 @@ impl Tx {
         open
     }
 
-    /// Takes the page apart that a bucket begins at.
+    /// Loads a bucket's root page as a node.
     pub(super) fn root_node(&mut self, bucket: BucketId) -> NodeId {
         if let Some(node) = self.open(bucket).root_node {
             return node;
@@ -298,7 +298,7 @@ impl Tx {
         node
     }
 
-    /// Takes a child of a branch apart.
+    /// Loads a child of a branch as a node.
     pub(super) fn child_node(&mut self, parent: NodeId, position: usize) -> NodeId {
         let Node { bucket, .. } = self.nodes[parent.0];
         let id = self.nodes[parent.0].inodes[position].page;
@@ -314,7 +314,7 @@ impl Tx {
         node
     }
 
-    /// Takes all pages apart on the way to the leaf that a key belongs to.
+    /// Loads all pages from the root to the leaf for `key` as nodes, and returns the leaf.
     pub(super) fn leaf_node(&mut self, bucket: BucketId, key: &[u8]) -> NodeId {
         let mut node = self.root_node(bucket);
         while !self.nodes[node.0].is_leaf {
@@ -373,7 +373,7 @@ impl OpenBucket {
     }
 }
 
-/// Whether a file can hold a key and its value.
+/// Checks a key and value against bbolt's size limits.
 pub(super) fn check_element(key: &[u8], value: &[u8]) -> Result<(), TxError> {
     check_key(key)?;
     if value.len() > VALUE_BYTES_MAX { Err(TxError::ValueTooLarge) } else { Ok(()) }

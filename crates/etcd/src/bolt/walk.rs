@@ -1,7 +1,7 @@
-//! A walk over a bucket that lends keys and values, page by page, without taking elements apart.
+//! Iterates over a bucket with borrowed keys and values, without building element structs.
 //!
-//! For trees that were checked: see [`super::Db`]. It still ends on any bytes: a page is at most
-//! [`DEPTH_MAX`] below the root, and keys must ascend.
+//! It is meant for checked trees (see [`super::Db`]), but terminates on any input: the depth is limited to
+//! [`DEPTH_MAX`], and keys must ascend.
 
 use std::ops::ControlFlow;
 
@@ -9,17 +9,17 @@ use super::cursor::DEPTH_MAX;
 use super::page::Page;
 use super::{Fault, File, PageKind, Problem};
 
-/// Called with each key and value; ends the walk with `Break`.
+/// A callback for each key and value. Returning `Break` stops the walk.
 pub type Visit<'v> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'v;
 
-/// Visits the keys from `from` on, in order; those of buckets are left out.
+/// Visits the keys in order, starting at `from`. Nested buckets are skipped.
 pub(super) fn walk(
     file: &File,
     root: Page,
     from: &[u8],
     visit: &mut Visit<'_>,
 ) -> Result<(), Problem> {
-    // Branches on the way, with the child to go on with.
+    // The branches on the current path, each with its next child.
     let mut path: Vec<(Page, usize)> = Vec::new();
     let mut before = Vec::new();
     let (mut page, mut from) = (root, Some(from));
@@ -61,7 +61,7 @@ pub(super) fn walk(
     }
 }
 
-/// Visits a leaf's elements; `before` is the last key of the leaf before, and becomes this one's.
+/// Visits a leaf's elements. `before` holds the previous leaf's last key and is updated.
 fn leaf(
     page: &Page,
     first: usize,

@@ -1,9 +1,8 @@
-//! Where the entries of a log join the history of the store that applied them.
+//! Aligns the entries of a partial WAL with the revisions of the store that applied them.
 //!
-//! A log that does not begin with its store still holds entries that the store has applied. Applied once more, to
-//! what the store was before the first of them, they make the same revisions. An entry tells where in the store's
-//! history that is, if it put something that was put only once, and the first revisions behind that place must be
-//! those that the entries make.
+//! Replaying applied entries on the store's earlier state must reproduce the same revisions. An entry whose key and
+//! value were put only once identifies a candidate position in the history. The candidate is accepted if the revisions
+//! after it match the replay.
 
 use std::ops::ControlFlow;
 
@@ -21,18 +20,18 @@ use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
 use crate::proto::leasepb::Lease;
 use crate::proto::mvccpb::KeyValue;
 
-/// Different puts that are looked for among the revisions.
+/// Maximum number of distinct puts to search for.
 const SOUGHT: usize = 200;
-/// Places in the history that are tried.
+/// Maximum number of candidate positions to try.
 const TRIED: usize = 4;
-/// Rows that are compared where the entries begin, and where their first term ends.
+/// Rows to compare at the start of the entries and at the end of their first term.
 const COMPARED: usize = 12;
-/// Those of them that must be as they were made: where fewer are, other entries may have made them.
+/// How many of the compared rows must match. With fewer matches, other entries may have written them.
 const CERTAIN: usize = 8;
 
-/// What entries that follow one another make of a store that has applied them all, from the first place on where
-/// they join its history; nothing if they fit nowhere. What is made depends on all that was there before: a place
-/// behind something that is `lost` is none.
+/// Replays consecutive, already applied entries from the first position at which they align with the store's history.
+/// Returns `None` if they do not align. Positions after a `lost` range are skipped, because the replay depends on all
+/// earlier data.
 pub(super) fn join(
     store: &Store<FileBackend>,
     lost: &[Loss],
@@ -42,7 +41,7 @@ pub(super) fn join(
     join_unloaded(store, lost, applied, &Unloaded::default(), rules)
 }
 
-/// The same of entries whose writes are read when they are needed.
+/// Like `join`, for entries whose writes are loaded on demand.
 pub(super) fn join_unloaded(
     store: &Store<FileBackend>,
     lost: &[Loss],
@@ -59,8 +58,8 @@ pub(super) fn join_unloaded(
         let earlier = Store::restore(earlier, rules).ok()?;
         made(store, earlier, &applied[first..], unloaded)
     });
-    // The last entry that the store has applied made its last revision. Elsewhere the entries fit only if revisions
-    // are missing, or if the log was cut.
+    // Prefer a replay that ends at the store's last revision. Other positions fit only if revisions are missing or the
+    // WAL was truncated.
     let first = fitting.next()?;
     let ends_with_store = |made: &State| made.store().revision() == store.revision();
     if ends_with_store(&first) {
@@ -69,14 +68,14 @@ pub(super) fn join_unloaded(
     Some(fitting.find(ends_with_store).unwrap_or(first))
 }
 
-/// Entries that put what was put only once, by their position, and the revision before each. Before the last
-/// compaction nobody knows which keys there were.
+/// Finds entries with a unique put. Returns each entry's position and the revision before it. Puts up to the compact
+/// revision are skipped, because the keys at that time are unknown.
 fn places(
     store: &Store<FileBackend>,
     entries: impl Iterator<Item = raft::Entry>,
 ) -> Vec<(usize, i64)> {
     let put = |(position, entry)| Some((position, v3_request(&entry)?.put?));
-    // What two entries put is none of them.
+    // A put that occurs in two entries is not unique.
     let mut sought: Map<(Bytes, Bytes), (Option<usize>, Vec<i64>)> = Map::default();
     for (position, put) in entries.enumerate().filter_map(put) {
         let put = (put.key, put.value);
@@ -110,7 +109,7 @@ pub(super) fn main_of(key: &[u8]) -> i64 {
     Revision::from_bytes(key).map_or(0, |stored| stored.revision.main)
 }
 
-/// Applies entries to what a store was before the first of them; nothing if they make other rows than there are.
+/// Replays entries on the `earlier` store. Returns `None` if the resulting rows do not match `store`.
 fn made(
     store: &Store<FileBackend>,
     earlier: Store<FileBackend>,
@@ -118,7 +117,7 @@ fn made(
     unloaded: &Unloaded,
 ) -> Option<State> {
     let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
-    // Whether the first rows are the same is soon known.
+    // Check a short prefix first, to reject a wrong position quickly.
     let few = &entries[..entries.len().min(SOUGHT)];
     let begun = State::witnessed(earlier.clone(), unloaded.load_each(few), &witness).ok();
     let begun = begun.filter(|begun| fits(store.backend(), begun))?;
@@ -129,8 +128,8 @@ fn made(
     made.filter(|made| fits(store.backend(), made))
 }
 
-/// Whether the rows that entries made in their first term are those that are there, where it begins and where it
-/// ends: an entry that was refused for a reason which the log does not tell makes all behind it others.
+/// Whether the replayed rows match the backend at the start and at the end of the first term. Both ends are checked
+/// because an entry that was rejected for a reason not in the WAL shifts all later revisions.
 fn fits(backend: &FileBackend, made: &State) -> bool {
     let first = Revision::new(made.begins_after() + 1, 0).to_bytes();
     let end = Revision::new(made.end_of_first_term() + 1, 0).to_bytes();
@@ -144,9 +143,9 @@ fn fits(backend: &FileBackend, made: &State) -> bool {
     is_certain(&are_same[..few]) && is_certain(&are_same[are_same.len() - few..])
 }
 
-/// The backend as it was after a revision, before the first of these entries, with all leases that there were since:
-/// some have ended. The rows name those on which a key hung, unless some `are_lost`; a put with another lease was
-/// refused.
+/// Rolls the backend back to revision `after` and recreates all leases used since, because some have ended. The rows
+/// show which leases had keys, so a put with any other lease was rejected. If rows `are_lost`, the leases of all puts
+/// count.
 fn before(
     backend: &FileBackend,
     entries: &[raft::Entry],
@@ -175,7 +174,7 @@ fn before(
     earlier
 }
 
-/// The lease that an entry ends, or hangs a key on if that counts.
+/// The lease that an entry revokes or, if `is_put_counted`, attaches a key to.
 fn lease_of(entry: &raft::Entry, is_put_counted: bool) -> Option<i64> {
     let request = v3_request(entry)?;
     let revoked = request.lease_revoke.map(|revoke| revoke.id);
@@ -188,7 +187,7 @@ mod tests {
     use crate::proto::etcdserverpb::InternalRaftRequest;
     use crate::proto::rpc::PutRequest;
 
-    /// Sixty entries, each of which puts a key; the first makes revision 2.
+    /// Sixty entries that each put a key. The first entry writes revision 2.
     fn puts(key: impl Fn(u64) -> String) -> Vec<raft::Entry> {
         let entry = |index| {
             let put = Some(PutRequest { key: key(index).into(), ..PutRequest::default() });
@@ -198,7 +197,7 @@ mod tests {
         (1..=60).map(entry).collect()
     }
 
-    /// What they make, but for the revisions behind 21.
+    /// The store that the entries produce, without the revisions after 21.
     fn store(entries: &[raft::Entry]) -> Store<FileBackend> {
         let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
         let whole = State::uncompacted(empty, entries).unwrap();
@@ -219,7 +218,7 @@ mod tests {
             made.map(|made| (made.begins_after(), made.store().revision()))
         };
         assert_eq!(joined(&puts(|index| format!("key {index}"))), Some((11, 61)), "all of them");
-        // Any ten of these would do: counted from the first, revision 51 would be the last.
+        // Any ten of these entries would match. Aligned with the first entry, revision 51 would be the last.
         assert_eq!(joined(&puts(|_| "alive".into())), None, "nobody knows");
     }
 }

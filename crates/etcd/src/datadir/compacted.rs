@@ -1,9 +1,8 @@
-//! Revisions that were compacted and are not gone.
+//! Reads revisions that were compacted but can still be recovered.
 //!
-//! A compaction that the log has and the backend has not yet hides nothing here: it is passed over.
-//! What the backend has compacted away is made again by a log that is the whole [`whole_history`] of the
-//! store. That is believed if it comes to the keys that the backend has too, at its compact revision
-//! and now.
+//! A compaction that is in the WAL but not yet in the backend is skipped. Revisions that the backend has already
+//! compacted are rebuilt from the WAL if it is the store's [`whole_history`]. The rebuilt state is trusted only if its
+//! keys match the backend at the compact revision and at the current revision.
 
 use bytes::Bytes;
 
@@ -14,8 +13,8 @@ use super::{DataDir, whole_history};
 use crate::mvcc::{Backend as _, Bucket, FileBackend, KeyRange, Rules, Store};
 use crate::request::Range;
 
-/// A state that answers a range, at its revision too if anything has that. The index holds the keys
-/// that were asked for and those that the log's last entries touch.
+/// Returns a state that can serve `range`, at its revision if that is recoverable. The index contains only the
+/// requested keys and the keys that unapplied WAL entries touch.
 pub(super) fn reaching(directory: &DataDir, range: &Range) -> Result<State, StateError> {
     let source = Source::of(directory)?;
     let asked = KeyRange::new(&range.key, &range.range_end);
@@ -31,11 +30,11 @@ pub(super) fn reaching(directory: &DataDir, range: &Range) -> Result<State, Stat
     whole.unwrap_or(state).beside(&source)
 }
 
-/// The history of the keys of a range from the first revision on, in memory; nothing if the log does
-/// not have it. `state` is what the directory holds of these keys.
+/// Rebuilds the full history in memory from the WAL. Returns `None` if the WAL is incomplete, or if the result does not
+/// match `state` for `keys`.
 fn made_again(directory: &DataDir, state: &State, keys: &Range) -> Option<State> {
     let mut entries = whole_history::entries(directory).ok()?;
-    // The backend may have entries that no hard state has told to be committed.
+    // The backend may have applied entries that no hard state marks as committed.
     entries.truncate(until(&entries, state.applied_index()).len());
     let store = Store::restore(FileBackend::default(), Rules::CURRENT).ok()?;
     let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);

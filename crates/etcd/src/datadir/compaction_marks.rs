@@ -1,6 +1,6 @@
-//! The two marks of a store's compactions, when they contradict each other.
+//! Reconciles the scheduled and finished compaction markers when they contradict each other.
 //!
-//! No compaction is completed that did not begin, and none begins beyond the last revision.
+//! In a valid store, a compaction is scheduled before it finishes, and never beyond the last revision.
 
 use bytes::Bytes;
 
@@ -8,12 +8,12 @@ use super::alignment::main_of;
 use super::backend::contents::REVISIONS_OF_META;
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 
-/// The backend of a store with both marks at the revision up to which it was compacted.
+/// Returns the backend with both markers set to the revision that was actually compacted.
 pub(super) fn agreed(store: &Store<FileBackend>) -> FileBackend {
     let mut backend = store.backend().clone();
     let [began, completed] = REVISIONS_OF_META
         .map(|name| backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value)));
-    // What only began has removed nothing yet. What is said to be completed did, unless all is there.
+    // A scheduled compaction has removed nothing yet. Trust the finished marker unless all its revisions still exist.
     let is_all_there = || {
         let revisions = revisions(&backend);
         let end = revisions.last().map_or(0, |last| completed.min(*last));
@@ -32,7 +32,7 @@ pub(super) fn agreed(store: &Store<FileBackend>) -> FileBackend {
     backend
 }
 
-/// The different revisions of a backend, in their order.
+/// The distinct main revisions of a backend, ascending.
 fn revisions(backend: &FileBackend) -> Vec<i64> {
     let mut revisions = Vec::new();
     backend.each(Bucket::Key, &mut |key, _| revisions.push(main_of(key)));

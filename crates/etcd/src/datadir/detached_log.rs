@@ -1,11 +1,11 @@
-//! The log of a server with `--wal-dir`: it is in another folder than the rest of the data directory.
+//! Finds the WAL of a server that ran with `--wal-dir`, which is outside the data directory.
 
 use super::kind::WAL_DIRECTORY;
 use super::{DataDir, DataFile, Kind, members};
 use crate::wal::SegmentName;
 
-/// A directory without a log together with the one among all files that is of its member; nothing if there is none, or
-/// more than one.
+/// Attaches a separate WAL directory to a data directory that has no WAL. Returns `None` unless `files` has exactly one
+/// such directory and it belongs to a member of this cluster.
 pub(super) fn joined(directory: &DataDir, files: &[DataFile]) -> Option<DataDir> {
     if directory.kind() != Kind::Etcd || !directory.segments().is_empty() {
         return None;
@@ -21,20 +21,20 @@ pub(super) fn joined(directory: &DataDir, files: &[DataFile]) -> Option<DataDir>
     is_of_one_member(&joined).then(|| DataDir { log_folder: Some(folder.to_owned()), ..joined })
 }
 
-/// The only folder with segments, those aside that belong to another data directory.
+/// The only directory with WAL segments, ignoring the WALs of other data directories.
 fn only_folder(files: &[DataFile]) -> Option<&str> {
     let mut folders = files.iter().filter_map(log_folder);
     let first = folders.next()?;
     folders.all(|folder| folder == first).then_some(first)
 }
 
-/// The folder of a segment.
+/// The directory of a WAL segment, unless it is a `member/wal`.
 fn log_folder(file: &DataFile) -> Option<&str> {
     let (folder, name) = file.path.split_at(file.path.rfind('/')? + 1);
     SegmentName::parse(name).filter(|_| !folder.ends_with(WAL_DIRECTORY)).map(|_| folder)
 }
 
-/// Whether the newest snapshot or the database lists the member whose log it is.
+/// Whether the newest snapshot or the database lists the WAL's member.
 fn is_of_one_member(directory: &DataDir) -> bool {
     let Some(id) = directory.log().find_map(|record| record.member_id) else { return false };
     let in_database = || members::of_backend(&directory.backend().ok()?).ok();

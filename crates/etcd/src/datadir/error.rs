@@ -1,61 +1,61 @@
-//! Why files are no data directory.
+//! Errors from locating a data directory among files.
 
 use disk::DiskError;
 use files::archive::ArchiveError;
 use ordered::Set;
 use phrase::{Phrase, Say, say};
 
-/// The files given cannot be inspected.
+/// The files do not contain exactly one data directory or database.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum DataDirError {
-    /// Nothing that any server would have written.
+    /// No file belongs to a known server.
     #[say(
         "no data directory found: no member/wal/*.wal or member/snap/db (etcd), no bbolt file, \
          no version-2/log.* or snapshot.* (ZooKeeper) among {files} files"
     )]
     NotFound {
-        /// How many files were looked at.
+        /// The number of files examined.
         files: usize,
     },
-    /// No data directory, but a file that should be a backup and has no content.
+    /// A file looks like a backup by its name, but is empty or all zeros.
     #[say("{}: if this is a backup, it failed. Use an older backup or take a new one", empty(path, *len))]
     Empty {
-        /// Where it is.
+        /// Path of the file.
         path: String,
-        /// How many zeros it has.
+        /// Length of the file in bytes.
         len: u64,
     },
-    /// No data directory, but a file that is named as a database and has something else.
+    /// A file is named like a database but has other contents.
     #[say("{path} is not an etcd database: it has {len} bytes and begins with `{head}`")]
     NoDatabase {
-        /// Where it is.
+        /// Path of the file.
         path: String,
-        /// Its length.
+        /// Length of the file in bytes.
         len: u64,
-        /// Its first bytes, escaped.
+        /// The first bytes, escaped.
         head: String,
     },
-    /// No data directory, but databases among other files, such as a folder of snapshots.
+    /// There is no data directory, but there are several databases, as in a directory of snapshots.
     #[say("found several databases and no data directory; choose one: {}", first_of(paths))]
     Databases {
-        /// Where they are.
+        /// The paths of the candidates.
         paths: Vec<String>,
     },
-    /// Neither a data directory nor a database, but archives that may contain one.
+    /// There is no data directory or database, but there are several archives.
     #[say("found several archives and no data directory; choose one: {}", first_of(paths))]
     Archives {
-        /// Where they are.
+        /// The paths of the candidates.
         paths: Vec<String>,
     },
     /// More than one data directory.
     #[say("{}", several(roots, clusters))]
     Several {
-        /// Where they are.
+        /// The paths of the candidates.
         roots: Vec<String>,
-        /// The cluster of each, as far as its log contains it.
+        /// The cluster ID of each directory, if its WAL has one.
         clusters: Vec<Option<u64>>,
     },
-    /// The only database is packed, and cannot be unpacked.
+    /// The only database is compressed and cannot be unpacked.
     #[say("{0}")]
     Packed(#[from] ArchiveError),
     /// The simulated disk cannot be read.
@@ -71,7 +71,7 @@ fn empty(path: &str, len: u64) -> Phrase {
     }
 }
 
-/// Paths that an error lists.
+/// Maximum number of paths in an error message.
 const SHOWN: usize = 20;
 
 /// The first paths, and how many more there are.
@@ -81,7 +81,7 @@ pub(super) fn first_of(paths: &[String]) -> Phrase {
     if more == 0 { shown.into() } else { say!("{shown} and {more} more") }
 }
 
-/// How many clusters the directories are of, if it is more than one.
+/// Describes several data directories, with the number of clusters if there is more than one.
 fn several(roots: &[String], clusters: &[Option<u64>]) -> Phrase {
     let different: Set<u64> = clusters.iter().copied().flatten().collect();
     let (count, different) = (roots.len(), different.len());

@@ -1,6 +1,6 @@
-//! Directories of etcd 2: a log and snapshots without a database, and no space reserved after the last record.
+//! Handles etcd 2 data directories, which have a WAL and snapshots but no database, and no preallocated WAL space.
 //!
-//! 3.0 and 3.1 create the database when they start. Later servers do so only if there is no snapshot yet.
+//! etcd 3.0 and 3.1 create the database at startup. Later releases create it only if there is no snapshot.
 
 use super::inspect::{Contents, log_outline};
 use super::kind::SNAP_DIRECTORY;
@@ -10,8 +10,7 @@ use crate::bolt::{Build, BuildError};
 use crate::membership::{Cluster, VERSION_PATH};
 use crate::mvcc::Bucket;
 
-/// Whether the cluster of a directory has a version of etcd 2, by its log as far as that can be read, or else by its
-/// newest snapshot.
+/// Whether the cluster version is 2.x, according to the readable WAL or else the newest snapshot.
 pub(super) fn is_one(directory: &DataDir) -> bool {
     let log = log_outline(directory);
     let mut requests = log.iter().rev().filter_map(v2_request);
@@ -21,13 +20,12 @@ pub(super) fn is_one(directory: &DataDir) -> bool {
     }
 }
 
-/// Whether a cluster has a version of etcd 2.
+/// Whether the cluster version is 2.x.
 pub(super) fn is_version(cluster: &Cluster) -> bool {
     cluster.version().is_some_and(|version| version.starts_with("2."))
 }
 
-/// Adds an empty database as of the snapshot from which a server starts; nothing if there is a database, or no need
-/// of one.
+/// Adds an empty database at the index of the startup snapshot. Returns `None` if a database exists or is not needed.
 pub(super) fn with_database(directory: &DataDir) -> Result<Option<DataDir>, DataDirError> {
     let path = format!("{SNAP_DIRECTORY}db");
     if directory.files().iter().any(|file| file.path == path) || !is_one(directory) {
@@ -39,7 +37,7 @@ pub(super) fn with_database(directory: &DataDir) -> Result<Option<DataDir>, Data
     DataDir::from_files(files.chain([DataFile::new(path, bytes, 0)])).map(Some)
 }
 
-/// An empty database that has the changes of the entries up to `index`.
+/// Builds an empty database whose consistent index is `index`.
 fn database(index: u64) -> Result<Vec<u8>, BuildError> {
     let mut bytes = Vec::new();
     let mut build = Build::begin(&mut bytes);

@@ -1,16 +1,16 @@
-//! Bits of the log that were turned over, turned back: where a single one explains a wrong checksum, the
-//! checksum also says which one it was.
+//! Corrects flipped bits in the WAL. If a single bit explains a checksum mismatch, the checksum also identifies that
+//! bit.
 
 use phrase::{Phrase, say};
 
 use super::verify::{self, Flip, Scan};
 use super::{DataDir, DataFile};
 
-/// Times that the log is read again: of records in a row that all have such a bit, some come to light
-/// only when those before them are right.
+/// Maximum number of rescans. In consecutive damaged records, some flipped bits are found only after earlier ones are
+/// corrected.
 const ROUNDS: usize = 8;
 
-/// The directory with all such bits turned back, what its log holds then, and what was done.
+/// Corrects all identifiable bits. Returns the corrected directory, its WAL scan and a note for each bit.
 pub(super) fn turned_back(directory: &DataDir) -> (DataDir, Scan, Vec<Phrase>) {
     let (mut mended, mut done) = (directory.clone(), Vec::new());
     let mut scan = verify::scan(mended.segments());
@@ -37,7 +37,7 @@ fn turned(file: &DataFile, flips: &[Flip]) -> DataFile {
     let Some(bytes) = file.kept().filter(|_| own.peek().is_some()) else { return file.clone() };
     let turn = |mut bytes: Vec<u8>, flip: &Flip| {
         let at = usize::try_from(flip.byte).expect("the scan read it");
-        // Zeros at the end are not kept, and it may have been one of them that was none.
+        // Trailing zeros are not stored, and the flip may have turned this byte into one.
         bytes.resize(bytes.len().max(at + 1), 0);
         bytes[at] ^= 1 << flip.bit;
         bytes

@@ -1,7 +1,7 @@
-//! Files next to a directory or a database that no command reads.
+//! Reports the files next to a directory or database that no command reads.
 //!
-//! Gardener's backups are a full snapshot and deltas, `Incr-FIRST-LAST-TIME`, with the revisions after it. The deltas
-//! are not applied, so their revisions are reported as lost.
+//! A Gardener backup is a full snapshot followed by deltas named `Incr-FIRST-LAST-TIME`. The deltas are not applied, so
+//! their revisions are reported as lost.
 
 use files::report::{Lost, LostKind};
 use phrase::{Phrase, say};
@@ -29,7 +29,7 @@ pub(super) fn deltas(directory: &DataDir) -> Option<Lost> {
     Some(Lost { revision: Some(newest + 1), last_revision: Some(last), ..revisions })
 }
 
-/// Names the files, except for deltas that [`deltas`] stands for.
+/// Lists the ignored files, except for the deltas that [`deltas`] reports.
 pub(super) fn others(directory: &DataDir) -> Option<Phrase> {
     let has_deltas = deltas(directory).is_some();
     let mut paths = directory.ignored.clone();

@@ -1,4 +1,4 @@
-//! How the summary of a data directory is made.
+//! Implements `inspect`, and reads the WAL contents that the other commands share.
 
 use bytes::Bytes;
 use phrase::{Phrase, text};
@@ -23,7 +23,7 @@ use crate::wal::{
     replay_changed, select, valid_snapshots,
 };
 
-/// The first cluster version whose servers publish their attributes in a request of API 3.
+/// The first cluster version whose servers publish their attributes in a v3 request.
 const FIRST_WITH_REQUESTS: &str = "3.6.0";
 
 pub(super) fn inspect(directory: &DataDir) -> Inspection {
@@ -67,7 +67,7 @@ fn inspect_etcd(directory: &DataDir, inspection: &mut Inspection) {
         inspection.cluster_id = Some(metadata.cluster_id);
     }
     let members = log.members(directory);
-    // Listing them reads the log once more.
+    // Listing the v2 keys reads the WAL again, so skip it when there are none.
     if members.as_ref().ok().is_none_or(|members| verify::api_2::may_have_keys(&members.raft)) {
         inspection.v2_keys = directory.v2_keys();
     }
@@ -86,30 +86,30 @@ fn inspect_etcd(directory: &DataDir, inspection: &mut Inspection) {
     inspection.wal = Some(log.summary(directory));
 }
 
-/// The log from as far back as it goes without a gap.
+/// The WAL, as far back as it goes without a gap.
 pub(super) struct Contents {
-    /// Without their data.
+    /// The entries, without their data.
     entries: Vec<raft::Entry>,
     /// The newest snapshot that a server would start from.
     pub(super) snapshot: Option<SnapshotMark>,
-    /// What a server reads from there on. Writes that the database has are without their data.
+    /// What a server reads after that snapshot. Writes that the database already has are stored without their data.
     pub(super) replay: Option<Replay>,
     /// Where reading ended early.
     pub(super) end: Option<End>,
     torn: bool,
-    /// Whether the directory is of a release that starts without `.snap` files.
+    /// Whether the directory is from a release that starts without `.snap` files.
     is_without_snap_file: bool,
 }
 
 impl Contents {
-    /// The log of a directory.
+    /// Reads the WAL of a directory.
     pub(super) fn of(directory: &DataDir) -> Contents {
         let snapshots: Vec<SnapshotSummary> =
             directory.files.iter().filter_map(summarise_snapshot).collect();
         Contents::read(directory, &snapshots)
     }
 
-    /// Whether the member is the only one with a vote.
+    /// Whether the member is the only voter.
     pub(super) fn is_lone(&self, directory: &DataDir) -> bool {
         let Ok(members) = self.members(directory) else { return false };
         let id = self.metadata().map(|metadata| metadata.node_id);
@@ -147,7 +147,7 @@ impl Contents {
         Contents { entries, snapshot, replay, end, torn, is_without_snap_file }
     }
 
-    /// Whether the member has published its attributes in the form of 3.6: its cluster may still be older.
+    /// Whether the member has published its attributes in the 3.6 format. The cluster version may still be older.
     fn has_own_publish(&self) -> bool {
         let own = self.metadata().map(|metadata| metadata.node_id);
         let sets = |entry| Some(v3_request(entry)?.cluster_member_attr_set?.member_id);
@@ -216,7 +216,7 @@ impl Contents {
             .map(|mark| members::of_snapshot(directory, mark.term, mark.index));
         let mut raft = match in_snapshot.transpose() {
             Ok(cluster) => cluster.unwrap_or_default(),
-            // Servers that need no `.snap` file take them from the database.
+            // Servers that need no `.snap` file read the members from the database.
             Err(_) if self.is_without_snap_file => {
                 let raft = database.clone().unwrap_or_default();
                 return Ok(Members { raft, database });
@@ -230,7 +230,7 @@ impl Contents {
     }
 }
 
-/// Whether the database is of a cluster whose servers start without `.snap` files.
+/// Whether the database has a cluster version whose servers start without `.snap` files.
 fn starts_without_snap_file(directory: &DataDir) -> bool {
     let versions = directory.backend().and_then(|backend| backend::summary::versions(&backend));
     let releases = versions.unwrap_or_default();
@@ -238,7 +238,7 @@ fn starts_without_snap_file(directory: &DataDir) -> bool {
     releases.any(|release| release.has(Rule::StartsWithoutSnapFiles))
 }
 
-/// The newest mark whose `.snap` file is whole.
+/// The newest snapshot marker whose `.snap` file is intact.
 fn newest_usable(marks: Vec<SnapshotMark>, snapshots: &[SnapshotSummary]) -> Option<SnapshotMark> {
     let is_usable = |mark: &SnapshotMark| {
         let is_of =
@@ -248,7 +248,7 @@ fn newest_usable(marks: Vec<SnapshotMark>, snapshots: &[SnapshotSummary]) -> Opt
     marks.into_iter().filter(is_usable).max_by_key(|mark| mark.index)
 }
 
-/// The log as a server reads it, or, when its end is torn, as it will after the repair.
+/// Reads the WAL as a server does. A torn tail is dropped, as the server's repair would do.
 fn boot(
     directory: &DataDir,
     from: &SnapshotMark,
@@ -264,12 +264,12 @@ fn boot(
     }
 }
 
-/// The entries after a snapshot as they should be read, with all that raft took back left out; without their data.
+/// The correct entries after a snapshot, without overwritten entries and without data.
 pub(super) fn entries_after(directory: &DataDir, from: &SnapshotMark) -> Option<Vec<raft::Entry>> {
     boot(directory, from, &|entry| entry.data = Bytes::new()).ok().map(|replay| replay.entries)
 }
 
-/// Versions of the cluster and of servers that the log and the backend contain.
+/// The cluster and server versions found in the WAL and the backend.
 pub(super) fn versions(directory: &DataDir) -> Vec<String> {
     let log = Contents::of(directory);
     let mut versions = cluster_versions(directory, &log);
@@ -277,7 +277,7 @@ pub(super) fn versions(directory: &DataDir) -> Vec<String> {
     versions
 }
 
-/// Those of the cluster alone, which no server may be older than.
+/// Only the cluster versions. A server must not be older than these.
 pub(super) fn cluster_versions(directory: &DataDir, log: &Contents) -> Vec<String> {
     let members = log.members(directory).ok();
     let mut versions: Vec<String> =
@@ -288,12 +288,12 @@ pub(super) fn cluster_versions(directory: &DataDir, log: &Contents) -> Vec<Strin
     versions
 }
 
-/// The entries that end the log, without a gap, as far back as the segments go.
+/// The last gap-free run of entries in the WAL.
 pub(super) fn whole_log(directory: &DataDir) -> Vec<raft::Entry> {
     log_of(directory, &mut |_, _| {})
 }
 
-/// The same without the data of writes, and where those are.
+/// Like `whole_log`, but the data of writes is loaded on demand through the returned `Unloaded`.
 pub(super) fn unloaded_log(directory: &DataDir) -> (Vec<raft::Entry>, Unloaded) {
     let is_paged = |file: &DataFile| etcd_role(&file.path) == "wal" && file.kept().is_none();
     let mut unloaded =
@@ -308,12 +308,12 @@ pub(super) fn unloaded_log(directory: &DataDir) -> (Vec<raft::Entry>, Unloaded) 
     (entries, unloaded)
 }
 
-/// The same for a caller that needs no writes.
+/// Like `whole_log`, without the data of writes.
 pub(super) fn log_outline(directory: &DataDir) -> Vec<raft::Entry> {
     unloaded_log(directory).0
 }
 
-/// The same with entries changed before they are held.
+/// Like `whole_log`, but calls `change` on each entry before storing it.
 fn log_of(
     directory: &DataDir,
     change: &mut dyn FnMut(&mut raft::Entry, Position),
@@ -343,7 +343,7 @@ fn log_of(
     held.into_entries()
 }
 
-/// The last hard state of a log that no server would read to its end.
+/// The last intact hard state, for a WAL that a server cannot read to its end.
 fn last_state(directory: &DataDir) -> raft::HardState {
     let state = |record: LogRecord| {
         let (term, vote, commit) = (record.term?, record.vote?, record.commit?);
@@ -363,7 +363,7 @@ impl End {
     }
 }
 
-/// A member as it is listed; `raft` knows whether it votes.
+/// Summarizes a listed member. `raft` determines whether it actually votes.
 pub(super) fn summarise_member(member: &Member, raft: &Cluster) -> MemberSummary {
     let Member { id, name, peer_urls, client_urls, is_learner } = member.clone();
     let role = if raft.member(id).is_none() {

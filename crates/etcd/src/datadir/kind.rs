@@ -1,4 +1,4 @@
-//! Recognising what a set of files is.
+//! Detects whether a set of files is a data directory, a snapshot file or a bare database.
 
 use ordered::Set;
 use phrase::Say;
@@ -9,19 +9,19 @@ use crate::bolt::PIECE_BYTES;
 use crate::snap::SnapName;
 use crate::wal::SegmentName;
 
-/// Where an etcd data directory keeps its log.
+/// The WAL's path in an etcd data directory.
 pub(super) const WAL_DIRECTORY: &str = "member/wal/";
-/// Where it keeps snapshots and the backend.
+/// The path of the snapshots and the backend in an etcd data directory.
 pub(super) const SNAP_DIRECTORY: &str = "member/snap/";
 
-/// What the files are.
+/// The kind of input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Say)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
     /// A member's data directory.
     #[say("etcd data directory")]
     Etcd,
-    /// What `etcdctl snapshot save` wrote: a bbolt file and its SHA-256.
+    /// The output of `etcdctl snapshot save`: a bbolt file followed by its SHA-256.
     #[say("etcd snapshot file")]
     EtcdSnapshot,
     /// A bare bbolt file.
@@ -29,22 +29,19 @@ pub enum Kind {
     Bbolt,
 }
 
-/// Whether a file of a data directory is a database by its name, received ones too: those are read
-/// where they lie.
+/// Whether a path names the backend or a received `.snap.db`. These files are read on demand.
 pub fn is_database(path: &str) -> bool {
     let name = path.rsplit('/').next().unwrap_or(path);
     name == "db" || name.ends_with(".snap.db")
 }
 
-/// Whether a file that comes alone may be a database, which any name will do for but that of a log
-/// segment or a `.snap` file.
+/// Whether a single file may be a database. Any name qualifies unless it names a WAL segment or `.snap` file.
 pub fn may_be_database(path: &str) -> bool {
     let name = path.rsplit('/').next().unwrap_or(path);
     SegmentName::parse(name).is_none() && SnapName::parse(name).is_none()
 }
 
-/// Whether a file manager has left the file: `._name` beside each file that macOS packs or copies, its folder
-/// `__MACOSX` in archives, and records of how a folder is shown.
+/// Whether a file manager created the file, such as macOS `._name` files, `__MACOSX` or folder view settings.
 pub(super) fn is_of_desktop(path: &str) -> bool {
     let name = path.rsplit('/').next().unwrap_or(path);
     path.split('/').any(|part| part == "__MACOSX")
@@ -52,26 +49,26 @@ pub(super) fn is_of_desktop(path: &str) -> bool {
         || matches!(name, ".DS_Store" | "Thumbs.db" | "desktop.ini")
 }
 
-/// Where a directory lies among the files.
+/// The location of a data directory among the input files.
 #[derive(Debug, Default)]
 pub(super) struct Root {
-    /// What the paths of its files begin with in the source.
+    /// The path prefix to strip from the input files.
     pub(super) outside: String,
-    /// What they begin with in the directory instead, where only a part of it was given.
+    /// The path prefix to add if only part of a data directory was given.
     pub(super) missing: &'static str,
 }
 
-/// More records than come before the one that names a segment's cluster.
+/// The metadata record with the cluster ID is among this many first records.
 const MANY_RECORDS: usize = 4;
 
-/// What is missing in front of a path in `member`, in the folder of the log, in that of snapshots.
+/// The prefixes that are missing if the input is `member`, the WAL directory or the snapshot directory.
 const PARTS: [&str; 3] = ["member/", WAL_DIRECTORY, SNAP_DIRECTORY];
 
-/// What was recognised, and where it lies.
+/// The detected input and its location.
 pub(super) enum Found {
     /// A directory or a database.
     Here(Kind, Root),
-    /// The only database, which is packed.
+    /// The only database, which is compressed.
     Packed(DataFile),
 }
 
@@ -102,10 +99,10 @@ pub(super) fn recognise(files: &[DataFile]) -> Result<Found, DataDirError> {
     Ok(Found::Here(database_kind(only), Root { outside: only.path.clone(), missing: "" }))
 }
 
-/// Bytes that an error shows of a file that is no database: often an error message was saved in its place.
+/// Bytes of a non-database file to show in the error. A failed backup often contains an error message.
 const HEAD_BYTES: u64 = 48;
 
-/// The error for files without a database: a failed backup is named.
+/// Builds the error for input without a database. It names a failed backup if there is one.
 fn nothing_in(files: &[DataFile]) -> DataDirError {
     let is_meant = |file: &&DataFile| {
         let name = file.path.rsplit('/').next().unwrap_or_default();
@@ -139,8 +136,8 @@ fn is_zeros(bytes: &[u8]) -> bool {
     bytes.iter().all(|byte| *byte == 0)
 }
 
-/// The one etcd directory among the files, if so much of their paths is missing. Others inside it,
-/// such as a backup, are files that no server looks at.
+/// Finds the only etcd data directory, assuming that the paths lack the prefix `missing`. Directories nested inside it,
+/// such as backups, are ignored.
 fn etcd(files: &[DataFile], missing: &'static str) -> Result<Option<Root>, DataDirError> {
     let roots = files.iter().filter_map(|file| etcd_root(&file.path, missing));
     let roots: Set<String> = roots.collect();
@@ -153,7 +150,7 @@ fn etcd(files: &[DataFile], missing: &'static str) -> Result<Option<Root>, DataD
     Err(DataDirError::Several { roots, clusters })
 }
 
-/// The cluster of the directory in a folder, by the first segment of its log.
+/// Reads the cluster ID of the directory at `root` from its first WAL segment.
 fn cluster_of(files: &[DataFile], root: &str) -> Option<u64> {
     let own = files.iter().filter(|file| file.path.starts_with(root));
     let own = own.filter_map(|file| file.clone().below(root));
@@ -161,7 +158,7 @@ fn cluster_of(files: &[DataFile], root: &str) -> Option<u64> {
     directory.log().take(MANY_RECORDS).find_map(|record| record.cluster_id)
 }
 
-/// What stands in front of the directory in the path of a file that only etcd has.
+/// Returns the data directory's path prefix if `path` is an etcd file.
 fn etcd_root(path: &str, missing: &str) -> Option<String> {
     let (folder, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
     let home = if SegmentName::parse(name).is_some() {
@@ -175,7 +172,7 @@ fn etcd_root(path: &str, missing: &str) -> Option<String> {
     (root.is_empty() || root.ends_with('/')).then(|| root.to_string())
 }
 
-/// What a bbolt file is: a snapshot ends with the 32 bytes of its digest.
+/// Tells a snapshot file, which ends with a 32-byte digest, from a bare bbolt file.
 fn database_kind(file: &DataFile) -> Kind {
     if file.len() % 512 == 32 { Kind::EtcdSnapshot } else { Kind::Bbolt }
 }
@@ -184,8 +181,8 @@ fn database_kind(file: &DataFile) -> Kind {
 const MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
 const MAGIC_OFFSET: u64 = 16;
 
-/// Whether a file is a backup of etcd, a failed one too. `snapshot.db` is ZooKeeper's snapshot of transaction 0xdb only
-/// in `version-2`, or if it begins as one.
+/// Whether a file is an etcd backup, including a failed one. `snapshot.db` is also ZooKeeper's name for the snapshot of
+/// transaction 0xdb, so that name does not count in `version-2` or with ZooKeeper's magic number.
 pub fn is_backup(file: &DataFile) -> bool {
     let mut parts = file.path.rsplit('/');
     let is_named = matches!(parts.next(), Some("snapshot.db" | "snapshot.db.gz"))
@@ -194,8 +191,8 @@ pub fn is_backup(file: &DataFile) -> bool {
     has_database(file) || (is_named && !head().is_some_and(|head| head.starts_with(b"ZKSN")))
 }
 
-/// Whether a file among others is a database, packed or not: whatever its name is, by its first bytes; one that is
-/// named `.db`, also by its second meta page.
+/// Whether a file is a database, compressed or not, by its first meta page. For a `.db` file, the second meta page also
+/// counts.
 fn has_database(file: &DataFile) -> bool {
     let has_magic = |head: &[u8]| head.get(16..20) == Some(&MAGIC);
     let is_named = file.path.rsplit(['.', '/']).next() == Some("db");
@@ -204,7 +201,7 @@ fn has_database(file: &DataFile) -> bool {
         || files::archive::packed_head(file).is_some_and(|head| has_magic(&head))
 }
 
-/// Whether the first page, or one that may be the second, is a meta page of bbolt.
+/// Whether a bbolt meta page is at offset 0 or at any possible offset of page 1.
 fn is_bbolt(file: &DataFile) -> bool {
     let pages = std::iter::once(0).chain((9..=16).map(|bits| 1_u64 << bits));
     let magic =

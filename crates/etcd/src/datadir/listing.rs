@@ -1,9 +1,9 @@
-//! Keys of a directory that need not fit memory, in pages.
+//! Lists the keys of a directory in batches, so that the values need not fit in memory.
 //!
-//! The answers are those of [`State`], made with less: the index holds the keys that were asked for
-//! and those that the log's last entries touch, and values are read when their page is. Compactions
-//! that are under way are not walked: what they remove is out of reach already. Only a revision that
-//! was compacted, and that the log makes again ([`past`]), takes memory with the data.
+//! The results match [`State`]. The index holds only the requested keys and the keys that unapplied WAL entries touch,
+//! and values are read batch by batch. Pending compactions are not run, because the revisions that they remove are
+//! already unreadable. Memory grows with the data only when a compacted revision must be rebuilt from the WAL (see the
+//! `compacted` module).
 
 use bytes::Bytes;
 use ordered::SharedSet;
@@ -19,7 +19,7 @@ use crate::proto::rpc::{RequestOp, TxnRequest, request_op};
 use crate::request::{Range, RangeReply, ResponseHeader};
 use crate::wal::{Decoder, RecordKind};
 
-/// The answer to a range, page by page.
+/// The result of a range request, returned in batches.
 #[derive(Debug, Clone)]
 pub struct Listing {
     state: State,
@@ -32,7 +32,7 @@ impl Listing {
         Ok(Listing { state, pages: Pages::new(range.clone()) })
     }
 
-    /// Entries that are left out, and that the cluster may have acknowledged.
+    /// Entries that are not included, although the cluster may have acknowledged them.
     pub fn uncommitted(&self) -> Option<Uncommitted> {
         self.state.uncommitted()
     }
@@ -42,14 +42,14 @@ impl Listing {
         self.state.permission_warning()
     }
 
-    /// Up to `keys` more keys; `None` after the last one. The count is of all keys that are left.
+    /// Returns up to `keys` more keys, or `None` at the end. The reply's count covers all remaining keys.
     pub fn next_page(&mut self, keys: i64) -> Result<Option<RangeReply>, StateError> {
         self.pages.next(&self.state, keys)
     }
 }
 
-/// Who a server of this directory is, as it writes into its answers: without a revision, and in the last term that the
-/// log knows. Zeros where there is no log.
+/// Builds the response header of a server with this directory, with the WAL's last term and no revision. All fields are
+/// zero if there is no WAL.
 pub(super) fn response_header(directory: &DataDir) -> ResponseHeader {
     let mut header = ResponseHeader::default();
     let mut decoder = Decoder::new(directory.segments());
@@ -68,7 +68,7 @@ pub(super) fn response_header(directory: &DataDir) -> ResponseHeader {
     header
 }
 
-/// How far a range was listed.
+/// The progress of a range listing.
 #[derive(Debug, Clone)]
 pub(super) struct Pages {
     /// What is still to be listed.
@@ -80,7 +80,7 @@ impl Pages {
         Pages { rest: Some(range) }
     }
 
-    /// Up to `keys` more keys of a state; `None` after the last one.
+    /// Returns up to `keys` more keys from `state`, or `None` at the end.
     pub(super) fn next(
         &mut self,
         state: &State,
@@ -97,12 +97,12 @@ impl Pages {
     }
 }
 
-/// The first key behind a key.
+/// The smallest key that is greater than `key`.
 fn behind(key: &[u8]) -> Bytes {
     [key, &[0]].concat().into()
 }
 
-/// Keys that entries of the log read or change, or may.
+/// The keys that WAL entries may compare or change.
 #[derive(Debug, Default)]
 pub(super) struct Touched {
     keys: SharedSet<Bytes>,
@@ -110,7 +110,7 @@ pub(super) struct Touched {
 }
 
 impl Touched {
-    /// The keys of some entries.
+    /// Collects the keys of `entries`.
     pub(super) fn by(entries: &[raft::Entry]) -> Touched {
         let mut touched = Touched::default();
         for entry in entries {
@@ -119,7 +119,6 @@ impl Touched {
         touched
     }
 
-    /// Whether a key is among them.
     pub(super) fn contains(&self, key: &[u8]) -> bool {
         self.keys.contains(key) || self.ranges.iter().any(|range| range.contains(key))
     }
@@ -155,7 +154,7 @@ impl Touched {
                 Some(request_op::Request::RequestDeleteRange(delete)) => {
                     self.range(&delete.key, &delete.range_end);
                 }
-                // What it reads is told to the client alone.
+                // A read affects only the response.
                 Some(request_op::Request::RequestRange(_)) | None => {}
                 Some(request_op::Request::RequestTxn(inner)) => self.txn(inner),
             }

@@ -1,7 +1,7 @@
-//! Every record of a log, damage included.
+//! Lists every WAL record, including damaged records.
 //!
-//! Unlike a server's reader this one goes on: behind a wrong checksum with the one that is
-//! stored, behind a frame that cannot be read, or zeros, where records follow each other again.
+//! Unlike a server, this reader continues after damage. After a checksum mismatch, it continues with the stored
+//! checksum. After zeros or an unreadable frame, it resumes at the next valid sequence of records.
 
 use bytes::Bytes;
 use files::checksum::crc32c_append;
@@ -15,16 +15,16 @@ use crate::proto::raftpb::{self, EntryType};
 use crate::proto::walpb;
 use crate::wal::{Frame, FrameError, RecordKind, Segment, frame_after};
 
-/// One record, or a frame that is none.
+/// One WAL record, or a damaged range.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct LogRecord {
     /// The segment's path in the directory.
     pub file: String,
-    /// Where the frame begins.
+    /// File offset of the frame.
     pub offset: u64,
-    /// The frame in bytes, padding included.
+    /// Length of the frame in bytes, including padding.
     pub length: u64,
-    /// `metadata`, `entry`, `state`, `crc`, `snapshot`; `damaged` for what is none of these.
+    /// `metadata`, `entry`, `state`, `crc`, `snapshot` or `damaged`.
     pub kind: &'static str,
     /// Index of an entry or a snapshot.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -38,17 +38,17 @@ pub struct LogRecord {
     /// Commit index of a hard state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commit: Option<u64>,
-    /// The member of a metadata record.
+    /// The member ID in a metadata record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member_id: Option<u64>,
-    /// The cluster of a metadata record.
+    /// The cluster ID in a metadata record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<u64>,
-    /// The checksum that the record carries; nothing where no record can be read.
+    /// The stored checksum, or `None` if the record is unreadable.
     pub crc: Option<u32>,
-    /// Whether that is the checksum of the data so far.
+    /// Whether the stored checksum matches the running checksum.
     pub crc_ok: bool,
-    /// What an entry asks for.
+    /// The request in an entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request: Option<Request>,
     /// What is wrong with this record.
@@ -59,19 +59,19 @@ pub struct LogRecord {
 /// What is wrong with a record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Damage {
-    /// The words of the real server.
+    /// The error message of real etcd.
     pub reason: String,
 }
 
-/// Walks over segments.
+/// An iterator over the records of all segments.
 pub(super) struct Log<'a> {
     segments: &'a [Segment],
     segment: usize,
     offset: u64,
     crc: u32,
-    /// Behind a gap: the next record's checksum says nothing, but the one after it goes on from there.
+    /// Set after a gap. The next checksum cannot be verified, but the chain continues from it.
     is_behind_gap: bool,
-    /// What may still be spent on looking for records in the segment; nothing was yet for `None`.
+    /// The remaining search budget for this segment, or `None` before the first search.
     budget: Option<usize>,
 }
 
@@ -80,7 +80,7 @@ impl<'a> Log<'a> {
         Log { segments, segment: 0, offset: 0, crc: 0, is_behind_gap: false, budget: None }
     }
 
-    /// What lies where a record belongs and is none; nothing at the end of the segment.
+    /// Reports a range without valid records. Returns `None` at the normal end of a segment.
     fn gap(&mut self, segment: &Segment, error: Option<FrameError>) -> Option<LogRecord> {
         let next = records_behind(segment, self.offset, &mut self.budget);
         if next.is_none() && error.is_none() {
@@ -160,14 +160,14 @@ impl Iterator for Log<'_> {
     }
 }
 
-/// Where records follow each other again in a segment, behind a place that holds none. `budget` is
-/// what may still be spent on looking for them there; nothing was yet for `None`.
+/// Finds the offset after `from` at which valid records resume. `budget` limits the search across calls for one segment
+/// and must start as `None`.
 pub fn records_behind(segment: &Segment, from: u64, budget: &mut Option<usize>) -> Option<u64> {
     let budget = budget.get_or_insert_with(|| verify::resync_budget(segment));
     verify::resync(segment, from, budget)
 }
 
-/// What a server says of a frame that it cannot read, or of the zeros that are none.
+/// The message for an unreadable frame, or for zeros in place of a frame.
 fn words(error: Option<FrameError>) -> &'static str {
     match error {
         Some(FrameError::UnexpectedEof) => "unexpected EOF",

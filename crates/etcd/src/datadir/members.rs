@@ -1,8 +1,8 @@
-//! The members of a cluster, as the directory of one of them has them.
+//! Reads the cluster membership from a member's data directory.
 //!
-//! There are two lists. One is in the `.snap` file and the log after it: the v2 store and raft's configuration. The
-//! other one is in the database. Which of them a server shows, and starts from, depends on its release; they can
-//! differ, because some releases do not write every change to the database.
+//! There are two member lists. The first is in the `.snap` file and the WAL after it, as the v2 store and the raft
+//! configuration. The second is in the database. The release determines which list a server uses. The lists can differ,
+//! because some releases do not write every change to the database.
 
 use bytes::Bytes;
 use phrase::{Phrase, say, text};
@@ -21,14 +21,14 @@ use crate::v2store::V2Store;
 /// Both lists, after the last committed entry.
 #[derive(Debug, Clone)]
 pub(super) struct Members {
-    /// Whom raft knows, by the snapshot and the log.
+    /// The raft membership, from the snapshot and the WAL.
     pub(super) raft: Cluster,
-    /// Whom the database names; nothing if it names nobody.
+    /// The members in the database, or `None` if they are unreadable.
     pub(super) database: Option<Cluster>,
 }
 
 impl Members {
-    /// The list that a server of a release shows.
+    /// The list that a server of this release reports.
     pub(super) fn listed(&self, release: Release) -> &Cluster {
         let database = self.database.as_ref().filter(|_| release.has(Rule::MembersInDatabase));
         database.unwrap_or(&self.raft)
@@ -62,8 +62,8 @@ pub(super) fn of_backend(backend: &BackendFile) -> Result<Cluster, BackendError>
     Ok(rows.cluster)
 }
 
-/// The cluster that the rows of a database describe. They are taken bucket by bucket, in the order of
-/// [`Rows::BUCKETS`]: servers list a member whose id was removed as long as its row is there.
+/// Builds a cluster from database rows. Buckets must be added in the order of [`Rows::BUCKETS`], because servers list a
+/// removed member as long as its row exists.
 #[derive(Debug, Default)]
 pub(super) struct Rows {
     pub(super) cluster: Cluster,
@@ -73,7 +73,7 @@ impl Rows {
     pub(super) const BUCKETS: [Bucket; 3] =
         [Bucket::MembersRemoved, Bucket::Members, Bucket::Cluster];
 
-    /// Takes a row, or says what is wrong with it.
+    /// Adds a row, or returns what is wrong with it.
     pub(super) fn take(&mut self, bucket: Bucket, key: &[u8], value: &[u8]) -> Result<(), Phrase> {
         let name = String::from_utf8_lossy(key);
         if bucket == Bucket::Cluster {
@@ -91,7 +91,7 @@ impl Rows {
     }
 }
 
-/// The cluster in a snapshot: its v2 store, and who has a vote.
+/// The cluster in a snapshot, from its v2 store and raft configuration.
 pub(super) fn cluster_of(snapshot: &raft::Snapshot) -> Result<Cluster, Phrase> {
     let store = V2Store::from_json(&snapshot.data).map_err(|error| say!("v2 store: {error}"))?;
     let mut cluster = Cluster::try_from(store).map_err(|error| say!("{error}"))?;
@@ -99,7 +99,7 @@ pub(super) fn cluster_of(snapshot: &raft::Snapshot) -> Result<Cluster, Phrase> {
     Ok(cluster)
 }
 
-/// Takes what one committed entry says about the members.
+/// Applies the membership changes of one committed entry.
 pub(super) fn apply(entry: &raft::Entry, cluster: &mut Cluster) -> Result<(), Phrase> {
     let at = |error: Phrase| say!("entry {}: {error}", entry.index);
     match entry.entry_type {
@@ -119,14 +119,14 @@ pub(super) fn apply(entry: &raft::Entry, cluster: &mut Cluster) -> Result<(), Ph
     }
 }
 
-/// Applies a request of API 2; requests on the users' part of the v2 store are only counted.
+/// Applies a v2 request. Requests for user keys are only counted.
 fn apply_v2(request: &V2Request, cluster: &mut Cluster) -> Result<(), Phrase> {
     let path = String::from_utf8_lossy(&request.path);
     let value = String::from_utf8_lossy(&request.val);
     cluster.apply_v2(&request.method, &path, &value).map_err(|error| say!("{error}"))
 }
 
-/// Applies a change of the configuration, unless the cluster refuses it.
+/// Applies a configuration change, unless the cluster rejects it.
 fn apply_conf_change(data: &Bytes, cluster: &mut Cluster) -> Result<(), Phrase> {
     let change = ConfChange::decode(data).map_err(|error| say!("{error}"))?;
     if cluster.judge(&change).map_err(|error| say!("{error}"))?.is_some() {

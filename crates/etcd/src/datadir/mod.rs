@@ -1,9 +1,8 @@
-//! A data directory from any source, taken apart for people to look at.
+//! Inspects, verifies, repairs and exports etcd data directories.
 //!
-//! [`DataDir`] is a set of files with paths, whatever they came from: an archive, a folder, a
-//! simulated disk. It recognises them ([`Kind`]) and returns plain data: a summary ([`DataDir::inspect`]), every
-//! record of the log ([`DataDir::log`]), and the pieces of any file with the byte range of every field
-//! ([`DataDir::pieces`]). Nothing here writes, and damage is shown, not refused.
+//! [`DataDir`] is a set of files from an archive, a host directory or a simulated disk. It detects their [`Kind`] and
+//! returns plain data: a summary ([`DataDir::inspect`]), every WAL record ([`DataDir::log`]), and the byte range of
+//! every field ([`DataDir::pieces`]). The source files are never modified, and damaged files can still be inspected.
 
 mod alignment;
 mod backend;
@@ -85,16 +84,17 @@ pub struct DataDir {
     segments: Vec<Segment>,
     folder: String,
     log_folder: Option<String>,
-    /// Paths of the files outside of it.
+    /// Paths of the input files outside the directory.
     ignored: Vec<String>,
     /// See [`DataDir::chosen_history`].
     chosen: OnceLock<Option<Chosen>>,
 }
 
 impl DataDir {
-    /// Finds the data directory among files at any depth, or a part of one: what lies in `member`, in `wal` or in
-    /// `snap`, down to a single segment. Files of file managers are left out. No directory is an error, and so are
-    /// several, unless one of them contains the others. A log in a folder of its own is found too.
+    /// Finds the data directory among `files`, at any depth. Part of a directory is accepted too: `member`, `wal`,
+    /// `snap` or a single segment. A separate WAL directory is attached, and file manager metadata is ignored.
+    ///
+    /// Fails if there is no data directory, or if there are several and none contains the others.
     pub fn from_files(files: impl IntoIterator<Item = DataFile>) -> Result<DataDir, DataDirError> {
         let files: Vec<DataFile> =
             files.into_iter().filter(|file| !kind::is_of_desktop(&file.path)).collect();
@@ -115,7 +115,7 @@ impl DataDir {
         Ok(detached_log::joined(&directory, &files).unwrap_or(directory).among(&files))
     }
 
-    /// Notes which of the files that it was found among are outside of it.
+    /// Records which input files are outside the directory.
     fn among(self, files: &[DataFile]) -> DataDir {
         let is_in = |file: &DataFile, folder: &str| file.clone().below(folder).is_some();
         let is_outside = |file: &&DataFile| {
@@ -126,7 +126,7 @@ impl DataDir {
         self.beside(outside)
     }
 
-    /// Notes the paths of further files next to it, which commands then name as not read.
+    /// Adds the paths of neighboring files, which commands report as not read.
     #[must_use]
     pub fn beside(mut self, paths: Vec<String>) -> DataDir {
         self.ignored.extend(paths);
@@ -134,12 +134,12 @@ impl DataDir {
         self
     }
 
-    /// Which one to read, if database and log are of different histories.
+    /// Which history to read if the database and the WAL have different histories.
     fn chosen_history(&self) -> Option<Chosen> {
         *self.chosen.get_or_init(|| two_histories::choose(self))
     }
 
-    /// The directory without its log and its snapshots.
+    /// The directory without its WAL and `.snap` files.
     fn database_alone(&self) -> DataDir {
         let is_database =
             |file: &&DataFile| file.path.strip_prefix(kind::SNAP_DIRECTORY) == Some("db");
@@ -164,44 +164,44 @@ impl DataDir {
         }
     }
 
-    /// The data directory below `root` of a simulated disk, as a process would read it.
+    /// Reads the data directory at `root` on a simulated disk, including unsynced writes.
     pub fn from_disk(disk: &Disk, root: &str) -> Result<DataDir, DataDirError> {
         let mut files = Vec::new();
         collect(disk, root, &mut files)?;
         DataDir::from_files(files)
     }
 
-    /// The folder among the files in which it was found, with its `/`; empty if they are its own.
+    /// The directory's path in the input, with a trailing `/`. Empty if the input is the directory itself.
     pub fn folder(&self) -> &str {
         &self.folder
     }
 
-    /// The folder among the files in which the log was found, with its `/`, if it is outside of the directory.
+    /// The WAL's path in the input, with a trailing `/`, if the WAL is outside the directory.
     pub fn log_folder(&self) -> Option<&str> {
         self.log_folder.as_deref()
     }
 
-    /// What the files are.
+    /// The kind of input.
     pub fn kind(&self) -> Kind {
         self.kind
     }
 
-    /// The files, by path.
+    /// The files, sorted by path.
     pub fn files(&self) -> &[DataFile] {
         &self.files
     }
 
-    /// The segments of the log, in order.
+    /// The WAL segments, in order.
     pub fn segments(&self) -> &[Segment] {
         &self.segments
     }
 
-    /// The segment of that name, to look at a record's bytes.
+    /// Returns the WAL segment with this file name.
     pub fn segment(&self, name: &str) -> Option<&Segment> {
         self.segments.iter().find(|segment| segment.name.to_string() == name)
     }
 
-    /// The first part of the log that could not be read: what was found since then is not to be trusted.
+    /// The first I/O error from reading the WAL. Results obtained after it are unreliable.
     pub fn problem(&self) -> Option<String> {
         let problem = |segment: &Segment| {
             Some(format!("{}{}: {}", kind::WAL_DIRECTORY, segment.name, segment.problem()?))
@@ -209,18 +209,18 @@ impl DataDir {
         self.segments.iter().find_map(problem)
     }
 
-    /// A warning for readers of the keys, if database and log are of different histories or a server has mixed two.
+    /// A warning if the database and the WAL have different histories, or if a server has mixed two histories.
     pub fn history_warning(&self) -> Option<Phrase> {
         let other = self.chosen_history().map(Chosen::other);
         other.or_else(|| whole_history::mix_warning(self)).map(Phrase::from)
     }
 
-    /// A warning for readers of the keys, if files next to a snapshot have later revisions.
+    /// A warning if delta files next to a snapshot have later revisions.
     pub fn deltas_warning(&self) -> Option<Phrase> {
         ignored::deltas(self).map(|lost| lost.detail)
     }
 
-    /// The paths of the keys of API 2, sorted. They are no part of [`DataDir::state`].
+    /// The sorted paths of the v2 keys. They are not part of [`DataDir::state`].
     pub fn v2_keys(&self) -> Vec<String> {
         verify::api_2::keys(self).iter().cloned().collect()
     }
@@ -230,50 +230,48 @@ impl DataDir {
         inspect::inspect(self)
     }
 
-    /// The backend, opened.
+    /// Opens the backend.
     pub fn backend(&self) -> Result<BackendFile, BackendError> {
         BackendFile::of(self)
     }
 
-    /// The keys that a server would serve from it. Only one of two different histories is read: see
+    /// The keys that a server would serve. If there are two histories, only one is read; see
     /// [`DataDir::history_warning`].
     pub fn state(&self) -> Result<State, StateError> {
         State::of(self)
     }
 
-    /// A state that has this revision, if backend and log together still do: the compactions of the
-    /// log are passed over, and what the backend has compacted is made again, in memory, by a log
-    /// that is the whole history of the store.
+    /// Returns a state that includes `revision`, if it is recoverable. Compactions in the WAL are skipped. A revision
+    /// that the backend has compacted is rebuilt in memory if the WAL covers the full history.
     pub fn state_at(&self, revision: i64) -> Result<State, StateError> {
         compacted::reaching(self, &Range::all_at(revision))
     }
 
-    /// The answer to a range, in memory that does not grow with the keys' values. A revision that
-    /// was compacted is had, in memory, from a log that is the whole history of the store.
+    /// Lists a range without holding all values in memory. A compacted revision is rebuilt in memory if the WAL covers
+    /// the full history.
     pub fn list(&self, range: &Range) -> Result<Listing, StateError> {
         Listing::of(self, range)
     }
 
-    /// Who a server of this directory is, as it writes into its answers. The revision is that of the answer.
+    /// The response header of a server with this directory. The caller sets the revision.
     pub fn response_header(&self) -> ResponseHeader {
         listing::response_header(self)
     }
 
-    /// What takes the space of the database: keys with their history, subtrees and leases, those below `prefix` or all.
+    /// Reports the space used by keys, subtrees and leases under `prefix`. An empty prefix selects all keys.
     pub fn space(&self, prefix: &[u8]) -> Result<Space, BackendError> {
         Space::of(&self.backend()?, prefix)
     }
 
-    /// What a server of a release makes of it, by default of the release that wrote it, and what
-    /// is wrong with it.
+    /// Predicts whether `release` starts with the directory, and finds damage. The default is the release that wrote
+    /// the files.
     pub fn verify(&self, release: Option<Release>) -> Verification {
         verify::verify(self, release, release.is_some())
     }
 
-    /// The state, at a revision if one is given, in files that a real server accepts; a revision
-    /// that was compacted is had from a log that is the whole history of the store. The
-    /// database is written into `store`, which has no bytes yet (a `Vec` does where it fits memory). The new files are
-    /// read back, and a difference is an error.
+    /// Writes the state to new files that real etcd accepts, and reads them back to check them. A compacted revision
+    /// can be exported if the WAL covers the full history. The database is written to `store`, which must be empty; a
+    /// `Vec` works if the database fits in memory.
     pub fn export(
         &self,
         export: impl Into<Export>,
@@ -282,9 +280,8 @@ impl DataDir {
         export::export(self, State::before_compactions(self)?, export.into(), store)
     }
 
-    /// A directory that servers of a release accept, with all that can still be read. A database
-    /// that must be made again is written into `store`, which has no bytes yet. `bump_revision` is that of
-    /// [`Export`].
+    /// Writes all readable data to a directory that `release` accepts. If the database must be rebuilt, it is written
+    /// to `store`, which must be empty. See [`Export`] for `bump_revision`.
     pub fn repair(
         &self,
         release: Option<Release>,
@@ -294,23 +291,22 @@ impl DataDir {
         repair::repair(self, release, bump_revision, store)
     }
 
-    /// The pieces of a file with the byte range of every field: records of a segment, pages of a
-    /// database, the message of a `.snap` file.
+    /// Splits a file into WAL records, database pages or a `.snap` message, with the byte range of every field.
     pub fn pieces(&self, path: &str) -> Result<Pieces<'_>, FieldsError> {
         fields::pieces(self, path)
     }
 
-    /// The pieces of a database or a `.snap` file by their number, for callers that show a few of them.
+    /// Gives random access to the pieces of a database or `.snap` file.
     pub fn piece_index(&self, path: &str) -> Result<PieceIndex, FieldsError> {
         PieceIndex::of(self, path)
     }
 
-    /// Every record of the log, damaged ones included.
+    /// Every WAL record, including damaged records.
     pub fn log(&self) -> impl Iterator<Item = LogRecord> + '_ {
         log::Log::new(&self.segments)
     }
 
-    /// File and offset of the last record with the entry of an index.
+    /// The file and offset of the last record that contains entry `index`.
     fn place_of_entry(&self, index: u64) -> Option<(String, u64)> {
         let is_entry = |record: &LogRecord| record.kind == RecordKind::Entry.as_str();
         let is_it = |record: &LogRecord| is_entry(record) && record.index == Some(index);

@@ -1,4 +1,4 @@
-//! The summary of a data directory in words.
+//! Formats the result of `inspect` as text.
 
 use files::report::{Fact, Overview, excerpt, fact};
 use phrase::{Phrase, Say, Text, say, text};
@@ -10,11 +10,11 @@ use super::summary::{
     WalSummary,
 };
 
-/// The largest keys, subtrees and leases that a summary lists of each.
+/// How many of the largest keys, subtrees and leases to list.
 const LARGEST: usize = 5;
 
 impl Inspection {
-    /// The summary in words.
+    /// Formats the summary for display.
     pub fn overview(&self) -> Overview {
         let mut topics = vec![
             (text!("overview" => "Damage"), list(&self.damage, damage)),
@@ -49,7 +49,7 @@ impl Inspection {
 }
 
 impl Space {
-    /// What takes the space, in words.
+    /// Formats the space usage for display.
     pub fn overview(&self) -> Overview {
         let kind = say!("{}, live keys: {}", taken(self.bytes, self.revisions), self.live_keys);
         Overview::new(kind, Vec::new(), self.largest(usize::MAX))
@@ -122,7 +122,7 @@ fn v2_key(path: &str) -> Fact {
     fact(excerpt(path.as_bytes()), text!("served with --enable-v2, up to etcd 3.5"))
 }
 
-/// A backend lacks what its server had not committed to it yet.
+/// Notes committed entries that the backend does not have yet.
 fn later_entries(inspection: &Inspection) -> Option<Fact> {
     let commit = inspection.wal.as_ref()?.hard_state.commit;
     let is_behind = inspection.consistent_index? < commit;
@@ -223,7 +223,7 @@ fn lease(lease: &LeaseSummary) -> Fact {
     fact(say!("lease {:x}", lease.id), say!("TTL {} s", lease.ttl))
 }
 
-/// Nothing where there never was a user or a role.
+/// Returns no facts if there has never been a user or role.
 fn auth(auth: &AuthSummary) -> Vec<Fact> {
     if auth.revision <= 1 && auth.users.is_empty() && auth.roles.is_empty() {
         return Vec::new();

@@ -1,8 +1,8 @@
-//! The store that a repair begins with: the first of [`SOURCES`] that applies.
+//! Selects the store that a repair starts from, which is the first of [`SOURCES`] that applies.
 //!
-//! Where a store is kept, the log restores the revisions that it contains too: from the first one on, or from where its
-//! entries join the store's history ([`super::alignment`]). It replaces nothing that contradicts it: a log whose entries
-//! were removed after the database had them (`--force-new-cluster`, a log that was cut) is another history.
+//! If the database is kept, the WAL restores the revisions that it covers, either from the first revision or from where
+//! its entries align with the store ([`super::alignment`]). The WAL never replaces intact revisions that contradict it.
+//! A WAL whose applied entries were later removed, by `--force-new-cluster` or a truncation, has a different history.
 
 use std::ops::RangeInclusive;
 
@@ -25,21 +25,20 @@ use super::{
 };
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
 
-/// Where the backend of a member is.
+/// The path of a member's backend.
 const DB: &str = "member/snap/db";
 
-/// Damage that the log's revisions put right.
+/// The kinds of damage that revisions from the WAL can correct.
 const OF_REVISIONS: [DamageKind; 3] =
     [DamageKind::Value, DamageKind::Revision, DamageKind::MissingRevision];
 
-/// What a repair begins with.
+/// The starting point of a repair.
 #[derive(Debug)]
 pub(super) struct Base {
-    /// The store.
     pub(super) store: Store<FileBackend>,
-    /// The last entry that it has.
+    /// The index of the last entry applied to the store.
     pub(super) applied: u64,
-    /// What is left of the store that applied the entries behind that one.
+    /// The remains of the original database, which show how the entries after `applied` took effect.
     pub(super) witness: Option<FileBackend>,
     /// What was done.
     pub(super) done: Vec<Phrase>,
@@ -47,7 +46,7 @@ pub(super) struct Base {
     pub(super) given_up: Vec<Phrase>,
     /// What may be damaged and cannot be checked.
     pub(super) not_checked: Vec<Phrase>,
-    /// Whether the database is of another history, and left out.
+    /// Whether the database has a different history and was discarded.
     pub(super) is_database_foreign: bool,
 }
 
@@ -65,7 +64,7 @@ impl Base {
         }
     }
 
-    /// Takes a backend whose revisions are the same.
+    /// Replaces the backend. The new backend must form a valid store.
     fn replace(&mut self, backend: FileBackend) {
         let applied = self.store.consistent_index();
         self.store =
@@ -73,7 +72,7 @@ impl Base {
         self.store.set_consistent_index(applied);
     }
 
-    /// The same without something that it held.
+    /// Records `lost` as discarded.
     fn without(mut self, lost: impl IntoIterator<Item = Loss>) -> Base {
         self.given_up.extend(lost.into_iter().map(|loss| loss.say()));
         self
@@ -83,22 +82,22 @@ impl Base {
 /// Where a repaired store can come from.
 #[derive(Debug, Clone, Copy)]
 enum Source {
-    /// The log is complete, and the database is damaged in its revisions alone: revisions from the log, all else from
-    /// the database.
+    /// The WAL is complete and only the database's revisions are damaged. Revisions come from the WAL, and everything
+    /// else from the database.
     RevisionsOfLog,
-    /// The log is complete, and the database is damaged in more than that, or of another store: the log.
+    /// The WAL is complete, and the database has other damage or a different history. Everything comes from the WAL.
     CompleteLog,
-    /// The database opens: the database, with what the log can restore.
+    /// The database opens. It is kept, with corrections from the WAL.
     OpenedStore,
-    /// It does not: its pages that can be read, with what the log can restore.
+    /// The database does not open. Its readable pages are kept, with corrections from the WAL.
     ReadablePages,
-    /// Nothing of it can be read in order, or it is missing: the log, if nothing contradicts it.
+    /// The database is missing or its tree is unreadable. The WAL is used if nothing contradicts it.
     UncontradictedLog,
-    /// The log is no help: revisions from all pages that contain any.
+    /// The WAL cannot help. Revisions are salvaged from all leaf pages.
     StrewnRevisions,
 }
 
-/// They are tried in this order.
+/// The sources in order of preference.
 const SOURCES: [Source; 6] = [
     Source::RevisionsOfLog,
     Source::CompleteLog,
@@ -108,28 +107,28 @@ const SOURCES: [Source; 6] = [
     Source::StrewnRevisions,
 ];
 
-/// What is known of a directory's database and log.
+/// What is known about a directory's database and WAL.
 struct Sources<'a> {
     directory: &'a DataDir,
-    /// What raft has.
+    /// The raft log.
     entries: &'a Map<u64, raft::Entry>,
     rules: Rules,
     path: String,
     backend: Result<BackendFile, BackendError>,
-    /// What is wrong with the database.
+    /// Damage in the database.
     damage: Vec<DamageAt>,
-    /// What could not be checked in it.
+    /// What could not be checked in the database.
     not_checked: Vec<Phrase>,
-    /// The database, if it opens and names the last entry that it has.
+    /// The store, if the database opens and has a consistent index.
     store: Option<Store<FileBackend>>,
-    /// The last entry before which none is missing, if the log is the whole history of its store.
+    /// The last entry before the first gap, if the WAL covers the full history. Otherwise the reason why it does not.
     log: Result<u64, Phrase>,
-    /// What a complete log produces, if the database is damaged.
+    /// The state replayed from a complete WAL, if the database is damaged.
     complete: Option<State>,
 }
 
-/// Finds the best store that a directory has, for servers of a release. Nothing if the log is of another history
-/// than the database and lacks its beginning: then no entry of it may be used.
+/// Finds the best store in a directory for `release`. Returns `None` if the WAL is incomplete and has a different
+/// history than the database, in which case none of its entries may be used.
 pub(super) fn base(
     directory: &DataDir,
     entries: &Map<u64, raft::Entry>,
@@ -166,21 +165,21 @@ impl<'a> Sources<'a> {
         let backend = BackendFile::at(directory, &path);
         let store = backend.as_ref().ok().and_then(|backend| backend.store(rules).ok());
         let mut store = store.filter(tells_its_entries);
-        // Of the meta pages one is enough.
+        // One valid meta page is enough.
         if store.is_some() {
             damage.retain(|damage| damage.kind != DamageKind::MetaPage);
         }
         let log = last_from_the_first(directory, entries);
-        // A database without one of its buckets was compared with nothing.
+        // The comparison with the WAL is meaningless if a bucket was renamed.
         let is_renamed = damage.iter().any(|damage| damage.kind == DamageKind::Bucket);
         if is_renamed {
             told.clear();
         }
-        // A complete log may have everything in one that could not be read to be compared.
+        // If the database could not be compared, prefer a complete WAL.
         if is_renamed || (!damage.is_empty() && told.is_empty() && log.is_ok()) {
             store = None;
         }
-        // It may have applied more than it says.
+        // The database may have applied more entries than its consistent index says.
         if let (Some(store), Some(told)) = (&mut store, told.last())
             && damage.iter().any(is_of_index)
         {
@@ -204,7 +203,7 @@ impl<'a> Sources<'a> {
 }
 
 impl Sources<'_> {
-    /// The store that a source gives; nothing if it does not apply.
+    /// Returns the store from `source`, or `None` if that source does not apply.
     fn base(&self, source: Source) -> Option<Base> {
         match source {
             Source::RevisionsOfLog => self.revisions_of_log(self.complete.as_ref()?),
@@ -222,13 +221,12 @@ impl Sources<'_> {
         }
     }
 
-    /// Whether the database is of another store than the log.
+    /// Whether the database has a different history than the WAL.
     fn is_of_other_store(&self) -> bool {
         self.damage.iter().any(|damage| damage.kind == DamageKind::OtherStore)
     }
 
-    /// The revisions that a complete log has `made`, with everything else from the database; nothing if that is damaged
-    /// too.
+    /// Combines the revisions in `made` with the database's other buckets. Returns `None` if those are damaged too.
     fn revisions_of_log(&self, made: &State) -> Option<Base> {
         let is_of_keys = |damage: &DamageAt| {
             OF_REVISIONS.contains(&damage.kind) || is_of_compaction(damage) || is_of_index(damage)
@@ -254,7 +252,7 @@ impl Sources<'_> {
         Some(Base { done, ..Base::new(store, applied) })
     }
 
-    /// The backend with what the log puts right in it.
+    /// Keeps the database, with corrections from the WAL.
     fn as_it_is(&self, store: Store<FileBackend>) -> Base {
         let applied = store.consistent_index();
         let mut base = Base::new(store, applied);
@@ -271,7 +269,7 @@ impl Sources<'_> {
                 || (OF_REVISIONS.contains(&damage.kind) && damage.revision.is_some_and(is_told))
         };
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok());
-        // The keys are in order, or they would not have opened: it is in another bucket.
+        // The `key` bucket opened, so any ordering damage is in another bucket.
         let others = [
             DamageKind::Auth,
             DamageKind::Lease,
@@ -316,8 +314,8 @@ impl Sources<'_> {
         }
     }
 
-    /// The same with every revision as the log has it where both tell one history, and without what else is `gone`;
-    /// and the revisions of which they tell one.
+    /// Corrects the revisions wherever the store and the WAL share a history, and records what is still `gone`. Also
+    /// returns the revision ranges that the WAL covers.
     fn beside(&self, mut base: Base, mut gone: Vec<Loss>) -> (Base, Vec<RangeInclusive<i64>>) {
         let (mut told, are_pages_lost) = (Vec::new(), !gone.is_empty());
         let entries = self.entries.range(..=base.applied).map(|(_, entry)| entry.clone());
@@ -351,7 +349,7 @@ impl Sources<'_> {
         (base.without(gone), told)
     }
 
-    /// What entries without a gap make of the store: from the beginning, or from where they join its history.
+    /// Replays gap-free entries, either from the beginning or from where they align with the store.
     fn replayed(
         &self,
         store: &Store<FileBackend>,
@@ -368,7 +366,7 @@ impl Sources<'_> {
         made.map(|made| made.compacted_as(store))
     }
 
-    /// The base with a store that was put right.
+    /// Replaces the store with the corrected store and records the changes.
     fn right(&self, base: Base, PutRight { store, changed, kept, .. }: PutRight) -> Base {
         let (path, count) = (&self.path, changed.len());
         let mut base = Base { store, ..base };
@@ -383,8 +381,8 @@ impl Sources<'_> {
         base
     }
 
-    /// What can be read of the backend, and what the log makes again of the rest; nothing if more than revisions
-    /// is damaged, and the log has all.
+    /// Salvages the readable pages and restores the rest from the WAL. Returns `None` if more than revisions is damaged
+    /// and the WAL is complete.
     fn salvaged(&self) -> Option<Base> {
         let file = self.backend.as_ref().ok()?;
         let (mut store, gone) = salvage(file, self.rules).ok()?;
@@ -412,7 +410,7 @@ impl Sources<'_> {
         let are_revisions = !gone.is_empty()
             && gone.iter().all(Loss::is_of_revisions)
             && !self.damage.iter().any(is_other);
-        // Members, users and leases too are made again by a log that has all.
+        // A complete WAL also rebuilds members, users and leases.
         if !are_revisions && self.log_reaches(applied) && self.last_common(Some(&store)) == i64::MAX
         {
             return None;
@@ -430,8 +428,8 @@ impl Sources<'_> {
         Some(base)
     }
 
-    /// The last revision of which both tell, what is left of the backend, wherever it lies, and the log:
-    /// `i64::MAX` if they tell one history, 0 if the log tells none from the beginning.
+    /// The last revision on which the WAL and the backend's remaining pages agree. It is `i64::MAX` if they have the
+    /// same history, and 0 if the WAL does not start at the beginning.
     fn last_common(&self, left: Option<&Store<FileBackend>>) -> i64 {
         let Ok(last) = self.log else { return 0 };
         let file = self.backend.as_ref().ok();
@@ -443,15 +441,15 @@ impl Sources<'_> {
             let made = verify::made(state::until(&known, applied), self.rules, &witness);
             made.map_or(0, |made| verify::last_told(&made, store, applied <= last, true))
         };
-        // The index that it names may be damaged too.
+        // The consistent index may be damaged too.
         let named = file.and_then(|file| file.consistent_index().ok()).map(common);
         named
             .filter(|common| *common == i64::MAX)
             .unwrap_or_else(|| common(last).max(named.unwrap_or(0)))
     }
 
-    /// The log, if what is left of the database does not contradict it. Of a restored store whose database is missing
-    /// this is what was written since.
+    /// Uses the WAL if the remains of the database do not contradict it. For a restored store whose database is
+    /// missing, this recovers only the writes since the restore.
     fn uncontradicted_log(&self) -> Option<Base> {
         let is_missing = self.directory.files().iter().all(|file| file.path != self.path);
         match &self.log {
@@ -464,8 +462,8 @@ impl Sources<'_> {
         }
     }
 
-    /// An empty store, for the log to fill up to its `last` entry. A database of another store is no witness of what the
-    /// entries did.
+    /// Returns an empty store for replaying the WAL up to entry `last`. A database with a different history is not used
+    /// as a witness.
     fn rebuilt(&self, last: u64) -> Base {
         let done = vec![say!("rebuilt {} from {last} WAL entries", self.path)];
         let file = self.backend.as_ref().ok().filter(|_| !self.is_of_other_store());
@@ -474,7 +472,7 @@ impl Sources<'_> {
         Base { witness, done, ..Base::new(empty(self.rules), 0) }
     }
 
-    /// Revisions that lie about in a backend without a root.
+    /// Salvages revisions from all leaf pages of a backend whose root is lost.
     fn strewn(&self) -> Option<Base> {
         let (mut store, lost) = strewn(self.backend.as_ref().ok()?, self.rules)?;
         let not_checked = vec![self.assume_applied(&mut store, &lost)];
@@ -485,8 +483,8 @@ impl Sources<'_> {
         Some(base)
     }
 
-    /// Adds leases, users and roles that a log which begins with the store makes, and that are not there: in a
-    /// damaged backend they are more likely lost than taken back.
+    /// Adds missing leases, users and roles from a complete WAL. In a damaged backend, they were more likely lost than
+    /// deleted.
     fn add_what_the_log_has(&self, base: &mut Base) {
         let mut backend = base.store.backend().clone();
         let witness = |key: &[u8]| backend.get(Bucket::Key, key);
@@ -512,8 +510,8 @@ impl Sources<'_> {
         }
     }
 
-    /// Sets the consistent index of a store that has lost it, and says what that relies on: its revisions, if the
-    /// entries of the log made the last ones, or else that a server which was stopped had applied all entries.
+    /// Estimates a lost consistent index and returns a note on the assumption. The estimate is the entry that wrote the
+    /// last revision, or else the last entry of the WAL.
     fn assume_applied(&self, store: &mut Store<FileBackend>, lost: &[Loss]) -> Phrase {
         let known = self.known();
         let joined = join(store, lost, &known, self.rules);
@@ -545,19 +543,19 @@ impl Sources<'_> {
         say!("{}: {}: {}", self.path, damage.record, damage.detail)
     }
 
-    /// The log's entries up to the first one that is missing.
+    /// The WAL entries up to the first gap.
     fn known(&self) -> Vec<raft::Entry> {
         let first = self.entries.keys().next().map_or(0, |first| first - 1);
         consecutive(self.entries, first).cloned().collect()
     }
 
-    /// Whether the log is the whole history up to an entry.
+    /// Whether the WAL covers the full history up to `index`.
     fn log_reaches(&self, index: u64) -> bool {
         self.log.as_ref().is_ok_and(|last| *last >= index)
     }
 }
 
-/// What nobody can tell of a store up to its last revision when a log told of these.
+/// Describes the revisions up to `last` that are outside the ranges `told`, and so could not be checked.
 fn beyond(told: &[RangeInclusive<i64>], last: i64) -> Option<Phrase> {
     let is_all = |one: &RangeInclusive<i64>| *one.start() <= 2 && *one.end() >= last;
     if told.iter().any(is_all) {
@@ -575,18 +573,18 @@ fn beyond(told: &[RangeInclusive<i64>], last: i64) -> Option<Phrase> {
     })
 }
 
-/// Whether a backend says a wrong consistent index.
+/// Whether the damage is a wrong consistent index.
 fn is_of_index(damage: &DamageAt) -> bool {
     damage.kind == DamageKind::ConsistentIndex
 }
 
-/// Whether a backend's compactions contradict each other, or the log.
+/// Whether the damage is in the compaction markers.
 fn is_of_compaction(damage: &DamageAt) -> bool {
     damage.kind == DamageKind::CompactRevision
 }
 
-/// Takes users, roles, leases and alarms out of a base of which a booting server would die, and names them; if others
-/// are there to take their place, those too whose value names another.
+/// Removes and returns the users, roles, leases and alarms that would stop a server at startup. With `has_others`,
+/// replacements are available, so rows whose value does not match their key are removed too.
 fn leave_out_unreadable(base: &mut Base, has_others: bool) -> Vec<Flaw> {
     let mut backend = base.store.backend().clone();
     let mut left_out = Vec::new();
@@ -615,7 +613,7 @@ pub(super) fn consecutive(
     following.zip(expected).take_while(|(entry, index)| entry.index == *index).map(|pair| pair.0)
 }
 
-/// The last entry before which none is missing, if the log is the whole history of its store.
+/// The last entry before the first gap, if the WAL covers the full history. Otherwise the reason why it does not.
 fn last_from_the_first(
     directory: &DataDir,
     entries: &Map<u64, raft::Entry>,
@@ -624,8 +622,7 @@ fn last_from_the_first(
     consecutive(entries, 0).last().map(|last| last.index).ok_or_else(|| say!("entry 1 is missing"))
 }
 
-/// The database that is furthest: the backend, or one that came with a snapshot and was not put in its
-/// place.
+/// The database with the highest consistent index: `db`, or a received `.snap.db` that was not installed.
 fn newest_backend(directory: &DataDir) -> String {
     let is_database = |file: &&DataFile| {
         let name = file.path.strip_prefix(SNAP_DIRECTORY);
@@ -639,7 +636,7 @@ fn newest_backend(directory: &DataDir) -> String {
     found.map_or_else(|| DB.to_owned(), |(_, _, path)| path)
 }
 
-/// Whether a store that has revisions says which entries made them: else a log would be applied to it again.
+/// Whether a store is empty or has a consistent index. Otherwise the WAL would be applied to it twice.
 fn tells_its_entries(store: &Store<FileBackend>) -> bool {
     store.consistent_index() > 0 || store.revision() <= 1
 }

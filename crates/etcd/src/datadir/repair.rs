@@ -1,20 +1,18 @@
-//! A directory that a real server accepts, made from a damaged one.
+//! Implements `repair`, which turns a damaged directory into a directory that real etcd accepts.
 //!
-//! Bits that a checksum identifies are restored first ([`super::flipped_bits`]). Then there are two ways, the gentle one
-//! first:
+//! Flipped bits that a checksum identifies are corrected first ([`super::flipped_bits`]). Then the first of two
+//! strategies that works is used:
 //!
-//! 1. The files stay as they are, but: the log is cut where it is damaged, as etcd's own repair does it (the complete
-//!    segment is kept as `.broken`); `.snap` files that cannot be read get `.broken` too; files that do not belong there
-//!    are left out.
-//! 2. Where that would lose what can still be read (entries after a hole, a database that is ahead of the log or has
-//!    damaged pages), the state is rebuilt from database and log ([`super::recovered_store`]) and written to new files, as
-//!    an export, with all members.
+//! 1. Copy the files. The WAL is truncated at the damage, as etcd's own repair does, and the original segment is kept
+//!    as `.broken`. Unreadable `.snap` files are renamed to `.broken`, and stray files are left out.
+//! 2. Rebuild. If copying would lose readable data (entries after a hole, or a database that is damaged or ahead of the
+//!    WAL), the state is rebuilt from the database and the WAL ([`super::recovered_store`]). It is written like an
+//!    export, but with all members.
 //!
-//! A database without a log is exported: a server that began a new log over it would ignore its first writes.
+//! A database without a WAL is exported, because a server that started a new WAL on top of it would ignore its first
+//! writes. A database and a WAL with different histories are never merged ([`super::two_histories`]).
 //!
-//! A database and a log of different histories are never merged ([`super::two_histories`]).
-//!
-//! New files are read back, and the result is verified before it is returned. What could not be kept is listed.
+//! New files are read back, and the result is verified before it is returned. All discarded data is listed.
 
 use files::NewFiles;
 use files::report::Served;
@@ -36,17 +34,17 @@ use super::{
 use crate::bolt::PageStore;
 use crate::mvcc::{Backend as _, Bucket, Compaction, Rules};
 
-/// For a server whose log was in another folder, or seems to have been.
+/// For a server that used, or seems to have used, `--wal-dir`.
 const OWN_LOG: Text = text!(
     "the WAL is now in member/wal of the new directory. Start etcd without the old --wal-dir, or it replays the \
      old WAL"
 );
-/// For a member that may have acknowledged what it no longer has.
+/// For a member that may have lost acknowledged entries.
 const REJOIN: Text = text!(
     "do not start this member in its old cluster: it may have lost entries that it acknowledged. Remove the \
      member, then add it again with an empty data directory"
 );
-/// For a member that has lost its log, and with it its cluster.
+/// For a member that has lost its WAL and therefore starts a new cluster.
 const APART: Text = text!(
     "the database lists other members. Isolate this member from them, because it accepts writes on its own"
 );
@@ -62,11 +60,11 @@ pub struct Repaired {
     pub done: Vec<Phrase>,
     /// What could not be kept.
     pub given_up: Vec<Phrase>,
-    /// What must be known before a server starts with it.
+    /// What the operator must know before starting a server with the files.
     pub warnings: Vec<Phrase>,
-    /// Whether the member needs others to serve.
+    /// Whether the member needs a quorum of other members to serve.
     pub is_one_of_several: bool,
-    /// Whether it may have acknowledged entries that it no longer has.
+    /// Whether the member may have lost acknowledged entries.
     pub lacks_entries: bool,
 }
 
@@ -78,10 +76,10 @@ impl From<Repaired> for NewFiles {
     }
 }
 
-/// Why a directory cannot be mended.
+/// Why a repair failed.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RepairError {
-    /// No server of etcd would read it.
+    /// The file is a bbolt database of another program.
     #[say("only etcd data directories and snapshot files can be repaired")]
     NotEtcd,
     /// Neither the backend nor the log has all of the state.
@@ -89,30 +87,30 @@ pub enum RepairError {
     NothingLeft {
         /// What is wrong with the backend.
         backend: Phrase,
-        /// What the log does not have.
+        /// Why the WAL cannot replace it.
         log: Phrase,
     },
-    /// The other members would go on with other revisions.
+    /// A bump of one member would make its revisions differ from the other members.
     #[say(
         "cannot bump the revision of only one member of a cluster. Use `export` to write a single-member cluster, \
          or a snapshot file to restore on all members"
     )]
     BumpOfOne,
-    /// What is left cannot be written.
+    /// The recovered state cannot be written.
     #[say("{0}")]
     Export(#[from] ExportError),
-    /// What is left makes no state.
+    /// The recovered data does not form a valid state.
     #[say("{0}")]
     State(#[from] StateError),
-    /// The files that are left are no directory.
+    /// The resulting files do not form a data directory.
     #[say("{0}")]
     Files(#[from] DataDirError),
-    /// The result is still not right.
+    /// The result fails verification.
     #[say("etcd still refuses to start after the repair: {0}")]
     NotMended(Phrase),
 }
 
-/// Mends a directory for servers of a release.
+/// Repairs a directory for `release`.
 pub(super) fn repair(
     directory: &DataDir,
     release: Option<Release>,
@@ -121,7 +119,7 @@ pub(super) fn repair(
 ) -> Result<Repaired, RepairError> {
     let mut repaired = of_own_files(directory, release, bump_revision, store)?;
     repaired.given_up.extend(directory.deltas_warning());
-    // Files that were copied have it from their verification.
+    // Copied files already have this warning from their verification.
     let doubt = two_histories::doubt(directory).filter(|doubt| !repaired.warnings.contains(doubt));
     repaired.warnings.extend(doubt);
     repaired.warnings.extend(ignored::others(directory));
@@ -171,7 +169,7 @@ fn of_own_files(
     Ok(Repaired { done, ..repaired })
 }
 
-/// What the log had more, which nothing here shows: acknowledged writes, or the member's vote.
+/// Reports a truncated WAL file, which may have contained acknowledged writes or the member's vote.
 fn missing_end(scan: &Scan) -> Phrase {
     let last = scan.records.iter().filter_map(|good| good.index).max();
     say!(
@@ -180,7 +178,7 @@ fn missing_end(scan: &Scan) -> Phrase {
     )
 }
 
-/// Whether it is a database of another program: one that can be read and has no revisions.
+/// Whether the file is a readable bbolt database without a `key` bucket, and so belongs to another program.
 fn is_of_others(directory: &DataDir) -> bool {
     let has_none = |file: BackendFile| {
         file.file().root().bucket(Bucket::Key.name().as_bytes()).is_ok_and(|found| found.is_none())
@@ -188,7 +186,7 @@ fn is_of_others(directory: &DataDir) -> bool {
     directory.kind() == Kind::Bbolt && directory.backend().is_ok_and(has_none)
 }
 
-/// A database that ends within a page, up to the end of that: mostly there is nothing but zeros.
+/// Pads a database that ends within a page with zeros. The missing bytes are usually zeros.
 fn up_to_the_page(directory: &DataDir) -> Option<DataDir> {
     let [file] = directory.files() else { return None };
     let page_bytes = u64::from(directory.backend().ok()?.file().meta().page_bytes);
@@ -197,7 +195,7 @@ fn up_to_the_page(directory: &DataDir) -> Option<DataDir> {
     DataDir::from_files([DataFile::new(&*file.path, bytes, len)]).ok()
 }
 
-/// The state of a backend alone, or of what can be read of it, and what cannot.
+/// Reads the state of a backend without its WAL, salvaging it if necessary, and returns the losses.
 fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
     let error = match State::despite_digest(directory) {
         Ok(state) => return Ok((state, Vec::new())),
@@ -213,7 +211,7 @@ fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
     Ok((State::uncompacted(store, &[])?, lost))
 }
 
-/// Writes the content of a snapshot file, or of a backend by itself, to a new snapshot file with its own digest.
+/// Writes the contents of a snapshot file or bare backend to a new snapshot file with a correct digest.
 fn snapshot(
     directory: &DataDir,
     bump_revision: i64,
@@ -239,7 +237,7 @@ fn snapshot(
     })
 }
 
-/// A backend goes on as that of a new cluster, with a log that stands where it does.
+/// Exports a backend without a WAL as a new cluster, with a new WAL at its consistent index.
 fn without_log(
     directory: &DataDir,
     bump_revision: i64,
@@ -274,7 +272,7 @@ fn without_log(
     })
 }
 
-/// The same next to a log of another history that cannot be replayed.
+/// Like `without_log`, for a database next to an incomplete WAL with a different history.
 fn without_foreign_log(
     directory: &DataDir,
     bump_revision: i64,
@@ -286,8 +284,8 @@ fn without_foreign_log(
     Ok(repaired)
 }
 
-/// The gentle way; nothing if entries that can be read follow the damage, unless they are of etcd 2: a rebuilt store has
-/// none of its keys.
+/// The copy strategy. Returns `None` if readable entries follow the damage, except for etcd 2, whose keys a rebuilt
+/// store would not contain.
 fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
     let mut repaired = Repaired {
         files: Vec::new(),
@@ -345,8 +343,7 @@ fn is_segment(directory: &DataDir, file: &DataFile) -> bool {
     name.is_some_and(|name| directory.segment(name).is_some())
 }
 
-/// Whether a server boots from the files, loses nothing, and nothing is damaged but for files that
-/// are not there and not needed.
+/// Whether a server starts from the files without loss or damage. Missing files that it does not need are allowed.
 fn is_mended(files: &[DataFile], release: Release, is_patch_known: bool) -> bool {
     let Ok(directory) = DataDir::from_files(files.to_vec()) else { return false };
     let found = verify::verify(&directory, Some(release), is_patch_known);
@@ -356,7 +353,7 @@ fn is_mended(files: &[DataFile], release: Release, is_patch_known: bool) -> bool
     found.verdict == Verdict::Boots && found.lost.is_empty() && found.damage.iter().all(is_needless)
 }
 
-/// Gives out what a server boots from.
+/// Verifies the result, and fails unless a server starts from it without loss.
 fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairError> {
     let found = DataDir::from_files(repaired.files.clone())?.verify(Some(release));
     if found.verdict != Verdict::Boots || !found.lost.is_empty() {
@@ -381,7 +378,7 @@ fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairE
     Ok(repaired)
 }
 
-/// The thorough way: state from all that is whole.
+/// The rebuild strategy, which recovers the state from all intact data.
 fn rebuilt(
     directory: &DataDir,
     scan: &Scan,
@@ -464,7 +461,7 @@ fn rebuilt(
     })
 }
 
-/// Names the compactions that a real server must not be left to do.
+/// Reports the compactions that the repair runs itself because real etcd would lose keys in them.
 fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
     let due: Vec<i64> = state.store().compactions().map(Compaction::revision).collect();
     if due.is_empty() {
@@ -477,7 +474,7 @@ fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
         .collect()
 }
 
-/// What raft holds after all good records, later ones in place of earlier ones.
+/// Builds the raft log from all intact records. Later entries overwrite earlier entries.
 fn held(directory: &DataDir, scan: &Scan) -> Map<u64, raft::Entry> {
     let mut held = Map::new();
     for entry in scan.records.iter().filter_map(|good| good.entry(directory.segments())) {
@@ -502,7 +499,7 @@ fn lost_entries(
     })
 }
 
-/// Names entries that are known only from a commit index, a snapshot or the backend.
+/// Reports missing entries whose existence a commit index, a snapshot or the backend proves.
 fn known_of(
     directory: &DataDir,
     scan: &Scan,
@@ -517,12 +514,12 @@ fn known_of(
     (last > applied).then(words)
 }
 
-/// Whether a record was there, and not only something where zeros belong.
+/// Whether the damage affects a record, and is not just garbage after the end of the WAL.
 fn was_record(damage: &DamageAt) -> bool {
     damage.kind != DamageKind::Garbage || damage.index.is_some()
 }
 
-/// A record that cannot be read, unless what it asked for is in the state anyway.
+/// Describes an unreadable record, unless the state already includes its entry.
 fn unread(damage: &DamageAt, applied: u64) -> Option<Phrase> {
     if damage.index.is_some_and(|index| index <= applied) {
         return None;

@@ -1,10 +1,10 @@
-//! A log that is applied again.
+//! Decides whether each entry took effect when a WAL is replayed.
 //!
-//! Whether an entry took effect is not always told by the log. A server that answered a client refused
-//! a transaction which read a revision that was not there, or asked for more than its user may do; one
-//! that only applies an entry leaves out what it reads, and the refusal with it (etcd issue 18667). While
-//! an alarm stands nobody is asked who he is. Newer releases check more permissions in a transaction. Where a
-//! database is there that applied the same entries, its revisions tell.
+//! The WAL does not always show this. The server that responds to the client rejects a transaction that reads an
+//! unavailable revision or exceeds the user's permissions. A server that only applies the entry skips the reads, and so
+//! may not reject it (etcd issue 18667). Permissions are not checked while an alarm is active, and newer releases check
+//! more permissions in a transaction. If a database has applied the same entries, it serves as a witness: its revisions
+//! show the outcome.
 
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
@@ -18,10 +18,10 @@ use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 
 /// At most this many later entries are applied to find out whether an entry took effect.
 const LOOKAHEAD: usize = 256;
-/// The difference between the scores of the two outcomes that decides earlier.
+/// Stop the lookahead when one outcome leads by this score.
 const DECISIVE: i32 = 4;
 
-/// The value of a revision's row, by its key, in the database that applied the entries.
+/// Looks up a revision row by key in the database that applied the entries.
 pub(super) type Witness<'a> = dyn Fn(&[u8]) -> Option<Bytes> + 'a;
 
 /// The entries that are still to be applied.
@@ -47,15 +47,15 @@ impl<'a> Remaining<'a> {
     }
 }
 
-/// Whether an entry takes effect in a server that boots.
+/// Whether an entry takes effect when a server replays it at startup.
 pub(super) fn when_booting(users: &mut Users<'_>, entry: &raft::Entry, checks: Checks) -> bool {
     users.log.passes_users() || users.let_in(entry, false, checks)
 }
 
 /// Whether an entry took effect in the server whose database is the witness.
 ///
-/// Its own row does not show that, since a client that is refused may repeat the write. So both outcomes are continued
-/// with the later entries, and the one whose revisions agree better with the database wins.
+/// The entry's own row does not prove that, because a rejected client may retry the write. So both outcomes are
+/// replayed with the later entries, and the outcome that matches the database better wins.
 pub(super) fn when_witnessed(
     users: &mut Users<'_>,
     entry: &raft::Entry,
@@ -79,7 +79,7 @@ pub(super) fn when_witnessed(
     if lead == 0 { when_asked } else { lead > 0 }
 }
 
-/// Applies an entry, or only moves past it.
+/// Applies an entry, or only advances the index if it does not take effect.
 pub(super) fn apply(
     users: &mut Users<'_>,
     entry: &raft::Entry,
@@ -94,16 +94,17 @@ pub(super) fn apply(
     Ok(())
 }
 
-/// Whether an entry takes effect in the newest release if a client waits for it, and whether all servers agree.
+/// Returns whether an entry takes effect in the newest release when a client waits for it, and whether all servers
+/// agree.
 fn when_asked(users: &mut Users<'_>, entry: &raft::Entry) -> (bool, bool) {
     let (by_users, by_reads) =
         (users.let_in(entry, true, Checks::All), !is_refused(users.log, entry));
-    // Servers that were started while an alarm stood ask users anyway.
+    // Servers that started while an alarm was active still check permissions.
     let is_certain = (by_users && by_reads) || !when_booting(users, entry, Checks::Outer);
     ((by_users || users.log.passes_users()) && by_reads, is_certain)
 }
 
-/// The score of a later entry. If that is uncertain too, its own row decides.
+/// Scores a later entry. If its outcome is uncertain too, its own row decides.
 fn continued(log: &mut Applier<FileBackend>, entry: &raft::Entry, witness: &Witness<'_>) -> i32 {
     let (when_asked, is_certain) =
         when_asked(&mut Users { log, passwords: &mut Passwords::default() }, entry);
@@ -111,19 +112,19 @@ fn continued(log: &mut Applier<FileBackend>, entry: &raft::Entry, witness: &Witn
     score(log, entry, if own == 0 { when_asked } else { own > 0 }, witness)
 }
 
-/// Whether a client is refused a transaction because it reads a revision that is not there.
+/// Whether a client's transaction is rejected because it reads an unavailable revision.
 fn is_refused(log: &Applier<FileBackend>, entry: &raft::Entry) -> bool {
     let asked = || log.clone().apply_for(entry, &|_| true);
     reads_the_past(entry) && !asked().is_ok_and(|applied| applied.is_done())
 }
 
-/// Whether an entry is a transaction that reads a certain revision, which may not be there.
+/// Whether an entry is a transaction that reads at a specific revision.
 fn reads_the_past(entry: &raft::Entry) -> bool {
     let txn = v3_request(entry).and_then(|request| request.txn);
     txn.is_some_and(|txn| crate::apply::reads_the_past(&txn))
 }
 
-/// Applies an entry. Returns 1 if the database has its first row, -1 if it has another in that place, and otherwise 0.
+/// Applies an entry. Returns 1 if the database has its first row, -1 if it has a different row there, and otherwise 0.
 fn score(
     log: &mut Applier<FileBackend>,
     entry: &raft::Entry,

@@ -1,4 +1,4 @@
-//! What an entry of the log asks for, as text and field by field.
+//! Decodes the request in a WAL entry, as text and as fields.
 
 use bytes::Bytes;
 use raft::{ConfChange, ConfChangeSingle, ConfChangeType, ConfChangeV2};
@@ -10,7 +10,7 @@ use crate::proto::etcdserverpb::{InternalRaftRequest, Request as V2Request};
 use crate::proto::raftpb::EntryType;
 use crate::proto::{Field, FieldValue, LoggedRequest};
 
-/// What an entry asks for.
+/// The request in a WAL entry.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Request {
     /// `normal`, `conf_change` or `conf_change_v2`.
@@ -18,7 +18,7 @@ pub struct Request {
     pub entry_type: &'static str,
     /// The line that `etcd-dump-logs` prints.
     pub text: String,
-    /// The request field by field; byte strings are base64.
+    /// The request's fields. Byte strings are base64.
     #[serde(skip_serializing_if = "RequestValue::is_empty")]
     pub value: RequestValue,
 }
@@ -34,7 +34,7 @@ impl RequestValue {
     }
 }
 
-/// The v3 request of an entry. What cannot be decoded is reported when it is applied.
+/// The v3 request of an entry. Decoding errors are reported when the entry is applied.
 pub(super) fn v3_request(entry: &raft::Entry) -> Option<Box<InternalRaftRequest>> {
     match LoggedRequest::decode(&entry.data) {
         Ok(LoggedRequest::V3(request)) if entry.entry_type == raft::EntryType::Normal => {
@@ -44,7 +44,7 @@ pub(super) fn v3_request(entry: &raft::Entry) -> Option<Box<InternalRaftRequest>
     }
 }
 
-/// The API 2 request of an entry.
+/// The v2 request of an entry.
 pub(super) fn v2_request(entry: &raft::Entry) -> Option<Box<V2Request>> {
     if entry.entry_type != raft::EntryType::Normal {
         return None;
@@ -56,7 +56,7 @@ pub(super) fn v2_request(entry: &raft::Entry) -> Option<Box<V2Request>> {
     }
 }
 
-/// Whether an entry sets the cluster's version or a member's attributes in the form that servers write since 3.6.
+/// Whether an entry sets the cluster version or a member's attributes in the format that etcd 3.6 writes.
 pub(super) fn sets_cluster(entry: &raft::Entry) -> bool {
     v3_request(entry).is_some_and(|request| is_of_later_release(&request))
 }
@@ -78,7 +78,7 @@ fn change_of_members(entry: &raft::Entry) -> Option<ConfChange> {
     ConfChange::decode(&entry.data).ok().filter(|_| is_change)
 }
 
-/// What an entry's data asks for.
+/// Decodes an entry's data.
 pub(super) fn request_of(kind: EntryType, data: &Bytes) -> Result<Request, String> {
     match kind {
         EntryType::EntryNormal => {
@@ -122,7 +122,7 @@ fn conf_change(change: &ConfChange) -> Request {
     Request { entry_type: "conf_change", text, value: RequestValue(fields) }
 }
 
-/// etcd's name for what happens to a member.
+/// etcd's name for a configuration change type.
 fn method(kind: ConfChangeType) -> &'static str {
     match kind {
         ConfChangeType::AddNode => "ConfChangeAddNode",

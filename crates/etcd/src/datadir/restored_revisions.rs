@@ -1,8 +1,8 @@
-//! Revisions of a backend put right by the log that made them.
+//! Corrects a backend's revisions from the WAL that wrote them.
 //!
-//! A damaged one gets the value that the log has, a lost one comes back, and one that no entry made goes.
-//! What is whole and of another value stays, and is listed: it may as well be the log that tells of a put
-//! which was taken back.
+//! A damaged revision gets the WAL's value, a missing revision is restored, and a revision that no entry wrote is
+//! removed. An intact revision with a different value is kept and reported, because the WAL may be the side with a
+//! different history.
 
 use std::ops::ControlFlow;
 
@@ -13,20 +13,22 @@ use super::alignment::main_of;
 use super::verify::{Beside, Parting};
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 
-/// A store and what became of it.
+/// A corrected store and its changes.
 pub(super) struct PutRight {
     pub(super) store: Store<FileBackend>,
-    /// Revisions that are as the log has them now, in no order.
+    /// The revisions that were corrected, in no particular order.
     pub(super) changed: Vec<i64>,
-    /// Revisions of which the log has another value.
+    /// The revisions that were kept although the WAL has a different value.
     pub(super) kept: Vec<i64>,
-    /// The first revision that was compared. Before it a compaction may have removed what is not there.
+    /// The first revision that was compared. Earlier revisions may have been compacted.
     pub(super) first: i64,
 }
 
-/// Compares a store with what the log `made`, up to the `last` revision of which both tell; nothing if no
-/// store comes of it. If pages are lost, all that a compaction left comes of the log; else only whole
-/// revisions that the store surely had: a log that was cut makes some that it never had.
+/// Corrects a store from the replayed state `made`, up to the `last` revision that they share. Returns `None` if the
+/// result is not a valid store.
+///
+/// If pages are lost, all uncompacted revisions are restored. Otherwise only revisions that the store certainly had are
+/// restored, because a truncated WAL can produce revisions that the store never had.
 pub(super) fn put_right(
     store: &Store<FileBackend>,
     made: &State,
@@ -36,11 +38,11 @@ pub(super) fn put_right(
     let (there, log) = (store.backend(), made.store());
     let compact = log.compact_revision().max(store.compact_revision());
     let is_compacted_alike = log.compact_revision() == store.compact_revision() && compact <= last;
-    // Compacted revisions may be there for as long as the compaction was not complete.
+    // Compacted revisions may remain until the compaction finishes.
     let is_complete = store.compactions().next().is_none();
     let is_exact = is_compacted_alike && (are_pages_lost || is_complete);
     let first = if is_exact { 0 } else { compact + 1 };
-    // Whether the last deletion stays depends on the release that compacted.
+    // Whether the last tombstone remains depends on the release that compacted.
     let is_left = |key: &[u8]| {
         let is_deletion = Revision::from_bytes(key).is_some_and(|stored| stored.tombstone);
         is_deletion && main_of(key) <= compact && !are_pages_lost
@@ -83,7 +85,7 @@ pub(super) fn put_right(
     Some(PutRight { store: right, changed, kept, first })
 }
 
-/// Whether there is a part of a revision.
+/// Whether the backend has any row of a revision.
 fn has(backend: &FileBackend, revision: i64) -> bool {
     let mut found = false;
     let [from, to] = [revision, revision + 1].map(|main| Revision::new(main, 0).to_bytes());

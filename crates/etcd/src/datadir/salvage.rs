@@ -1,4 +1,4 @@
-//! What a backend with damaged pages still holds, in memory, and what it held besides.
+//! Salvages the readable contents of a damaged backend into memory, and lists what was lost.
 
 use std::ops::RangeInclusive;
 
@@ -14,31 +14,31 @@ use crate::bolt::{self, Problem, Salvaged};
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
 use crate::proto::mvccpb::KeyValue;
 
-/// Losses of a bucket that are listed one by one.
+/// Maximum number of losses to list for each bucket.
 const SHOWN: usize = 100;
 
-/// Something that a backend contained and that cannot be read.
+/// Data in a backend that is unreadable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Loss {
     path: String,
     held: Held,
-    /// What is wrong where it was.
+    /// The damage that caused the loss.
     wrong: Phrase,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Held {
-    /// The first and the last one; the last is unknown after the last revision that can be read.
+    /// The first and last lost revision. The last is unknown if no readable revision follows.
     Revisions(i64, Option<i64>),
     PartOfRevision(i64),
     Keys(Bucket),
     More(u64, Bucket),
-    /// What leads to the pages.
+    /// The root of the page tree.
     Tree,
 }
 
 impl Held {
-    /// The revisions of which some are lost.
+    /// The range of revisions that the loss affects.
     fn revisions(&self) -> Option<RangeInclusive<i64>> {
         match self {
             Held::Revisions(from, to) => Some(*from..=to.unwrap_or(i64::MAX)),
@@ -49,7 +49,7 @@ impl Held {
 }
 
 impl Loss {
-    /// Whether revisions are all that is lost.
+    /// Whether only revisions are lost.
     pub(super) fn is_of_revisions(&self) -> bool {
         matches!(
             self.held,
@@ -57,7 +57,7 @@ impl Loss {
         )
     }
 
-    /// Whether the keys up to a revision are as if nothing were lost.
+    /// Whether the loss leaves all keys up to `revision` intact.
     pub(super) fn is_behind(&self, revision: i64) -> bool {
         match self.held {
             Held::Revisions(from, _) => from > revision,
@@ -68,8 +68,8 @@ impl Loss {
         }
     }
 
-    /// What is still lost when all revisions up to `last` are there again; `is_end` if there are none
-    /// behind that.
+    /// Returns what is still lost after all revisions up to `last` are restored. `is_end` means that no later revisions
+    /// exist.
     pub(super) fn beyond(mut self, last: i64, is_end: bool) -> Option<Loss> {
         let is_gone = match &mut self.held {
             Held::Revisions(from, to) => {
@@ -107,19 +107,19 @@ impl Say for Loss {
     }
 }
 
-/// The store that can be made of what is readable, and what is lost. An error where the names of the
-/// buckets are, or what tells the last entry that is in it.
+/// Builds a store from the readable data and returns it with the losses. Fails if the root bucket or the consistent
+/// index is unreadable.
 pub(super) fn salvage(
     file: &BackendFile,
     rules: Rules,
 ) -> Result<(Store<FileBackend>, Vec<Loss>), BackendError> {
-    // Without it the next entry of the log is unknown.
+    // Without the consistent index, the next WAL entry to apply is unknown.
     file.consistent_index()?;
     let (mut backend, mut lost) = (FileBackend::default(), Vec::new());
     for bucket in Bucket::ALL {
         let found = named(&file.file().root(), bucket.name().as_bytes());
         let Some(found) = found.map_err(|problem| file.damage(problem))? else {
-            // Servers make all of them when they start.
+            // A server creates all buckets at startup.
             lost.push((Held::Keys(bucket), say!("the bucket is missing")));
             continue;
         };
@@ -165,7 +165,7 @@ pub(super) fn salvage(
     Ok((store, lost.into_iter().map(placed).collect()))
 }
 
-/// The bucket of a name, or else of one that is a bit away.
+/// Finds a bucket by name, or by a name that differs in one bit.
 fn named<'a>(root: &bolt::Bucket<'a>, name: &[u8]) -> Result<Option<bolt::Bucket<'a>>, Problem> {
     let found = root.bucket(name);
     if let Ok(Some(_)) = found {
@@ -180,8 +180,8 @@ fn named<'a>(root: &bolt::Bucket<'a>, name: &[u8]) -> Result<Option<bolt::Bucket
     found
 }
 
-/// The store that the revisions make that lie anywhere in a file whose tree is lost: none ever changes, so
-/// that those of older pages are as good. Nothing if there are none.
+/// Builds a store from the revisions in all leaf pages, for a file whose tree is lost. Revisions never change, so
+/// copies in free pages are valid too. Returns `None` if there are no revisions.
 pub(super) fn strewn(file: &BackendFile, rules: Rules) -> Option<(Store<FileBackend>, Vec<Loss>)> {
     let mut backend = FileBackend::default();
     file.file().each_strewn(&mut |key, value| {
@@ -195,8 +195,8 @@ pub(super) fn strewn(file: &BackendFile, rules: Rules) -> Option<(Store<FileBack
     Some((store, vec![loss]))
 }
 
-/// Takes out deletions that stand where something was put: their rows do not say which revision they are of, so that
-/// a flipped bit moves them anywhere.
+/// Removes tombstones that have the same revision as a put. A tombstone's value does not contain its revision, so a
+/// flipped bit in its key can move it anywhere.
 fn impossible(backend: &mut FileBackend) -> Vec<i64> {
     let (mut found, mut before) = (Vec::new(), Vec::new());
     backend.each(Bucket::Key, &mut |key, _| {
@@ -211,7 +211,7 @@ fn impossible(backend: &mut FileBackend) -> Vec<i64> {
     found.iter().map(|key| main_of(key)).collect()
 }
 
-/// The revision of a row that is one by all signs.
+/// Returns the revision of a row that passes all validity checks.
 fn revision_of(key: &[u8], value: &[u8]) -> Option<i64> {
     let stored = Revision::from_bytes(key)?;
     let main = stored.revision.main;
@@ -221,7 +221,7 @@ fn revision_of(key: &[u8], value: &[u8]) -> Option<i64> {
     (is_sound && KeyValue::decode(value).is_ok_and(names_itself)).then_some(main)
 }
 
-/// The revision that a row's value names, if its key is a bit away from that.
+/// Returns the revision in a row's value if the row's key differs from it in one bit.
 fn revision_but_for_a_bit(key: &[u8], value: &[u8]) -> Option<i64> {
     let stored = Revision::from_bytes(key).filter(|stored| !stored.tombstone)?;
     let kv = KeyValue::decode(value).ok().filter(|kv| !kv.key.is_empty())?;
@@ -229,7 +229,7 @@ fn revision_but_for_a_bit(key: &[u8], value: &[u8]) -> Option<i64> {
     is_near.then_some(kv.mod_revision)
 }
 
-/// The row with a version that there can be, if its number has a bit too many.
+/// Clears the highest bit of an impossible version, if that makes the row valid.
 fn with_possible_version(key: &[u8], value: &Bytes) -> Option<Bytes> {
     let kv = KeyValue::decode(value.clone()).ok()?;
     let version = kv.version & !(1 << kv.version.checked_ilog2()?);
@@ -237,13 +237,13 @@ fn with_possible_version(key: &[u8], value: &Bytes) -> Option<Bytes> {
     check_pair(Bucket::Key, key, &value).is_ok().then_some(value)
 }
 
-/// A row's key with this for its main revision.
+/// Replaces the main revision in a row's key.
 fn renamed(key: &[u8], main: i64) -> Vec<u8> {
     [&main.to_be_bytes()[..], &key[8..]].concat()
 }
 
-/// Takes revisions that were lost with the way to them from wherever they lie. Free pages hold what was
-/// there before, and which are free is not told: a compaction may have removed it.
+/// Recovers revisions under a damaged branch by scanning all leaf pages. Free pages cannot be told apart and hold old
+/// data, so compacted revisions may reappear.
 fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(Held, Phrase)]) {
     let ranges: Vec<Option<RangeInclusive<i64>>> =
         lost.iter().map(|(held, _)| held.revisions()).collect();
@@ -252,7 +252,7 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(Held, Phra
     }
     let mut found = vec![0_u64; lost.len()];
     file.file().each_strewn(&mut |key, value| {
-        // One that is in its place was not moved.
+        // A row that is already in the backend was not moved.
         let is_moved = || backend.get(Bucket::Key, key).is_none();
         let moved = || revision_but_for_a_bit(key, value).filter(|_| is_moved());
         let named = revision_of(key, value).or_else(moved);
@@ -275,15 +275,15 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(Held, Phra
     }
 }
 
-/// What a bucket has lost, told by the revisions around it where it has some.
+/// The losses of a bucket. In the `key` bucket, the neighboring revisions bound each loss.
 struct Losses {
     bucket: Bucket,
     /// The last revision that was read.
     before: i64,
-    /// What is wrong since.
+    /// The damage found since that revision.
     open: Vec<Phrase>,
     held: Vec<(Held, Phrase)>,
-    /// Losses beyond those that are listed.
+    /// The number of losses that are not listed.
     more: u64,
 }
 
@@ -296,7 +296,7 @@ impl Losses {
         }
     }
 
-    /// Something can be read again, or it is the end.
+    /// Closes the open losses at the next readable key, or at the end of the bucket.
     fn end_at(&mut self, key: Option<&[u8]>) {
         let revision = key.and_then(Revision::from_bytes).map(|stored| stored.revision.main);
         let (from, to) = (self.before + 1, revision.map(|next| next - 1));

@@ -1,4 +1,4 @@
-//! `.snap` files among the files of a directory.
+//! Finds and reads the `.snap` files of a directory.
 
 use bytes::Bytes;
 
@@ -6,7 +6,7 @@ use super::kind::SNAP_DIRECTORY;
 use super::{DataDir, DataFile};
 use crate::snap::{SnapError, SnapName, decode};
 
-/// The files that a server takes for snapshots, by name.
+/// The files that a server treats as snapshots, sorted by name.
 pub(super) fn files(directory: &DataDir) -> impl DoubleEndedIterator<Item = &DataFile> {
     let is_snap = |file: &&DataFile| {
         let name = file.path.strip_prefix(SNAP_DIRECTORY);
@@ -16,7 +16,7 @@ pub(super) fn files(directory: &DataDir) -> impl DoubleEndedIterator<Item = &Dat
     directory.files().iter().filter(is_snap)
 }
 
-/// Term and index of a `.snap` file by its path.
+/// Parses the term and index from the path of a `.snap` file.
 pub(super) fn name(file: &DataFile) -> Option<SnapName> {
     SnapName::parse(file.path.strip_prefix(SNAP_DIRECTORY)?)
 }
@@ -26,8 +26,8 @@ pub(super) fn read(file: &DataFile) -> Result<raft::Snapshot, SnapError> {
     decode(&file.path, &with_tail(file))
 }
 
-/// The bytes with the zeros at the end that a reader may have left out, unless they are more than
-/// the end of any message: then the file is damaged anyhow.
+/// Returns the bytes with the omitted trailing zeros restored, up to a limit. A file with more trailing zeros is
+/// damaged anyway.
 fn with_tail(file: &DataFile) -> Bytes {
     const TAIL_BYTES_MAX: u64 = 64 * 1024;
     let kept = file.kept().cloned().unwrap_or_default();

@@ -1,9 +1,9 @@
-//! What takes the space of a database: keys by the size of their history, subtrees, leases.
+//! Reports which keys, subtrees and leases use the space of a database.
 //!
-//! A database that is never compacted keeps every revision, and one key that is written often can fill it. Millions of
-//! keys are summed up in bounded memory: a table of names that, when it is full, forgets the half that takes the least.
-//! A second walk then counts the largest ones exactly. A name that takes less than a ten-thousandth of the whole may be
-//! missing from a list that is full. Only the count of live keys takes memory for each of them: a digest of 16 bytes.
+//! An uncompacted database keeps every revision, so one frequently written key can fill it. To handle millions of keys
+//! in bounded memory, the table of names drops its smaller half whenever it is full. A second pass then counts the
+//! largest names exactly. A name that uses less than 1/10,000 of the total may be missing from a full list. Only the
+//! live key count needs memory for every key, a 16-byte digest.
 
 use std::cmp::{Ordering, Reverse};
 
@@ -19,52 +19,52 @@ use super::{BackendError, BackendFile};
 use crate::mvcc::{Bucket, Revision};
 use crate::proto::mvccpb::KeyValue;
 
-/// Names that are counted at a time.
+/// Maximum number of names in the table.
 const NAMES_MAX: usize = 1 << 16;
-/// Names that a list has.
+/// Maximum number of names in a result list.
 const LISTED_MAX: usize = 1000;
 /// Levels of subtrees below the prefix.
 const DEPTH: usize = 2;
 
-/// What takes the space. Bytes are those of stored revisions, each with its key, without the pages around them.
+/// Space usage of a database. Sizes count the keys and values of stored revisions, without page overhead.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Space {
     /// Revisions that the database stores, tombstones included.
     pub revisions: u64,
-    /// Their bytes.
+    /// The total size of these revisions in bytes.
     pub bytes: u64,
     /// Keys that exist at the last of these revisions.
     pub live_keys: u64,
     /// Keys with their whole history, the largest first, at most 1,000.
     pub keys: Vec<NameSpace>,
-    /// What keys have in common up to a `/`, two levels deep, the largest first, at most 1,000.
+    /// Key prefixes that end in `/`, two levels deep, the largest first, at most 1,000.
     pub subtrees: Vec<NameSpace>,
     /// Leases by the revisions that were put with them, the largest first, at most 1,000.
     pub leases: Vec<LeaseSpace>,
 }
 
-/// What a key or a subtree takes.
+/// The space used by a key or subtree.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct NameSpace {
-    /// Its name, or the beginning of the names, in JSON in base64.
+    /// The key or prefix. It is base64 in JSON.
     #[serde(serialize_with = "base64")]
     pub name: Bytes,
-    /// Its revisions.
+    /// The number of stored revisions.
     pub revisions: u64,
-    /// Their bytes.
+    /// The total size of these revisions in bytes.
     pub bytes: u64,
-    /// Bytes of the last one: a compaction leaves only this, or nothing of a key that was deleted.
+    /// The size of the last revision, which is all that a compaction keeps. A deleted key is removed entirely.
     pub last_bytes: u64,
 }
 
-/// What a lease takes.
+/// The space used by the keys of a lease.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct LeaseSpace {
-    /// Its id.
+    /// The lease ID.
     pub id: i64,
-    /// Revisions that were put with it.
+    /// The number of revisions that were put with the lease.
     pub revisions: u64,
-    /// Their bytes.
+    /// The total size of these revisions in bytes.
     pub bytes: u64,
 }
 
@@ -89,7 +89,7 @@ impl Space {
     }
 }
 
-/// Adds the digest of a key that a revision puts, or removes that of one which it deletes.
+/// Adds a key's digest for a put, or removes it for a tombstone.
 fn track(live: &mut SharedSet<u128>, revision: &[u8], key: &[u8]) {
     let digest = *Sha256::digest(key).first_chunk().expect("a digest has 32 bytes");
     let digest = u128::from_be_bytes(digest);
@@ -135,7 +135,7 @@ impl Count {
         self.revisions += 1;
         self.bytes += bytes;
         self.keys.take(&kv.key, bytes);
-        // The `/` at the beginning of all keys, as in Kubernetes, divides nothing.
+        // A leading `/`, as in Kubernetes keys, does not start a subtree.
         let from = prefix.len().max(1);
         let slashes = (from..kv.key.len()).filter(|at| kv.key[*at] == b'/');
         for at in slashes.take(DEPTH) {
@@ -147,13 +147,13 @@ impl Count {
     }
 }
 
-/// Names with what they take.
+/// A bounded table of names and their space usage.
 #[derive(Debug, Default)]
 struct Names {
     sums: SharedMap<Bytes, Sum>,
-    /// Bytes that a name which is not there may have taken.
+    /// An upper bound on the bytes of any name that was dropped.
     missed: u64,
-    /// Whether no other names are counted any more.
+    /// Whether new names are ignored, as in the second pass.
     is_final: bool,
 }
 
@@ -162,7 +162,7 @@ struct Sum {
     revisions: u64,
     bytes: u64,
     last_bytes: u64,
-    /// What may have been missed before it was counted.
+    /// An upper bound on the bytes missed before the name was added.
     missed: u64,
 }
 
@@ -176,7 +176,7 @@ impl Names {
                 self.forget_smaller_half();
             }
             let sum = Sum { missed: self.missed, ..Sum::default() };
-            // A copy: the name lies in a page that would be kept with it.
+            // Copy the name, because sharing it would keep its page in memory.
             self.sums.insert(Bytes::copy_from_slice(name), sum);
         }
         let sum = self.sums.get_mut(name).expect("it was inserted");
@@ -189,7 +189,7 @@ impl Names {
         let mut most: Vec<u64> = self.sums.values().map(Sum::at_most).collect();
         ordered::sort_by_key(&mut most, |most| *most);
         let missed = most[NAMES_MAX / 2];
-        // Of names that take the same, as many stay as there is room for.
+        // Among names of equal size, keep as many as fit.
         let larger = most.iter().filter(|most| **most > missed).count();
         let mut room = NAMES_MAX / 2 - larger;
         let stays = |(_, sum): &(&Bytes, &Sum)| match sum.at_most().cmp(&missed) {
@@ -206,7 +206,7 @@ impl Names {
         self.missed = missed;
     }
 
-    /// Leaves the names that may be the largest, to be counted again from zero.
+    /// Keeps the names that may be the largest, and resets their counts for the second pass.
     fn keep_largest(&mut self) {
         let mut names: Vec<(&Bytes, &Sum)> = self.sums.iter().collect();
         ordered::sort_by_key(&mut names, |(_, sum)| Reverse(sum.at_most()));
@@ -215,14 +215,14 @@ impl Names {
         *self = Names { sums, missed: 0, is_final: true };
     }
 
-    /// The largest first; those of equal size by name.
+    /// Sorts by size, largest first, and then by name.
     fn into_list(self) -> Vec<NameSpace> {
         let space = |(name, sum): (&Bytes, &Sum)| {
             let Sum { revisions, bytes, last_bytes, .. } = *sum;
             NameSpace { name: name.clone(), revisions, bytes, last_bytes }
         };
         let mut list: Vec<NameSpace> = self.sums.iter().map(space).collect();
-        // They are in the order of their names.
+        // The list is already sorted by name, and the sort is stable.
         ordered::sort_by_key(&mut list, |space| Reverse(space.bytes));
         list.truncate(LISTED_MAX);
         list

@@ -1,16 +1,14 @@
-//! The keys that a directory holds: what a server would serve from it.
+//! Computes the keys that a server would serve from a directory.
 //!
-//! That is the backend and, on top, the log's entries after the backend's consistent index, up to
-//! the commit index of the last hard state; of a lone voter all of them, since what such a member
-//! stored is committed. They go through the same state machine as a running server's. A backend
-//! that is behind the snapshot that the log goes on from is replaced by the one that was received
-//! with it, as at a boot. Snapshot files and bare bbolt files have no log; a snapshot file whose
-//! digest is not that of its bytes is an error, which `repair` passes over.
+//! The state is the backend plus the WAL entries after its consistent index, up to the commit index of the last hard
+//! state. For the only voter of a cluster, all entries count as committed. The entries run through the same state
+//! machine as in a running server. As at startup, a backend that is behind the WAL's snapshot is replaced by the
+//! database received with that snapshot.
 //!
-//! A database and a log of different histories are never mixed: see [`super::two_histories`].
+//! Snapshot files and bare bbolt files have no WAL. A wrong digest in a snapshot file is an error, except in `repair`.
 //!
-//! Where authentication is on, users and roles decide what an entry does: see [`super::users`] and
-//! [`super::replay`].
+//! A database and a WAL with different histories are never mixed; see [`super::two_histories`]. With authentication on,
+//! permissions decide whether an entry takes effect; see [`super::users`] and [`super::replay`].
 
 use bytes::Bytes;
 use ordered::SharedSet;
@@ -32,65 +30,65 @@ use super::verify::{self, Release, Rule};
 use super::writes::{Writes, named};
 use super::{BackendError, BackendFile, DataDir, Kind, Uncommitted};
 
-/// Revisions that a compaction walks at a time.
+/// The number of revisions in one compaction step.
 const COMPACTION_BATCH: usize = 1000;
 
 /// Keys with their history.
 #[derive(Debug, Clone)]
 pub struct State {
     applier: Applier<FileBackend>,
-    /// The backend.
+    /// Path of the backend.
     path: String,
     backend_index: u64,
     applied_index: u64,
-    /// Passwords that only the log has.
+    /// Passwords that are only in the WAL.
     passwords: Passwords,
     uncommitted: Option<Uncommitted>,
     /// The terms of the entries that were applied, and the revision before each.
     terms: Vec<(u64, i64)>,
-    /// The entries that made revisions, and the last revision of each.
+    /// The index of each entry that wrote revisions, with its last revision.
     made: Vec<(u64, i64)>,
-    /// Which permissions are checked where no database shows what an entry did.
+    /// The permission checks to use when no database shows an entry's outcome.
     checks: Checks,
-    /// The keys of such entries that only some releases deny.
+    /// The keys written by entries that only some releases deny.
     disputed: SharedSet<Bytes>,
 }
 
-/// Why a directory's keys are not known.
+/// Why a directory's state cannot be computed.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum StateError {
     /// The backend cannot be read.
     #[say("{0}")]
     Backend(#[from] BackendError),
-    /// No server reads the log to its end.
+    /// A server cannot read the WAL to its end.
     #[say("{}: {}", place(end), end.reason)]
     Log {
-        /// Where, and why.
+        /// The location and the reason.
         end: End,
     },
-    /// The log begins after what the backend has.
+    /// Entries are missing between the backend and the WAL.
     #[say(
         "the WAL continues from index {from}, but the database ({path}) ends at index {backend}: the entries \
          between are missing"
     )]
     Gap {
-        /// The last index that the log presumes.
+        /// The index of the snapshot that the WAL continues from.
         from: u64,
-        /// The backend.
+        /// Path of the backend.
         path: String,
-        /// Its consistent index.
+        /// The backend's consistent index.
         backend: u64,
     },
     /// An entry cannot be applied.
     #[say("{0}")]
     Apply(#[from] ApplyError),
-    /// What was asked cannot be answered.
+    /// The range request failed.
     #[say("{0}")]
     Request(#[from] RequestError),
 }
 
 impl StateError {
-    /// The entry that it is about.
+    /// The index of the entry that failed, if any.
     pub(super) fn entry(&self) -> Option<u64> {
         match self {
             StateError::Apply(error) => Some(error.index()),
@@ -101,7 +99,7 @@ impl StateError {
         }
     }
 
-    /// The same with the place of that entry.
+    /// Adds the file and offset of the failed entry.
     #[must_use]
     pub(super) fn placed(self, directory: &DataDir) -> StateError {
         let place = self.entry().and_then(|index| directory.place_of_entry(index));
@@ -116,12 +114,12 @@ impl State {
         State::before_compactions(directory)?.compacted().checked()
     }
 
-    /// The same with its compactions queued, not done.
+    /// Computes the state with its compactions queued but not run.
     pub(super) fn before_compactions(directory: &DataDir) -> Result<State, StateError> {
         State::of_source(&Source::of(directory)?).map_err(|error| error.placed(directory))
     }
 
-    /// The same of a snapshot file whose digest need not be right.
+    /// Computes the state of a backend without checking its digest.
     pub(super) fn despite_digest(directory: &DataDir) -> Result<State, StateError> {
         State::of_source(&Source::of_backend(directory)?)
     }
@@ -131,22 +129,22 @@ impl State {
         State::uncompacted(store, source.committed())?.of_file(source.path())?.beside(source)
     }
 
-    /// The same with its compactions done.
+    /// Runs the queued compactions.
     pub(super) fn compacted(mut self) -> State {
         while self.applier.step_compaction(COMPACTION_BATCH).is_some() {}
         self
     }
 
-    /// The same, compacted at least as far as another store.
+    /// Compacts at least as far as `other`.
     pub(super) fn compacted_as(mut self, other: &Store<FileBackend>) -> State {
         match self.applier.compact(other.compact_revision()) {
             Ok(()) => self.compacted(),
-            // Nothing is left to do, or it is behind the last revision that there is.
+            // The state is already compacted that far, or the revision is in the future.
             Err(_) => self,
         }
     }
 
-    /// A store and, on top, entries. Revisions that no reader can reach are left in the backend.
+    /// Applies entries to a store. Compactions are queued but not run.
     pub(super) fn uncompacted(
         store: Store<FileBackend>,
         entries: &[raft::Entry],
@@ -154,7 +152,8 @@ impl State {
         State::as_release(store, entries, None)
     }
 
-    /// The same with the permission checks of a release. Without one, what any release denies is left out.
+    /// Like `uncompacted`, with the permission checks of `release`. Without a release, entries that any release denies
+    /// are skipped.
     pub(super) fn as_release(
         store: Store<FileBackend>,
         entries: &[raft::Entry],
@@ -165,7 +164,7 @@ impl State {
             .replayed(&mut entries.iter().cloned(), None)
     }
 
-    /// The same as servers did it that had clients, and whose database is the witness.
+    /// Like `uncompacted`, but the witness database decides which entries took effect.
     pub(super) fn witnessed(
         store: Store<FileBackend>,
         mut entries: impl Iterator<Item = raft::Entry>,
@@ -174,7 +173,7 @@ impl State {
         State::before_entries(store).replayed(&mut entries, Some(witness))
     }
 
-    /// The same with each compaction done at once, so that the values which it removes do not pile up in memory.
+    /// Like `witnessed`, but runs each compaction at once so that old values do not accumulate in memory.
     pub(super) fn witnessed_compacting(
         store: Store<FileBackend>,
         mut entries: impl Iterator<Item = raft::Entry>,
@@ -228,7 +227,7 @@ impl State {
         let before = self.store().revision();
         let State { applier: log, passwords, backend_index, checks, disputed, .. } = self;
         if entry.index <= *backend_index {
-            // Of what the backend has only the members change.
+            // An entry that the backend already has can change only the members.
             log.apply(entry)?;
         } else {
             let users = &mut Users { log, passwords };
@@ -252,7 +251,7 @@ impl State {
         Ok(())
     }
 
-    /// The same, of a backend at this path, unless that could not be read to the end.
+    /// Sets the backend's path, and fails if reading the backend has failed.
     pub(super) fn of_file(self, path: &str) -> Result<State, StateError> {
         State { path: path.into(), ..self }.checked()
     }
@@ -264,12 +263,12 @@ impl State {
         }
     }
 
-    /// The same with what its source has beyond it.
+    /// Records the source's uncommitted entries.
     pub(super) fn beside(self, source: &Source) -> Result<State, StateError> {
         Ok(State { uncommitted: source.uncommitted()?, ..self })
     }
 
-    /// Entries that are left out, and that the cluster may have acknowledged.
+    /// Entries that are not included, although the cluster may have acknowledged them.
     pub fn uncommitted(&self) -> Option<Uncommitted> {
         self.uncommitted
     }
@@ -287,47 +286,47 @@ impl State {
         })
     }
 
-    /// What went wrong while the backend was read, if anything did: a file that is read piece by
-    /// piece may change or become unreadable. Answers given since are not to be believed.
+    /// The first error from reading the backend. A file that is read on demand may change or become unreadable, and
+    /// results obtained after that are unreliable.
     pub fn problem(&self) -> Option<StateError> {
         let problem = self.store().backend().problem()?;
         Some(BackendError::Damaged { path: self.path.clone(), problem }.into())
     }
 
-    /// The last entry whose changes the backend has.
+    /// The backend's consistent index.
     pub fn backend_index(&self) -> u64 {
         self.backend_index
     }
 
-    /// The last entry that is in the keys.
+    /// The index of the last entry applied to the state.
     pub fn applied_index(&self) -> u64 {
         self.applied_index
     }
 
-    /// Passwords that only the log has, in clear text, by user: the backend has none for them.
+    /// Cleartext passwords, by user, that are in the WAL but not in the backend.
     pub(super) fn passwords(&self) -> &Passwords {
         &self.passwords
     }
 
-    /// The term in which the entries made a revision, and the last revision that was there before it; zeros for a
-    /// revision that was there before all of them.
+    /// Returns the term that wrote `revision` and the last revision before that term. Both are 0 for a revision that
+    /// predates the entries.
     pub(super) fn term_of(&self, revision: i64) -> (u64, i64) {
         let earlier = self.terms.partition_point(|(_, before)| *before < revision);
         earlier.checked_sub(1).map_or((0, 0), |last| self.terms[last])
     }
 
-    /// The entry that made a revision; nothing if that was there before, or is not there yet.
+    /// The entry that wrote a revision. Returns `None` if the revision predates the entries or does not exist yet.
     pub(super) fn entry_of(&self, revision: i64) -> Option<u64> {
         let at = self.made.partition_point(|(_, last)| *last < revision);
         self.made.get(at).filter(|_| revision > self.begins_after()).map(|(index, _)| *index)
     }
 
-    /// The revision that was there before the entries were applied.
+    /// The store's revision before the entries were applied.
     pub(super) fn begins_after(&self) -> i64 {
         self.terms.first().map_or_else(|| self.store().revision(), |first| first.1)
     }
 
-    /// The last revision that the entries of the first term made.
+    /// The last revision written in the entries' first term.
     pub(super) fn end_of_first_term(&self) -> i64 {
         self.terms.get(1).map_or_else(|| self.store().revision(), |second| second.1)
     }
@@ -337,8 +336,8 @@ impl State {
         self.applier.store()
     }
 
-    /// The hash of the history up to `revision`, 0 for all, as `etcdctl endpoint hashkv` has it from the release that
-    /// wrote the directory: older ones refuse the compact revision.
+    /// Computes `etcdctl endpoint hashkv` up to `revision` (0 for all), as the release that wrote the directory does.
+    /// Older releases reject the compact revision.
     pub fn hash_kv_as_written(
         &self,
         directory: &DataDir,
@@ -351,24 +350,24 @@ impl State {
         self.hash_kv(revision)
     }
 
-    /// The same as up to 3.4.26.
+    /// Computes the hash as etcd 3.4.26 and earlier do.
     pub fn hash_kv(&self, revision: i64) -> Result<HashKv, MvccError> {
         self.store().hash_kv(revision)
     }
 
-    /// Answers a range.
+    /// Executes a range request.
     pub fn range(&self, range: &Range) -> Result<RangeReply, RequestError> {
         self.applier.range(range)
     }
 }
 
-/// What a state is made of: the backend to begin with, and the entries that come after it.
+/// The inputs of a state: a backend and the entries to apply to it.
 pub(super) struct Source {
-    /// None if a server would begin with an empty one.
+    /// `None` if a server would start with an empty backend.
     backend: Option<BackendFile>,
-    /// From the snapshot on that the log goes on from.
+    /// The entries after the startup snapshot.
     entries: Vec<raft::Entry>,
-    /// The last one that is committed.
+    /// The index of the last committed entry.
     end: u64,
 }
 
@@ -408,7 +407,7 @@ impl Source {
         self.backend.as_ref().map_or("", BackendFile::path)
     }
 
-    /// The store that the backend makes.
+    /// Restores the store from the backend with `open`, or returns an empty store.
     pub(super) fn open(
         &self,
         open: impl FnOnce(&BackendFile) -> Result<Store<FileBackend>, BackendError>,
@@ -422,22 +421,22 @@ impl Source {
         }
     }
 
-    /// The last entry that the backend has.
+    /// The backend's consistent index.
     fn backend_index(&self) -> Result<u64, BackendError> {
         self.backend.as_ref().map_or(Ok(0), BackendFile::consistent_index)
     }
 
-    /// The entries that neither the hard state nor the backend knows to be committed.
+    /// The entries that neither the hard state nor the backend shows to be committed.
     fn uncommitted(&self) -> Result<Option<Uncommitted>, BackendError> {
         Ok(uncommitted(&self.entries, self.end.max(self.backend_index()?)))
     }
 
-    /// The entries up to the last committed one.
+    /// The committed entries.
     pub(super) fn committed(&self) -> &[raft::Entry] {
         until(&self.entries, self.end)
     }
 
-    /// Those of them that the backend does not have.
+    /// The committed entries that the backend does not have.
     pub(super) fn beyond(&self) -> Result<&[raft::Entry], BackendError> {
         let index = self.backend_index()?;
         let committed = self.committed();
@@ -445,7 +444,7 @@ impl Source {
     }
 }
 
-/// The entries after the last one that is known to be committed, by the hard state or the backend.
+/// The range of entries after index `commit`.
 pub(super) fn uncommitted(entries: &[raft::Entry], commit: u64) -> Option<Uncommitted> {
     let last = entries.last().map(|last| last.index).filter(|last| *last > commit)?;
     Some(Uncommitted { first: commit + 1, last })
@@ -456,10 +455,10 @@ pub(super) fn until(entries: &[raft::Entry], end: u64) -> &[raft::Entry] {
     &entries[..entries.partition_point(|entry| entry.index <= end)]
 }
 
-/// The backend that a server begins with when its log goes on from a snapshot at `from`.
+/// The backend that a server uses when it starts from the snapshot at index `from`.
 fn backend_at(directory: &DataDir, from: u64) -> Result<Option<BackendFile>, StateError> {
     let backend = match BackendFile::of(directory) {
-        // A server begins with an empty store if the log has everything.
+        // A server starts with an empty store if the WAL has every entry.
         Err(BackendError::Missing { .. }) if from == 0 => return Ok(None),
         backend => backend?,
     };

@@ -1,4 +1,4 @@
-//! The summary of a data directory, as `inspect --json` and the page's `importFile` have it. `overview` has it in words.
+//! The structured summary that `inspect --json` and the web app's `importFile` return. `overview` formats it as text.
 
 use bytes::Bytes;
 use phrase::{Phrase, Text, text};
@@ -6,19 +6,19 @@ use serde::{Serialize, Serializer};
 
 use super::{Kind, Space};
 
-/// What a data directory contains. A missing field means nothing: what was not read is in `not_read`.
+/// The contents of a data directory. Fields that could not be read are listed in `not_read`.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Inspection {
-    /// What it is.
+    /// The kind of input.
     pub kind: Kind,
-    /// Versions that the files tell of, as far as they were read.
+    /// The cluster and storage versions found in the files.
     pub versions: Vec<String>,
     /// All files, by path.
     pub files: Vec<FileSummary>,
-    /// From the log's metadata.
+    /// From the WAL's metadata.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<u64>,
-    /// From the log's metadata.
+    /// From the WAL's metadata.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member_id: Option<u64>,
     /// The members as of the commit index.
@@ -30,13 +30,13 @@ pub struct Inspection {
     /// The `.snap` files, oldest first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshots: Option<Vec<SnapshotSummary>>,
-    /// The revision of the last change in the backend. The log may hold later ones.
+    /// The revision of the last change in the backend. The WAL may have later changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<i64>,
     /// The lowest revision that can be read; -1 if nothing was compacted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub compact_revision: Option<i64>,
-    /// The last entry of the log whose changes the backend has.
+    /// The index of the last entry applied to the backend.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub consistent_index: Option<u64>,
     /// The hash of the backend's history, as `etcdctl endpoint hashkv` computes it.
@@ -45,7 +45,7 @@ pub struct Inspection {
     /// The hash of the backend's contents, as `etcdctl snapshot status` computes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_hash: Option<u32>,
-    /// The leases in the backend, by id.
+    /// The leases in the backend, sorted by ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leases: Option<Vec<LeaseSummary>>,
     /// The alarms raised in the backend.
@@ -57,16 +57,16 @@ pub struct Inspection {
     /// The bbolt file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backend: Option<BackendSummary>,
-    /// Damage in the backend or in a snapshot file. That of the log is in `wal`.
+    /// Damage in the backend or in a snapshot file. WAL damage is in `wal`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub damage: Vec<FileDamage>,
     /// What this summary lacks, and why.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_read: Vec<NotRead>,
-    /// What takes the space of the backend, unless it has no revisions or is damaged.
+    /// The backend's space usage, unless it has no revisions or is damaged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub space: Option<Space>,
-    /// The paths of the keys of API 2, which are in the `.snap` file and the log instead of the backend.
+    /// The paths of the v2 keys, which are stored in the `.snap` file and the WAL instead of the backend.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub v2_keys: Vec<String>,
 }
@@ -78,35 +78,35 @@ pub struct FileSummary {
     pub path: String,
     /// Length in bytes.
     pub size: u64,
-    /// What it is for.
+    /// The file's purpose, such as `wal`, `snap` or `backend`.
     pub role: &'static str,
 }
 
 /// One member, as `etcdctl member list` shows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct MemberSummary {
-    /// Its id.
+    /// The member ID.
     #[serde(rename = "ID")]
     pub id: u64,
-    /// Its name, once it has published it.
+    /// The name, which is empty until the member has published it.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// Where the others reach it.
+    /// The URLs for peer traffic.
     #[serde(rename = "peerURLs")]
     pub peer_urls: Vec<String>,
-    /// Where clients reach it.
+    /// The URLs for client traffic.
     #[serde(rename = "clientURLs", skip_serializing_if = "Vec::is_empty")]
     pub client_urls: Vec<String>,
-    /// Whether it has no vote.
+    /// Whether the member is listed as a learner.
     #[serde(rename = "isLearner", skip_serializing_if = "std::ops::Not::not")]
     pub is_learner: bool,
-    /// What it is for raft, where that is something else.
+    /// The member's role in raft, if it differs from the listed role.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_raft: Option<RaftRole>,
 }
 
 impl MemberSummary {
-    /// Its role, unless it is an ordinary voter.
+    /// Describes the member's role, unless it is an ordinary voter.
     pub fn role(&self) -> Option<Text> {
         match (self.in_raft, self.is_learner) {
             (None, false) => None,
@@ -118,41 +118,41 @@ impl MemberSummary {
     }
 }
 
-/// What a member is for raft.
+/// A member's role in the raft configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum RaftRole {
-    /// It has a vote.
+    /// A voting member.
     Voter,
-    /// It has none.
+    /// A nonvoting member.
     Learner,
-    /// It does not belong to the cluster.
+    /// Not in the configuration.
     None,
 }
 
 /// The write-ahead log.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct WalSummary {
-    /// How many segments.
+    /// The number of segments.
     pub segments: usize,
-    /// How many entries: those without a gap before the last one, overwritten ones left out.
+    /// The number of entries in the last gap-free run, without overwritten entries.
     pub entries: u64,
-    /// Index of the first of them.
+    /// Index of the first entry in that run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_index: Option<u64>,
-    /// Index of the last entry, or of the snapshot that the log goes on from.
+    /// Index of the last entry, or of the startup snapshot if that is later.
     pub last_index: u64,
-    /// Its term.
+    /// The term at `last_index`.
     pub last_term: u64,
     /// The last hard state.
     pub hard_state: HardStateSummary,
-    /// The newest snapshot that a server would start from: a mark at or below the commit index,
-    /// and its `.snap` file whole.
+    /// The snapshot that a server would start from: the newest marker at or below the commit index that has an intact
+    /// `.snap` file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot: Option<SnapshotId>,
     /// Whether the last record is torn, which a server repairs.
     pub torn: bool,
-    /// Where reading ended before the end of what was written, and why.
+    /// Where and why reading stopped early.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end: Option<End>,
 }
@@ -162,13 +162,13 @@ pub struct WalSummary {
 pub struct HardStateSummary {
     /// Current term.
     pub term: u64,
-    /// Whom it voted for.
+    /// The member that it voted for, or 0.
     pub vote: u64,
     /// Commit index.
     pub commit: u64,
 }
 
-/// A snapshot's place in the log.
+/// A snapshot's position in the raft log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct SnapshotId {
     /// Term of the last entry that it includes.
@@ -180,13 +180,13 @@ pub struct SnapshotId {
 /// Where reading the log ended early.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct End {
-    /// Segment, when it is about one place.
+    /// The segment's path, if the error has a location.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
-    /// Where the frame begins.
+    /// File offset of the frame.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offset: Option<u64>,
-    /// The words of the real server.
+    /// The error message of real etcd.
     pub reason: Phrase,
 }
 
@@ -199,14 +199,14 @@ pub struct SnapshotSummary {
     pub index: u64,
     /// Path in the data directory.
     pub file: String,
-    /// Whether it is whole.
+    /// Whether the file is intact.
     pub ok: bool,
-    /// The words with which the real server refuses it.
+    /// The error message of real etcd, if the file is damaged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
 }
 
-/// Something that this version does not read.
+/// Fields of the summary that could not be read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct NotRead {
     /// Names of the missing fields.
@@ -218,9 +218,9 @@ pub struct NotRead {
 /// A lease.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct LeaseSummary {
-    /// Its id.
+    /// The lease ID.
     pub id: i64,
-    /// Seconds it was granted for.
+    /// The granted TTL in seconds.
     pub ttl: i64,
     /// Seconds left at the last checkpoint.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -239,13 +239,13 @@ pub struct AlarmSummary {
 /// Users and roles.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct AuthSummary {
-    /// Whether a server asks who its clients are.
+    /// Whether authentication is enabled.
     pub enabled: bool,
-    /// Counts the changes of users and roles; 0 if there never was one.
+    /// The auth revision, which counts changes to users and roles.
     pub revision: u64,
-    /// By name.
+    /// Sorted by name.
     pub users: Vec<UserSummary>,
-    /// By name.
+    /// Sorted by name.
     pub roles: Vec<RoleSummary>,
 }
 
@@ -256,7 +256,7 @@ pub struct UserSummary {
     pub name: String,
     /// Names of the roles.
     pub roles: Vec<String>,
-    /// Whether the user has a password, or only a certificate's name.
+    /// Whether the user has a password. A user without one authenticates by certificate.
     pub has_password: bool,
 }
 
@@ -265,25 +265,25 @@ pub struct UserSummary {
 pub struct RoleSummary {
     /// The name.
     pub name: String,
-    /// What it may do.
+    /// The role's permissions.
     pub permissions: Vec<PermissionSummary>,
 }
 
-/// What a role may do with a range of keys.
+/// A permission for a key range.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct PermissionSummary {
     /// `READ`, `WRITE` or `READWRITE`.
     #[serde(rename = "permType")]
     pub kind: &'static str,
-    /// The first key, in JSON in base64.
+    /// The first key. It is base64 in JSON.
     #[serde(serialize_with = "base64")]
     pub key: Bytes,
-    /// End of the range by etcd's convention, in JSON in base64; empty for the key alone.
+    /// The range end in etcd's convention, or empty for a single key. It is base64 in JSON.
     #[serde(serialize_with = "base64")]
     pub range_end: Bytes,
 }
 
-/// Writes bytes as JSON contains them.
+/// Serializes bytes as base64.
 pub(super) fn base64<S: Serializer>(bytes: &Bytes, serializer: S) -> Result<S::Ok, S::Error> {
     use base64::Engine as _;
     serializer.serialize_str(&base64::engine::general_purpose::STANDARD.encode(bytes))
@@ -294,29 +294,29 @@ pub(super) fn base64<S: Serializer>(bytes: &Bytes, serializer: S) -> Result<S::O
 pub struct BackendSummary {
     /// Path in the data directory.
     pub file: String,
-    /// Bytes of a page.
+    /// The page size in bytes.
     pub page_size: u32,
-    /// The transaction whose state is read.
+    /// The ID of the transaction in the selected meta page.
     pub transaction: u64,
-    /// Bytes of all pages.
+    /// The size of all pages in bytes.
     pub size: u64,
-    /// Bytes of the pages that are not free.
+    /// The size without free pages.
     pub size_in_use: u64,
-    /// Keys of all buckets, unless damage keeps them from being counted.
+    /// The number of keys in all buckets, or `None` if damage prevents counting.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub total_keys: Option<u64>,
-    /// Pages that nothing uses.
+    /// The number of free pages.
     pub free_pages: u64,
-    /// How many buckets.
+    /// The number of buckets.
     pub buckets: u64,
 }
 
-/// Damage at a place.
+/// Damage in a file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct FileDamage {
     /// Path in the data directory.
     pub file: String,
-    /// Byte of the file, when it is about one place.
+    /// The file offset, if the damage has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offset: Option<u64>,
     /// What is wrong.

@@ -1,10 +1,10 @@
-//! A database next to a log that did not produce it, as after a restored `db` was copied into a live directory.
+//! Detects a database next to a WAL that did not produce it, as when a restored `db` is copied into a live directory.
 //!
-//! A server applies the log's entries after the consistent index to that database. The result is a store that never
-//! existed: deleted keys come back, and writes happen twice. Readers use one of the two, and name the other.
+//! A server applies the WAL entries after the consistent index to that database. The result is a store that never
+//! existed: deleted keys reappear and writes happen twice. The commands use only one history and report the other.
 //!
-//! The test here is cheap enough for every command: an entry up to the consistent index
-//! must have made the database's newest revision. `verify` and `repair` also compare all revisions.
+//! The test here is cheap enough for every command: an entry up to the consistent index must have written the
+//! database's newest revision. `verify` and `repair` also compare all revisions.
 
 use phrase::{Phrase, Text, text};
 use prost::Message as _;
@@ -22,22 +22,22 @@ use crate::mvcc::{Bucket, FileBackend, Revision};
 use crate::proto::mvccpb::KeyValue;
 use crate::proto::rpc::PutRequest;
 
-/// If a purged log has this many conditional puts, some of them took effect.
+/// If a purged WAL has this many conditional puts, assume that some of them took effect.
 const CONDITIONAL_PUTS: usize = 64;
 
 /// Which of two histories is used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Chosen {
-    /// The log, which is the whole history of its store.
+    /// The WAL, because it covers its store's full history.
     Log,
-    /// The database: the log lacks its beginning.
+    /// The database, because the WAL is incomplete.
     Database,
-    /// Both, as a server does: they may be one history, and the files do not show it.
+    /// Both, as a server does. The files do not show whether they have the same history.
     Both,
 }
 
 impl Chosen {
-    /// Names the other history, and how to get it.
+    /// Describes the history that is not used, and how to read it.
     pub(super) fn other(self) -> Text {
         match self {
             Chosen::Log => text!(
@@ -59,7 +59,7 @@ impl Chosen {
     }
 }
 
-/// Which one to use, if the log did not produce the database, or may not have.
+/// Selects a history if the WAL did not, or may not have, produced the database.
 pub(super) fn choose(directory: &DataDir) -> Option<Chosen> {
     let file = directory.backend().ok().filter(|_| !directory.segments().is_empty())?;
     let (log, unloaded) = unloaded_log(directory);
@@ -71,7 +71,7 @@ pub(super) fn choose(directory: &DataDir) -> Option<Chosen> {
     }
     let index = file.consistent_index().ok()?;
     let (applied, later) = log.split_at(until(&log, index).len());
-    // A whole log may also have been cut and continued: only a comparison of all revisions shows that.
+    // A complete WAL may also have been truncated and continued. Only a comparison of all revisions shows that.
     let is_decisive = chosen == Chosen::Database && log.last()?.index >= index;
     if !is_decisive && !unloaded.load_each(later).any(|entry| is_write(&entry)) {
         return None;
@@ -92,17 +92,17 @@ pub(super) fn choose(directory: &DataDir) -> Option<Chosen> {
         let has_writes = |entries| unloaded.load_each(entries).any(|entry| is_write(&entry));
         return (has_writes(later) && !has_writes(applied)).then_some(Chosen::Both);
     } else {
-        // The log's last put must be the last row, unless a deletion followed or the put was refused.
+        // The WAL's last put must be the last row, unless a deletion followed or the put was rejected.
         (certain > 0 || (first > 1 && conditional >= CONDITIONAL_PUTS))
             && !newest.is_tombstone
             && newest.revision > scheduled(&backend)
             && !may_have_refused(&backend, applied)
     };
-    // `etcdctl migrate` writes revisions that no entry has made.
+    // `etcdctl migrate` writes revisions that have no entry.
     (is_foreign && !unloaded.has_failed() && directory.v2_keys().is_empty()).then_some(chosen)
 }
 
-/// A warning if database and log may be of two histories, and are used together.
+/// A warning if the database and the WAL are used together but may have different histories.
 pub(super) fn doubt(directory: &DataDir) -> Option<Phrase> {
     (directory.chosen_history() == Some(Chosen::Both)).then(|| Chosen::Both.other().into())
 }
@@ -124,7 +124,7 @@ pub(super) fn newest_revision(file: &BackendFile) -> Option<i64> {
 }
 
 impl Newest {
-    /// Nothing if there is none, or if it is damaged.
+    /// Returns `None` if there is no row or the last row is damaged.
     fn of(file: &BackendFile) -> Option<Newest> {
         let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok()??;
         let item = bucket.cursor().last().ok()??;
@@ -135,8 +135,8 @@ impl Newest {
         is_whole.then_some(Newest { revision: at.revision.main, is_tombstone: at.tombstone, kv })
     }
 
-    /// Whether a put made this row, or the key that it deletes. Pages have no checksums, so a flipped bit is allowed,
-    /// and for the last put any damage that leaves the length of the value.
+    /// Whether a put may have written this row, or the key that it deletes. Pages have no checksums, so one flipped bit
+    /// is tolerated. For the last put, any value of the same length is tolerated.
     fn may_come_from(&self, put: &PutRequest, is_last: bool) -> bool {
         let KeyValue { key, value, .. } = &self.kv;
         let is_any_value = self.is_tombstone || put.ignore_value;

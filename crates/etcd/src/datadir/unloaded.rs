@@ -1,7 +1,7 @@
-//! Entries whose data stay in the log's files until they are needed.
+//! Loads the data of WAL entries on demand.
 //!
-//! Nearly all bytes of a log are those of writes. A reader keeps such an entry without its data, and [`Unloaded`] keeps
-//! the position of its record. Members, leases, users and compactions can be followed without loading anything.
+//! Writes make up nearly all of a WAL. A reader keeps each write entry without its data, and [`Unloaded`] stores the
+//! position of its record. Changes to members, leases, users and compactions can be followed without loading anything.
 
 use std::cell::Cell;
 
@@ -12,41 +12,41 @@ use prost::Message as _;
 use crate::proto::{raftpb, usual, walpb};
 use crate::wal::{Position, RecordLimit, Segment, frame_within};
 
-/// Where the data of entries are. The default has none: every entry is complete as it is.
+/// The positions of unloaded entry data. The default value has none, so it returns entries unchanged.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Unloaded {
     segments: Vec<Segment>,
-    /// By index. As in the log, a later record replaces an earlier one.
+    /// By entry index. As in the WAL, a later record replaces an earlier record.
     positions: SharedMap<u64, Position>,
     has_failed: Cell<bool>,
     is_copying: bool,
 }
 
 impl Unloaded {
-    /// For entries of these segments, each of which goes through `unload` or `keep` in the order of the log.
+    /// Every entry of `segments` must then go through `unload` or `keep`, in WAL order.
     pub(super) fn new(segments: &[Segment]) -> Unloaded {
         Unloaded { segments: segments.to_vec(), ..Unloaded::default() }
     }
 
-    /// Sets whether loaded data are copied. That saves memory where the log is read piece by piece, since a key that is
-    /// kept would keep its whole piece, and wastes it where the log is in memory anyway.
+    /// Sets whether loaded data is copied. Copying saves memory if the WAL is read on demand, because a shared key
+    /// would keep its whole chunk alive. It wastes memory if the WAL is already in memory.
     pub(super) fn copying(self, is_copying: bool) -> Unloaded {
         Unloaded { is_copying, ..self }
     }
 
-    /// Takes the data from an entry.
+    /// Drops an entry's data and stores its position.
     pub(super) fn unload(&mut self, entry: &mut raft::Entry, position: Position) {
         self.positions.insert(entry.index, position);
         entry.data = Bytes::new();
     }
 
-    /// Leaves an entry its data.
+    /// Keeps an entry's data in memory.
     pub(super) fn keep(&mut self, entry: &mut raft::Entry) {
         self.positions.remove(&entry.index);
         detach(entry);
     }
 
-    /// The complete entry, unless [`Unloaded::has_failed`] afterwards.
+    /// Returns the entry with its data. On failure, returns it unchanged and sets [`Unloaded::has_failed`].
     pub(super) fn load(&self, entry: &raft::Entry) -> raft::Entry {
         let Some(position) = self.positions.get(&entry.index) else { return entry.clone() };
         let read =
@@ -61,7 +61,7 @@ impl Unloaded {
         read
     }
 
-    /// The complete entries, one at a time.
+    /// Loads the entries one at a time.
     pub(super) fn load_each(
         &self,
         entries: &[raft::Entry],
@@ -69,13 +69,13 @@ impl Unloaded {
         entries.iter().map(|entry| self.load(entry))
     }
 
-    /// Whether an entry was no longer where it had been: the file has changed, or cannot be read any more.
+    /// Whether a load has failed because the file changed or became unreadable.
     pub(super) fn has_failed(&self) -> bool {
         self.has_failed.get()
     }
 }
 
-/// Reads the entry of a record again that was found intact.
+/// Rereads the entry in a record that was found intact.
 pub(super) fn entry_at(segments: &[Segment], position: Position) -> Option<raftpb::Entry> {
     let segment = segments.get(position.segment)?;
     let frame = frame_within(segment, position.offset, RecordLimit::RestOfFile).ok()??;
@@ -83,15 +83,15 @@ pub(super) fn entry_at(segments: &[Segment], position: Position) -> Option<raftp
     raftpb::Entry::decode(record.data.unwrap_or_default()).ok()
 }
 
-/// Copies the data of an entry between writes: a few shared bytes would keep a whole piece of the file in memory.
+/// Copies the data of an entry that is not a write, because a few shared bytes would keep a whole chunk in memory.
 pub(super) fn detach(entry: &mut raft::Entry) {
     if !is_write(entry) {
         entry.data = Bytes::copy_from_slice(&entry.data);
     }
 }
 
-/// Whether an entry only puts or deletes keys, by the fields that a server writes first. A log may consist of little
-/// else.
+/// Whether an entry is a put, deletion or transaction. Only the first two protobuf tags are read, because this runs for
+/// every entry.
 pub(super) fn is_write(entry: &raft::Entry) -> bool {
     const ID: u8 = 0x08;
     const PUT: u8 = 0x22;

@@ -1,7 +1,7 @@
-//! Users and roles, as far as they decide what the entries of a log do.
+//! Applies users and roles to decide whether WAL entries take effect.
 //!
-//! The rules are those of [`auth`](crate::auth). Passwords in clear text are only collected here: they are hashed when
-//! a database is written.
+//! The rules are in [`auth`](crate::auth). Cleartext passwords are only collected here, and are hashed when a database
+//! is written.
 
 use bytes::Bytes;
 use ordered::Map;
@@ -18,7 +18,7 @@ use crate::proto::rpc::request_op::Request as Operation;
 /// How much of a transaction a release checks against the user's permissions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Checks {
-    /// Its own comparisons and operations.
+    /// Only the top-level comparisons and operations.
     Outer,
     /// Nested transactions too.
     Nested,
@@ -56,19 +56,19 @@ impl Checks {
     }
 }
 
-/// Passwords in clear text, by user.
+/// Cleartext passwords, by user.
 pub(super) type Passwords = Map<Bytes, ClearText>;
 
-/// The users and roles of a store to which a log is applied.
+/// The users and roles of a store during WAL replay.
 pub(super) struct Users<'a> {
     pub(super) log: &'a mut Applier<FileBackend>,
-    /// Passwords that the log has in clear text, by user.
+    /// The cleartext passwords found in the WAL.
     pub(super) passwords: &'a mut Passwords,
 }
 
 impl Users<'_> {
-    /// Whether users and roles let in what an entry asks for. What a transaction reads counts only where a
-    /// client waits for the answer (`is_asked`).
+    /// Whether the entry's user has permission for it. A transaction's reads are checked only if a client waits for the
+    /// response (`is_asked`).
     pub(super) fn let_in(&mut self, entry: &raft::Entry, is_asked: bool, checks: Checks) -> bool {
         let store = AuthStore(self.log);
         let asked = if store.is_on() { v3_request(entry) } else { None };
@@ -83,7 +83,7 @@ impl Users<'_> {
         parts.iter().chain([&*request]).all(|part| store.check_keys(&author, part).is_ok())
     }
 
-    /// Takes over what an entry changes about users and roles.
+    /// Applies an entry's changes to users and roles.
     pub(super) fn take_over(&mut self, entry: &raft::Entry) {
         let Some(request) = v3_request(entry) else { return };
         let (passes, mut store) = (self.log.passes_users(), AuthStore(self.log));

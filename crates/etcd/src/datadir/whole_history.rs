@@ -1,12 +1,11 @@
-//! Whether a log is the whole history of the store next to it, so that the store can be rebuilt from it.
+//! Decides whether a WAL covers the full history of its store, so that the store can be rebuilt from it.
 //!
-//! It goes back to entry 1 in two cases: the member took part from the beginning, or `etcdctl snapshot
-//! restore` made the directory, and then the store contains what the log never had. A restored log begins
-//! with a vote in term 1, and with a snapshot of that term. No server votes in it: members begin in
-//! term 1, and a candidate begins the next one.
+//! A WAL starts at entry 1 if the member took part from the beginning, but also after `etcdctl snapshot restore`, when
+//! the store has data that the WAL never had. A restored WAL starts with a vote and a snapshot in term 1. No real
+//! election happens in term 1, because members start in that term and a candidate increments it.
 //!
-//! A restore can also leave the log of before in place, if that is in a folder of its own (`--wal-dir`). A server then
-//! applies the old log over the restored store.
+//! A restore can also leave the old WAL in place if it is in a separate `--wal-dir`. A server then replays the old WAL
+//! over the restored store.
 
 use phrase::{Phrase, Text, say, text};
 
@@ -14,14 +13,14 @@ use super::inspect::whole_log;
 use super::{DataDir, LogRecord, snap};
 use crate::wal::RecordKind;
 
-/// The entries of such a log, or why it is none.
+/// Returns the entries of a complete WAL, or the reason why it is incomplete.
 pub(super) fn entries(directory: &DataDir) -> Result<Vec<raft::Entry>, Phrase> {
     let entries = whole_log(directory);
     check(directory, entries.first().map(|entry| entry.index))?;
     Ok(entries)
 }
 
-/// Whether it is one that begins with the entry of this index.
+/// Checks that a WAL that starts at `first_index` covers the full history.
 pub(super) fn check(directory: &DataDir, first_index: Option<u64>) -> Result<(), Phrase> {
     match first_index {
         Some(1) if is_restored(directory) => {
@@ -33,23 +32,23 @@ pub(super) fn check(directory: &DataDir, first_index: Option<u64>) -> Result<(),
     }
 }
 
-/// What became of the older log, where a snapshot was restored next to it.
+/// The state of an old WAL next to a restored snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum OlderLog {
-    /// The next server to start applies it to the restored store.
+    /// The next startup will replay it over the restored store.
     ToBeApplied,
-    /// A server has done so.
+    /// A server has already replayed it.
     Applied,
 }
 
-/// A warning if a server has applied an older log to a restored store.
+/// A warning if a server has replayed an old WAL over a restored store.
 pub(super) fn mix_warning(directory: &DataDir) -> Option<Text> {
     (older_log(directory) == Some(OlderLog::Applied)).then_some(text!(
         "a snapshot was restored here and etcd replayed the old WAL over it, so deleted keys may have reappeared"
     ))
 }
 
-/// Whether a snapshot was restored next to an older log: one that has neither its vote nor its mark.
+/// Detects a snapshot restored next to an old WAL, which has neither the restore's vote nor its snapshot marker.
 pub(super) fn older_log(directory: &DataDir) -> Option<OlderLog> {
     let restored = restored_index(directory)?;
     let applied = directory.backend().ok()?.consistent_index().ok()?;
@@ -59,24 +58,24 @@ pub(super) fn older_log(directory: &DataDir) -> Option<OlderLog> {
     is_it.then_some(if applied > restored { OlderLog::Applied } else { OlderLog::ToBeApplied })
 }
 
-/// Whether the store has what the log never had.
+/// Whether the store was restored, and so has data that the WAL never had.
 fn is_restored(directory: &DataDir) -> bool {
     vote_in_first_term(directory).is_some_and(|vote| vote != 0)
         || (restored_index(directory).is_some()
             && older_log(directory) != Some(OlderLog::ToBeApplied))
 }
 
-/// The log's records up to the end of term 1.
+/// The WAL records up to the end of term 1.
 fn first_term(directory: &DataDir) -> impl Iterator<Item = LogRecord> + '_ {
     directory.log().take_while(|record| record.term.is_none_or(|term| term <= 1))
 }
 
-/// The vote in the log's first hard state, if that is intact and of term 1.
+/// The vote in the first intact hard state of term 1.
 fn vote_in_first_term(directory: &DataDir) -> Option<u64> {
     first_term(directory).find_map(|record| record.vote.filter(|_| record.crc_ok))
 }
 
-/// The last entry of a restored store: that of its snapshot, which is of term 1.
+/// The index of a restored store's snapshot, which has term 1.
 fn restored_index(directory: &DataDir) -> Option<u64> {
     let mut names = snap::files(directory).filter_map(snap::name);
     names.find(|name| name.term == 1).map(|name| name.index)

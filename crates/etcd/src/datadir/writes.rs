@@ -1,4 +1,4 @@
-//! The puts and deletions that a log entry asks for. Which branch of a transaction ran is not in the log.
+//! Extracts the puts and deletions from a WAL entry. The WAL does not show which branch of a transaction ran.
 
 use bytes::Bytes;
 use phrase::{Phrase, say};
@@ -19,7 +19,7 @@ const NAMED_MAX: usize = 20;
 #[derive(Debug, Clone)]
 pub(super) enum Write {
     Put(PutRequest),
-    /// With the first key of the range.
+    /// The range to delete, and its first key.
     Delete(KeyRange, Bytes),
 }
 
@@ -40,9 +40,9 @@ impl Write {
 /// The writes of one request.
 #[derive(Debug, Default)]
 pub(super) struct Writes {
-    /// Those of all branches.
+    /// The writes of all branches.
     all: Vec<Write>,
-    /// For each outcome of the comparisons, the positions in `all` that are carried out, in order.
+    /// For each outcome of the comparisons, the positions in `all` that are executed, in order.
     paths: Vec<Vec<usize>>,
 }
 
@@ -80,7 +80,7 @@ impl Writes {
 
     fn add_txn(&mut self, before: &[Vec<usize>], txn: TxnRequest) -> Vec<Vec<usize>> {
         let mut ends = self.add_branch(txn.success);
-        // Without comparisons the other branch never runs.
+        // Without comparisons, the failure branch never runs.
         if !txn.compare.is_empty() {
             ends.extend(self.add_branch(txn.failure));
         }
@@ -92,12 +92,12 @@ impl Writes {
         paths
     }
 
-    /// The sequences of writes of which one was carried out.
+    /// The possible sequences of writes. A server executed one of them.
     pub(super) fn paths(&self) -> impl Iterator<Item = Vec<&Write>> {
         self.paths.iter().map(|path| path.iter().map(|place| &self.all[*place]).collect())
     }
 
-    /// Whether comparisons decide what is carried out.
+    /// Whether comparisons decide which writes are executed.
     pub(super) fn is_conditional(&self) -> bool {
         self.paths.len() > 1
     }
@@ -133,7 +133,7 @@ pub(super) fn named(keys: &[&Bytes]) -> Phrase {
     }
 }
 
-/// Whether authentication or an alarm may have made a server refuse writes of the entries that it has applied.
+/// Whether authentication or an alarm may have made a server reject writes in the applied entries.
 pub(super) fn may_have_refused(backend: &FileBackend, applied: &[raft::Entry]) -> bool {
     let ends_refusals = |entry: &raft::Entry| {
         v3_request(entry).is_some_and(|request| {

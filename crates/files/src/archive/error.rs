@@ -1,24 +1,24 @@
-//! Why an archive is not read.
+//! Errors from reading an archive.
 
 use phrase::{Phrase, Say};
 
 /// An archive that is damaged, hostile or too large.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum ArchiveError {
-    /// It cannot be read, or an entry is not allowed.
+    /// The archive is unreadable or contains a forbidden entry.
     #[say("{source_name}: {detail}")]
     Damaged {
-        /// The archive, and the entry in it as far as known.
+        /// The archive name, with the entry path if it is known.
         source_name: String,
-        /// Why.
+        /// The problem.
         detail: Phrase,
     },
-    /// It holds more than is sensible.
+    /// The archive exceeds a limit.
     #[say("{source_name}: too large, the limit is {limit}")]
     TooLarge {
         /// The archive or folder.
         source_name: String,
-        /// What is exceeded.
+        /// The limit that was exceeded, with its unit.
         limit: Phrase,
     },
 }

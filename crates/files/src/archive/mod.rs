@@ -1,13 +1,14 @@
-//! The files in an archive of a data directory: `.tar.gz`, `.tar`, `.zip`, or a single file.
+//! Reads the files of a data directory from a `.tar.gz`, `.tar` or `.zip` archive, or from a single file.
 //!
-//! An archive may come from anybody. Entries, bytes and kept bytes are counted while reading, never taken from
-//! the archive's own headers; links and paths that lead out are errors, and absolute paths lose their first `/`,
-//! as when tar or unzip unpack them. Runs of zeros are holes, which are counted and not kept: a log of 64 MB is
-//! mostly preallocated, and real directories compress a thousandfold. Only a log segment or a `.snap`
-//! file, which are read whole, gets the zeros in front of its data back.
+//! Archives are untrusted. Entries, bytes and memory are counted while reading, never taken from archive headers. Links
+//! and paths that escape the archive are errors. Absolute paths lose their leading `/`, as with tar and unzip.
 //!
-//! Nothing here knows a file system: the command line adds folders by [`Collector::add`], the page
-//! hands over the bytes that were dropped on it ([`read`]). What is made of them leaves by [`write()`].
+//! Runs of zeros are stored as holes, which count toward the size limit but take no memory. This matters because a 64
+//! MB WAL segment is mostly preallocated zeros. WAL segments and `.snap` files are read whole, so only their trailing
+//! zeros become holes.
+//!
+//! This module does not access a file system. The CLI adds files with [`Collector::add`], and the web app passes
+//! dropped files to [`read`]. [`write()`] creates an archive.
 
 mod error;
 mod packed;
@@ -30,26 +31,26 @@ pub use write::write;
 
 use crate::DataFile;
 
-/// Bytes of all files together, holes included.
+/// Maximum total size of all files, including holes.
 pub const TOTAL_BYTES_MAX: u64 = 4 << 30;
-/// Bytes that are kept in memory, which holes are not.
+/// Maximum bytes kept in memory. Holes do not count.
 pub const KEPT_BYTES_MAX: usize = 1 << 30;
-/// How many files and folders are looked at.
+/// Maximum number of files and directories.
 pub const FILES_MAX: usize = 20_000;
 
-/// What an archive may hold.
+/// Resource limits for reading an archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// Bytes of all files together, holes included.
+    /// Maximum total size of all files, including holes.
     pub total_bytes: u64,
-    /// Bytes that are kept in memory, which holes are not.
+    /// Maximum bytes kept in memory. Holes do not count.
     pub kept_bytes: usize,
-    /// Files and folders.
+    /// Maximum number of files and directories.
     pub files: usize,
 }
 
 impl Limits {
-    /// For what lies in a folder: it takes as much room there as it says, and its log is read whole.
+    /// Limits for an unpacked directory. Its size is not limited, because it cannot expand like an archive.
     pub const FOLDER: Limits =
         Limits { total_bytes: u64::MAX, kept_bytes: usize::MAX, files: FILES_MAX };
 }
@@ -61,21 +62,21 @@ impl Default for Limits {
     }
 }
 
-/// Bytes that tell the format: a header of tar.
+/// Bytes needed to detect the format, which is the size of a tar header.
 const HEAD_BYTES: u64 = 512;
-/// Bytes of a tar in front of a file's own: its headers, which are read whole, a long name among them.
+/// Maximum size of the tar headers before a file's data. Headers, including long names, are read into memory.
 const HEADERS_BYTES_MAX: u64 = 1 << 20;
 /// Bytes read at a time.
 const CHUNK_BYTES: usize = 256 << 10;
 
-/// The files in the bytes of an archive, or the one file that they are.
+/// Reads the files in an archive. Input that is not an archive is returned as a single file.
 pub fn read(name: &str, bytes: &[u8]) -> Result<Vec<DataFile>, ArchiveError> {
     let mut collector = Collector::new(name);
     collector.file(Cursor::new(bytes), name)?;
     Ok(collector.into_files())
 }
 
-/// Whether a file begins as an archive does; it is left at its beginning.
+/// Whether a file starts like an archive. The file is rewound afterwards.
 pub fn is_archive(file: &mut (impl Read + Seek)) -> io::Result<bool> {
     let mut head = Vec::new();
     file.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
@@ -83,13 +84,13 @@ pub fn is_archive(file: &mut (impl Read + Seek)) -> io::Result<bool> {
     Ok(!matches!(Format::of(&head), Format::Other))
 }
 
-/// Whether a file of a data directory is read whole, by its name: a segment, a `.snap` file.
+/// Whether a file is read into one buffer, which applies to WAL segments and `.snap` files.
 pub fn is_read_whole(path: &str) -> bool {
     let extension = path.rsplit('.').next();
     matches!(extension, Some("wal" | "snap"))
 }
 
-/// A source of which a limited number of bytes may be read.
+/// A reader with a byte limit.
 struct Metered<'a, R> {
     source: R,
     left: &'a Cell<u64>,
@@ -105,12 +106,12 @@ impl<R: Read> Read for Metered<'_, R> {
     }
 }
 
-/// What the first bytes of a file say.
+/// The format detected from a file's first bytes.
 enum Format {
     Gzip,
     Zip,
     Tar,
-    /// Packed by a program of this name, whose files are not read here.
+    /// An unsupported format, with the name of its program.
     Foreign(&'static str),
     Other,
 }
@@ -132,8 +133,8 @@ impl Format {
     }
 }
 
-/// Whether these bytes are a header of tar. Those of old programs, and the volume label of GNU tar, have no name of
-/// the format, only their checksum: the sum of all bytes, with spaces in its own place.
+/// Whether these bytes are a tar header. Old headers and GNU volume labels have no magic string, so this also tests the
+/// checksum: the sum of all bytes, with the checksum field read as spaces.
 fn is_tar_header(head: &[u8]) -> bool {
     const CHECKSUM: std::ops::Range<usize> = 148..156;
     let Some(header) = head.first_chunk::<512>() else { return false };
@@ -156,26 +157,26 @@ fn unpacked_name(name: &str) -> &str {
 pub struct Collector {
     source_name: String,
     limits: Limits,
-    /// In front of all paths.
+    /// A prefix for all paths.
     folder: String,
-    /// With the bytes that each keeps in memory.
+    /// Each file with its memory use in bytes.
     files: Vec<(DataFile, usize)>,
-    /// Which of them has a path.
+    /// Maps each path to its index in `files`.
     places: SharedMap<String, usize>,
     seen: usize,
     total_bytes: u64,
     kept_bytes: usize,
-    /// Whether what comes now is out of an archive.
+    /// Whether the files being added come from an archive.
     is_packed: bool,
 }
 
 impl Collector {
-    /// Collects what comes from a source of this name.
+    /// Creates a collector with the default limits. Errors mention `source_name`.
     pub fn new(source_name: &str) -> Collector {
         Collector::within(source_name, Limits::default())
     }
 
-    /// The same within other limits.
+    /// Creates a collector with custom limits.
     pub fn within(source_name: &str, limits: Limits) -> Collector {
         Collector {
             source_name: source_name.to_string(),
@@ -190,17 +191,17 @@ impl Collector {
         }
     }
 
-    /// What was collected, in the order in which it came.
+    /// Returns the files in the order they were added.
     pub fn into_files(self) -> Vec<DataFile> {
         self.files.into_iter().map(|(file, _)| file).collect()
     }
 
-    /// Puts what comes from now on into a folder, such as `n1/`.
+    /// Sets a path prefix, such as `n1/`, for files added later.
     pub fn enter(&mut self, folder: String) {
         self.folder = folder;
     }
 
-    /// A file that can be read twice: an archive, or itself under its name.
+    /// Adds the contents of a seekable archive, or any other file under `name`.
     pub fn file(&mut self, mut file: impl Read + Seek, name: &str) -> Result<(), ArchiveError> {
         let head = self.head(&mut file)?;
         file.rewind().map_err(|error| self.damaged("", &error))?;
@@ -215,7 +216,7 @@ impl Collector {
         }
     }
 
-    /// An archive as a stream that cannot be read twice.
+    /// Adds the contents of an archive from a stream that cannot seek.
     pub fn stream(&mut self, mut stream: impl Read) -> Result<(), ArchiveError> {
         let head = self.head(&mut stream)?;
         let (format, is_empty) = (Format::of(&head), head.is_empty());
@@ -250,8 +251,8 @@ impl Collector {
         Ok(())
     }
 
-    /// Reads one file, in place of an earlier one of the same path, as unpacking would leave it:
-    /// `tar --append` leaves both. The path is relative.
+    /// Adds one file with a relative path. It replaces an earlier file with the same path, as unpacking does after
+    /// `tar --append`.
     pub fn add(&mut self, path: &str, mut source: impl Read) -> Result<(), ArchiveError> {
         let path = &format!("{}{}", self.folder, path.trim_start_matches("./"));
         let is_read_whole = is_read_whole(path);
@@ -259,7 +260,7 @@ impl Collector {
         let before = self.total_bytes;
         let limit = self.limits.kept_bytes;
         let data = || say!("{limit} bytes of data");
-        // Its name is kept too.
+        // The path takes memory too.
         let left = limit.checked_sub(self.kept_bytes + path.len());
         let left = left.ok_or_else(|| self.too_large(data()))?;
         loop {
@@ -294,7 +295,7 @@ impl Collector {
         Ok(())
     }
 
-    /// Fills a chunk, or as much of it as there is left, from a place in a file.
+    /// Reads until the chunk is full or the file ends.
     fn fill(
         &self,
         (path, offset): (&str, u64),
@@ -316,7 +317,7 @@ impl Collector {
         Ok(filled)
     }
 
-    /// Says that the source holds more than is sensible.
+    /// Builds the error for an exceeded limit.
     pub fn too_large(&self, limit: impl Into<Phrase>) -> ArchiveError {
         ArchiveError::TooLarge { source_name: self.source_name.clone(), limit: limit.into() }
     }
@@ -342,7 +343,7 @@ impl Collector {
         self.read_to_end(stream)
     }
 
-    /// Reads what follows a tar's last entry: only at its end does gzip compare its checksum.
+    /// Reads past a tar's last entry, because gzip verifies its checksum only at the end of the stream.
     fn read_to_end(&mut self, source: impl Read) -> Result<(), ArchiveError> {
         let limit = self.limits.total_bytes - self.total_bytes;
         let read = io::copy(&mut source.take(limit.saturating_add(1)), &mut io::sink());
@@ -369,7 +370,7 @@ impl Collector {
             let (is_file, is_link) =
                 (kind.is_file() || kind.is_gnu_sparse(), kind.is_symlink() || kind.is_hard_link());
             if !is_file && !is_link {
-                // The name of a volume label or of headers for the whole archive is no path.
+                // Volume labels and global headers are not files.
                 continue;
             }
             let mut path = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
@@ -387,7 +388,7 @@ impl Collector {
                 left.set(u64::MAX);
                 self.add(path, file)?;
             } else {
-                // What comes out is counted instead.
+                // The file's data is counted as it is added, so lift the header limit.
                 left.set(u64::MAX);
                 self.add(path, &mut entry)?;
             }
@@ -401,7 +402,7 @@ impl Collector {
             let entry = archive.by_index(number);
             let mut entry = entry.map_err(|error| self.damaged("", &error))?;
             let path = entry.name().map_err(|error| self.damaged("", &error))?;
-            // Some tools of Windows write their own separator.
+            // Some Windows tools write backslashes.
             let path = path.replace('\\', "/");
             let path = self.relative(&path)?;
             if entry.is_symlink() {
@@ -414,8 +415,7 @@ impl Collector {
         Ok(())
     }
 
-    /// A path as tar and unzip unpack it: below where they do, without a `/` at its beginning. Refuses one that
-    /// leads out from there.
+    /// Strips leading slashes from a path, as tar and unzip do, and rejects a path that escapes the archive.
     fn relative<'a>(&self, path: &'a str) -> Result<&'a str, ArchiveError> {
         let path = path.trim_start_matches('/');
         let leads_out = path.starts_with('\\')
@@ -447,7 +447,7 @@ impl Collector {
     }
 }
 
-/// How the libraries word an archive that ends too early.
+/// The errors that the archive libraries return for a truncated archive.
 const CUT_OFF: [&str; 4] = [
     "incomplete deflate",
     "unexpected end of file",

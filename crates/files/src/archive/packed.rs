@@ -1,5 +1,5 @@
-//! Files that are packed one by one, such as a snapshot that a backup tool has compressed: what is in them is seen from
-//! their first bytes, and unpacked only when it is opened.
+//! Handles individually compressed files, such as a snapshot that a backup tool has gzipped. The first bytes identify
+//! the contents, and the file is unpacked only when it is opened.
 
 use std::io::{BufReader, Read};
 
@@ -8,15 +8,15 @@ use flate2::read::{DeflateDecoder, MultiGzDecoder};
 use super::{ArchiveError, Collector, Format};
 use crate::DataFile;
 
-/// Bytes of a packed file that are enough for the first ones of its content.
+/// The number of compressed bytes that is enough to decode the start of the contents.
 pub const PACKED_HEAD_BYTES: u64 = 4096;
-/// Bytes of the content: a header of tar.
+/// Bytes of the contents to decode, which is the size of a tar header.
 const CONTENT_BYTES: u64 = 512;
-/// Bytes of a zip's header in front of an entry's name.
+/// Size of a zip local header, which precedes the entry name.
 const ZIP_HEADER_BYTES: usize = 30;
 
-/// The first bytes of what a packed file contains: of a gzip its content, of a zip its first file.
-/// Nothing of a file that is not packed, or cannot be read.
+/// Returns the first bytes of a gzip's contents or of a zip's first file. Returns `None` if the file is not compressed
+/// or is unreadable.
 pub fn packed_head(file: &DataFile) -> Option<Vec<u8>> {
     let head = file.head(PACKED_HEAD_BYTES).ok()?;
     match Format::of(&head) {
@@ -26,13 +26,13 @@ pub fn packed_head(file: &DataFile) -> Option<Vec<u8>> {
     }
 }
 
-/// Whether a file is an archive or packed, by any program.
+/// Whether a file is an archive or compressed, including unsupported formats.
 pub fn is_packed(file: &DataFile) -> bool {
     let head = file.head(PACKED_HEAD_BYTES);
     head.is_ok_and(|head| !matches!(Format::of(&head), Format::Other))
 }
 
-/// The files in a packed file, within the limits of an archive.
+/// Unpacks a file within the default archive limits.
 pub fn unpack(file: &DataFile) -> Result<Vec<DataFile>, ArchiveError> {
     let mut collector = Collector::new(&file.path);
     let name = file.path.rsplit('/').next().unwrap_or(&file.path);
@@ -40,15 +40,15 @@ pub fn unpack(file: &DataFile) -> Result<Vec<DataFile>, ArchiveError> {
     Ok(collector.into_files())
 }
 
-/// As many bytes as the beginning of a packed stream yields.
+/// Decodes as much as possible from the start of a compressed stream.
 fn first_bytes(content: impl Read) -> Vec<u8> {
     let mut bytes = Vec::new();
-    // The stream is cut off: what was read until then is there.
+    // The stream is truncated, so ignore the error and keep the bytes read.
     let _ = content.take(CONTENT_BYTES).read_to_end(&mut bytes);
     bytes
 }
 
-/// Skips folders, which have no content. The sizes in a header may be missing, and are not needed.
+/// Skips directory entries. The sizes in a header may be missing and are not needed.
 fn zip_head(mut head: &[u8]) -> Option<Vec<u8>> {
     const STORED: u16 = 0;
     const DEFLATED: u16 = 8;

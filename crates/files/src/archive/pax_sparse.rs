@@ -1,7 +1,7 @@
-//! Files with holes in a tar of PAX form, as GNU tar writes them with `--sparse`.
+//! Reads sparse files in PAX tar archives, as GNU tar writes them with `--sparse`.
 //!
-//! Without its headers `GNU.sparse.*` such a file is a shorter one, mostly of another name. They give
-//! the real name, the real size and a map: how many pieces are stored, and offset and length of each.
+//! Such an entry stores only the data extents, usually under a placeholder name. Its `GNU.sparse.*` headers give the
+//! real name, the real size and a map with the number of extents and the offset and length of each.
 //!
 //! | version | name   | size       | map                                                          |
 //! |---------|--------|------------|--------------------------------------------------------------|
@@ -9,7 +9,7 @@
 //! | 0.1     | `name` | `size`     | `numblocks`, and `map` with commas                           |
 //! | 1.0     | `name` | `realsize` | in whole blocks before the data, a number a line             |
 //!
-//! Source: "Storing Sparse Files" in the manual of GNU tar.
+//! Source: "Storing Sparse Files" in the GNU tar manual.
 
 use std::io::{self, Read};
 use std::iter::Peekable;
@@ -20,10 +20,10 @@ use tar::Entry;
 
 const BLOCK_BYTES: usize = 512;
 
-/// What the headers of an entry say of its holes.
+/// The sparse headers of an entry.
 #[derive(Debug, Default)]
 pub(super) struct Holes {
-    /// The real name, if the entry's own is another one.
+    /// The real name, if the entry has a placeholder name.
     pub(super) name: Option<String>,
     version: (u64, u64),
     size: Option<u64>,
@@ -31,10 +31,10 @@ pub(super) struct Holes {
 }
 
 impl Holes {
-    /// Reads them; nothing if the file is stored as it is.
+    /// Reads the sparse headers. Returns `None` for a regular file.
     pub(super) fn of(entry: &mut Entry<'_, impl Read>) -> io::Result<Option<Holes>> {
         let mut holes = None;
-        // Lines that cannot be separated are those of binary attributes.
+        // Lines that cannot be parsed belong to binary attributes.
         for line in entry.pax_extensions()?.into_iter().flatten().flatten() {
             if let Some(key) = line.key_bytes().strip_prefix(b"GNU.sparse.") {
                 holes.get_or_insert_with(Holes::default).take(key, line.value_bytes())?;
@@ -55,13 +55,13 @@ impl Holes {
                     self.map.push(number(value)?);
                 }
             }
-            // Whatever it means, the file would be another one without it.
+            // Ignoring an unknown header could produce the wrong contents.
             _ => return refuse(format!("unknown header GNU.sparse.{}", key.escape_ascii())),
         }
         Ok(())
     }
 
-    /// The file, from the data of its entry.
+    /// Returns a reader for the full file, given the entry's stored data.
     pub(super) fn fill<R: Read>(self, mut stored: R) -> io::Result<Filled<R>> {
         let map = match self.version {
             (0, 0 | 1) => self.map,
@@ -82,9 +82,9 @@ impl Holes {
 /// A file whose holes are read as zeros.
 #[derive(Debug)]
 pub(super) struct Filled<R> {
-    /// The pieces, one after the other.
+    /// The stored extents, concatenated.
     stored: R,
-    /// Where those that are left belong, ascending.
+    /// The file ranges of the remaining extents, ascending.
     pieces: Peekable<IntoIter<Range<u64>>>,
     at: u64,
     size: u64,
@@ -117,7 +117,7 @@ impl<R: Read> Read for Filled<R> {
     }
 }
 
-/// The map of version 1.0. What follows it in its last block is padding.
+/// Reads the map of version 1.0. The rest of its last block is padding.
 fn map_before_data(stored: &mut impl Read) -> io::Result<Vec<u64>> {
     let (mut map, mut line, mut block) = (Vec::new(), Vec::new(), [0; BLOCK_BYTES]);
     loop {
@@ -139,7 +139,7 @@ fn map_before_data(stored: &mut impl Read) -> io::Result<Vec<u64>> {
     }
 }
 
-/// Where the pieces belong that a map counts and lists.
+/// Converts a map to file ranges and validates them.
 fn pieces(map: &[u64], size: u64) -> io::Result<Vec<Range<u64>>> {
     let (count, numbers) = map.split_first().unwrap_or((&0, &[]));
     if numbers.len() as u64 != count.saturating_mul(2) {
@@ -157,7 +157,7 @@ fn pieces(map: &[u64], size: u64) -> io::Result<Vec<Range<u64>>> {
                 "offset {from}: {len} bytes of data; expected from {end} to {size}"
             ));
         };
-        // Only GNU tar begins each piece in a new block: where that matters, its author is unknown.
+        // GNU tar starts each extent in a new block, but other writers do not. Reject maps where that would matter.
         if len > 0 && stored % BLOCK_BYTES as u64 != 0 {
             return refuse(format!("offset {from}: expected whole blocks of data before it"));
         }

@@ -1,11 +1,11 @@
-//! A file under collection, whose runs of zeros are holes.
+//! Collects a file in memory and stores its runs of zeros as holes.
 
 use crate::{DataFile, PageSource, Paged};
 
-/// Chunks that hold something, by where they lie.
+/// The nonzero chunks of a file, by offset.
 #[derive(Debug, Default)]
 pub(super) struct Sparse {
-    /// Ascending. Each run ends where a hole or the file does.
+    /// In ascending order. Each run ends at a hole or at the end of the file.
     runs: Vec<Run>,
     len: u64,
     kept_bytes: usize,
@@ -24,8 +24,8 @@ impl Run {
 }
 
 impl Sparse {
-    /// Adds a chunk at the end; holes in front of it are filled, if the file is wanted in one piece.
-    /// `false` if it would have more than `bytes_max` in memory then.
+    /// Appends a chunk. With `in_one_piece`, holes before the chunk are filled with zeros. Returns `false` if memory
+    /// use would exceed `bytes_max`.
     pub(super) fn push(&mut self, chunk: &[u8], in_one_piece: bool, bytes_max: usize) -> bool {
         let at = self.len;
         self.len += chunk.len() as u64;
@@ -53,7 +53,7 @@ impl Sparse {
         self.kept_bytes
     }
 
-    /// The file: in one piece, if its only holes are at the end.
+    /// Builds the file. It is contiguous in memory if its only hole is at the end.
     pub(super) fn into_file(mut self, path: &str) -> DataFile {
         if self.runs.last().is_none_or(|last| last.offset == 0) {
             let bytes = self.runs.pop().map_or_else(Vec::new, |only| only.bytes);
@@ -63,8 +63,8 @@ impl Sparse {
     }
 }
 
-/// Whether there are only zeros: one at first, and then each byte as the one before it. So memory is
-/// compared with memory, which takes no time without optimisation either.
+/// Whether a chunk is all zeros. Comparing the chunk with itself, shifted by one byte, uses `memcmp`, which is fast in
+/// debug builds too.
 fn is_hole(chunk: &[u8]) -> bool {
     chunk.split_first().is_none_or(|(first, rest)| *first == 0 && *rest == chunk[..rest.len()])
 }

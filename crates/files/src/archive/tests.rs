@@ -1,11 +1,11 @@
-//! What is read, and what is refused.
+//! Tests which archives are accepted and which are rejected.
 
 use super::*;
 
 fn tar_of(path: &str, kind: tar::EntryType, data: &[u8]) -> Vec<u8> {
     let mut builder = tar::Builder::new(Vec::new());
     let mut header = tar::Header::new_gnu();
-    // The builder itself refuses such paths: written into the header by hand.
+    // The builder rejects such paths, so write them into the header directly.
     let name = &mut header.as_old_mut().name;
     name[..path.len()].copy_from_slice(path.as_bytes());
     header.set_entry_type(kind);
@@ -39,7 +39,7 @@ fn files_are_read_without_the_zeros_at_their_end() {
 fn a_file_that_comes_again_replaces_the_one_before() {
     let path = "member/wal/0000000000000000-0000000000000000.wal";
     let mut bytes = tar_of(path, tar::EntryType::Regular, b"before");
-    // What marks the end gives way to what is appended.
+    // Appending overwrites the end-of-archive marker.
     bytes.truncate(1024);
     bytes.extend(tar_of("member/snap/db", tar::EntryType::Regular, b"other"));
     bytes.truncate(2048);
@@ -60,7 +60,7 @@ fn a_file_that_is_replaced_gives_its_memory_back() {
     assert_eq!(refused, "x: too large, the limit is 2500 bytes of data", "names count too");
 }
 
-/// A file of these bytes, and how many of them are in memory.
+/// Collects a file and returns it with its memory use.
 fn kept(path: &str, data: &[u8]) -> (DataFile, usize) {
     let mut collector = Collector::new("x.tar");
     collector.add(path, data).unwrap();
@@ -106,7 +106,7 @@ fn what_swells_beyond_the_limits_is_refused() {
     assert_eq!(error, "x: too large, the limit is 1 files", "entries");
 }
 
-/// What an archive says of itself is not believed: sizes are those of what comes out.
+/// Sizes are measured while unpacking, not taken from the archive.
 #[test]
 fn the_size_in_a_zips_table_of_contents_is_not_believed() {
     let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
@@ -120,7 +120,7 @@ fn the_size_in_a_zips_table_of_contents_is_not_believed() {
     assert!(matches!(error, ArchiveError::TooLarge { .. }), "{error}");
 }
 
-/// Names are read whole: one that swells as files may do is refused.
+/// Names are read into memory, so a huge name is rejected.
 #[test]
 fn a_name_in_a_tar_takes_no_more_memory_than_names_do() {
     let long = |bytes: usize| {
@@ -262,7 +262,7 @@ fn every_truncation_of_an_archive_is_an_answer() {
     }
 }
 
-/// A tar of PAX form as GNU tar writes it of a file with holes: its headers below `GNU.sparse.`.
+/// Builds a PAX tar with one sparse file. `headers` get the prefix `GNU.sparse.`.
 fn tar_with_holes(headers: &[(&str, &str)], stored: &[u8]) -> Vec<u8> {
     let headers: Vec<_> = headers
         .iter()
@@ -359,7 +359,7 @@ fn every_truncation_of_a_file_with_holes_is_refused() {
 
 fn gzip(bytes: &[u8]) -> Vec<u8> {
     use std::io::Write;
-    // Stored as they are: a bit that is turned over changes a byte, and not the form.
+    // No compression, so a flipped bit changes the data but not the stream's structure.
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::none());
     encoder.write_all(bytes).unwrap();
     encoder.finish().unwrap()

@@ -1,4 +1,4 @@
-//! Files as an archive that people unpack: one folder in a `.tar.gz`.
+//! Writes files to a `.tar.gz` archive with one top-level directory.
 
 use std::io::{self, Write};
 
@@ -9,10 +9,10 @@ use tar::{EntryType, Header};
 
 use crate::DataFile;
 
-/// Writes files below a folder, with the modes that servers give: for their owner alone. `modified` is in seconds
-/// since 1970.
+/// Writes `files` under `folder`, with the owner-only permissions that servers use. `modified` is in seconds since the
+/// Unix epoch.
 pub fn write(files: &[DataFile], folder: &str, modified: u64, into: impl Write) -> io::Result<()> {
-    // The fastest level leaves a hundredth of a run of zeros, the next one a thousandth, and log segments end in them.
+    // WAL segments end in long runs of zeros. Level 1 compresses those about 100:1, and level 2 about 1000:1.
     let level = Compression::new(2);
     let mut tar = tar::Builder::new(GzEncoder::new(into, level));
     let mut folders = Set::new();

@@ -1,4 +1,4 @@
-//! Damage: what is wrong, and in which bytes.
+//! Describes damage: its kind and its byte range.
 
 use std::fmt;
 
@@ -7,34 +7,34 @@ use serde::{Serialize, Serializer};
 
 use super::Zxid;
 
-/// Damage at one place.
+/// One damaged location in a file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct DamageAt {
     /// Path in the directory.
     pub file: String,
-    /// First byte of the record, page or element in question.
+    /// File offset of the damaged record, page or element.
     pub offset: u64,
-    /// Its bytes; 0 for a place between two.
+    /// Length in bytes. It is 0 for a position between two items.
     pub length: u64,
-    /// What kind of damage it is.
+    /// The kind of damage.
     pub kind: DamageKind,
-    /// Which record, page or element: `#199 entry, index 98, term 2`.
+    /// The damaged record, page or element, such as `#199 entry, index 98, term 2`.
     pub record: Phrase,
     /// What was expected, what was found, and what that means.
     pub detail: Phrase,
-    /// Index of the log entry that the record contains, as far as it can still be read.
+    /// Index of the log entry in the record, if it is readable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
-    /// The revision of the store that is affected; if revisions are missing, the next one that is there.
+    /// The affected revision. If revisions are missing, this is the next revision that exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<i64>,
-    /// The transaction that the record contains, as far as it can still be read.
+    /// The zxid of the transaction in the record, if it is readable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub zxid: Option<Zxid>,
-    /// The key of the pair in a database, for a repair that removes or replaces it.
+    /// The database key, so that a repair can remove or replace the pair.
     #[serde(skip)]
     pub key: Option<Vec<u8>>,
-    /// The first byte of the file that is wrong, where it can be identified.
+    /// File offset of the first wrong byte, if it can be identified.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub byte: Option<u64>,
     /// The flipped bit, 0 for the lowest, if a single bit explains the damage. It is in `byte`, or else at `offset`.
@@ -43,13 +43,13 @@ pub struct DamageAt {
     /// The checksum computed from the bytes of a log record, if it differs from the stored checksum.
     #[serde(skip)]
     pub computed_checksum: Option<u32>,
-    /// What can still be read after it.
+    /// The intact records after the damage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub follows: Option<Follows>,
 }
 
 impl DamageAt {
-    /// Damage of `length` bytes from `offset` on.
+    /// Creates a finding for `length` bytes at `offset`.
     pub fn new(
         file: &str,
         (offset, length): (u64, u64),
@@ -79,9 +79,9 @@ impl DamageAt {
 /// Intact records after a damaged one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Follows {
-    /// How many.
+    /// The number of records.
     pub records: u64,
-    /// Where the first of them begins.
+    /// File offset of the first record.
     pub offset: u64,
     /// Index of the first entry among them.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -134,17 +134,17 @@ macro_rules! kinds {
 
 kinds! {
     // Files.
-    /// A file that belongs there does not exist.
+    /// A required file is missing.
     MissingFile = "missing_file",
-    /// A file that no server leaves there.
+    /// A file that the server does not use.
     StrayFile = "stray_file",
-    /// A file without a byte, which a server takes for a new one.
+    /// An empty file, which the server treats as a new file.
     EmptyFile = "empty_file",
     /// A file ends too early.
     Truncated = "truncated",
     /// A file does not begin with its magic number.
     Magic = "magic",
-    /// A snapshot of the members cannot be used.
+    /// A snapshot file is unusable.
     Snapshot = "snap",
 
     // Records of a log.
@@ -154,27 +154,27 @@ kinds! {
     ZeroHole = "zero_hole",
     /// A length of zero in front of a record.
     LengthZeroed = "length_zeroed",
-    /// A length that cannot be right.
+    /// An invalid record length.
     Length = "length",
     /// A record that cannot be decoded.
     Record = "record",
-    /// A record of a type that does not exist.
+    /// A record with an unknown type.
     Type = "type",
-    /// A record that cannot follow the one before it.
+    /// A record that cannot follow the previous record.
     Order = "order",
-    /// The checksum with which a segment begins does not continue the one before it.
+    /// A segment's initial checksum does not continue the previous segment.
     Chain = "chain",
     /// The checksum does not match the bytes.
     Crc = "crc",
-    /// Bytes that are no record.
+    /// Bytes that do not form a record.
     Garbage = "garbage",
-    /// A segment of another member.
+    /// A segment that belongs to another member.
     Metadata = "metadata",
 
     // Pages of a database.
-    /// One of the two pages with which a database begins.
+    /// One of the two meta pages of a database.
     MetaPage = "meta_page",
-    /// Another page.
+    /// Any other database page.
     Page = "page",
     /// An element of a page.
     Element = "element",
@@ -183,18 +183,18 @@ kinds! {
     /// The digest of a snapshot file does not match its bytes.
     Digest = "digest",
 
-    // What a database contains.
-    /// A bucket that the server does not know.
+    // Database contents.
+    /// An unknown bucket.
     Bucket = "bucket",
     /// A key of the bucket `meta`.
     Meta = "meta",
     /// The index of the last entry that was applied.
     ConsistentIndex = "meta",
-    /// How far the store was compacted.
+    /// The compact revision is wrong.
     CompactRevision = "compact_revision",
-    /// The database is of another store than the log.
+    /// The database and the log have different histories.
     OtherStore = "other_store",
-    /// A revision that cannot be, or that no entry of the log produces.
+    /// An invalid revision, or a revision that no log entry writes.
     Revision = "revision",
     /// Revisions that are missing.
     MissingRevision = "missing_revision",
@@ -213,12 +213,12 @@ kinds! {
     /// A member.
     Member = "member",
 
-    /// The place at which a server exits, where nothing else is wrong.
+    /// The location at which the server exits, if no other finding covers it.
     Fatal = "fatal",
 }
 
 impl DamageKind {
-    /// Returns its name for a reader.
+    /// Returns the display name.
     pub fn words(self) -> Text {
         match self {
             DamageKind::MissingFile => text!("damage" => "missing file"),

@@ -1,7 +1,7 @@
-//! Dates without a clock.
+//! Converts day numbers to calendar dates without using a clock.
 
-/// Year, month and day of a day since 1970, by the Gregorian calendar. It is counted in eras of 400 years
-/// that begin on the first of March, so that a leap day is the last of its year.
+/// Converts days since 1970-01-01 to a Gregorian (year, month, day). The calculation uses 400-year eras that start on
+/// March 1, so that a leap day is the last day of its year.
 pub fn date(days: i64) -> (i64, i64, i64) {
     let days = days + 719_468;
     let (era, day) = (days.div_euclid(146_097), days.rem_euclid(146_097));

@@ -1,4 +1,4 @@
-//! A verdict in words: the command prints it, and the page draws it.
+//! The result of `verify` as text, which the CLI prints and the web app displays.
 
 use std::fmt;
 
@@ -7,30 +7,30 @@ use serde::{Deserialize, Serialize};
 
 use super::{Advice, DamageAt, Lost, Served, Verdict, Verification};
 
-/// What a server makes of a directory, and what is wrong with it, in words.
+/// The verdict and findings for a directory, as text.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Findings {
-    /// The server with its release: `etcd 3.4.23`.
+    /// The server name and release, such as `etcd 3.4.23`.
     pub server: String,
-    /// The release alone.
+    /// The release without the server name.
     pub release: String,
-    /// What it does.
+    /// Whether the server starts.
     pub verdict: Verdict,
-    /// The message that it gives.
+    /// The message that the server logs.
     pub reason: Phrase,
-    /// What it serves after the start, and what the member needs others for.
+    /// What the server serves after startup, and the quorum that it needs.
     pub served: Option<Phrase>,
-    /// Why it is so, and what to do.
+    /// The cause and the remedy.
     pub advice: Option<Advice>,
-    /// What is damaged, by file and offset; the first ones.
+    /// The first damage findings, sorted by file and offset.
     pub damage: Vec<Finding>,
-    /// How much is damaged.
+    /// The total number of damage findings.
     pub damage_total: u64,
-    /// What a start would drop silently; the first ones.
+    /// The first findings of data that startup would drop silently.
     pub lost: Vec<Finding>,
-    /// How much would be lost.
+    /// The total number of loss findings.
     pub lost_total: u64,
-    /// What is intact and still needs care.
+    /// Conditions that are not damage but need attention.
     pub warnings: Vec<Phrase>,
     /// Checks that were not possible, and why.
     pub not_checked: Vec<Phrase>,
@@ -39,26 +39,26 @@ pub struct Findings {
 /// Something that is damaged or would be lost.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// What it is: `crc: #199 entry, index 98, term 2`, `entries 5 to 9`.
+    /// A short title, such as `crc: #199 entry, index 98, term 2` or `entries 5 to 9`.
     pub title: Phrase,
-    /// Path of the file that contains it, or that refers to it.
+    /// Path of the file that contains the data or refers to it.
     pub file: String,
     /// The file, with offset and length if they are known.
     pub place: Phrase,
-    /// Its first byte; left out of messages, since the place has it.
+    /// The file offset. It is not serialized, because `place` includes it.
     #[serde(skip)]
     pub offset: Option<u64>,
-    /// The facts behind the words, if it is damage; left out of messages.
+    /// The structured form of a damage finding. It is not serialized.
     #[serde(skip)]
     pub damage: Option<DamageAt>,
-    /// The record of the log that has this byte, for those who number them.
+    /// The number of the log record at this offset. The caller sets it if needed.
     pub record: Option<u64>,
-    /// What was expected and what was found, or what it requested or contained; and what can still be read after it.
+    /// A description of the damage or the lost data, and of any intact records after it.
     pub detail: Phrase,
 }
 
 impl Verification {
-    /// The verdict on a directory of `server` in words, with at most `max` of what is damaged and of what is lost.
+    /// Formats the result for `server`, with at most `max` damage findings and `max` loss findings.
     pub fn findings(&self, server: &str, max: usize) -> Findings {
         let with_quorum = |served: Served| match self.quorum {
             Some(quorum) => say!("served" => "{served}, {quorum}"),
@@ -117,7 +117,7 @@ impl Findings {
         self.verdict != Verdict::Refuses && self.damage_total + self.lost_total == 0
     }
 
-    /// Whether, on top of that, the start changes nothing and nothing needs care.
+    /// Whether the directory is clean, needs no repair at startup and has no warnings.
     pub fn is_fine(&self) -> bool {
         self.verdict == Verdict::Boots && self.is_clean() && self.warnings.is_empty()
     }

@@ -1,4 +1,4 @@
-//! What a server drops without a message when it starts.
+//! Describes data that a server drops silently at startup.
 
 use std::fmt;
 
@@ -7,46 +7,46 @@ use serde::Serialize;
 
 use super::Zxid;
 
-/// Something that was stored, and perhaps acknowledged, and that a server drops silently.
+/// Data that was stored, and perhaps acknowledged, but that a server drops silently.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Lost {
-    /// What it is.
+    /// The kind of data.
     pub what: LostKind,
-    /// Path of the file that contains it, or that refers to it.
+    /// Path of the file that contains the data or refers to it.
     pub file: String,
-    /// Where it is.
+    /// File offset of the data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offset: Option<u64>,
-    /// Index of the entry, or of the first one.
+    /// Index of the first lost entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
-    /// Index of the last entry of several.
+    /// Index of the last lost entry, for a range.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_index: Option<u64>,
     /// Term of the entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub term: Option<u64>,
-    /// The revision, or the first one.
+    /// The first lost revision.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<i64>,
-    /// The last revision of several.
+    /// The last lost revision, for a range.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_revision: Option<i64>,
-    /// The transaction, or the first one.
+    /// The first lost transaction.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub zxid: Option<Zxid>,
-    /// The last transaction of several.
+    /// The last lost transaction, for a range.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_zxid: Option<Zxid>,
-    /// What it requested or contained, and how it is known.
+    /// What the data was, and how the loss was detected.
     pub detail: Phrase,
 }
 
-/// What is lost.
+/// The kind of lost data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LostKind {
-    /// One entry of the log.
+    /// One log entry.
     Entry,
     /// Several entries.
     Entries,
@@ -54,17 +54,17 @@ pub enum LostKind {
     Revision,
     /// Several revisions.
     Revisions,
-    /// Keys that a compaction removes although they exist.
+    /// Live keys that a compaction removes.
     Keys,
     /// One transaction.
     Transaction,
     /// Several transactions.
     Transactions,
-    /// Nodes of a tree that the server deletes.
+    /// Znodes that the server deletes.
     Nodes,
     /// A snapshot that is newer than the log.
     Snapshot,
-    /// What the cluster agreed on, in place of which an entry comes back that was overwritten.
+    /// An overwritten entry that reappears instead of the entry that the cluster agreed on.
     Resurrected,
 }
 
@@ -87,7 +87,7 @@ impl Say for LostKind {
 }
 
 impl Lost {
-    /// A loss of which nothing else is known yet.
+    /// Creates a loss with all optional fields unset.
     pub fn new(what: LostKind, file: &str, detail: impl Into<Phrase>) -> Lost {
         Lost {
             what,
@@ -104,7 +104,7 @@ impl Lost {
         }
     }
 
-    /// What is lost, with its numbers: `entries 5 to 8`.
+    /// Returns a title such as `entries 5 to 8`.
     pub fn title(&self) -> Phrase {
         let what = self.what;
         match self.numbers() {
@@ -117,7 +117,7 @@ impl Lost {
         }
     }
 
-    /// The first and the last number of what is lost, as far as it has any.
+    /// The first and last index, revision or zxid, if they are set.
     fn numbers(&self) -> (Option<String>, Option<String>) {
         let text = |number: &dyn fmt::Display| number.to_string();
         let index = self.index.map(|first| (text(&first), self.last_index.map(|last| text(&last))));

@@ -1,6 +1,6 @@
-//! How the content and the state of a data directory are reported: by any engine, to the command line and the page.
+//! Engine-independent reports on a data directory, used by the CLI and the web app.
 //!
-//! Programs read enums and numbers; texts are for people alone.
+//! Programs should read the enums and numbers. The texts are only for people.
 
 mod damage;
 mod date;

@@ -1,34 +1,34 @@
-//! What the making of a new directory has done to its content, line by line.
+//! The lines that `repair` and `export` report about their output.
 
 use std::fmt;
 
 use phrase::{Phrase, Text, text};
 use serde::{Deserialize, Serialize};
 
-/// One thing to know of a repaired or exported directory. As text, it is the line that the command prints.
+/// One note about a repaired or exported directory. `Display` gives the line that the CLI prints.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Note {
-    /// What it is about.
+    /// The category, which selects the line's prefix.
     pub kind: NoteKind,
-    /// The text after the words of its kind.
+    /// The text after the prefix.
     pub text: Phrase,
 }
 
-/// What a [`Note`] is about.
+/// The category of a [`Note`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NoteKind {
     /// Something that was changed.
     Done,
-    /// Something that the source has and the result has not.
+    /// Data in the source that the result does not contain.
     NotKept,
-    /// The last change that a server will have.
+    /// The last revision or transaction that a server will serve.
     Served,
-    /// What must be known before a server starts with it.
+    /// What the operator must know before starting a server with the result.
     Warning,
 }
 
 impl NoteKind {
-    /// The words before the text, with the space after them.
+    /// The line's prefix, including its trailing space.
     pub fn words(self) -> Text {
         match self {
             NoteKind::Done => Text::of(""),

@@ -1,7 +1,7 @@
-//! What a data directory contains, in words: sentences that a person needs first, then facts by topic.
+//! A readable summary of a data directory: key sentences first, then facts by topic.
 //!
-//! An engine fills in an [`Overview`]; the command prints it, and the page draws it. Numbers for programs are in the
-//! engine's own summary.
+//! An engine fills in an [`Overview`], which the CLI prints and the web app displays. Machine-readable values are in
+//! each engine's own summary type.
 
 use std::fmt::{self, Display};
 
@@ -11,40 +11,40 @@ use serde::{Deserialize, Serialize};
 /// A name and its value.
 pub type Fact = (Phrase, Phrase);
 
-/// A data directory in words.
+/// A readable summary of a data directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Overview {
-    /// What the files are: `etcd data directory`.
+    /// The kind of input, such as `etcd data directory`.
     pub kind: Phrase,
-    /// What to know before everything else, in sentences.
+    /// The most important statements, shown first.
     pub summary: Vec<Phrase>,
     /// Topics with at least one fact.
     pub topics: Vec<Topic>,
 }
 
-/// Facts about one thing.
+/// A titled group of facts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Topic {
-    /// What they are about.
+    /// The heading.
     pub title: Phrase,
-    /// In the order in which they are read.
+    /// The facts in display order.
     pub facts: Vec<Fact>,
 }
 
-/// Names a value.
+/// Creates a fact from a name and a value.
 pub fn fact(name: impl Into<Phrase>, value: impl Into<Phrase>) -> Fact {
     (name.into(), value.into())
 }
 
 impl Overview {
-    /// Leaves out topics without a fact.
+    /// Creates an overview and omits empty topics.
     pub fn new(kind: Phrase, summary: Vec<Phrase>, topics: Vec<(Text, Vec<Fact>)>) -> Overview {
         let topic = |(title, facts): (Text, Vec<Fact>)| Topic { title: title.into(), facts };
         let topics = topics.into_iter().filter(|(_, facts)| !facts.is_empty()).map(topic).collect();
         Overview { kind, summary, topics }
     }
 
-    /// Keeps the first facts of each topic, at most `facts_max`. `all` says where the others are.
+    /// Truncates each topic to `facts_max` facts. `all` tells the user how to see the rest.
     #[must_use]
     pub fn shortened(mut self, facts_max: usize, all: Text) -> Overview {
         for Topic { facts, .. } in &mut self.topics {
@@ -58,7 +58,7 @@ impl Overview {
     }
 }
 
-/// Longest name that moves the column of values to the right.
+/// Names longer than this do not widen the name column.
 const NAME_CHARS_MAX: usize = 60;
 
 impl Display for Overview {

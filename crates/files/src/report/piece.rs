@@ -1,65 +1,65 @@
-//! A part of a file with the meaning of its bytes: a record of a log, a page of a database, a snapshot.
+//! Describes the bytes of one part of a file: a log record, a database page or a snapshot.
 
 use phrase::Phrase;
 use serde::{Deserialize, Serialize};
 
 use super::excerpt;
 
-/// A part of a file that stands by itself.
+/// A self-contained part of a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Piece {
-    /// Its first byte in the file.
+    /// File offset of the piece.
     pub offset: u64,
-    /// Its length in bytes.
+    /// Length in bytes.
     pub length: u64,
-    /// What it is: the type of a record or a page; `damaged` if it is none.
+    /// The record or page type, or `damaged` if it has none.
     pub kind: String,
-    /// The bucket that a page belongs to; empty for the bucket of all buckets. Left out of messages, since the summary
-    /// has it.
+    /// The bucket that owns a page. It is empty for the root bucket. It is not serialized, because `summary` includes
+    /// it.
     #[serde(skip)]
     pub bucket: Option<String>,
-    /// What it contains, in a line.
+    /// A one-line description of the contents.
     pub summary: Phrase,
-    /// What is wrong with it.
+    /// A description of the damage, if any.
     pub damage: Option<Phrase>,
-    /// Its first bytes, for those who look at them.
+    /// The first bytes, for display.
     pub bytes: Vec<u8>,
-    /// The fields, those around others first. Without a dot in their names they cover the piece one after the other; the
-    /// others lie in the field whose name precedes theirs: `data` and `data.term`.
+    /// The fields, outer fields first. Fields without a dot in their name cover the piece in sequence. A field such as
+    /// `data.term` lies within `data`.
     pub fields: Vec<Field>,
 }
 
-/// A named run of bytes.
+/// A named byte range.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Field {
-    /// `header`, `type`, `crc`, `data`, `padding`, and in data `data.term` and the like.
+    /// A name such as `header`, `type`, `crc`, `data`, `data.term` or `padding`.
     pub name: String,
-    /// Its first byte in the file.
+    /// File offset of the first byte.
     pub start: u64,
-    /// The byte after its last one.
+    /// File offset just past the last byte.
     pub end: u64,
-    /// The number that it contains.
+    /// The value of a numeric field.
     pub value: Option<u64>,
-    /// The text that it contains, or another value in words.
+    /// The field's text, or the name of its value.
     pub text: Option<String>,
     /// Whether a checksum matches the bytes that it covers.
     pub ok: Option<bool>,
 }
 
 impl Field {
-    /// A field of which only its place is known.
+    /// Creates a field with only a name and a byte range.
     pub fn new(name: impl Into<String>, bytes: std::ops::Range<u64>) -> Field {
         let (start, end) = (bytes.start, bytes.end);
         Field { name: name.into(), start, end, value: None, text: None, ok: None }
     }
 
-    /// The same with its number, if it contains one.
+    /// Sets the numeric value.
     #[must_use]
     pub fn number(self, value: Option<u64>) -> Field {
         Field { value, ..self }
     }
 
-    /// The same with its text, if these bytes are text.
+    /// Sets the text if `bytes` is printable UTF-8.
     #[must_use]
     pub fn text_of(self, bytes: &[u8]) -> Field {
         let is_readable = |one: char| !one.is_control() || matches!(one, '\n' | '\r' | '\t');
@@ -68,7 +68,7 @@ impl Field {
         Field { text: text.map(|text| excerpt(text.as_bytes())), ..self }
     }
 
-    /// Number or text.
+    /// Formats the number, the text or both.
     pub fn content(&self) -> Option<String> {
         match (self.value, &self.text) {
             (Some(value), Some(name)) => Some(format!("{value} ({name})")),

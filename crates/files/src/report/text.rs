@@ -1,19 +1,19 @@
-//! Bytes as text.
+//! Formats bytes as printable text.
 
 use std::fmt::Write as _;
 
-/// Longest part of a name or a value in a list.
+/// Maximum bytes shown of a name or value in a list.
 const EXCERPT_BYTES: usize = 256;
 
-/// Longest part of a value that is shown by itself.
+/// Maximum bytes shown of a single value.
 const WHOLE_BYTES: usize = 64 * 1024;
 
-/// Bytes as text on a line: what is not printable becomes `\xNN`, what is long is cut.
+/// Formats bytes as one line. Unprintable bytes are escaped, and long input is truncated.
 pub fn excerpt(bytes: &[u8]) -> String {
     text_of(bytes, EXCERPT_BYTES, char::is_control)
 }
 
-/// Bytes as text with its lines, to a far longer end.
+/// Like `excerpt`, but keeps newlines and tabs and has a much higher length limit.
 pub fn whole(bytes: &[u8]) -> String {
     text_of(bytes, WHOLE_BYTES, |one| one.is_control() && !matches!(one, '\n' | '\t'))
 }

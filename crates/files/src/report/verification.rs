@@ -1,34 +1,34 @@
-//! What a real server makes of a directory.
+//! The structured result of `verify`.
 
 use phrase::{Phrase, Say, say};
 use serde::{Deserialize, Serialize};
 
 use super::{DamageAt, Lost, Zxid};
 
-/// What a server of a release does with a directory, and what is wrong with it whether or not that
-/// server notices.
+/// What a given release of the real server does with a directory, and all damage, whether or not that server detects
+/// it.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Verification {
-    /// What the server does.
+    /// Whether the server starts.
     pub verdict: Verdict,
-    /// The message that the server gives.
+    /// The message that the server logs.
     pub reason: Phrase,
     /// The release of the server.
     #[serde(rename = "as")]
     pub release: String,
-    /// Everything that is not as a server wrote it.
+    /// Everything that differs from what a server wrote.
     pub damage: Vec<DamageAt>,
-    /// What was stored, and perhaps acknowledged, and is dropped silently at the start.
+    /// Data that was stored, and perhaps acknowledged, but is dropped silently at startup.
     pub lost: Vec<Lost>,
-    /// What the server has after the start; nothing if it does not start.
+    /// What the server serves after startup. `None` if it does not start.
     pub served: Option<Served>,
-    /// What the member needs others for; nothing if it does not start, or is the only one with a vote.
+    /// The quorum that the member needs. `None` if it does not start or is the only voter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quorum: Option<Quorum>,
-    /// Why it is so, and what to do about it.
+    /// The cause and the remedy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub advice: Option<Advice>,
-    /// What is intact and still needs care.
+    /// Conditions that are not damage but need attention.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Phrase>,
     /// Checks that were not possible, and why.
@@ -37,7 +37,7 @@ pub struct Verification {
 }
 
 impl Verification {
-    /// A server of `release` that starts, with nothing else known yet.
+    /// Creates a result with the verdict `Boots` and no findings.
     pub fn new(release: String) -> Verification {
         Verification {
             verdict: Verdict::Boots,
@@ -53,7 +53,7 @@ impl Verification {
         }
     }
 
-    /// The revision that a server of etcd has after the start.
+    /// The revision that an etcd server has after startup.
     pub fn revision(&self) -> Option<i64> {
         match self.served {
             Some(Served::Revision(revision)) => Some(revision),
@@ -61,20 +61,20 @@ impl Verification {
         }
     }
 
-    /// Whether nothing is wrong: a server starts, and everything is there.
+    /// Whether the server starts and nothing is damaged or lost.
     pub fn is_clean(&self) -> bool {
         self.verdict != Verdict::Refuses && self.damage.is_empty() && self.lost.is_empty()
     }
 }
 
-/// The last change that a server has.
+/// The last change that a server serves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Say)]
 #[serde(untagged)]
 pub enum Served {
-    /// A revision of etcd.
+    /// An etcd revision.
     #[say("served" => "revision {0}")]
     Revision(i64),
-    /// A transaction of ZooKeeper.
+    /// A ZooKeeper transaction.
     #[say("served" => "transaction {0}")]
     Transaction(Zxid),
 }
@@ -83,14 +83,14 @@ pub enum Served {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, Say)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
-    /// It starts as if nothing were wrong.
+    /// The server starts without repairing anything.
     #[default]
     #[say("verdict" => "boots")]
     Boots,
-    /// It cuts the end of the log off and starts.
+    /// The server truncates the end of the log and starts.
     #[say("verdict" => "repairs the log and boots")]
     Repairs,
-    /// It does not start.
+    /// The server does not start.
     #[say("verdict" => "refuses to start")]
     Refuses,
 }
@@ -98,21 +98,21 @@ pub enum Verdict {
 /// The cause of a verdict or a warning, and the next step.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Advice {
-    /// Why.
+    /// The cause.
     pub cause: Phrase,
-    /// What to do.
+    /// The remedy.
     pub cure: Phrase,
 }
 
-/// A member that serves clients only together with a majority.
+/// The quorum that a member needs to serve clients.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Quorum {
-    /// Members with a vote.
+    /// The number of voting members.
     pub voters: usize,
-    /// Whether the member is none of them.
+    /// Whether this member is a learner.
     #[serde(rename = "learner", skip_serializing_if = "std::ops::Not::not")]
     pub is_learner: bool,
-    /// What may be served beyond that revision.
+    /// Entries that the member may also serve, if the cluster has committed them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uncommitted: Option<Uncommitted>,
 }
@@ -131,16 +131,16 @@ impl Say for Quorum {
     }
 }
 
-/// Entries in the log of a member that does not know whether its cluster has committed them.
+/// Log entries that the member does not know to be committed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Say)]
 #[say(
     "{} (not known to be committed, but possibly acknowledged)",
     self.left_out()
 )]
 pub struct Uncommitted {
-    /// Index of the first one.
+    /// Index of the first entry.
     pub first: u64,
-    /// Index of the last one.
+    /// Index of the last entry.
     pub last: u64,
 }
 

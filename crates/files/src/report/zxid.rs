@@ -1,15 +1,15 @@
-//! The number of a transaction of ZooKeeper.
+//! ZooKeeper's transaction ID.
 
 use std::fmt;
 
 use serde::{Serialize, Serializer};
 
-/// Identifies a transaction: the leader's epoch in the upper half, a counter within it in the lower one.
+/// Identifies a transaction. The upper 32 bits are the leader's epoch, and the lower 32 bits count within the epoch.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Zxid(pub i64);
 
 impl Zxid {
-    /// The state in which a server without any file begins.
+    /// The zxid of a server without any data.
     pub const ZERO: Zxid = Zxid(0);
 
     /// The epoch of the leader that proposed the transaction.
@@ -17,7 +17,7 @@ impl Zxid {
         self.0 >> 32
     }
 
-    /// The place of the transaction in its epoch, counted from 1.
+    /// The position of the transaction in its epoch, starting at 1.
     pub fn counter(self) -> i64 {
         self.0 & 0xffff_ffff
     }
@@ -28,13 +28,13 @@ impl Zxid {
         Zxid(self.0.wrapping_add(1))
     }
 
-    /// Whether transactions between the two are missing: a new epoch may begin after any transaction, and its first
-    /// one has the counter 1.
+    /// Whether `next` can directly follow this transaction. A new epoch may begin after any transaction and starts with
+    /// counter 1.
     pub fn is_followed_by(self, next: Zxid) -> bool {
         next == self.next() || (next.epoch() > self.epoch() && next.counter() <= 1)
     }
 
-    /// A number in hexadecimal digits, as file names and people have it, with or without `0x`.
+    /// Parses hexadecimal digits, with or without `0x`.
     pub fn from_hex(text: &str) -> Option<Zxid> {
         let digits = text.strip_prefix("0x").unwrap_or(text);
         let is_hex = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_hexdigit());

@@ -1,5 +1,4 @@
-//! Users and roles as the backend has them. They are shown, not enforced: nothing here asks for a
-//! password. Hashes of passwords are left out.
+//! Reads users and roles from the backend for display. Permissions are not enforced, and password hashes are omitted.
 
 use phrase::say;
 use prost::Message as _;

@@ -1,7 +1,6 @@
-//! etcd's buckets, read out of the file and checked.
+//! Reads and validates etcd's buckets.
 //!
-//! Revisions are numbers that arithmetic goes on with, so they are bounded here: no cluster comes
-//! near the bounds.
+//! Revisions are bounded here so that later arithmetic cannot overflow. No real cluster comes near the bound.
 
 use bytes::Bytes;
 use phrase::{Phrase, say};
@@ -14,22 +13,22 @@ use crate::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 use crate::mvcc::{Bucket, Revision};
 use crate::proto::mvccpb::KeyValue;
 
-/// Above any revision.
+/// Exclusive upper bound for revisions.
 pub(in crate::datadir) const REVISION_END: i64 = 1 << 62;
-/// The keys of the bucket `meta` that hold one: of the last compaction that began, and the last that was completed.
+/// The keys in the `meta` bucket that hold a revision: the scheduled and the finished compaction.
 pub(in crate::datadir) const REVISIONS_OF_META: [&[u8]; 2] =
     [SCHEDULED_COMPACT_REVISION, FINISHED_COMPACT_REVISION];
 
-/// Called with each key of a bucket; what it returns is wrong with that key.
+/// A callback for each key of a bucket. An error describes what is wrong with that key.
 pub(in crate::datadir) type Visit<'a> = dyn FnMut(&Item) -> Result<(), Phrase> + 'a;
 
-/// Walks all buckets.
+/// Validates all buckets.
 pub(super) fn check(file: &BackendFile) -> Result<(), BackendError> {
     each(file, Bucket::Key.name(), &mut |item| check_pair(Bucket::Key, &item.key, &item.value))?;
     check_others(file)
 }
 
-/// The same without the revisions.
+/// Validates all buckets except `key`.
 pub(super) fn check_others(file: &BackendFile) -> Result<(), BackendError> {
     for bucket in Bucket::ALL.into_iter().filter(|bucket| *bucket != Bucket::Key) {
         each(file, bucket.name(), &mut |item| check_pair(bucket, &item.key, &item.value))?;
@@ -37,7 +36,7 @@ pub(super) fn check_others(file: &BackendFile) -> Result<(), BackendError> {
     file.consistent_index().map(|_| ())
 }
 
-/// Checks a key of a bucket, and what it holds.
+/// Validates one key-value pair of a bucket.
 pub(in crate::datadir) fn check_pair(
     bucket: Bucket,
     key: &[u8],
@@ -52,7 +51,7 @@ pub(in crate::datadir) fn check_pair(
     }
 }
 
-/// Visits the keys of a bucket in order; nothing if there is no such bucket.
+/// Visits the keys of a bucket in order. A missing bucket counts as empty.
 pub(in crate::datadir) fn each(
     file: &BackendFile,
     name: &'static str,
@@ -75,7 +74,7 @@ pub(in crate::datadir) fn each(
     Ok(())
 }
 
-/// The value of the consistent index.
+/// Decodes the consistent index.
 pub(super) fn index(bytes: &[u8]) -> Result<u64, Phrase> {
     let words = |_| say!("consistent_index is {}, expected 8 bytes", hex(bytes));
     bytes.try_into().map(u64::from_be_bytes).map_err(words)
@@ -95,10 +94,10 @@ fn check_revision(key: &[u8], value: &Bytes) -> Result<(), Phrase> {
     check_row(key, &kv)
 }
 
-/// Checks the numbers of a revision.
+/// Validates the revision and version numbers of a row.
 pub(in crate::datadir) fn check_row(key: &[u8], kv: &KeyValue) -> Result<(), Phrase> {
     let Revision { main, sub } = revision(key)?;
-    // Every version of a key took a revision of its own.
+    // Each version of a key uses up one revision.
     if !(0..=main).contains(&kv.version) {
         return Err(say!("invalid key version {} at revision {main}_{sub}", kv.version));
     }

@@ -1,4 +1,4 @@
-//! The SHA-256 that ends a snapshot file.
+//! Verifies the SHA-256 digest at the end of a snapshot file.
 
 use sha2::{Digest as _, Sha256};
 
@@ -26,7 +26,7 @@ pub(super) fn check(file: &DataFile) -> Result<(), BackendError> {
     Err(BackendError::Digest { path, offset, expected: in_go(&expected), found: in_go(&found) })
 }
 
-/// Bytes as etcdctl prints them.
+/// Formats bytes as etcdctl prints them.
 fn in_go(bytes: &[u8]) -> String {
     let numbers: Vec<String> = bytes.iter().map(u8::to_string).collect();
     format!("[{}]", numbers.join(" "))

@@ -1,79 +1,79 @@
-//! Why a backend cannot be read.
+//! Errors from reading a backend.
 
 use phrase::{Phrase, Say, say};
 
 use crate::bolt::{OpenError, Problem, ReadError};
 use crate::mvcc::RestoreError;
 
-/// A backend that cannot be read, or not to its end.
+/// An error while reading a backend.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum BackendError {
-    /// The file is not there.
+    /// The file does not exist.
     #[say("{path}: not found")]
     Missing {
-        /// Where it would be.
+        /// The expected path.
         path: String,
     },
     /// Both meta pages are damaged.
     #[say("{path}: failed to open database: {error}")]
     Open {
-        /// The file.
+        /// Path of the file.
         path: String,
-        /// What is wrong with them.
+        /// The faults of both meta pages.
         error: OpenError,
     },
     /// A page is damaged.
     #[say("{path}: {problem}")]
     Damaged {
-        /// The file.
+        /// Path of the file.
         path: String,
-        /// What, and where.
+        /// The damage and its location.
         problem: Problem,
     },
-    /// A key or value is not what its bucket holds.
+    /// A key or value is invalid for its bucket.
     #[say("{path}: offset {offset}: bucket {bucket}: {detail}")]
     Malformed {
-        /// The file.
+        /// Path of the file.
         path: String,
-        /// Where the value begins.
+        /// File offset of the value.
         offset: u64,
-        /// The bucket.
+        /// Name of the bucket.
         bucket: &'static str,
         /// What is wrong.
         detail: Phrase,
     },
-    /// The revisions make no store.
+    /// The revisions do not form a valid store.
     #[say("{path}: {error}")]
     Restore {
-        /// The file.
+        /// Path of the file.
         path: String,
         /// What is wrong.
         error: RestoreError,
     },
-    /// The bytes cannot be had from where the file is.
+    /// Reading from the underlying source failed.
     #[say("{path}: {error}")]
     Unreadable {
-        /// The file.
+        /// Path of the file.
         path: String,
-        /// Why.
+        /// The error from the source.
         error: ReadError,
     },
-    /// The bytes do not have the digest that ends the file.
+    /// The digest at the end of the file does not match the contents.
     #[say("{path}: offset {offset}: expected sha256 {expected}, got {found}")]
     Digest {
-        /// The file.
+        /// Path of the file.
         path: String,
-        /// Where the digest begins.
+        /// File offset of the digest.
         offset: u64,
-        /// The digest in the file, in hex.
+        /// The stored digest, formatted as etcdctl prints it.
         expected: String,
-        /// That of the bytes before it.
+        /// The computed digest, in the same format.
         found: String,
     },
 }
 
 impl BackendError {
-    /// The file, and what is wrong without its name.
+    /// Splits the error into the path and a description without the path.
     pub(in crate::datadir) fn parts(&self) -> (String, Phrase) {
         let detail = match self {
             BackendError::Damaged { problem, .. } => {
@@ -103,7 +103,7 @@ impl BackendError {
         }
     }
 
-    /// The byte of the file that it is about.
+    /// The file offset of the error, if it has one.
     pub fn offset(&self) -> Option<u64> {
         match self {
             BackendError::Damaged { problem, .. } => Some(problem.offset),

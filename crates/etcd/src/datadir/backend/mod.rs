@@ -1,9 +1,8 @@
-//! The backend of a directory: the bbolt file that holds keys, leases, alarms and members.
+//! Opens the backend, which is the bbolt file that holds keys, leases, alarms and members.
 //!
-//! It is `member/snap/db`, what `etcdctl snapshot save` wrote (a bbolt file followed by the 32 raw
-//! bytes of its SHA-256, so that its length is 32 more than a multiple of 512), or a bare file.
-//! Reading stops at the first damage, which names file and offset; the pages are walked in full
-//! by [`crate::bolt::File::check`].
+//! The backend is `member/snap/db`, a bare bbolt file, or the output of `etcdctl snapshot save`. A snapshot file is a
+//! bbolt file followed by its 32-byte SHA-256, so its length is 32 more than a multiple of 512. Reading stops at the
+//! first damage and reports its file and offset. [`crate::bolt::File::check`] checks all pages.
 
 mod auth;
 pub(super) mod contents;
@@ -25,7 +24,7 @@ use crate::mvcc::{Bucket, FileBackend, RestoreError, Rules, Store, Survey};
 use crate::proto::leasepb::Lease;
 use crate::proto::rpc::AlarmMember;
 
-/// Bytes of the digest that ends a snapshot file.
+/// Size of the digest at the end of a snapshot file.
 const DIGEST_BYTES: u64 = 32;
 
 /// An open backend.
@@ -46,20 +45,20 @@ impl BackendFile {
             },
         };
         let file = directory.files().iter().find(|file| file.path == path);
-        // Of an empty file bbolt makes a new database, as if there were none.
+        // bbolt treats an empty file like a missing file and creates a new database.
         let Some(file) = file.filter(|file| !file.is_empty()) else {
             return Err(BackendError::Missing { path });
         };
         BackendFile::open(path, file)
     }
 
-    /// The backend at a path of the directory.
+    /// Opens the backend at `path`. A missing file is an error.
     pub(super) fn at(directory: &DataDir, path: &str) -> Result<BackendFile, BackendError> {
         let missing = || BackendError::Missing { path: path.into() };
         BackendFile::received(directory, path)?.ok_or_else(missing)
     }
 
-    /// The backend at a path of the directory, if there is one.
+    /// Opens the backend at `path`, if the file exists.
     pub(super) fn received(
         directory: &DataDir,
         path: &str,
@@ -81,17 +80,17 @@ impl BackendFile {
         &self.path
     }
 
-    /// The pages.
+    /// The underlying bbolt file.
     pub fn file(&self) -> &File {
         &self.file
     }
 
-    /// The store that a server makes of it. Values stay in the file.
+    /// Restores the store as a server does. Values stay in the file.
     pub fn store(&self, rules: Rules) -> Result<Store<FileBackend>, BackendError> {
         self.restore(|backend| Store::restore(backend, rules))
     }
 
-    /// The same with an index of some keys only: see [`Store::restore_keys`].
+    /// Like `store`, but indexes only the selected keys. See [`Store::restore_keys`].
     pub(super) fn store_of_keys(
         &self,
         rules: Rules,
@@ -100,7 +99,7 @@ impl BackendFile {
         self.restore(|backend| Store::restore_keys(backend, rules, is_asked))
     }
 
-    /// The same of a file whose revisions were read before and found right.
+    /// Like `store_of_keys`, for a file whose revisions are already validated.
     pub(super) fn store_of_read_keys(
         &self,
         rules: Rules,
@@ -110,12 +109,12 @@ impl BackendFile {
         self.make(|backend| Store::restore_keys(backend, rules, is_asked))
     }
 
-    /// What a server would know of the keys, in memory that does not grow with the file.
+    /// Computes the revision and hash that a server would report, in bounded memory.
     pub fn survey(&self, rules: Rules) -> Result<Survey, BackendError> {
         self.restore(|backend| Survey::of(&backend, rules))
     }
 
-    /// Checks all buckets, and makes something of them.
+    /// Validates all buckets, then calls `make` with the backend.
     fn restore<T>(
         &self,
         make: impl FnOnce(FileBackend) -> Result<T, RestoreError>,
@@ -142,19 +141,19 @@ impl BackendFile {
         status::contents(self).map(|contents| contents.hash)
     }
 
-    /// The leases, by id.
+    /// The leases, sorted by ID.
     pub fn leases(&self) -> Result<Vec<Lease>, BackendError> {
         let mut leases: Vec<Lease> = self.decode_all(Bucket::Lease, |item| item.value.clone())?;
         ordered::sort_by_key(&mut leases, |lease| lease.id);
         Ok(leases)
     }
 
-    /// The alarms that are raised.
+    /// The active alarms.
     pub fn alarms(&self) -> Result<Vec<AlarmMember>, BackendError> {
         self.decode_all(Bucket::Alarm, |item| item.key.clone())
     }
 
-    /// The last entry whose changes it has; 0 if it says nothing of that.
+    /// The index of the last applied entry, or 0 if the backend does not record it.
     pub(super) fn consistent_index(&self) -> Result<u64, BackendError> {
         let mut index = 0;
         contents::each(self, Bucket::Meta.name(), &mut |item| {
@@ -166,7 +165,7 @@ impl BackendFile {
         Ok(index)
     }
 
-    /// The value of a key of a bucket, if both are there.
+    /// Returns the value of a key, if the bucket and the key exist.
     pub fn value(&self, bucket: &str, key: &str) -> Result<Option<Bytes>, BackendError> {
         let found = self.file.root().bucket(bucket.as_bytes()).and_then(|bucket| {
             let Some(bucket) = bucket else { return Ok(None) };
@@ -178,7 +177,7 @@ impl BackendFile {
         }
     }
 
-    /// A message of every key of a bucket.
+    /// Decodes a protobuf message from each item of a bucket.
     fn decode_all<M: prost::Message + Default>(
         &self,
         bucket: Bucket,
@@ -198,7 +197,7 @@ impl BackendFile {
     }
 }
 
-/// Whether the digest at the end of a snapshot file is that of the bytes before.
+/// Verifies the digest at the end of a snapshot file. A file without a digest passes.
 pub(super) fn check_digest(file: &DataFile) -> Result<(), BackendError> {
     if database_bytes(file) == file.len() { Ok(()) } else { digest::check(file) }
 }

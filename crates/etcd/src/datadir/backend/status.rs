@@ -1,4 +1,4 @@
-//! What `etcdctl snapshot status` says of a file.
+//! Computes the output of `etcdctl snapshot status`.
 
 use files::checksum::crc32c_append;
 
@@ -8,13 +8,13 @@ use crate::mvcc::Bucket;
 /// What `etcdctl snapshot status` prints.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SnapshotStatus {
-    /// The hash of all names, keys and values.
+    /// The hash of all bucket names, keys and values.
     pub hash: u32,
-    /// The last one with a key.
+    /// The last revision in the `key` bucket.
     pub revision: i64,
-    /// Keys of all buckets.
+    /// The number of keys in all buckets.
     pub total_keys: u64,
-    /// Bytes of the file, without the digest at its end.
+    /// The database size in bytes, without the digest.
     pub size: u64,
 }
 
@@ -32,15 +32,15 @@ impl SnapshotStatus {
     }
 }
 
-/// What all buckets hold.
+/// The hash and key count of all buckets.
 pub(super) struct Contents {
     /// CRC-32C over the name of each bucket and then its keys and values, in order.
     pub(super) hash: u32,
-    /// Keys of all buckets.
+    /// The number of keys in all buckets.
     pub(super) total_keys: u64,
 }
 
-/// A key of the key bucket begins with its revision; no key is revision 0.
+/// Reads the revision from the last key of the `key` bucket. An empty bucket gives 0.
 fn last_revision(file: &BackendFile) -> Result<i64, BackendError> {
     let damage = |problem| file.damage(problem);
     let keys = file.file().root().bucket(Bucket::Key.name().as_bytes()).map_err(damage)?;
@@ -49,7 +49,7 @@ fn last_revision(file: &BackendFile) -> Result<i64, BackendError> {
     Ok(main.unwrap_or(0))
 }
 
-/// Walks over all keys of all buckets.
+/// Hashes and counts the keys of all buckets.
 pub(super) fn contents(file: &BackendFile) -> Result<Contents, BackendError> {
     let damage = |problem| file.damage(problem);
     let mut found = Contents { hash: 0, total_keys: 0 };

@@ -1,4 +1,4 @@
-//! What the backend adds to the summary of a directory.
+//! Adds the backend's contents to the output of `inspect`.
 
 use phrase::{Say, say};
 
@@ -13,7 +13,7 @@ use crate::mvcc::{Bucket, Rules};
 use crate::proto::leasepb::Lease;
 use crate::proto::rpc::{AlarmMember, AlarmType};
 
-/// Problems of pages that a summary lists.
+/// Maximum number of page problems to list.
 const PROBLEMS_SHOWN: usize = 100;
 
 /// Fills in what the backend contains.
@@ -41,7 +41,7 @@ pub(in crate::datadir) fn inspect(directory: &DataDir, inspection: &mut Inspecti
         return inspection.not_read.push(NotRead { fields, reason });
     }
     fill(&backend, directory.kind(), inspection);
-    // Damage that keeps the revisions from being read is listed already.
+    // If the revisions are unreadable, that damage is already listed.
     inspection.space = Space::of(&backend, b"").ok().filter(|space| space.revisions > 0);
 }
 
@@ -100,7 +100,7 @@ fn fill(backend: &BackendFile, kind: Kind, inspection: &mut Inspection) {
     }
 }
 
-/// Records what is missing and, unless it is listed already, where the damage is.
+/// Records which fields are missing, and adds the damage unless it is already listed.
 fn not_read(inspection: &mut Inspection, fields: &[&'static str], error: &BackendError) {
     let is_damage = !matches!(error, BackendError::Missing { .. });
     let found = damage(error);
@@ -116,7 +116,7 @@ fn damage(error: &BackendError) -> FileDamage {
     FileDamage { file, offset: error.offset(), detail }
 }
 
-/// Meta pages of which the other one is used, and what the walk over all pages met.
+/// Lists an invalid meta page and the problems that the page check found.
 fn damaged_pages(backend: &BackendFile, check: &Check) -> Vec<FileDamage> {
     let page_bytes = u64::from(backend.file().meta().page_bytes);
     let metas = backend.file().meta_faults().map(|(page, fault)| FileDamage {

@@ -1,4 +1,4 @@
-//! The backend of an export, written by bbolt's rules page by page.
+//! Writes the backend of an export, page by page.
 
 use std::ops::ControlFlow;
 
@@ -15,17 +15,17 @@ use crate::mvcc::store::SCHEDULED_COMPACT_REVISION;
 use crate::mvcc::{Backend as _, Bucket, Revision};
 use crate::proto::authpb::User;
 
-/// A bucket that fits memory.
+/// A bucket that fits in memory.
 type Pairs = Map<Bytes, Bytes>;
 
-/// What is written of a state.
+/// Selects which parts of a state are written.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::datadir) struct Written {
-    /// The last one of the history.
+    /// The last revision to write.
     pub(in crate::datadir) last: i64,
-    /// An empty one after it, up to which all is marked as compacted, as `etcdutl snapshot restore` writes it.
+    /// The bumped revision. It is written as an empty row and marked as compacted, as `etcdutl snapshot restore` does.
     pub(in crate::datadir) bumped: Option<i64>,
-    /// Whether users, roles and the switch of authentication go in.
+    /// Whether to write users, roles and the authentication flag.
     pub(in crate::datadir) has_auth: bool,
 }
 
@@ -46,7 +46,7 @@ pub(super) fn write(
             Bucket::Members => put(&mut build, members(identity))?,
             Bucket::MembersRemoved => put(&mut build, removed(state, identity))?,
             Bucket::Cluster => put(&mut build, cluster(state, identity))?,
-            // A server that finds these buckets empty has no users, and asks nobody for one.
+            // With these buckets empty, a server has no users and authentication is off.
             Bucket::Auth | Bucket::AuthUsers | Bucket::AuthRoles if !range.has_auth => {}
             Bucket::AuthUsers => put(&mut build, users(state))?,
             Bucket::Lease | Bucket::Alarm | Bucket::Auth | Bucket::AuthRoles => {
@@ -79,7 +79,7 @@ fn pairs(state: &State, bucket: Bucket) -> Pairs {
     state.store().backend().bucket(bucket).into_iter().collect()
 }
 
-/// Users, with passwords that were hashed only now.
+/// Returns the users bucket, with the cleartext passwords from the WAL hashed.
 pub(in crate::datadir) fn users(state: &State) -> Pairs {
     let mut pairs = pairs(state, Bucket::AuthUsers);
     for (name, clear) in state.passwords() {
@@ -102,7 +102,7 @@ fn cluster(state: &State, identity: &Identity) -> Pairs {
 
 fn meta(state: &State, history: &State, identity: &Identity, range: Written) -> Pairs {
     let mut pairs = pairs(state, Bucket::Meta);
-    // It may have what the state has compacted.
+    // `history` may still have revisions that `state` has compacted, so use its markers.
     for name in REVISIONS_OF_META {
         pairs.remove(name);
         let value = history.store().backend().get(Bucket::Meta, name);
@@ -126,7 +126,7 @@ fn members(identity: &Identity) -> Pairs {
     members.map(|member| (format!("{:x}", member.id).into(), join_context(member).into())).collect()
 }
 
-/// Ids that were removed before, and those of the members that are left behind.
+/// The IDs of previously removed members and of the members that the export drops.
 fn removed(state: &State, identity: &Identity) -> Pairs {
     let mut removed = pairs(state, Bucket::MembersRemoved);
     for (key, _) in state.store().backend().bucket(Bucket::Members) {

@@ -1,9 +1,8 @@
-//! A new directory or snapshot file that a real server accepts.
+//! Implements `export`, which writes a new data directory or snapshot file that real etcd accepts.
 //!
-//! Nothing is copied from the source's files: the backend is written by [`crate::bolt`], the log by
-//! [`crate::wal`], the `.snap` file by [`crate::snap`]. What the source holds goes in as state:
-//! keys with their history, leases, alarms, members, users and roles. The backend goes page by page
-//! into a [`PageStore`] of the caller's: it need not fit memory.
+//! No source file is copied. [`crate::bolt`] writes the backend, [`crate::wal`] the WAL and [`crate::snap`] the `.snap`
+//! file, from the source's keys, history, leases, alarms, members, users and roles. The backend is written page by page
+//! to the caller's [`PageStore`], so it need not fit in memory.
 //!
 //! ```text
 //! member/snap/db                       all buckets; consistent_index = M
@@ -12,8 +11,8 @@
 //!                                      snapshot M/T · zeros to 64,000,000 bytes
 //! ```
 //!
-//! M is the last entry that was applied, T its term: a server goes on counting where the source
-//! stood. The directory is a cluster of one, the source's member: it needs no other to serve.
+//! M is the last applied entry and T is its term, so the server continues from the source's index. The directory is a
+//! single-member cluster with the source's member ID.
 
 mod database;
 mod read_back;
@@ -47,38 +46,38 @@ use crate::request::Range;
 use crate::snap::{SnapName, encode};
 use crate::wal::{Encoder, SegmentName, SnapshotMark};
 
-/// Length of a new segment in real servers.
+/// The preallocated size of a WAL segment in real etcd.
 const SEGMENT_BYTES: u64 = 64_000_000;
 
-/// Keys in memory at a time.
+/// Maximum number of keys in memory at a time.
 const PAGE_KEYS: i64 = 256;
 
-/// New files have right checksums and no log, so nothing in them shows the damage any more.
+/// The new files have valid checksums and no WAL entries, so the damage is no longer detectable in them.
 const DAMAGED: Text = text!(
     "the source is damaged, so the new files may contain wrong values. Run `quorarium repair` on the source, then \
      export the result"
 );
 
-/// What is written.
+/// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ExportAs {
     /// A member's data directory.
     Directory,
-    /// What `etcdctl snapshot save` writes.
+    /// A snapshot file, as `etcdctl snapshot save` writes it.
     Snapshot,
 }
 
-/// What to export.
+/// Options for an export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Export {
-    /// What to write.
+    /// The output format.
     pub form: ExportAs,
-    /// The last revision that goes in; 0 for the last one that there is.
+    /// The last revision to include, or 0 for the latest.
     pub revision: i64,
-    /// Raises the revision by so much and marks everything up to it as compacted, so that no client that saw later
-    /// revisions of the old cluster is misled: its watches are cancelled, and its caches are filled again. 0 for not.
+    /// Raises the revision by this amount and marks all earlier revisions as compacted. Clients that saw later
+    /// revisions of the old cluster then lose their watches and refill their caches. 0 disables the bump.
     pub bump_revision: i64,
-    /// Leaves out users, roles and passwords, so that everybody has access: a way back in without the password of root.
+    /// Omits users, roles and passwords, which turns authentication off. This recovers from a lost root password.
     pub without_auth: bool,
 }
 
@@ -88,16 +87,16 @@ impl From<ExportAs> for Export {
     }
 }
 
-/// The files, and what did not go into them.
+/// The result of an export.
 #[derive(Debug, Clone)]
 pub struct Exported {
-    /// Paths are relative to the new directory; a snapshot is one file without a path.
+    /// Paths are relative to the new directory. A snapshot is a single file without a directory.
     pub files: Vec<DataFile>,
-    /// Last revision in them.
+    /// The last revision in the new files.
     pub revision: i64,
-    /// What the source holds and they do not.
+    /// Data in the source that the new files do not contain.
     pub given_up: Vec<Phrase>,
-    /// What must be known before a server starts with them.
+    /// What the operator must know before starting a server with the files.
     pub warnings: Vec<Phrase>,
 }
 
@@ -109,43 +108,43 @@ impl From<Exported> for NewFiles {
     }
 }
 
-/// Whether files that were written are a snapshot file: those of a directory are in folders.
+/// Whether the output is a snapshot file. The files of a data directory are all in subdirectories.
 pub(super) fn is_snapshot(files: &[DataFile]) -> bool {
     files.iter().all(|file| !file.path.contains('/'))
 }
 
-/// Why there is nothing to write.
+/// Why an export failed.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum ExportError {
-    /// The keys of the source are not known.
+    /// The state of the source cannot be read.
     #[say("{0}")]
     State(#[from] StateError),
     /// The backend of the source cannot be read.
     #[say("{0}")]
     Backend(#[from] BackendError),
-    /// The revision asked for is not there.
+    /// The requested revision is not available.
     #[say("{0}")]
     Revision(#[from] MvccError),
-    /// There is no such revision to raise the last one to.
+    /// The bumped revision is out of range.
     #[say("cannot bump revision {last} by {by}: the result must be between {last} and 2^62")]
     Bump {
         /// The last revision.
         last: i64,
-        /// By how much.
+        /// The requested bump.
         by: i64,
     },
-    /// The members of the source are not known.
+    /// The members of the source cannot be read.
     #[say("members: {0}")]
     Members(Phrase),
     /// The new backend cannot be written.
     #[say("database: {0}")]
     Build(#[from] BuildError),
-    /// The new files do not contain what was to be written.
+    /// The new files failed the read-back check.
     #[say("the new files failed the read-back check and were discarded: {0}")]
     ReadBack(Phrase),
 }
 
-/// Who the exported server is, and where its log stands.
+/// The identity and raft position of the exported member.
 #[derive(Debug, Clone)]
 pub(super) struct Identity {
     id: u64,
@@ -153,13 +152,13 @@ pub(super) struct Identity {
     cluster: Cluster,
     term: u64,
     index: u64,
-    /// The highest term that the member knows, and its vote in it.
+    /// The member's highest term and its vote in that term.
     vote: (u64, u64),
-    /// Entries behind `index`.
+    /// Entries after `index`.
     tail: Vec<raft::Entry>,
 }
 
-/// Exports a directory, whose state this is; lists all that a server would lose or read wrongly.
+/// Exports `state`, which was read from `directory`, and lists the source's damage and losses.
 pub(super) fn export(
     directory: &DataDir,
     state: State,
@@ -173,7 +172,7 @@ pub(super) fn export(
     let mut exported = export_state(source, state, export, store)?;
     exported.warnings.extend(disputed);
     let mut found = source.verify(None);
-    // Entries that are gone from the log alone are in the state, and so are keys that a server would lose.
+    // The state includes entries that only the WAL has lost, and keys that a server would lose.
     let is_lost = |lost: &&Lost| {
         lost.what != LostKind::Keys && lost.last_index.is_none_or(|last| last > applied)
     };
@@ -201,7 +200,7 @@ fn lost_to(DamageAt { file, record, detail, kind, .. }: &DamageAt) -> Phrase {
     }
 }
 
-/// The same of a state that was made of the directory.
+/// Exports `state` without verifying the source directory.
 pub(super) fn export_state(
     directory: &DataDir,
     state: State,
@@ -227,14 +226,14 @@ pub(super) fn export_state(
     Ok(Exported { files: exported, revision, given_up, warnings })
 }
 
-/// The revision to which a bump raises the last one; nothing for a bump by 0.
+/// Returns the bumped revision, or `None` if `by` is 0.
 pub(super) fn bumped(last: i64, by: i64) -> Result<Option<i64>, ExportError> {
     let is_possible = |revision: &i64| *revision >= last && *revision < REVISION_END;
     let raised = last.checked_add(by).filter(is_possible).ok_or(ExportError::Bump { last, by })?;
     Ok((by != 0).then_some(raised))
 }
 
-/// The last revision that goes in.
+/// Validates the requested revision and returns the last revision to write.
 fn bound(state: &State, revision: i64, given_up: &mut Vec<Phrase>) -> Result<i64, ExportError> {
     let (current, compact) = (state.store().revision(), state.store().compact_revision());
     if revision == 0 || revision == current {
@@ -250,7 +249,7 @@ fn bound(state: &State, revision: i64, given_up: &mut Vec<Phrase>) -> Result<i64
     Ok(revision)
 }
 
-/// What an export without users lacks, if the state has any.
+/// Describes the users and roles that `--without-auth` omits, if there are any.
 fn users_left_out(state: &State) -> Option<Phrase> {
     let count = |bucket| state.store().backend().bucket(bucket).len();
     let (users, roles) = (count(Bucket::AuthUsers), count(Bucket::AuthRoles));
@@ -258,7 +257,7 @@ fn users_left_out(state: &State) -> Option<Phrase> {
     (users + roles > 0).then(words)
 }
 
-/// Leases that keys had at a revision, and that are no more: such keys stay for good.
+/// Lists leases that had keys at revision `at` but have since ended. Those keys never expire.
 fn ended_leases(history: &State, state: &State, at: i64) -> Result<Vec<Phrase>, StateError> {
     let mut keys: SharedMap<i64, u64> = SharedMap::new();
     let mut pages = Pages::new(Range::all_at(at));
@@ -275,7 +274,7 @@ fn ended_leases(history: &State, state: &State, at: i64) -> Result<Vec<Phrase>, 
     Ok(keys.iter().filter(|(lease, _)| ended(lease)).map(words).collect())
 }
 
-/// The member of the source alone; of a snapshot file the one that `etcdctl` would restore.
+/// Makes the source's member the only member. For a snapshot file, uses the member that `etcdctl` would restore.
 fn identity(
     directory: &DataDir,
     state: &State,
@@ -304,7 +303,7 @@ fn identity(
         if cluster.v2().has_keys() || cluster.v2().not_applied() > 0 {
             given_up.push(say!("v2 keys: a snapshot file cannot contain them"));
         }
-        // A snapshot contains all members; its restoration names new ones.
+        // A snapshot keeps all members, because restoring it replaces them.
         let cluster_id = metadata.cluster_id;
         return Ok(Identity::lone(id, cluster_id, cluster, term, index));
     }
@@ -331,14 +330,14 @@ fn identity(
     Ok(identity)
 }
 
-/// The members in the database, and the last entry that it has.
+/// The members in the database, and its consistent index.
 fn in_backend(directory: &DataDir) -> Option<(Cluster, u64)> {
     let backend = directory.backend().ok()?;
     let cluster = members::of_backend(&backend).ok().filter(Cluster::has_voters)?;
     Some((cluster, backend.consistent_index().ok()?))
 }
 
-/// A member for a file that names none: `etcdctl snapshot restore` without flags.
+/// The identity that `etcdctl snapshot restore` creates without flags.
 pub(super) fn restored(directory: &DataDir, index: u64) -> Identity {
     let peer_urls = vec!["http://localhost:2380".to_string()];
     let id = membership::member_id(&peer_urls, "etcd-cluster");
@@ -356,7 +355,7 @@ pub(super) fn restored(directory: &DataDir, index: u64) -> Identity {
     Identity::lone(id, cluster_id, cluster, 1, index)
 }
 
-/// Completes the compactions, writes the files and reads them back. Revisions are those of `past` if that is given.
+/// Finishes pending compactions, writes the files and reads them back. Revisions come from `past` if it is given.
 pub(super) fn write(
     state: State,
     past: Option<State>,
@@ -373,8 +372,7 @@ pub(super) fn write(
     Ok(files)
 }
 
-/// The files; the database is what was written into `store`. Revisions are those of `history`, all
-/// else is that of `state`.
+/// Writes the files, with the database in `store`. Revisions come from `history`, and everything else from `state`.
 fn files(
     state: &State,
     history: &State,
@@ -397,7 +395,7 @@ fn files(
     ])
 }
 
-/// Adds the SHA-256 of all bytes at their end, as `etcdctl snapshot save` does.
+/// Appends the SHA-256 of the file, as `etcdctl snapshot save` does.
 fn add_digest(store: &mut impl PageStore) -> Result<(), Phrase> {
     let (mut hasher, mut at, len) = (Sha256::new(), 0, store.len());
     let mut piece = vec![0; usize::try_from(PIECE_BYTES).expect("a piece fits memory")];
@@ -429,7 +427,7 @@ fn log(identity: &Identity) -> Vec<u8> {
     encoder.crc_record(&mut bytes);
     encoder.metadata(&Bytes::from(metadata.encode_to_vec()), &mut bytes);
     encoder.snapshot(&SnapshotMark::default(), &mut bytes);
-    // Releases from 3.5 on want the members here; older ones pass over them.
+    // etcd 3.5 and later require the configuration here. Older releases ignore it.
     let conf_state = identity.is_since_3_5().then(|| identity.conf_state().into());
     encoder.snapshot(&SnapshotMark { index, term, conf_state }, &mut bytes);
     for entry in &identity.tail {
@@ -445,8 +443,7 @@ impl Identity {
         Identity { id, cluster_id, cluster, term, index, vote: (term, id), tail: Vec::new() }
     }
 
-    /// The member whose log this is, before any of its entries: from the snapshot on that a boot
-    /// would begin with, or from the first entry.
+    /// The identity of the WAL's member before its entries are applied: at the startup snapshot, or before entry 1.
     pub(super) fn of_member(
         directory: &DataDir,
         log: &Contents,
@@ -473,14 +470,14 @@ impl Identity {
         Ok(Identity { id, cluster_id, cluster, term, index, vote, tail: Vec::new() })
     }
 
-    /// Whether no other member has a vote once all entries are applied.
+    /// Whether the member is the only voter after all entries are applied.
     pub(super) fn is_lone(&self, entries: &Map<u64, raft::Entry>) -> bool {
         let mut last = self.clone();
         last.apply_from(entries, self.index, u64::MAX);
         last.cluster.is_lone_voter(self.id)
     }
 
-    /// The same at a later index, with entries behind it.
+    /// Advances the identity to `index`. `tail` holds the entries after that index.
     pub(super) fn at(
         mut self,
         index: u64,
@@ -498,7 +495,7 @@ impl Identity {
     fn apply_from(&mut self, entries: &Map<u64, raft::Entry>, from: u64, to: u64) {
         let later = entries.range(from.saturating_add(1)..);
         for (_, entry) in later.take_while(|(index, _)| **index <= to) {
-            // What cannot be applied says nothing.
+            // An entry that cannot be applied does not change the members.
             let _ = members::apply(entry, &mut self.cluster);
         }
     }
@@ -512,13 +509,13 @@ impl Identity {
         )
     }
 
-    /// Removes the keys of API 2, with which servers since 3.6 do not start.
+    /// Removes the v2 keys, because etcd 3.6 does not start with them.
     pub(super) fn without_v2_keys(mut self) -> Identity {
         self.cluster.remove_v2_keys();
         self
     }
 
-    /// What entries of the log would have changed below `/1` of the v2 store.
+    /// Describes the v2 requests under `/1` that were not applied.
     pub(super) fn passed_over(&self) -> Option<Phrase> {
         let count = self.cluster.v2().not_applied();
         let words = || say!("{count} v2 API requests and their changes");
@@ -532,7 +529,7 @@ impl Identity {
         raft::ConfState { learners, ..raft::ConfState::of_voters(voters) }
     }
 
-    /// As releases from 3.5 on keep it in the backend.
+    /// Formats the configuration as etcd 3.5 and later store it in the backend.
     fn conf_state_json(&self) -> String {
         let ids = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
         let state = self.conf_state();

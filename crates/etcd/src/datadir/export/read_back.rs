@@ -1,7 +1,8 @@
-//! Opens new files as any other directory, and compares them with the state that they were written from.
+//! Reopens newly written files and compares them with the state that they were written from.
 //!
-//! The writer copies rows of the backend after all compactions. The expected keys come from the index, before the
-//! compactions. Both sides are reduced to checksums, so that values never pile up in memory.
+//! The check is independent of the writer: the writer copies backend rows after all compactions, and the expected keys
+//! come from the index before the compactions. Both sides are reduced to checksums, so values do not accumulate in
+//! memory.
 
 use bytes::Bytes;
 use files::checksum::crc32c_append;
@@ -15,7 +16,7 @@ use crate::mvcc::{Bucket, KeyRange, Revision};
 /// What a store contains up to a revision.
 #[derive(Debug, PartialEq, Eq)]
 struct Summary {
-    /// How many keys exist.
+    /// The number of live keys.
     keys: usize,
     /// The checksum of their rows.
     values: u32,
@@ -24,10 +25,10 @@ struct Summary {
 }
 
 impl Summary {
-    /// `compacted` is the compact revision of the source: a bump raises it in the new files.
+    /// `compacted` is the source's compact revision, which a bump raises in the new files.
     fn of(state: &State, compacted: i64, last: i64) -> Summary {
         let all = KeyRange::all();
-        // The empty row of a bump is no key.
+        // The empty row of a bump is not a key.
         let keys = state.store().index().range(&all, last).filter(|(key, _)| !key.is_empty());
         let mut live: Vec<Revision> = keys.map(|(_, found)| found.modified).collect();
         live.sort_unstable();
@@ -46,13 +47,13 @@ impl Summary {
     }
 }
 
-/// What new files must contain. It keeps nothing of the state, so that one index is in memory at a time.
+/// What the new files must contain. It does not borrow the state, so only one index is in memory at a time.
 pub(super) struct Expected<'a> {
     summary: Summary,
     compacted: i64,
     /// The rows of [`OTHER_BUCKETS`].
     others: [Vec<(Bytes, Bytes)>; 5],
-    /// Users whose passwords only the log has. They are hashed when they are written.
+    /// Users whose passwords are only in the WAL. These passwords are hashed during the write.
     hashed: Vec<Bytes>,
     identity: &'a Identity,
     range: Written,
@@ -90,7 +91,7 @@ impl<'a> Expected<'a> {
         Expected { summary, compacted, others, hashed, identity, range }
     }
 
-    /// Fails if the files cannot be read, or contain anything else.
+    /// Fails if the files are unreadable or differ from the expected contents.
     pub(super) fn check(&self, files: &[DataFile], form: ExportAs) -> Result<(), ExportError> {
         let unreadable = ExportError::ReadBack;
         let directory =

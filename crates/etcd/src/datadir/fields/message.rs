@@ -1,4 +1,4 @@
-//! The fields of protobuf messages, by the names of etcd's `.proto` files.
+//! Splits protobuf messages into fields, using the names from etcd's `.proto` files.
 
 use std::ops::Range;
 
@@ -9,26 +9,26 @@ use files::report::Field;
 use crate::proto::LoggedRequest;
 use crate::wal::RecordKind;
 
-/// Messages inside messages are followed so deep: nothing real comes near.
+/// Maximum nesting depth. Real messages are much shallower.
 const DEPTH_MAX: usize = 16;
 
-/// The fields of a message.
+/// The schema of a message.
 pub(super) struct Message {
     fields: &'static [(u32, &'static str, Holds)],
 }
 
-/// What a field holds.
+/// The type of a field.
 #[derive(Clone, Copy)]
 enum Holds {
     /// A number or bytes.
     Plain,
-    /// A number, with the names of its values from 0.
+    /// An enum, with the names of its values starting at 0.
     Enum(&'static [&'static str]),
-    /// A message.
+    /// A nested message.
     Inner(&'static Message),
-    /// The data of a record, by the record's type.
+    /// The data of a record, which depends on the record type.
     RecordData,
-    /// The data of an entry, by the entry's type.
+    /// The data of an entry, which depends on the entry type.
     EntryData,
 }
 
@@ -121,7 +121,7 @@ messages! {
     }
 }
 
-/// Names the fields of messages, by a walk over protobuf's wire format: damaged messages are named as far as they can be read.
+/// Collects named fields by walking the protobuf wire format. A damaged message is decoded as far as possible.
 pub(super) struct Messages<'a> {
     out: &'a mut Vec<Field>,
 }
@@ -131,13 +131,13 @@ impl Messages<'_> {
         Messages { out }
     }
 
-    /// The fields of a message that begins at `start` of the file; `prefix` goes in front of names.
+    /// Adds the fields of a message at file offset `start`. Each name gets `prefix`.
     pub(super) fn message(&mut self, prefix: &str, shape: &Message, bytes: &[u8], start: u64) {
         self.walk(prefix, shape, bytes, start, DEPTH_MAX);
     }
 
     fn walk(&mut self, prefix: &str, shape: &Message, bytes: &[u8], start: u64, depth: usize) {
-        // The first field of records and entries.
+        // In records and entries, field 1 is the type.
         let mut kind = 0;
         for field in wire_fields(bytes) {
             let known = shape.fields.iter().find(|known| known.0 == field.number);
@@ -186,7 +186,7 @@ fn record_data(record_type: u64) -> Option<&'static Message> {
     }
 }
 
-/// What the data of an entry is: a request of either API, or a change of the configuration.
+/// The schema of an entry's data: a v2 request, a v3 request or a configuration change.
 fn entry_data(entry_type: u64, data: &[u8]) -> &'static Message {
     match entry_type {
         1 => &CONF_CHANGE,
@@ -201,9 +201,9 @@ fn entry_data(entry_type: u64, data: &[u8]) -> &'static Message {
 /// One field on the wire.
 pub(super) struct WireField {
     number: u32,
-    /// Key and value.
+    /// The tag and the value.
     bytes: Range<usize>,
-    /// The value alone, without the length of bytes.
+    /// The value without its length prefix.
     pub(super) content: Range<usize>,
     value: Option<u64>,
 }

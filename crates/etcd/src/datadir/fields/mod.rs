@@ -1,7 +1,7 @@
-//! Which bytes of a file are what: every field with its byte range.
+//! Names every field of a file with its byte range.
 //!
-//! A file is cut into [`Piece`]s: records of a log, pages of a database, the one message of a `.snap` file. What cannot be
-//! decoded has no fields; bytes without a meaning are `unused`.
+//! A file is split into [`Piece`]s: WAL records, database pages, or the single message of a `.snap` file. A piece that
+//! cannot be decoded has no fields, and bytes without a meaning are named `unused`.
 
 mod message;
 mod page;
@@ -19,22 +19,22 @@ use super::{BackendError, BackendFile, DataDir, DataFile, Kind, LogRecord};
 use crate::wal::{RecordLimit, Segment, frame_within};
 use message::{Messages, SNAP_FILE};
 
-/// What a page of a database is.
+/// The role of a database page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PageKind {
-    /// One of the two with which a database begins.
+    /// One of the two meta pages.
     Meta,
     /// The list of free pages.
     Freelist,
-    /// Leads to other pages.
+    /// A branch page, which refers to child pages.
     Branch,
-    /// Has keys and values.
+    /// A leaf page, which holds keys and values.
     Leaf,
-    /// Nothing leads to it.
+    /// An unreferenced page.
     Free,
-    /// Nothing leads to it, but a page that cannot be entered may have.
+    /// An unreferenced page that may belong under an unreadable page.
     Unreached,
-    /// Something leads to it, and it is none of these.
+    /// A referenced page with an invalid type.
     Damaged,
 }
 
@@ -48,7 +48,7 @@ impl PageKind {
         }
     }
 
-    /// Its name as [`Piece::kind`].
+    /// The name used in [`Piece::kind`].
     pub fn as_str(self) -> &'static str {
         match self {
             PageKind::Meta => "meta",
@@ -62,29 +62,29 @@ impl PageKind {
     }
 }
 
-/// What a page of a database is for, without its fields.
+/// A summary of a database page, without its fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PageRole<'a> {
-    /// How many pages it is, with those that continue it.
+    /// The number of pages, including overflow pages.
     pub pages: u64,
-    /// What it is.
+    /// The page's role.
     pub kind: PageKind,
-    /// As [`Piece::bucket`].
+    /// See [`Piece::bucket`].
     pub bucket: Option<&'a str>,
-    /// Whether something is wrong with it.
+    /// Whether the page is damaged.
     pub is_damaged: bool,
 }
 
-/// Why a file has no fields.
+/// Why a file's fields cannot be listed.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum FieldsError {
     /// There is no such file.
     #[say("{0}: not found")]
     Missing(String),
-    /// The file has no form that is known here.
+    /// The file format is unknown.
     #[say("{0}: not a WAL segment, a .snap file or a database")]
     Unknown(String),
-    /// The database does not open.
+    /// The database cannot be opened.
     #[say("{0}")]
     Backend(#[from] BackendError),
 }
@@ -92,12 +92,12 @@ pub enum FieldsError {
 /// The pieces of a file, in order.
 pub type Pieces<'a> = Box<dyn Iterator<Item = Piece> + 'a>;
 
-/// The pieces of the file at a path of the directory.
+/// Returns the pieces of the file at `path`.
 pub(super) fn pieces<'a>(directory: &'a DataDir, path: &str) -> Result<Pieces<'a>, FieldsError> {
     let segment = path.strip_prefix(WAL_DIRECTORY).and_then(|name| directory.segment(name));
     if let Some(segment) = segment {
         let path = path.to_owned();
-        // Checksums run through all segments.
+        // The checksum chain spans segments, so read the WAL from the start.
         let records = directory.log().filter(move |record| record.file == path);
         return Ok(Box::new(records.map(|record| piece_of(segment, record))));
     }
@@ -105,7 +105,7 @@ pub(super) fn pieces<'a>(directory: &'a DataDir, path: &str) -> Result<Pieces<'a
     Ok(Box::new((0..index.len()).filter_map(move |number| index.get(number))))
 }
 
-/// The pieces of a database or a `.snap` file by their number, each taken apart when it is asked for.
+/// Random access to the pieces of a database or `.snap` file. Each piece is parsed on demand.
 #[derive(Debug, Clone)]
 pub struct PieceIndex(Found);
 
@@ -116,7 +116,7 @@ enum Found {
 }
 
 impl PieceIndex {
-    /// Those of the file at a path of the directory.
+    /// Indexes the file at `path`.
     pub(super) fn of(directory: &DataDir, path: &str) -> Result<PieceIndex, FieldsError> {
         let file = directory.files().iter().find(|file| file.path == path);
         let file = file.ok_or_else(|| FieldsError::Missing(path.into()))?;
@@ -134,7 +134,7 @@ impl PieceIndex {
         Ok(PieceIndex(Found::Pages(page::Pages::of(file, backend.file()))))
     }
 
-    /// How many there are.
+    /// The number of pieces.
     pub fn len(&self) -> u64 {
         match &self.0 {
             Found::Snap(_) => 1,
@@ -142,12 +142,12 @@ impl PieceIndex {
         }
     }
 
-    /// Whether the file has none.
+    /// Whether the file has no pieces.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// What a page of a database is for; `None` beyond the last one that was ever used, and of a `.snap` file.
+    /// Summarizes a database page. Returns `None` beyond the high water mark and for a `.snap` file.
     pub fn role(&self, number: u64) -> Option<PageRole<'_>> {
         match &self.0 {
             Found::Snap(_) => None,
@@ -155,7 +155,7 @@ impl PieceIndex {
         }
     }
 
-    /// One of them.
+    /// Parses the piece with this number.
     pub fn get(&self, number: u64) -> Option<Piece> {
         match &self.0 {
             Found::Snap(file) => (number == 0).then(|| snap(file)),
@@ -201,7 +201,7 @@ fn snap(file: &DataFile) -> Piece {
     }
 }
 
-/// The content of a field that is bytes: what stands behind its tag and its length.
+/// The contents of a bytes field, without its tag and length.
 fn bytes_of(fields: &[Field], name: &str, bytes: &Bytes) -> Bytes {
     let field = fields.iter().find(|field| field.name == name);
     let content = field.and_then(|field| {
@@ -211,7 +211,7 @@ fn bytes_of(fields: &[Field], name: &str, bytes: &Bytes) -> Bytes {
     content.unwrap_or_default()
 }
 
-/// Names what lies between the fields without a dot, and puts all in order.
+/// Adds `unused` fields for the gaps between top-level fields, and sorts all fields.
 fn fill_gaps(fields: &mut Vec<Field>, start: u64, end: u64) {
     put_in_order(fields);
     let mut at = start;
@@ -229,7 +229,7 @@ fn fill_gaps(fields: &mut Vec<Field>, start: u64, end: u64) {
     put_in_order(fields);
 }
 
-/// By where they begin, those around others first.
+/// Sorts by start offset, with outer fields first.
 fn put_in_order(fields: &mut [Field]) {
     ordered::sort_by(fields, |a, b| (a.start, b.end).cmp(&(b.start, a.end)));
 }

@@ -1,7 +1,7 @@
-//! The fields of a page of a database, and of the rows on it.
+//! Splits a database page and its rows into fields.
 //!
-//! What nothing leads to is free, unless a page cannot be entered: then it may as well be what that one
-//! led to, and is `unreached`.
+//! An unreferenced page is `free`. If any page is unreadable, unreferenced pages are `unreached` instead, because they
+//! may belong under the unreadable page.
 
 use files::report::{Field, Piece};
 use ordered::SharedMap;
@@ -16,21 +16,21 @@ const HEADER_BYTES: usize = 16;
 const ELEMENT_BYTES: usize = 16;
 const META_END: usize = 80;
 
-/// All pages of a file, in order. A page is named by what leads to it, so that one which nothing
-/// uses is `free`, whatever it once was.
+/// All pages of a file, in order. References determine a page's role, so an unreferenced page is `free` whatever its
+/// header says.
 #[derive(Debug, Clone)]
 pub(super) struct Pages {
     data: DataFile,
     page_bytes: u64,
-    /// Length of the file without a digest at its end.
+    /// Length of the file without a trailing digest.
     end: u64,
-    /// The first page that was never used: files are longer than their content.
+    /// The high water mark. The file may be longer.
     unused: u64,
     owners: SharedMap<u64, Owner>,
     freelist: Option<u64>,
-    /// What is wrong, by page.
+    /// Damage by page ID.
     damage: SharedMap<u64, Phrase>,
-    /// Those that continue no other one.
+    /// The IDs of all pages except overflow pages.
     ids: Vec<u64>,
 }
 
@@ -54,17 +54,16 @@ impl Pages {
         pages
     }
 
-    /// How many there are.
     pub(super) fn len(&self) -> u64 {
         self.ids.len() as u64
     }
 
-    /// One by its number.
+    /// Parses the page at position `number` in `ids`.
     pub(super) fn get(&self, number: u64) -> Option<Piece> {
         self.ids.get(usize::try_from(number).ok()?).map(|id| self.page(*id))
     }
 
-    /// What one is for, by its number: its header is all that is read.
+    /// Summarizes a page from its header only.
     pub(super) fn role(&self, number: u64) -> Option<PageRole<'_>> {
         let number = usize::try_from(number).ok()?;
         let id = *self.ids.get(number).filter(|id| **id < self.unused)?;
@@ -80,7 +79,7 @@ impl Pages {
             pages: end - id,
             kind,
             bucket: owner.map(|owner| &*owner.bucket),
-            // Whether a meta page is right is seen from its fields.
+            // A meta page must be parsed to verify its checksum.
             is_damaged: kind == PageKind::Damaged
                 || self.damage.contains_key(&id)
                 || (id < 2 && self.page(id).damage.is_some()),
@@ -92,17 +91,17 @@ impl Pages {
         flags.map_or(PageKind::Damaged, |flags| PageKind::of_flags(little_endian(&flags)))
     }
 
-    /// The kind of a page to which nothing leads.
+    /// The role of an unreferenced page.
     fn kind_of_unused(&self) -> PageKind {
         if self.is_cut_off() { PageKind::Unreached } else { PageKind::Free }
     }
 
-    /// Whether there is a page that should be entered and cannot be.
+    /// Whether a referenced page is unreadable.
     fn is_cut_off(&self) -> bool {
         self.damage.keys().any(|id| !self.owners.contains_key(id))
     }
 
-    /// Bytes of a page with its overflow, as far as the file has them.
+    /// The size of a page with its overflow, limited to the end of the file.
     fn length(&self, id: u64) -> u64 {
         let offset = id * self.page_bytes;
         let is_used = self.owners.contains_key(&id) || self.freelist == Some(id);
@@ -152,18 +151,18 @@ impl Pages {
     }
 }
 
-/// A page, or the part of one that an inline bucket is.
+/// A page, or the page of an inline bucket.
 struct Page<'a> {
     bytes: &'a [u8],
-    /// Where it begins in the file.
+    /// File offset of the page.
     start: u64,
-    /// In front of the names.
+    /// A prefix for field names.
     prefix: &'a str,
     out: &'a mut Vec<Field>,
 }
 
 impl Page<'_> {
-    /// A number of up to eight bytes, little endian.
+    /// Adds a little-endian number of up to eight bytes.
     fn number(&mut self, name: &str, at: usize, size: usize) -> Option<u64> {
         let value = little_endian(self.bytes.get(at..at + size)?);
         self.run(name, at, size, Some(value));
@@ -176,7 +175,7 @@ impl Page<'_> {
         self.out.push(Field::new(name, start..start + size as u64).number(value));
     }
 
-    /// A key, a value or the name of a bucket, which may be text.
+    /// Adds a key, value or bucket name, with its text if it is printable.
     fn content(&mut self, name: &str, at: &std::ops::Range<usize>) {
         self.run(name, at.start, at.len(), None);
         let named = self.out.pop().expect("it was just pushed");
@@ -231,7 +230,7 @@ impl Page<'_> {
         PageKind::Freelist
     }
 
-    /// A branch or a leaf.
+    /// Adds the fields of a branch or leaf.
     fn tree(&mut self, bucket: &str) -> PageKind {
         let Some((flags, count)) = self.header() else { return PageKind::Damaged };
         let room = (self.bytes.len() - HEADER_BYTES) / ELEMENT_BYTES;
@@ -280,7 +279,7 @@ impl Page<'_> {
         }
     }
 
-    /// `size` bytes at `pos + skip` from an element on, if they lie in the page.
+    /// The range of `size` bytes at offset `pos + skip` from an element, if it is within the page.
     fn within(
         &self,
         at: usize,
@@ -294,7 +293,7 @@ impl Page<'_> {
         (end <= self.bytes.len()).then_some(start..end)
     }
 
-    /// A bucket with pages of its own, or one that lies here.
+    /// Adds a bucket header and, for an inline bucket, its page.
     fn bucket(&mut self, index: usize, value: std::ops::Range<usize>, name: &str) {
         let start = value.start;
         let root = self.number(&format!("value {index}.root"), start, 8);
@@ -304,14 +303,14 @@ impl Page<'_> {
             return;
         }
         let prefix = format!("{}value {index}.", self.prefix);
-        // What lies in an inline bucket can be none itself: see `bolt::Fault::BucketInInline`.
+        // An inline bucket cannot contain another bucket. See `bolt::Fault::BucketInInline`.
         if self.prefix.is_empty() {
             let (bytes, start) = (&self.bytes[inline..value.end], self.start + inline as u64);
             Page { bytes, start, prefix: &prefix, out: self.out }.tree(name);
         }
     }
 
-    /// A row of one of etcd's buckets.
+    /// Adds the fields of a row in one of etcd's buckets.
     fn row(
         &mut self,
         index: usize,
@@ -346,7 +345,7 @@ impl Page<'_> {
         }
     }
 
-    /// `main_sub` and the mark of a tombstone.
+    /// Adds the parts of a revision key: `main_sub` and the tombstone marker.
     fn revision(&mut self, name: &str, at: std::ops::Range<usize>) {
         if at.len() < 17 {
             return;
@@ -365,7 +364,7 @@ impl Page<'_> {
     }
 }
 
-/// What a page contains, in a line.
+/// Describes a page in one line.
 fn summary(kind: PageKind, piece: &Piece) -> Phrase {
     let bucket = match piece.bucket.as_deref() {
         Some("") => say!("all buckets"),

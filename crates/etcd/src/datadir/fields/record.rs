@@ -1,11 +1,11 @@
-//! The fields of a record of the log, with the frame around it.
+//! Splits a WAL record and its frame into fields.
 
 use files::report::Field;
 
 use super::message::{Messages, RECORD};
 use crate::wal::{FRAME_HEADER_BYTES, Frame};
 
-/// Every field of a frame, in the order of its bytes; `crc_ok` says whether its checksum is right.
+/// Returns the fields of a frame in byte order. `crc_ok` is the result of the checksum comparison.
 pub fn record_fields(frame: &Frame, crc_ok: Option<bool>) -> Vec<Field> {
     let start = frame.offset + FRAME_HEADER_BYTES;
     let length = Some(frame.record.len() as u64);

@@ -1,14 +1,14 @@
-//! Keys that one transaction deletes and puts again (etcd issue 22376).
+//! Detects keys that one transaction deletes and puts again, which a compaction can lose (etcd issue 22376).
 //!
-//! Since 3.4.34 and 3.5.16 a compaction at exactly that revision keeps the tombstones and removes the puts:
+//! Since 3.4.34 and 3.5.16, a compaction at exactly that revision keeps the tombstones and removes the puts:
 //!
 //! ```text
 //! before   6_0t a   6_1t b   6_2 a=new   6_3 b=new
 //! after    6_0t a   6_1t b
 //! ```
 //!
-//! [`at_risk`] finds such revisions before the compaction, and [`lost`] finds the removed puts in the log afterwards.
-//! The next compaction removes the tombstones too, and then less is known.
+//! [`at_risk`] finds such revisions before the compaction, and [`lost`] finds the removed puts in the WAL afterwards.
+//! The next compaction also removes the tombstones, which makes the loss harder to detect.
 
 mod refusals;
 mod with_tombstones;
@@ -36,13 +36,13 @@ use crate::proto::rpc::PutRequest;
 #[derive(Debug)]
 pub(super) struct Replacement {
     pub(super) revision: i64,
-    /// The first of the keys.
+    /// The first replaced key.
     pub(super) key: Bytes,
-    /// How many keys there are.
+    /// The number of replaced keys.
     pub(super) count: usize,
 }
 
-/// The replacements that no compaction has reached yet, from a revision on, oldest first.
+/// Finds the replacements from revision `from` that are not compacted yet, oldest first.
 pub(super) fn at_risk(backend: &FileBackend, from: i64) -> Vec<Replacement> {
     let mut found: Vec<Replacement> = Vec::new();
     let (mut revision, mut deleted) = (0, SharedSet::new());
@@ -67,7 +67,7 @@ pub(super) fn at_risk(backend: &FileBackend, from: i64) -> Vec<Replacement> {
     found
 }
 
-/// The revision of the last compaction that began; 0 if there was none.
+/// The revision of the last scheduled compaction, or 0.
 pub(super) fn scheduled(backend: &FileBackend) -> i64 {
     mark(backend, SCHEDULED_COMPACT_REVISION)
 }
@@ -79,26 +79,26 @@ fn mark(backend: &FileBackend, name: &[u8]) -> i64 {
 /// Puts of one transaction that a compaction has removed.
 #[derive(Debug)]
 pub(super) struct LostPuts {
-    /// The transaction's log entry.
+    /// Index of the transaction's WAL entry.
     pub(super) index: u64,
-    /// The rows as they were.
+    /// The rows before the compaction.
     pub(super) rows: Vec<(Revision, KeyValue)>,
-    /// Whether their revision is only taken from the next compaction in the log.
+    /// Whether the revision is only assumed from the next compaction in the WAL.
     pub(super) is_revision_assumed: bool,
 }
 
-/// What the log shows of keys that a compaction has lost.
+/// The keys that a compaction has lost, according to the WAL.
 #[derive(Debug, Default)]
 pub(super) struct Losses {
     pub(super) certain: Vec<LostPuts>,
     /// Keys that were either lost or deleted by a client, each with the newest entry that may have put it.
     pub(super) undecided: Map<Bytes, u64>,
-    /// Whether the log is the store's whole history. Its replay then decides about those keys.
+    /// Whether the WAL covers the full history. If so, replaying it resolves the undecided keys.
     is_replayed: bool,
 }
 
 impl Losses {
-    /// Names the keys about which the files cannot decide.
+    /// Lists the keys that may or may not have been lost.
     pub(super) fn warning(&self) -> Option<Phrase> {
         let index = self.undecided.values().max().filter(|_| !self.is_replayed)?;
         Some(say!(
@@ -110,14 +110,15 @@ impl Losses {
     }
 }
 
-/// The puts that a backend lacks, unless the keys were deleted or created again since. `applied` is its consistent index.
+/// Finds the puts that a backend has lost, except for keys that were deleted or recreated since. `applied` is the
+/// consistent index.
 pub(super) fn lost(directory: &DataDir, backend: &FileBackend, applied: u64) -> Losses {
     if scheduled(backend) == 0 {
         return Losses::default();
     }
     let (log, unloaded) = unloaded_log(directory);
     let mut lost = with_tombstones::lost(backend, &log, &unloaded, applied).unwrap_or_default();
-    // Otherwise missing entries may have deleted the keys.
+    // If the WAL ends before the consistent index, the missing entries may have deleted the keys.
     if log.last().is_some_and(|last| last.index >= applied) {
         let mut earlier = without_tombstones::lost(backend, until(&log, applied), &unloaded);
         earlier.retain(|one| lost.certain.iter().all(|known| known.index != one.index));

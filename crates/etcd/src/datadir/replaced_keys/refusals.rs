@@ -1,4 +1,4 @@
-//! Whether a server may have refused an entry, judged without the state that the entry met.
+//! Decides whether a server may have rejected an entry, without knowing the state at that entry.
 
 use crate::apply::{Applier, reads_the_past};
 use crate::auth::AuthStore;
@@ -8,13 +8,13 @@ use crate::datadir::writes::Writes;
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
 use crate::proto::rpc::AlarmAction;
 
-/// What a database and its log show of alarms and authentication.
+/// What a database and its WAL show about alarms and authentication.
 pub(super) struct Refusals {
     /// The users and roles of the database, without its keys.
     auth: Applier<FileBackend>,
-    /// An alarm may have stood before this entry.
+    /// An alarm may have been active before this index.
     alarm_until: u64,
-    /// Authentication was disabled by this entry.
+    /// The index of the last entry that disabled authentication.
     auth_until: u64,
 }
 
@@ -44,7 +44,7 @@ impl Refusals {
         Some(Refusals { auth, alarm_until, auth_until })
     }
 
-    /// Whether every server carried out exactly these writes, which are the entry's.
+    /// Whether every server certainly executed exactly these writes of the entry.
     pub(super) fn is_certain(&mut self, entry: &raft::Entry, writes: &Writes) -> bool {
         let Some(request) = v3_request(entry) else { return false };
         let store = AuthStore(&mut self.auth);

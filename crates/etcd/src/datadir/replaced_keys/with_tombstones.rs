@@ -1,7 +1,7 @@
-//! A loss at the compact revision, whose tombstones are still there.
+//! Detects a loss at the compact revision, whose tombstones still exist.
 //!
-//! The state before that revision is compacted, so the entries cannot be replayed. Instead all entries that may have
-//! written these tombstones are collected. Keys are certainly lost only if all of them leave the same puts missing.
+//! The earlier state is compacted, so the entries cannot be replayed. Instead, this collects every entry that may have
+//! written the tombstones. Keys are certainly lost only if all candidates imply the same missing puts.
 
 use std::ops::ControlFlow;
 
@@ -59,7 +59,7 @@ pub(super) fn lost(
     candidates.truncate(if is_certain { 1 } else { EVALUATED_MAX });
     let mut losses = Losses::default();
     for mut one in candidates {
-        // Until the compaction a deletion of the keys still writes tombstones.
+        // Until the compaction, deleting the keys still writes tombstones.
         let index = one.index;
         let since = known.iter().skip_while(|entry| entry.index <= index || !compacts(entry));
         let since = &mut since.map(|entry| unloaded.load(entry));
@@ -76,8 +76,8 @@ pub(super) fn lost(
 }
 
 impl LostPuts {
-    /// Keeps the rows that later revisions build on, and those of keys that would still exist. A server that has lost
-    /// a key writes no tombstone when a client deletes it or its lease ends. Returns the keys that may be deleted.
+    /// Keeps the rows that later revisions depend on, and the rows of keys that would still exist. Returns the keys
+    /// that may have been deleted. Those are uncertain because a server writes no tombstone for a key that it has lost.
     fn keep_wanted(
         &mut self,
         backend: &FileBackend,
@@ -121,7 +121,7 @@ impl LostPuts {
     }
 }
 
-/// What a compaction has left of its own revision.
+/// The rows that a compaction has left at its own revision.
 struct Left {
     revision: i64,
     /// By sub revision: whether the row is a tombstone, and its content.
@@ -129,7 +129,7 @@ struct Left {
 }
 
 impl Left {
-    /// Nothing if there is no tombstone.
+    /// Returns `None` if the revision has no tombstone.
     fn of(backend: &FileBackend, revision: i64) -> Option<Left> {
         let mut rows = Map::new();
         let [from, to] =
@@ -142,8 +142,8 @@ impl Left {
         has_tombstone.then_some(Left { revision, rows })
     }
 
-    /// The entries that may have made the revision, each with the puts that are then missing, and whether no older one
-    /// can have made it. `entries` are those before the compaction, newest first.
+    /// Finds the entries that may have written the revision, each with the puts that would then be missing. Also
+    /// returns whether older entries are ruled out. `entries` are the entries before the compaction, newest first.
     fn candidates(
         &self,
         mut later: LaterPuts,
@@ -163,11 +163,11 @@ impl Left {
             let fitting: Vec<_> =
                 writes.paths().filter_map(|path| self.missing_of(&path)).collect();
             let has_puts = writes.has_plain_puts();
-            // If it took effect and the later revisions lack its put, it made this revision or an older one.
+            // If the entry took effect and no later revision has its put, it wrote this revision or an older revision.
             let is_older = has_puts && writes.puts().any(|put| later.lacks(put));
             is_complete = (is_older || !fitting.is_empty()) && refusals.is_certain(&entry, &writes);
             if is_complete && !has_puts {
-                // The keys were gone after it, so the next entry that puts them had nothing to delete.
+                // This entry deleted the keys, so the next entry that puts them had nothing to delete.
                 found.retain(|one: &LostPuts| Some(one.index) != oldest_put);
             }
             is_lease_known = is_complete && !fitting.is_empty();
@@ -180,13 +180,13 @@ impl Left {
                 break;
             }
         }
-        // The end of a lease deletes its keys too.
+        // Revoking a lease also deletes its keys.
         let revoke = revokes.iter().find(|(_, id)| !is_lease_known || leases.contains(id));
         found.extend(revoke.map(|(index, _)| candidate(*index, Vec::new())));
         (found, is_complete)
     }
 
-    /// Whether the comparisons of an entry allow that it made the revision, and lost these rows.
+    /// Whether an entry's comparisons are consistent with it writing the revision and losing `rows`.
     fn may_come_from(
         &self,
         backend: &FileBackend,
@@ -205,7 +205,7 @@ impl Left {
         Writes::of(*request).paths().any(|path| self.missing_of(&path).is_some_and(|it| it == rows))
     }
 
-    /// Whether a comparison held before the revision. Nothing if the revision has changed one of its keys.
+    /// Whether a comparison was true before the revision. Returns `None` if the revision changed one of its keys.
     fn held(&self, backend: &FileBackend, compare: &Compare) -> Option<bool> {
         let range = KeyRange::new(&compare.key, &compare.range_end);
         if self.rows.values().any(|(_, kv)| range.contains(&kv.key)) {
@@ -227,7 +227,7 @@ impl Left {
         self.rows.values().any(|(is_tombstone, kv)| *is_tombstone && kv.key == *key)
     }
 
-    /// The puts of deleted keys that are missing if these writes made the revision; nothing if they did not.
+    /// The puts that are missing if these writes produced the revision. Returns `None` if they cannot have produced it.
     fn missing_of(&self, path: &[&Write]) -> Option<Vec<(Revision, KeyValue)>> {
         let (mut sub, mut deleted) = (0, SharedSet::new());
         let mut missing: Vec<(Revision, KeyValue)> = Vec::new();
@@ -240,7 +240,7 @@ impl Left {
                         None if deleted.contains(&put.key) => {
                             missing.push(created(Revision::new(self.revision, sub), put));
                         }
-                        // A later deletion of the same transaction has superseded it.
+                        // A later deletion in the same transaction superseded this put.
                         None => {}
                     }
                     sub += 1;
@@ -266,7 +266,7 @@ impl Left {
     }
 }
 
-/// How often each key was put with each value after a revision, by their checksums.
+/// Counts the puts after a revision, by the checksums of key and value.
 struct LaterPuts(SharedMap<u64, u64>);
 
 impl LaterPuts {
@@ -284,7 +284,7 @@ impl LaterPuts {
         !self.0.contains_key(&checksum(&put.key, &put.value))
     }
 
-    /// Removes the puts of one path if all of them are there, and returns whether they were.
+    /// Removes the puts of one execution path if all of them are present, and returns whether they were.
     fn take(&mut self, writes: &Writes) -> bool {
         writes.paths().any(|path| self.take_path(&path))
     }

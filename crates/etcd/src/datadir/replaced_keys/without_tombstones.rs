@@ -1,5 +1,7 @@
-//! A loss before the compact revision. Nothing of it is left in the database: the log's last write to a key replaces
-//! it, and the database has no row of that key. Only a transaction that surely took effect shows that.
+//! Detects a loss before the compact revision, which leaves no trace in the database.
+//!
+//! A key is lost if its last write in the WAL replaces it and the database has no row for it. Only a transaction that
+//! certainly took effect proves this.
 
 use bytes::Bytes;
 use ordered::Map;
@@ -13,7 +15,7 @@ use crate::mvcc::{Bucket, FileBackend, Revision};
 use crate::proto::mvccpb::KeyValue;
 use crate::proto::rpc::PutRequest;
 
-/// The last write to a key, which replaces it.
+/// A last write to a key that deletes it and puts it again.
 struct Replacing {
     index: u64,
     put: PutRequest,
@@ -34,7 +36,7 @@ pub(super) fn lost(
     if replacing.is_empty() || may_have_refused(backend, applied) {
         return Vec::new();
     }
-    // The rows go after all that their revisions still have.
+    // Give the restored rows sub revisions above all existing rows.
     let mut sub = 0_i64;
     backend.each(Bucket::Key, &mut |name, value| {
         sub = sub.max(Revision::from_bytes(name).map_or(0, |at| at.revision.sub));

@@ -1,4 +1,4 @@
-//! Why a server does not start with a directory, or should not, and the next step, as etcd's maintainers advise it.
+//! Explains why a server does not or should not start, and gives the next step that etcd's maintainers advise.
 
 use files::report::{Advice, DamageKind, Verdict, Verification};
 use phrase::{Phrase, Text, say, text};
@@ -10,33 +10,33 @@ use crate::datadir::whole_history::{OlderLog, older_log};
 use crate::datadir::{DataDir, Kind, etcd_2, members};
 use crate::membership::Cluster;
 
-/// Why a server does not start, where more is known than its message says.
+/// The cause of a failed startup, if more is known than the server's message says.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Cause {
-    /// The first start was interrupted before the log had an entry.
+    /// The first startup was interrupted before the WAL had an entry.
     NothingStored,
-    /// The database has fewer entries than the snapshot from which the server starts.
+    /// The database is behind the startup snapshot.
     DatabaseBehind {
-        /// The last entry that it has.
+        /// The database's consistent index.
         database: u64,
         /// The snapshot's index.
         snapshot: u64,
     },
     /// The cluster has this version, which is newer than the server.
     TooOld(String),
-    /// The log has a request that the server does not know.
+    /// The WAL has a request that the server does not support.
     NewerRequest,
-    /// There are keys or requests of API 2, which the server no longer has.
+    /// There are v2 keys or requests, which the server no longer supports.
     Api2,
     /// The database lists more than one learner.
     TooManyLearners,
     /// The database does not list the member itself.
     NotListed,
-    /// A record of the log is longer than the server accepts, or its length is damaged.
+    /// A WAL record is longer than the server accepts, or its length is damaged.
     LongRecord,
-    /// The log begins later than with entry 1, and there is no snapshot that it continues.
+    /// The WAL starts after entry 1, and the snapshot before it is missing.
     NoSnapshot,
-    /// The log removes a member that the database no longer lists.
+    /// The WAL removes a member that the database no longer lists.
     RemovedTwice,
 }
 
@@ -46,7 +46,7 @@ const REPAIR: Text = text!(
     "`quorarium repair` writes all readable data to a new directory that etcd can start from"
 );
 
-/// Advice on a member's directory; nothing if a server starts and nothing is wrong.
+/// Advice for a member's directory, or `None` if the server starts and nothing is wrong.
 pub(super) fn on_member(
     directory: &DataDir,
     release: Release,
@@ -74,7 +74,7 @@ pub(super) fn on_member(
     Some(advice)
 }
 
-/// One more sentence where damage hides that the release is too old for the cluster: no repair changes that.
+/// Extends the remedy if damage hides that the release is too old for the cluster, which no repair can fix.
 fn no_downgrade(directory: &DataDir, release: Release, cure: &Phrase) -> Option<Phrase> {
     let versions = cluster_versions(directory, &Contents::of(directory));
     let version = versions.iter().find(|version| release.is_below_cluster(version))?;
@@ -84,7 +84,7 @@ fn no_downgrade(directory: &DataDir, release: Release, cure: &Phrase) -> Option<
     ))
 }
 
-/// The server for a cluster version.
+/// Names the newest release for a cluster version.
 fn server_of(version: &str) -> Phrase {
     let newest = Release::newest_of(version);
     newest.map_or_else(|| say!("etcd {version}"), |it| format!("etcd {it}").into())
@@ -204,8 +204,8 @@ fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Ad
     Some(advice(cause, cure(directory)))
 }
 
-/// Whether something is wrong with the data: not only with the names of files, or at the torn end of a log, which a
-/// server repairs.
+/// Whether damage affects the data. Missing or stray files do not count, nor does a torn WAL tail, which the server
+/// repairs.
 pub(in crate::datadir) fn is_harmful(kind: DamageKind) -> bool {
     !matches!(kind, DamageKind::MissingFile | DamageKind::StrayFile | DamageKind::Torn)
 }
@@ -224,7 +224,7 @@ fn first_damage(found: &Verification) -> Phrase {
     )
 }
 
-/// A log that ends before its database, as in a copy of a running server.
+/// Describes a WAL that ends before the database, as in a copy of a running server.
 fn log_behind(boot: &Boot) -> Option<Phrase> {
     let (database, _) = boot.backend.as_ref()?;
     let last = boot.read.as_ref()?.entries.last().map_or(boot.snapshot.index, |entry| entry.index);
@@ -236,7 +236,7 @@ fn log_behind(boot: &Boot) -> Option<Phrase> {
     })
 }
 
-/// Advice on a database whose next entries the snapshot has passed.
+/// Advice for a database that is behind the startup snapshot.
 fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
     if etcd_2::is_one(directory) {
         return advice(
@@ -271,12 +271,12 @@ fn behind(directory: &DataDir, database: u64, snapshot: u64) -> Advice {
     }
 }
 
-/// What helps a member whose files are damaged: its cluster, if it has one.
+/// The remedy for a damaged member: replace it if it has a cluster, and otherwise repair it.
 fn cure(directory: &DataDir) -> Phrase {
     let log = Contents::of(directory);
     let id = log.metadata().map(|metadata| metadata.node_id);
     let listed = || members::of_backend(&directory.backend().ok()?).ok();
-    // Without a log the database alone names the members.
+    // Without a WAL, only the database lists the members.
     let cluster = log.members(directory).ok().map(|members| members.raft);
     let cluster = cluster.filter(Cluster::has_voters).or_else(listed).unwrap_or_default();
     let is_alone = id.map_or(cluster.members().count() <= 1, |id| cluster.is_lone_voter(id));
@@ -291,7 +291,7 @@ fn cure(directory: &DataDir) -> Phrase {
     )
 }
 
-/// Another release that can be next for the directory, and whose server starts with it.
+/// Suggests a release that the directory can be upgraded to and that starts with it.
 fn other_release(directory: &DataDir, release: Release) -> Option<Phrase> {
     let starts =
         |other: &Release| *other != release && boot(directory, *other, None).died.is_none();
@@ -299,7 +299,7 @@ fn other_release(directory: &DataDir, release: Release) -> Option<Phrase> {
     Some(say!("start it with etcd {found}, which accepts the directory"))
 }
 
-/// Advice on a snapshot file whose digest is wrong, or a database that has none.
+/// Advice for a snapshot file or bare database that is damaged or has no digest.
 pub(super) fn on_file(kind: Kind, found: &Verification) -> Option<Advice> {
     let is_digest = found.damage.iter().any(|damage| damage.kind == DamageKind::Digest);
     if is_digest {

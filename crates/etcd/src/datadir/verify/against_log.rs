@@ -1,8 +1,7 @@
-//! The backend beside the log, which can make revisions again: a value without a checksum has a witness after
-//! all.
+//! Compares the backend with a replay of the WAL, which detects damaged values although pages have no checksums.
 //!
-//! A log that is the store's whole history makes all of them. Another one tells of the last entries only, from where
-//! they [`alignment`] the store's history; and so does one that was cut and went on.
+//! A WAL that covers the full history reproduces all revisions. A partial WAL, or one that was truncated and continued,
+//! reproduces only the revisions after the point where [`alignment`] places its entries.
 
 use std::cell::OnceCell;
 use std::ops::RangeInclusive;
@@ -33,28 +32,28 @@ use crate::proto::mvccpb::KeyValue;
 
 const SHOWN: usize = 100;
 
-/// A stretch of the store's history of which the log tells too.
+/// A range of the store's history that the WAL covers.
 #[derive(Debug)]
 pub(in crate::datadir) struct Told {
-    /// What the entries make that the store has applied.
+    /// The replay of the entries that the store has applied.
     pub(in crate::datadir) made: State,
-    /// The last revision that the store has as the log makes it, but for damage: behind it the log ends, or
-    /// tells another history. `i64::MAX` if it tells all.
+    /// The last revision on which the store and the replay agree, apart from damage. After it, the WAL ends or has a
+    /// different history. It is `i64::MAX` if the WAL covers all later revisions.
     pub(in crate::datadir) last: i64,
-    /// Whether one of its revisions may be damaged, or another put.
+    /// Whether one of the revisions could be either damage or a different put.
     is_doubtful: bool,
-    /// Whether the log begins with the store.
+    /// Whether the WAL starts at the store's first revision.
     is_from_the_first: bool,
 }
 
 impl Told {
-    /// Whether it is surely the store's whole history.
+    /// Whether the range is certainly the store's full history.
     pub(in crate::datadir) fn is_all(&self) -> bool {
         self.is_from_the_first && self.last == i64::MAX && !self.is_doubtful
     }
 }
 
-/// Compares, or says why it could not.
+/// Compares the backend with the WAL, or adds the reason to `not_checked`.
 pub(super) fn check(
     directory: &DataDir,
     path: &str,
@@ -77,7 +76,7 @@ pub(super) fn check(
     if store.unloaded.has_failed() {
         compared = Err(Unlike::Log(say!("the WAL changed while it was read")));
     }
-    // Damage explains a newest revision that the log does not have, and so does a wrong consistent index.
+    // Damage or a wrong consistent index can explain a newest revision that the WAL does not have.
     let is_of_index = |damage: &DamageAt| damage.kind == DamageKind::ConsistentIndex;
     let is_explained = found.iter().any(|damage| damage.file == path)
         || compared
@@ -91,7 +90,7 @@ pub(super) fn check(
     }
     match compared {
         Ok(compared) => {
-            // It may have been seen without the log.
+            // The check without the WAL may already have found this.
             let is_known = found.iter().any(|damage| damage.kind == DamageKind::CompactRevision);
             let is_new =
                 |damage: &DamageAt| !is_known || damage.kind != DamageKind::CompactRevision;
@@ -119,17 +118,17 @@ fn other_store(path: &str, detail: Text) -> DamageAt {
     DamageAt::new(path, (0, 0), DamageKind::OtherStore, record, detail)
 }
 
-/// What comes of a comparison.
+/// The result of a comparison.
 #[derive(Default)]
 struct Compared {
-    /// In the order of their revisions.
+    /// In revision order.
     told: Vec<Told>,
     differences: Vec<DamageAt>,
     not_checked: Vec<Phrase>,
 }
 
 impl Compared {
-    /// Whether the log tells the store's last revisions, and no later ones than a certain one.
+    /// Whether the WAL covers the store's last revisions and, if `newest` is given, ends exactly there.
     fn ends_with(&self, newest: Option<i64>) -> bool {
         self.told.last().is_some_and(|told| {
             let is_newest = |newest| told.made.store().revision() == newest;
@@ -138,20 +137,20 @@ impl Compared {
     }
 }
 
-/// How far a log and a store go together.
+/// How far a WAL and a store agree.
 struct Stretch {
     /// See [`Told`].
     last: i64,
-    /// The revision from which on they tell two histories.
+    /// The first revision at which their histories differ.
     parted: Option<i64>,
     is_doubtful: bool,
 }
 
-/// Why store and log cannot be compared.
+/// Why the store and the WAL cannot be compared.
 enum Unlike {
-    /// Nobody knows what the log tells of it.
+    /// The WAL cannot be aligned with the store or replayed.
     Log(Phrase),
-    /// They have nothing to do with each other.
+    /// They are unrelated.
     Store,
 }
 
@@ -161,19 +160,19 @@ impl From<Phrase> for Unlike {
     }
 }
 
-/// A store beside its log.
+/// A store and the WAL to compare it with.
 struct StoreBeside<'a> {
     directory: &'a DataDir,
     path: &'a str,
     contents: &'a Contents,
-    /// The writes of the log.
+    /// The WAL's writes.
     unloaded: Unloaded,
     rules: Rules,
     opened: OnceCell<Option<Store<FileBackend>>>,
 }
 
 impl StoreBeside<'_> {
-    /// Compares with the entries of the log that the store has.
+    /// Compares the store with the WAL entries that it has applied.
     fn log(&self, log: &[raft::Entry]) -> Result<Compared, Unlike> {
         let index = self.contents.value("meta", b"consistent_index").map_err(|dies| dies.reason)?;
         let index = index.and_then(|value| Some(u64::from_be_bytes(value[..].try_into().ok()?)));
@@ -210,11 +209,11 @@ impl StoreBeside<'_> {
         }
     }
 
-    /// Whether the store may have applied more entries than it says; `newest` is its last revision.
+    /// Whether the store may have applied more entries than its consistent index says. `newest` is its last revision.
     ///
-    /// A log that is the store's whole history shows how many revisions there must be. The end of a log shows less,
-    /// since later entries may put the same values again. Then the index is right, unless it is zero, or the last put
-    /// up to it is not the last revision, or it is a flipped bit away from an entry of a log that does not continue it.
+    /// A complete WAL shows how many revisions there must be. A partial WAL proves less, because later entries may put
+    /// the same values again. The index is then trusted unless it is zero, the last put up to it is not the last
+    /// revision, or it is before the WAL and differs from an entry's index in one bit.
     fn may_be_wrong(&self, index: u64, log: &[raft::Entry], newest: &Pair) -> bool {
         let Some(first) = log.first().map(|first| first.index) else { return false };
         if index == 0 || whole_history::check(self.directory, Some(first)).is_ok() {
@@ -232,10 +231,10 @@ impl StoreBeside<'_> {
         }
     }
 
-    /// Compares with the entries up to an index, stretch by stretch.
+    /// Compares the store with the entries up to `index`, one matching range at a time.
     fn entries(&self, log: &[raft::Entry], index: u64) -> Result<Compared, Unlike> {
         let mut compared = Compared::default();
-        // A log that ends early makes the first revisions only.
+        // A WAL that ends early reproduces only the first revisions.
         let witness = |key: &[u8]| match self.store() {
             Some(store) => store.backend().get(Bucket::Key, key),
             None => self.contents.value("key", key).ok().flatten(),
@@ -287,21 +286,21 @@ impl StoreBeside<'_> {
         Ok(compared)
     }
 
-    /// What entries make of the store from where they join its history on.
+    /// Replays entries from where they align with the store's history.
     fn join(&self, applied: &[raft::Entry]) -> Option<State> {
         // Opening the store reads all of it.
         let store = if applied.is_empty() { None } else { self.store() };
         join_unloaded(store?, &[], applied, &self.unloaded, self.rules)
     }
 
-    /// An empty database that reads from this one what both have.
+    /// An empty backend that shares identical values with this backend instead of storing them.
     fn emptied(&self) -> FileBackend {
         let file = BackendFile::at(self.directory, self.path).map(|opened| opened.file().clone());
         let stored = file.ok().and_then(|file| FileBackend::new(file).ok());
         stored.map(|stored| stored.emptied()).unwrap_or_default()
     }
 
-    /// The store, opened when it is first asked for; nothing if it is too damaged for that.
+    /// Opens the store on first use. Returns `None` if it is too damaged.
     fn store(&self) -> Option<&Store<FileBackend>> {
         let open = || BackendFile::at(self.directory, self.path).ok()?.store(self.rules).ok();
         self.opened.get_or_init(open).as_ref()
@@ -317,7 +316,7 @@ impl StoreBeside<'_> {
         let StoreBeside { directory, path, contents, .. } = self;
         let compacted = Compaction::of(contents).map_err(|dies| dies.reason)?.revision();
         let before = compacted.max(made.store().compact_revision()).max(made.begins_after());
-        // Where it has all entries that the store has, there is no revision behind the last that it makes.
+        // If the WAL has all applied entries, the store must have no revision beyond the replay.
         let last = if is_all { i64::MAX } else { made.store().revision() };
         let mut comparison = Comparison::new(path, contents, made, before + 1..=last);
         let walk = contents.each("key", &mut |pair| {
@@ -329,8 +328,8 @@ impl StoreBeside<'_> {
         comparison.finish(is_own, found)
     }
 
-    /// Compares what is compacted with a log that begins with the store, and what is no revision with one that tells
-    /// all.
+    /// Compares the compacted range with a WAL that starts at the first revision. If the WAL is complete, also compares
+    /// the other buckets.
     fn others(
         &self,
         told: &Told,
@@ -364,10 +363,10 @@ impl StoreBeside<'_> {
         Ok(())
     }
 
-    /// Compares what a complete compaction has left.
+    /// Compares the rows that a finished compaction has left.
     fn compacted(&self, made: &State, compact: i64) -> Result<Vec<DamageAt>, Dies> {
         let mut found = Vec::new();
-        // Whether the last deletion stays depends on the release that compacted.
+        // Whether the last tombstone remains depends on the release that compacted.
         let is_left = |key: &[u8]| {
             Revision::from_bytes(key)
                 .is_some_and(|stored| stored.revision.main <= compact && !stored.tombstone)
@@ -397,7 +396,7 @@ impl StoreBeside<'_> {
     }
 }
 
-/// What cannot be compared behind a stretch.
+/// Describes what cannot be compared after a matching range.
 fn not_told(last: i64, parted: Option<i64>, next: Option<&State>) -> Option<Phrase> {
     let Some(since) = parted else {
         let words = || say!("values after revision {last}: the readable WAL ends there");
@@ -413,7 +412,7 @@ fn not_told(last: i64, parted: Option<i64>, next: Option<&State>) -> Option<Phra
     Some(say!("{differ}, as after --force-new-cluster or a WAL truncation"))
 }
 
-/// The store that a log made, of which a database is left.
+/// Replays a WAL from an empty store, with the remaining database as the witness.
 pub(in crate::datadir) fn made(
     log: &[raft::Entry],
     rules: Rules,
@@ -422,7 +421,7 @@ pub(in crate::datadir) fn made(
     made_next_to(FileBackend::default(), log.iter().cloned(), rules, witness)
 }
 
-/// The same in an empty database, which may read values from another one: see [`FileBackend::emptied`].
+/// Like `made`, but starts from `empty`, which may share values with another backend. See [`FileBackend::emptied`].
 fn made_next_to(
     empty: FileBackend,
     log: impl Iterator<Item = raft::Entry>,
@@ -433,14 +432,14 @@ fn made_next_to(
     State::witnessed_compacting(store, log, witness).map_err(|error| error.say())
 }
 
-/// A comparison revision by revision.
+/// A revision-by-revision comparison.
 struct Comparison<'a> {
     path: &'a str,
     contents: &'a Contents,
     made: &'a FileBackend,
-    /// Revisions that the log tells of.
+    /// The revisions that the WAL covers.
     told: RangeInclusive<i64>,
-    /// Revisions that are as the log has them, and others.
+    /// The numbers of matching and differing revisions.
     same: usize,
     others: usize,
     parting: Parting<'a>,
@@ -478,8 +477,8 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// Adds what differs, up to where there are two histories; an error if the two have nothing to do with each
-    /// other: damage is the exception. A database that names the member whose log it is is its own.
+    /// Adds the differences up to where the histories diverge. Fails if the store and the WAL are unrelated, which is
+    /// assumed when most revisions differ, unless `is_own` says that the database belongs to the WAL's member.
     fn finish(self, is_own: bool, found: &mut Vec<DamageAt>) -> Result<Stretch, Unlike> {
         if (self.others > self.same && !is_own) || self.parting.is_other_store() {
             return Err(Unlike::Store);
@@ -494,7 +493,7 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// Whether a database knows the member whose log it lies beside.
+/// Whether the database lists the WAL's member.
 fn names_its_member(directory: &DataDir, contents: &Contents) -> bool {
     let own = directory.log().find_map(|record| record.member_id);
     own.is_some_and(|id| {
@@ -502,7 +501,7 @@ fn names_its_member(directory: &DataDir, contents: &Contents) -> bool {
     })
 }
 
-/// A revision that the log makes in another way, or not at all.
+/// Describes a revision that differs from the replay, or that the replay does not have.
 fn differs(path: &str, contents: &Contents, pair: &Pair, made: Option<&Bytes>) -> DamageAt {
     let Some(expected) = made else { return extra(path, contents, pair) };
     let same = alike(pair.value.iter(), expected.iter());
@@ -525,7 +524,7 @@ fn differs(path: &str, contents: &Contents, pair: &Pair, made: Option<&Bytes>) -
     DamageAt { bit, ..damage }
 }
 
-/// How many bytes are the same before the first that is not.
+/// The length of the common prefix.
 fn alike<'a>(ours: impl Iterator<Item = &'a u8>, theirs: impl Iterator<Item = &'a u8>) -> usize {
     ours.zip(theirs).take_while(|(ours, theirs)| ours == theirs).count()
 }

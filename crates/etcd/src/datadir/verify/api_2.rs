@@ -1,5 +1,5 @@
-//! Keys of API 2. Servers keep them in the `.snap` file instead of the database, show them with `--enable-v2` up to
-//! 3.5, and refuse to start with them in 3.6.
+//! Finds v2 keys and advises on them. They are stored in the `.snap` file instead of the database. etcd up to 3.5
+//! serves them with `--enable-v2`, and 3.6 refuses to start with them.
 
 use files::report::{Advice, excerpt};
 use ordered::SharedSet;
@@ -12,7 +12,7 @@ use crate::datadir::{DataDir, etcd_2, members};
 use crate::membership::Cluster;
 use crate::v2store::{KEYS_PREFIX, Node};
 
-/// For directories of etcd 2.
+/// For etcd 2 directories.
 const OF_ETCD_2: Text = text!(
     "this is an etcd 2 directory with v2 keys: 3.4 and 3.5 serve them with --enable-v2, and 3.6 refuses to start \
      with them"
@@ -21,12 +21,12 @@ const MIGRATE: Text = text!(
     "Upgrade one minor version at a time, from 2.3 through 3.0 to 3.4. Then stop etcd and run `ETCDCTL_API=3 \
      etcdctl migrate --data-dir DIR` from 3.4 to copy the keys to v3"
 );
-/// Directories at the top that a warning names.
+/// Maximum number of top-level directories in a warning.
 const SHOWN: usize = 5;
-/// Keys that are named if they are lost.
+/// Maximum number of lost keys to list.
 const LISTED: usize = 200;
 
-/// Warns of keys that the next upgrades make inaccessible; `cluster` is that of snapshot and log.
+/// Warns about v2 keys that an upgrade would make inaccessible. `cluster` comes from the snapshot and the WAL.
 pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) -> Option<Phrase> {
     let may_have_keys = may_have_keys(cluster);
     if may_have_keys && etcd_2::is_version(cluster) {
@@ -42,24 +42,24 @@ pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) 
     ))
 }
 
-/// Whether the snapshot has keys, or the log after it has requests for some.
+/// Whether the snapshot has v2 keys, or the WAL after it has requests for them.
 pub(in crate::datadir) fn may_have_keys(cluster: &Cluster) -> bool {
     cluster.v2().has_keys() || cluster.v2().not_applied() > 0
 }
 
-/// Whether a release has no keys of API 2 any more.
+/// Whether a release has dropped support for v2 keys.
 pub(in crate::datadir) fn lacks_them(release: Release) -> bool {
     release.has(Rule::ChecksStorageVersion)
 }
 
-/// Names the keys that a directory for such a release lacks.
+/// Lists the v2 keys that a repair for such a release discards.
 pub(in crate::datadir) fn lost(directory: &DataDir) -> Option<Phrase> {
     let keys = keys(directory);
     let named = named(&keys, LISTED)?;
     Some(say!("{} v2 keys, which etcd 3.6 and later do not support: {named}", keys.len()))
 }
 
-/// Advice for a release that refuses keys or requests of API 2.
+/// Advice for a release that rejects v2 keys or requests.
 pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
     if etcd_2::is_one(directory) {
         return Advice { cause: OF_ETCD_2.into(), cure: MIGRATE.into() };
@@ -85,7 +85,7 @@ pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
     Advice { cause, cure }
 }
 
-/// The paths of all keys: those in the newest snapshot, as the log has changed them.
+/// The paths of all v2 keys: the newest snapshot with the WAL's changes applied.
 pub(in crate::datadir) fn keys(directory: &DataDir) -> SharedSet<String> {
     let cluster = members::newest(directory).unwrap_or_default();
     let mut keys = SharedSet::new();
@@ -126,7 +126,7 @@ fn remove(path: &str, keys: &mut SharedSet<String>) {
     }
 }
 
-/// The first parts of the keys' paths: `/app, /jobs`.
+/// Lists the top-level directories of the keys, such as `/app, /jobs`.
 fn top(keys: &SharedSet<String>) -> Option<Phrase> {
     let first = |path: &str| path[1..].find('/').map_or(path.len(), |at| at + 1);
     let found: SharedSet<String> = keys.iter().map(|path| path[..first(path)].into()).collect();

@@ -1,9 +1,8 @@
-//! A backend as a booting server reads it: the buckets, and the revisions in the order in which
-//! the server meets them.
+//! Reads a backend as a real server does at startup, including the order in which it encounters revisions.
 //!
-//! Values stay in the file as long as its pages are sound, whatever they hold: memory is for the
-//! keys that the caller names. Where pages are out of order and a server starts all the same, the
-//! store is made of what it meets, in memory.
+//! If the pages are consistent, values stay in the file and only the keys that the caller selects are indexed. If pages
+//! are out of order but the server would still start, the store is built in memory from the revisions that it would
+//! read.
 
 use std::ops::Range;
 
@@ -24,42 +23,42 @@ use crate::proto::authpb::User;
 use crate::proto::mvccpb::KeyValue;
 use crate::proto::strict;
 
-/// Revisions that a restore reads at a time.
+/// The number of revisions that a restore reads at a time.
 const CHUNK: u64 = 10_000;
-/// Revisions of a kind that are kept to be listed.
+/// Maximum number of revisions of each kind to list.
 const LISTED: usize = 1000;
 
 /// A backend that bbolt has opened.
 #[derive(Debug, Clone)]
 pub(super) struct Opened {
     pub(super) path: String,
-    /// Nothing if the file is missing or empty: bbolt makes a new one.
+    /// `None` if the file is missing or empty, in which case bbolt creates a new database.
     pub(super) mapped: Option<(Mapped, Tree)>,
     /// Whether there was a file.
     pub(super) exists: bool,
-    /// Those that were walked when it was opened.
+    /// The trees that were walked while opening the file.
     trees: Trees,
-    /// Whether its pages are sound, once that is known: servers do not ask.
+    /// Whether all pages are consistent, if that is known. Servers do not check this.
     is_whole: Option<bool>,
 }
 
-/// What a restore finds.
+/// The result of a restore.
 pub(super) struct Restored {
     pub(super) store: Store<FileBackend>,
-    /// The current revision, which a store cannot have when it is beyond all bounds.
+    /// The server's current revision. It can exceed the bounds that `store` allows.
     pub(super) revision: i64,
-    /// Revisions that are on the pages and that the server does not meet.
+    /// Revisions in the file that the server does not read.
     pub(super) hidden: Listed,
-    /// Those that it meets and a search does not find: of a read of them it dies.
+    /// Revisions that the server indexes but cannot find by search. Reading one crashes the server.
     pub(super) deadly: Listed,
 }
 
-/// Revisions of a kind.
+/// A count of revisions, with the first few.
 #[derive(Debug, Default)]
 pub(super) struct Listed {
-    /// The first [`LISTED`] of them.
+    /// The first [`LISTED`] revisions.
     pub(super) shown: Vec<Pair>,
-    /// How many there are.
+    /// The total number.
     pub(super) count: usize,
 }
 
@@ -71,24 +70,24 @@ impl Listed {
         }
     }
 
-    /// Whether a key is among those that are shown.
+    /// Whether `shown` contains a key.
     pub(super) fn has(&self, key: &[u8]) -> bool {
         self.shown.iter().any(|pair| pair.key[..] == *key)
     }
 }
 
 impl Opened {
-    /// The same, of a file whose pages were looked at.
+    /// Records the result of an earlier page check.
     pub(super) fn known(self, is_whole: Option<bool>) -> Opened {
         Opened { is_whole, ..self }
     }
 
-    /// Whether a walk over all pages has read all pairs.
+    /// Whether opening the file has already read all pairs.
     pub(super) fn is_walked(&self) -> bool {
         !self.trees.is_empty()
     }
 
-    /// Opens the file at a path of the directory.
+    /// Opens the file at `path`.
     pub(super) fn open(directory: &DataDir, path: &str, release: Release) -> Result<Opened, Dies> {
         let file = directory.files().iter().find(|file| file.path == path);
         Opened::open_file(path, file, release).map_err(|dies| dies.in_file(path))
@@ -103,7 +102,7 @@ impl Opened {
         let mut trees = Trees::new();
         let mapped = mapped
             .map(|mapped| {
-                // A list of free pages in the file spares bbolt the walk.
+                // With a stored freelist, bbolt skips the walk.
                 if mapped.meta().freelist.is_none() {
                     trees = walk::free_pages(&mapped)?;
                 } else {
@@ -119,8 +118,7 @@ impl Opened {
         Ok(Opened { path: path.into(), mapped, exists, trees, is_whole: None })
     }
 
-    /// The tree of a bucket of etcd. A server makes those that are missing, which fails where the
-    /// name is that of an ordinary pair.
+    /// Opens one of etcd's buckets. A server creates missing buckets, which fails if a plain value has that name.
     fn tree(&self, name: &str) -> Result<Option<(&Mapped, Tree)>, Dies> {
         let Some((mapped, top)) = &self.mapped else { return Ok(None) };
         let Some(pair) = top.pair(mapped, name.as_bytes())? else { return Ok(None) };
@@ -140,7 +138,7 @@ impl Opened {
         known.map_or_else(|| Tree::of(mapped, root), |tree| Ok(tree.clone()))
     }
 
-    /// The value of a key of a bucket, as a search finds it.
+    /// Looks up a key as bbolt's search does.
     pub(super) fn value(&self, bucket: &str, key: &str) -> Result<Option<Bytes>, Dies> {
         let Some((mapped, tree)) = self.tree(bucket)? else { return Ok(None) };
         let mut end = key.as_bytes().to_vec();
@@ -153,7 +151,7 @@ impl Opened {
         Ok(value)
     }
 
-    /// The members that it lists.
+    /// The members in the database.
     pub(super) fn members(&self) -> Result<Cluster, Dies> {
         let mut rows = Rows::default();
         for bucket in Rows::BUCKETS {
@@ -165,13 +163,13 @@ impl Opened {
         Ok(rows.cluster)
     }
 
-    /// Where the consistent index is.
+    /// File offset of the consistent index.
     pub(super) fn place_of_index(&self) -> Option<u64> {
         let (mapped, tree) = self.tree("meta").ok()??;
         Some(tree.pair(mapped, b"consistent_index").ok()??.value_offset)
     }
 
-    /// The last entry whose changes the backend has.
+    /// The index of the last applied entry.
     pub(super) fn consistent_index(&self) -> Result<u64, Dies> {
         let Some(value) = self.value("meta", "consistent_index")? else { return Ok(0) };
         let bytes = value.get(..8).and_then(|bytes| <[u8; 8]>::try_from(bytes).ok());
@@ -183,13 +181,12 @@ impl Opened {
         bytes.map(u64::from_be_bytes).ok_or_else(short)
     }
 
-    /// Visits all pairs of a bucket in the order of the pages.
+    /// Visits all pairs of a bucket in page order.
     fn each(&self, bucket: &str, visit: &mut Visit<'_>) -> Result<(), Dies> {
         self.tree(bucket)?.map_or(Ok(()), |(mapped, tree)| tree.each(mapped, visit))
     }
 
-    /// Restores the store as a server of the release does. Its index has the keys that are asked
-    /// for, and may have others.
+    /// Restores the store as `release` does. The index contains at least the keys that `is_asked` selects.
     pub(super) fn restore(
         &self,
         release: Release,
@@ -218,7 +215,7 @@ impl Opened {
         Ok(Restored { store, revision, hidden, deadly })
     }
 
-    /// The store over the file's own pages; nothing where only a server believes them.
+    /// Restores the store directly from the file. Returns `None` if the file fails the stricter checks here.
     fn store_in_file(
         &self,
         release: Release,
@@ -226,12 +223,12 @@ impl Opened {
     ) -> Option<Store<FileBackend>> {
         let (mapped, _) = self.mapped.as_ref()?;
         let backend = BackendFile::open(self.path.clone(), mapped.file()).ok()?;
-        // Keys in order under branches that lead elsewhere are met, and not found.
+        // With a damaged branch, a scan can read ordered keys that a search does not find.
         let is_whole = self.is_whole.unwrap_or_else(|| backend.file().check().problems.is_empty());
         is_whole.then(|| backend.store_of_read_keys(release.rules(), is_asked).ok()).flatten()
     }
 
-    /// The store that the revisions make in the order in which they are met.
+    /// Builds the store in memory from the revisions in the order that the server reads them.
     fn store_in_memory(
         &self,
         release: Release,
@@ -261,8 +258,8 @@ impl Opened {
             .map_err(|error| Dies::new(say!("failed to recover store from backend: {error}")))
     }
 
-    /// Visits the revisions that the server reads: chunk by chunk, until one is not full. Gives
-    /// the runs of positions that it came by.
+    /// Visits the revisions that the server reads, chunk by chunk until a chunk is not full. Returns the ranges of
+    /// positions visited.
     fn meet(&self, visit: &mut Visit<'_>) -> Result<Vec<Range<Position>>, Dies> {
         let mut runs: Vec<Range<Position>> = Vec::new();
         let Some((mapped, tree)) = self.tree("key")? else { return Ok(runs) };
@@ -281,7 +278,7 @@ impl Opened {
                 None => runs.push(run),
             }
             let Some((main, sub)) = last.filter(|_| met == CHUNK) else { return Ok(runs) };
-            // Out of order, a search may lead back, and the server reads for ever.
+            // With keys out of order, a search can jump back, and the server then reads forever.
             left = left
                 .checked_sub(met)
                 .ok_or_else(|| Dies::new(text!("the restore never ends: keys are out of order")))?;
@@ -289,7 +286,7 @@ impl Opened {
         }
     }
 
-    /// Whether all revisions on the pages were met.
+    /// Whether the server read all revisions in the file.
     fn is_all(&self, met: &[Range<Position>]) -> Result<bool, Dies> {
         let Some((_, tree)) = self.tree("key")? else { return Ok(true) };
         Ok(met == [tree.positions()])
@@ -307,8 +304,8 @@ impl Opened {
         Ok(hidden)
     }
 
-    /// A request for a key makes the server search for the revision that its index has.
-    /// Source: `mvcc/kvstore_txn.go`, `rangeKeys`; tried with 3.4.23.
+    /// Finds indexed revisions that a search misses. A read searches for the revision in the index. Source:
+    /// `mvcc/kvstore_txn.go`, `rangeKeys`; tested with 3.4.23.
     fn deadly(&self) -> Result<Listed, Dies> {
         let mut deadly = Listed::default();
         let Some((mapped, tree)) = self.tree("key")? else { return Ok(deadly) };
@@ -328,7 +325,7 @@ impl Opened {
         value.map(|value| main_and_sub(&value).map(|(main, _)| main)).transpose()
     }
 
-    /// Visits all pairs of the buckets without revisions and their numbers.
+    /// Visits all pairs of every bucket except `key` and `meta`.
     fn each_other(
         &self,
         visit: &mut dyn FnMut(Bucket, &Pair) -> Result<(), Dies>,
@@ -340,7 +337,7 @@ impl Opened {
         Ok(())
     }
 
-    /// What a server decodes when it starts.
+    /// Decodes leases and alarms, as a server does at startup.
     fn check_other(&self, bucket: Bucket, pair: &Pair) -> Result<(), Dies> {
         let at = |words: String| Err(Dies::at(words, pair.value_offset).in_file(&self.path));
         if bucket == Bucket::Lease && strict::check(&strict::LEASE, &pair.value).is_err() {
@@ -354,7 +351,7 @@ impl Opened {
         Ok(())
     }
 
-    /// Decodes all roles, as a server does that lists them; tried with 3.4.23.
+    /// Decodes all roles, as a server does to list them. Tested with 3.4.23.
     pub(super) fn check_roles(&self) -> Result<(), Dies> {
         self.each(Bucket::AuthRoles.name(), &mut |pair| {
             strict::check(&strict::ROLE, &pair.value).map_err(|_| {
@@ -364,8 +361,8 @@ impl Opened {
         })
     }
 
-    /// Decodes all users, and the roles that they have: others are not read until somebody asks for them.
-    /// Source: etcd release-3.4, `auth/store.go`, `refreshRangePermCache`.
+    /// Decodes all users and their roles. A server reads other roles only on request. Source: etcd release-3.4,
+    /// `auth/store.go`, `refreshRangePermCache`.
     fn check_users(&self, release: Release) -> Result<(), Dies> {
         let dies = |words: String, pair: &Pair| {
             Err(Dies::at(words, pair.value_offset).in_file(&self.path))
@@ -404,7 +401,7 @@ fn page_type(flags: u16) -> String {
     }
 }
 
-/// The list of free pages of a file that has one.
+/// Checks the type of the freelist page, if the file has one.
 fn free_list(mapped: &Mapped) -> Result<(), Dies> {
     let Some(id) = mapped.meta().freelist else { return Ok(()) };
     let page = mapped.unchecked_page(id)?;
@@ -416,7 +413,7 @@ fn free_list(mapped: &Mapped) -> Result<(), Dies> {
     Ok(())
 }
 
-/// Go's `bytesToRev`, which dies of short keys.
+/// etcd's `bytesToRev`, which panics on a short key.
 fn main_and_sub(key: &[u8]) -> Result<(i64, i64), Dies> {
     let number = |from: usize| -> Option<i64> {
         Some(i64::from_be_bytes(key.get(from..from + 8)?.try_into().ok()?))
@@ -426,7 +423,7 @@ fn main_and_sub(key: &[u8]) -> Result<(i64, i64), Dies> {
     })
 }
 
-/// Go's `isTombstone`.
+/// etcd's `isTombstone`.
 fn is_tombstone(key: &[u8]) -> bool {
     key.len() == 18 && key[17] == b't'
 }
@@ -446,21 +443,20 @@ fn stored_value(pair: &Pair) -> Bytes {
     if pair.is_bucket { Bytes::new() } else { pair.value.clone() }
 }
 
-/// Revisions as long as each is above the one before it: then none can be below the last one of
-/// its key, and nothing has to be kept.
+/// Tracks whether revisions ascend. While they do, no per-key state is needed.
 #[derive(Default)]
 struct Ascending {
     newest: i64,
     last: Option<(i64, i64)>,
     is_broken: bool,
-    /// A revision has numbers that servers believe, and a store here does not.
+    /// A revision has numbers that a real server accepts but `Store` rejects.
     is_unusual: bool,
 }
 
 impl Ascending {
     fn take(&mut self, pair: &Pair) -> Result<(), Dies> {
         let at = main_and_sub(&pair.key)?;
-        // Once the order is broken, what a server minds depends on the keys: see [`KeysMet`].
+        // Once the order is broken, the server's behavior depends on the keys. See [`KeysMet`].
         self.is_broken |= self.last.is_some_and(|last| last >= at);
         if !self.is_broken {
             let kv = key_value(pair)?;
@@ -471,7 +467,7 @@ impl Ascending {
     }
 }
 
-/// The index as it grows while revisions are read.
+/// The server's key index while revisions are read.
 #[derive(Default)]
 struct KeysMet {
     /// The last revision of each key.
@@ -479,8 +475,7 @@ struct KeysMet {
 }
 
 impl KeysMet {
-    /// Takes the next revision. What the server reads without minding is put into a form that the
-    /// store here accepts.
+    /// Adds the next revision. Values that a real server tolerates are normalized so that `Store` accepts them.
     fn take(&mut self, pair: &Pair, memory: &mut FileBackend) -> Result<(), Dies> {
         let (main, sub) = main_and_sub(&pair.key)?;
         let mut kv = key_value(pair)?;
@@ -510,7 +505,7 @@ impl KeysMet {
     }
 }
 
-/// So that a store's own errors have a place among the reasons.
+/// Reports a store error as a startup failure.
 impl From<MvccError> for Dies {
     fn from(error: MvccError) -> Dies {
         Dies::new(error.to_string())

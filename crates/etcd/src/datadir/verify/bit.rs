@@ -1,13 +1,13 @@
-//! Which flipped bit explains a wrong checksum.
+//! Finds the flipped bit that explains a checksum mismatch.
 //!
-//! A checksum is linear: the difference between the stored and the computed one depends only on
-//! what changed and on how many bytes follow it. So the bit is found without trying.
+//! A CRC is linear: the difference between the stored and computed checksums depends only on the changed bit and on the
+//! number of bytes after it. The bit can therefore be found without recomputing the checksum for each candidate.
 
 const POLYNOMIAL: u32 = 0x82F6_3B78;
-/// Data beyond this are not searched: a chance hit becomes likely.
+/// Longer data is not searched, because a false match becomes likely.
 const DATA_BYTES_MAX: usize = 4 << 20;
 
-/// The byte, counted from the start, and the bit in it that differ if one alone does.
+/// Returns the byte offset and bit number if a single flipped bit explains `difference`.
 pub(super) fn flipped_bit(data: &[u8], difference: u32) -> Option<(u64, u8)> {
     if data.len() > DATA_BYTES_MAX || difference == 0 {
         return None;
@@ -22,7 +22,7 @@ pub(super) fn flipped_bit(data: &[u8], difference: u32) -> Option<(u64, u8)> {
     None
 }
 
-/// The register after one more byte of zeros.
+/// Advances the CRC register by one zero byte.
 fn shift(mut register: u32) -> u32 {
     for _ in 0..8 {
         let is_odd = register & 1 == 1;

@@ -1,8 +1,8 @@
-//! The start of a real server, step by step, on a directory that is only read.
+//! Simulates the startup of a real etcd server, step by step, without modifying the directory.
 //!
 //! Source: etcd 3.4.23, 3.5.12 and 3.5.16, `etcdserver/server.go` (`NewServer`), `etcdserver/raft.go` (`restartNode`),
-//! `etcdserver/backend.go`, `snap/snapshotter.go`; 3.6 and 3.7, `server/etcdserver/bootstrap.go`. What differs between
-//! releases is a [`Rule`].
+//! `etcdserver/backend.go`, `snap/snapshotter.go`; 3.6 and 3.7, `server/etcdserver/bootstrap.go`. Each difference
+//! between releases is a [`Rule`].
 
 use phrase::{Phrase, Say, say, text};
 
@@ -23,47 +23,47 @@ use crate::server::{BAD_URLS, REMOVED};
 use crate::snap::SnapName;
 use crate::wal::{Segment, SegmentName, SnapshotMark, WalError, select};
 
-/// What a start came to.
+/// The outcome of a simulated startup.
 #[derive(Default)]
 pub(super) struct Boot {
-    /// The server's last words; nothing if it starts.
+    /// The fatal error, or `None` if the server starts.
     pub(super) died: Option<Dies>,
     pub(super) served: Option<i64>,
     pub(super) quorum: Option<Quorum>,
     /// The snapshot that the server starts from.
     pub(super) snapshot: SnapshotMark,
-    /// The log after it.
+    /// The WAL after that snapshot.
     pub(super) read: Option<Read>,
-    /// Length to which the last segment is cut.
+    /// The length to which the server truncates the last segment.
     pub(super) cut: Option<u64>,
-    /// The last entry that the backend has, and its path.
+    /// The backend's consistent index and path.
     pub(super) backend: Option<(u64, String)>,
-    /// Revisions on the pages that the server does not find.
+    /// Revisions in the file that the server does not find.
     pub(super) hidden: Listed,
-    /// Revisions that make it panic when a client reads them.
+    /// Revisions that make the server panic when a client reads them.
     pub(super) deadly: Listed,
     /// `member/snap/db` as it was opened.
     pub(super) opened: Option<Opened>,
-    /// The store after the start, for comparisons; its index has the keys that the log touches.
+    /// The store after startup, for comparisons. Its index has the keys that the WAL touches.
     pub(super) state: Option<State>,
-    /// What the server logs on the way.
+    /// What the server logs during startup.
     pub(super) notes: Vec<Note>,
 }
 
-/// Something that a server logs, and starts all the same.
+/// A nonfatal condition at startup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Note {
-    /// The end of the log was torn.
+    /// The end of the WAL was torn.
     LogRepaired,
-    /// There is no log.
+    /// There is no WAL.
     NoLog,
     /// A `.snap` file is damaged.
     SnapshotUnreadable(String),
     /// The cluster has removed this member.
     Removed,
-    /// The member has joined a cluster and has nothing of it yet.
+    /// The member has joined a cluster but has no cluster data yet.
     Joining,
-    /// Seconds for which the server cannot publish itself and answers no client.
+    /// The server cannot publish itself, and serves no clients, for this many seconds.
     Unpublished(u64),
 }
 
@@ -88,7 +88,7 @@ impl Say for Note {
     }
 }
 
-/// Starts a server with a member's directory. `is_whole`: whether the pages of its database are intact, if that is
+/// Simulates a startup with a member's directory. `is_whole` says whether the database pages are intact, if that is
 /// known.
 pub(super) fn boot(directory: &DataDir, release: Release, is_whole: Option<bool>) -> Boot {
     let mut boot = Boot::default();
@@ -110,7 +110,7 @@ impl Boot {
         }
     }
 
-    /// The server's words.
+    /// The message that the server logs.
     pub(super) fn reason(&self) -> Phrase {
         if let Some(dies) = &self.died {
             return dies.reason.clone();
@@ -177,13 +177,13 @@ impl Boot {
         self.dial(directory, named, end, release)
     }
 
-    /// Notes how long a server without others tries to publish itself. It does so by requests that it ignores as long as
-    /// the database has entries of their index: one each time that the last one has timed out.
+    /// Notes how long a single-member server takes to publish itself. It ignores its own publish requests until their
+    /// index passes the consistent index, and it sends one request per timeout.
     fn publish(&mut self, release: Release) {
         const TIMEOUT_SECONDS: u64 = 7;
         let applied = self.backend.as_ref().map_or(0, |backend| backend.0);
         let last = self.read.as_ref().and_then(|read| read.entries.last());
-        // A new log begins with the member, and every leader with an entry of its own.
+        // A new WAL starts with the entry that adds the member, and every new leader appends an entry.
         let leads_at = last.map_or(self.snapshot.index, |last| last.index).max(1) + 1;
         if release.has(Rule::PublishesToDatabase) && self.quorum.is_none() && applied > leads_at {
             let seconds = (applied - leads_at).saturating_mul(TIMEOUT_SECONDS);
@@ -191,7 +191,7 @@ impl Boot {
         }
     }
 
-    /// Finds the snapshot to start from, and gives the members in it.
+    /// Finds the startup snapshot and returns its members.
     fn snapshot(&mut self, directory: &DataDir, release: Release) -> Result<Cluster, Dies> {
         let segments = directory.segments();
         let marks = if release.has(Rule::ReadsAllMarks) {
@@ -208,7 +208,7 @@ impl Boot {
         self.snap_file(directory, release, marks.as_deref())
     }
 
-    /// The newest `.snap` file that is intact and has a mark in the log.
+    /// Uses the newest `.snap` file that is intact and has a marker in the WAL.
     fn snap_file(
         &mut self,
         directory: &DataDir,
@@ -242,7 +242,7 @@ impl Boot {
         Ok(Cluster::default())
     }
 
-    /// The backend, or the one that was received with the snapshot when that is newer.
+    /// Selects the backend. If `db` is behind the snapshot, the database received with the snapshot is used.
     fn backend_at(
         &mut self,
         directory: &DataDir,
@@ -281,7 +281,7 @@ impl Boot {
         Ok(received)
     }
 
-    /// Opens the log and reads it, after one repair if need be.
+    /// Opens and reads the WAL, with one repair of a torn tail if needed.
     fn log(&mut self, directory: &DataDir, release: Release) -> Result<Read, Dies> {
         let names: Vec<SegmentName> =
             directory.segments().iter().map(|segment| segment.name).collect();
@@ -312,10 +312,9 @@ impl Boot {
         }
     }
 
-    /// Opens streams to the others: to those that are listed at the start, then to those that an entry adds or moves.
-    /// URLs that cannot be parsed end a server, and do so again at each start. So does, in one release, an entry that
-    /// removes a member to which there is no stream.
-    /// Source: `rafthttp/transport.go`, `AddPeer`, `UpdatePeer` and `RemovePeer`; tried with 3.4.23.
+    /// Simulates connecting to peers: first the listed members, then those that entries add or update. An unparsable
+    /// peer URL stops the server at every startup. In one release, so does the removal of an unknown peer. Source:
+    /// `rafthttp/transport.go`, `AddPeer`, `UpdatePeer` and `RemovePeer`; tested with 3.4.23.
     fn dial(
         &mut self,
         directory: &DataDir,
@@ -346,14 +345,14 @@ impl Boot {
             }
         }
         if named.is_removed(own) {
-            // It exits before it is ready.
+            // A removed member exits before it is ready.
             (self.served, self.quorum) = (None, None);
             self.notes.push(Note::Removed);
         }
         Ok(())
     }
 
-    /// What the member needs others for, unless it is the only one with a vote, or was removed.
+    /// The quorum that the member needs, unless it is the only voter or was removed.
     fn needed(&self, cluster: &Cluster) -> Option<Quorum> {
         let read = self.read.as_ref()?;
         let own = own_id(read);
@@ -367,7 +366,7 @@ impl Boot {
         Some(Quorum { voters, is_learner, uncommitted })
     }
 
-    /// Restores the store and applies what the log has beyond it.
+    /// Restores the store and applies the remaining WAL entries.
     fn serve(
         &mut self,
         directory: &DataDir,
@@ -409,14 +408,14 @@ impl Boot {
     }
 }
 
-/// Whether there is no more than the first pages of a database, without a bucket: a server writes them before its log.
+/// Whether the directory has at most the initial pages of a database, which a server writes before its WAL.
 fn has_only_begun(directory: &DataDir) -> bool {
     const FIRST_PAGES_BYTES: u64 = 4 * 4096;
     directory.segments().is_empty()
         && directory.files().iter().all(|file| file.len() <= FIRST_PAGES_BYTES)
 }
 
-/// The last index that the server treats as committed: all that it stored, if it is the only one with a vote.
+/// The last index that the server treats as committed. For the only voter, every stored entry is committed.
 fn committed_end(cluster: &Cluster, read: &Read) -> u64 {
     if cluster.is_lone_voter(own_id(read)) { u64::MAX } else { read.hard_state.commit }
 }
@@ -426,12 +425,12 @@ fn metadata(read: &Read) -> etcdserverpb::Metadata {
     <etcdserverpb::Metadata as prost::Message>::decode(metadata).unwrap_or_default()
 }
 
-/// The member whose log it is; 0 if its metadata does not contain it.
+/// The WAL's member ID, or 0 if the metadata has none.
 fn own_id(read: &Read) -> u64 {
     metadata(read).node_id
 }
 
-/// Whether the member's cluster began with it alone: the cluster's id is made of those of its first members.
+/// Whether the cluster started with only this member. The cluster ID is derived from the initial member IDs.
 fn is_alone(read: &Read) -> bool {
     let etcdserverpb::Metadata { node_id, cluster_id } = metadata(read);
     membership::cluster_id(&[node_id]) == cluster_id
@@ -457,7 +456,7 @@ fn check_raft(read: &Read, snapshot: &SnapshotMark) -> Result<(), Dies> {
     Ok(())
 }
 
-/// Without a member that has a vote there is never a leader, and the server waits for good.
+/// Without a voter there is never a leader, and the server waits forever.
 fn check_voters(cluster: &Cluster, directory: &DataDir, is_new: bool) -> Result<(), Dies> {
     if cluster.has_voters() {
         return Ok(());
@@ -468,7 +467,7 @@ fn check_voters(cluster: &Cluster, directory: &DataDir, is_new: bool) -> Result<
     Err(if is_new { dies.because(Cause::NothingStored) } else { dies })
 }
 
-/// A server that does not find itself in its list panics when it publishes its name.
+/// A server that is missing from its own member list panics when it publishes its name.
 fn check_listed(members: &Members, own: u64, release: Release) -> Result<(), Dies> {
     let is_known = members.raft.is_removed(own) || members.listed(release).member(own).is_some();
     let words = "panic: failed to update; member unknown";
@@ -489,7 +488,7 @@ fn check_version(release: Release, cluster: &Cluster) -> Result<(), Dies> {
     Err(Dies::new(words).because(Cause::TooOld(version.into())))
 }
 
-/// A server does not open a storage that is newer than itself.
+/// A server rejects a storage version that is newer than itself.
 fn check_storage_version(opened: &Opened, release: Release) -> Result<(), Dies> {
     if !release.has(Rule::ChecksStorageVersion) {
         return Ok(());
@@ -503,7 +502,7 @@ fn check_storage_version(opened: &Opened, release: Release) -> Result<(), Dies> 
     Err(Dies::new(words).because(Cause::TooOld(version)))
 }
 
-/// A cluster may have one learner.
+/// A cluster may have at most one learner.
 fn check_learners(listed: &Cluster, release: Release, opened: &Opened) -> Result<(), Dies> {
     let learners = listed.members().filter(|member| member.is_learner).count();
     if !release.has(Rule::LimitsLearners) || learners <= 1 {
@@ -513,7 +512,7 @@ fn check_learners(listed: &Cluster, release: Release, opened: &Opened) -> Result
     Err(Dies::at(words, 0).in_file(&opened.path).because(Cause::TooManyLearners))
 }
 
-/// What a server cannot apply: requests that are newer than itself, or too old.
+/// Rejects requests that are too new or too old for the release.
 fn check_entry(entry: &raft::Entry, applied: u64, release: Release) -> Result<(), Dies> {
     if !release.has(Rule::ClusterRequests) && entry.index > applied && sets_cluster(entry) {
         return Err(Dies::new("panic: not implemented").because(Cause::NewerRequest));
@@ -528,12 +527,12 @@ fn check_entry(entry: &raft::Entry, applied: u64, release: Release) -> Result<()
     Ok(())
 }
 
-/// Whether an entry lists all roles: a server that applies it reads them once more.
+/// Whether an entry lists all roles, which makes the server decode them.
 fn lists_roles(entry: &raft::Entry) -> bool {
     v3_request(entry).is_some_and(|request| request.auth_role_list.is_some())
 }
 
-/// What a server logs of an error of its log: by the newer logger, and by the older one.
+/// The log message for a WAL error, in the zap format and in the older format.
 type Message = [&'static str; 2];
 
 const DISCOVERY: Message = ["discovery failed: {}"; 2];
@@ -542,12 +541,12 @@ const READ: Message =
     ["failed to read WAL, cannot be repaired: {}", "read wal error ({}) and cannot be repaired"];
 const REPAIR: Message = ["failed to repair WAL: {}", "WAL error ({}) cannot be repaired"];
 
-/// A server's message about an error of its log.
+/// Formats a WAL error as `release` logs it.
 fn message(during: Message, release: Release, error: &WalError) -> String {
     during[usize::from(!release.has(Rule::LogsByZapAlone))].replace("{}", &error.reason())
 }
 
-/// The time in the largest unit of which there are two.
+/// Formats a duration in the largest unit that gives a count of at least 2.
 fn duration(seconds: u64) -> Phrase {
     match seconds {
         172_800.. => say!("{} days", seconds / 86_400),
@@ -557,7 +556,7 @@ fn duration(seconds: u64) -> Phrase {
     }
 }
 
-/// A reason with its place.
+/// Converts a WAL error to a startup failure with its location.
 fn death(during: Message, release: Release, stop: &Stop, segments: &[Segment]) -> Dies {
     match stop {
         Stop::Error(error) => {

@@ -1,4 +1,4 @@
-//! What is wrong by itself with a user, a role, a lease, an alarm or a member.
+//! Validates a single user, role, lease, alarm or member row, without using the WAL.
 
 use bytes::Bytes;
 use files::report::DamageKind;
@@ -12,15 +12,15 @@ use crate::proto::leasepb::Lease;
 use crate::proto::strict::{self, Shape};
 use crate::proto::usual::lent;
 
-/// A row with something wrong.
+/// An invalid row.
 pub(in crate::datadir) struct Flaw {
     /// The kind of damage.
     pub(in crate::datadir) kind: DamageKind,
     pub(in crate::datadir) key: Vec<u8>,
-    /// What the row is, and its name.
+    /// The row's type and name.
     pub(in crate::datadir) record: Phrase,
     pub(super) detail: Phrase,
-    /// Whether it cannot be decoded, of which a booting server may die; else the value names another row.
+    /// Whether the row cannot be decoded, which may stop a server. Otherwise its value does not match its key.
     pub(in crate::datadir) is_unreadable: bool,
 }
 
@@ -30,7 +30,7 @@ enum Fault {
 }
 
 impl Flaw {
-    /// Looks at a row of a bucket; nothing if that has others, or the row is sound.
+    /// Validates a row. Returns `None` if the row is valid or the bucket is not checked here.
     pub(in crate::datadir) fn of(bucket: &str, key: &[u8], value: &Bytes) -> Option<Flaw> {
         let (kind, found) = match bucket {
             "alarm" => (DamageKind::Alarm, strictly(&strict::ALARM_MEMBER, key)),
@@ -61,7 +61,7 @@ fn strictly(shape: &Shape, bytes: &[u8]) -> Result<(), Fault> {
     strict::check(shape, bytes).map_err(|refused| Fault::Unreadable(refused.words().into()))
 }
 
-/// A user or a role, whose first field is the name that it is under.
+/// Validates a user or role, whose first field must equal its key.
 fn named(shape: &Shape, key: &[u8], value: &Bytes) -> Result<(), Fault> {
     strictly(shape, value)?;
     match lent(value, 0x0a) {

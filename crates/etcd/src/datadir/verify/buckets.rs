@@ -1,9 +1,8 @@
-//! All that a store has but for its keys, beside a log that tells the whole of it: leases, alarms, users and
-//! roles, members.
+//! Compares leases, alarms, users, roles and members with a WAL that covers the full history.
 //!
-//! A store may have more of these than the entries up to its consistent index make: releases before 3.5 save
-//! that index only with revisions. What a later entry may have changed is passed over. Beside a log that was cut it
-//! may have, or lack, what no revision tells of: only what differs is damage, and what a flipped bit renamed.
+//! These buckets can be ahead of the consistent index, because releases before 3.5 save that index only with revisions.
+//! A bucket that a later entry may have changed is therefore skipped. If the WAL may have been truncated, extra or
+//! missing rows prove nothing, so only differing values and names with a flipped bit count as damage.
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
@@ -23,15 +22,15 @@ use crate::mvcc::Bucket;
 use crate::proto::authpb::{Role, User};
 use crate::proto::leasepb::Lease;
 
-/// Passwords that are hashed to be compared: each takes a twentieth of a second.
+/// Maximum number of passwords to compare. Hashing takes about 50 ms each.
 const HASHED: usize = 8;
 
-/// The longest time that a server may take for the shortest one, in seconds: `--election-timeout` is at most 50 s.
+/// The highest minimum lease TTL that a server can have, in seconds. `--election-timeout` is at most 50 s.
 const LEAST_TTL_MAX: i64 = 75;
-/// Damage of a kind that is listed.
+/// Maximum number of findings of each kind.
 const SHOWN: usize = 100;
 
-/// Whether a stored value is what the log makes, in all that is the same on every member.
+/// Whether a stored value matches the replay in all parts that are identical on every member.
 type IsSame = fn(&Bytes, &Bytes) -> bool;
 
 /// The buckets that are compared, with the kind of damage in each.
@@ -44,7 +43,7 @@ const COMPARED: [(Bucket, DamageKind, IsSame); 6] = [
     (Bucket::Members, DamageKind::Member, is_same_member),
 ];
 
-/// Compares with what the entries `made` that the store has; `later` are the ones after them.
+/// Compares the buckets with `made`, the replay of the applied entries. `later` holds the unapplied entries.
 pub(super) fn check(
     path: &str,
     contents: &Contents,
@@ -53,7 +52,7 @@ pub(super) fn check(
     not_checked: &mut Vec<Phrase>,
 ) -> Result<Vec<DamageAt>, Dies> {
     let mut found = Vec::new();
-    // Nothing was there before the term in which all entries are.
+    // If all revisions were written in one term, the WAL was never truncated.
     let is_never_cut = made.term_of(i64::MAX).1 <= 1;
     let is_settled = |bucket: Bucket| !later.iter().any(|entry| changes(entry, bucket));
     for (bucket, kind, is_same) in COMPARED.into_iter().filter(|compared| is_settled(compared.0)) {
@@ -101,10 +100,10 @@ pub(super) fn check(
     Ok(found)
 }
 
-/// Called with a key, what is stored under it, and what is expected.
+/// A callback with a key, its stored pair and its expected value.
 type Compare<'a> = dyn FnMut(&[u8], Option<&Pair>, Option<&Bytes>) + 'a;
 
-/// Visits the keys of a bucket and those that are expected there, in their order, with what each has.
+/// Merges a bucket with the expected pairs and visits each key in order.
 pub(super) fn beside(
     contents: &Contents,
     bucket: Bucket,
@@ -124,7 +123,7 @@ pub(super) fn beside(
     Ok(())
 }
 
-/// Whether something is wrong with a pair by itself, which is reported elsewhere.
+/// Whether a pair is invalid on its own, which is reported elsewhere.
 fn is_flawed(bucket: Bucket, pair: &Pair) -> bool {
     Flaw::of(bucket.name(), &pair.key, &pair.value).is_some()
 }
@@ -153,7 +152,7 @@ fn is_same_role(stored: &Bytes, made: &Bytes) -> bool {
     role(made).is_none_or(|made| role(stored) == Some(made))
 }
 
-/// A password that the log has in clear text is hashed by each member for itself.
+/// Each member hashes a cleartext password itself, so such hashes are not compared here.
 fn is_same_user(stored: &Bytes, made: &Bytes) -> bool {
     let user = |value: &Bytes| User::decode(value.clone()).ok();
     user(made).is_none_or(|made| {
@@ -166,8 +165,7 @@ fn is_same_user(stored: &Bytes, made: &Bytes) -> bool {
     })
 }
 
-/// A lease as it was granted, whatever is left of it. Servers grant no less than one and a half times
-/// `--election-timeout`.
+/// Compares the granted TTL, not the remaining TTL. Servers raise a TTL to at least 1.5 times `--election-timeout`.
 fn is_same_lease(stored: &Bytes, made: &Bytes) -> bool {
     let lease = |value: &Bytes| Lease::decode(value.clone()).ok();
     lease(made).is_none_or(|made| {
@@ -187,7 +185,7 @@ fn is_same_member(stored: &Bytes, made: &Bytes) -> bool {
     })
 }
 
-/// Compares passwords that the log has in clear text.
+/// Compares the stored hashes with the cleartext passwords in the WAL.
 fn passwords(
     path: &str,
     contents: &Contents,

@@ -1,5 +1,5 @@
-//! How far a store was compacted, by the two marks that a server keeps: it writes one when a compaction begins and
-//! the other when it is complete. At a boot it goes on with one that was broken off.
+//! Checks a store's two compaction markers. A server writes the first when it schedules a compaction and the second
+//! when it finishes. It resumes an interrupted compaction at startup.
 
 use phrase::{Phrase, say};
 
@@ -10,7 +10,7 @@ use crate::datadir::request::v3_request;
 use crate::mvcc::Revision;
 use crate::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 
-/// The last compaction that began, and the last that was completed; 0 for none.
+/// The revisions of the last scheduled and the last finished compaction, or 0 for none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Compaction {
     scheduled: i64,
@@ -34,7 +34,7 @@ impl Compaction {
         self.scheduled.max(self.finished)
     }
 
-    /// What is wrong with the marks by themselves, in a store whose last stored revision is `newest`.
+    /// Checks the markers against each other and against `newest`, the last stored revision.
     pub(super) fn flaw(self, newest: i64) -> Option<Phrase> {
         let Compaction { scheduled, finished } = self;
         if scheduled < finished {
@@ -45,7 +45,7 @@ impl Compaction {
                 say!("{completed}, but the scheduled one is at {scheduled}")
             })
         } else if scheduled > finished && scheduled > newest {
-            // The last revisions go with the batch that completes it.
+            // The last revisions can be removed only in the batch that finishes the compaction.
             Some(say!(
                 "a compaction is scheduled at revision {scheduled}, but the last revision is {newest}"
             ))
@@ -54,12 +54,12 @@ impl Compaction {
         }
     }
 
-    /// Whether no walk was broken off.
+    /// Whether no compaction was interrupted.
     pub(super) fn is_complete(self) -> bool {
         self.scheduled == self.finished
     }
 
-    /// What a server goes on with when it starts.
+    /// Describes an interrupted compaction, which the server resumes at startup.
     pub(super) fn broken_off(self) -> Option<Phrase> {
         let Compaction { scheduled, finished } = self;
         (scheduled > finished).then(|| {
@@ -68,8 +68,8 @@ impl Compaction {
         })
     }
 
-    /// Whether a log makes it whose entries, as far as the store has them, have compacted up to `last`; `later`
-    /// are the ones after them.
+    /// Whether the WAL explains the markers. `last` is the compact revision after the applied entries, and `later`
+    /// holds the unapplied entries.
     pub(super) fn is_made(self, last: i64, all: &[raft::Entry], later: &[raft::Entry]) -> bool {
         let asks = |entries: &[raft::Entry], revision| {
             let compactions = entries.iter().filter_map(|entry| v3_request(entry)?.compaction);

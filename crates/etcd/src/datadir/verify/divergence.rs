@@ -1,10 +1,11 @@
-//! Where a store and the log beside it begin to tell two histories: at a revision that no damage made of what
-//! the log has, whole by itself and of another put or deletion.
+//! Finds where the histories of a store and its WAL diverge, and tells divergence from damage.
 //!
-//! That is in a log that was cut and went on. A server does so in a new term, whose first entries it takes for
-//! applied: other revisions than they make may be there, even if a bit is all that tells them apart. A single
-//! value may also have been written over by others of the same length. Several in a row were put so. Once a term
-//! was surely applied, and in the first one always, whatever differs is damage.
+//! Histories diverge when a WAL is truncated and the server continues. The server then starts a new term and treats its
+//! first entries as already applied, so the store can hold valid revisions that differ from the replay, even by a
+//! single bit.
+//!
+//! One differing value of the same length could be damage or a different put, but a second one indicates divergence. In
+//! the first term, and in any term that the store has certainly applied, every difference is damage.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -14,41 +15,40 @@ use crate::datadir::alignment::main_of;
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 use crate::proto::mvccpb::KeyValue;
 
-/// What a revision is beside what the log makes of it.
+/// How a stored revision compares with the replay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::datadir) enum Beside {
     Same,
     Damaged,
-    /// Whole by itself: it may as well be the log that tells of a put which was taken back.
+    /// The row is valid but different, so the WAL may have a different history.
     Another,
 }
 
-/// Revisions that a store has as a term of the log makes them, and not by chance: then it has applied that
-/// term, and all that differs there is damage.
+/// After this many matching revisions in a term, the store has certainly applied that term, and differences in it are
+/// damage.
 const SURE: usize = 4;
 
-/// Takes the revisions of a store in their order, each with what the log makes of it.
+/// Compares a store's revisions, in order, with the replay.
 pub(in crate::datadir) struct Parting<'a> {
     made: &'a State,
-    /// The last revision that is as the log makes it.
+    /// The last matching revision.
     agreed: i64,
-    /// How many are, in the term of that one.
+    /// The number of matching revisions in the term of `agreed`.
     agreed_in_term: usize,
-    /// The first one that may be another put or damage.
+    /// The first revision that could be either damage or a different put.
     doubtful: Option<i64>,
-    /// The first one that is another put, or the second that may be.
+    /// The first revision that is a different put, or the second doubtful revision.
     first: Option<i64>,
-    /// The last one that was taken, or up to which the store is compacted, if none can be missing behind that.
+    /// The last revision seen, or the compact revision. `None` if revisions may be missing.
     before: Option<i64>,
-    /// Whether a put was seen that neither damage nor a cut log explains.
+    /// Whether a put was seen that neither damage nor a truncated WAL explains.
     has_foreign_put: bool,
-    /// How many puts in a row differ from the log, up to the last one that was seen.
+    /// The number of consecutive differing puts, up to the last revision seen.
     differing: usize,
 }
 
 impl<'a> Parting<'a> {
-    /// No page of the store is lost if its compact revision is given: the revisions behind that follow one
-    /// another.
+    /// Pass the compact revision only if no page is lost, so that the revisions after it are consecutive.
     pub(in crate::datadir) fn new(made: &'a State, compact: Option<i64>) -> Parting<'a> {
         // The first revision is 2.
         let before = compact.map(|compact| compact.max(1));
@@ -64,7 +64,7 @@ impl<'a> Parting<'a> {
         }
     }
 
-    /// Takes the next revision and what the log makes of it.
+    /// Compares the next revision with its replayed value.
     pub(in crate::datadir) fn take(
         &mut self,
         key: &[u8],
@@ -84,7 +84,7 @@ impl<'a> Parting<'a> {
         }
         let is_flipped = made.is_some_and(|made| is_a_bit_away(value, made));
         let enough = if is_flipped { 1 } else { SURE };
-        // Of two histories that tell the same throughout, one may tell more.
+        // One history may be a prefix of the other.
         let is_told = revision <= self.made.store().revision();
         if !is_whole || (is_told && self.has_agreed(revision, enough)) {
             return Beside::Damaged;
@@ -98,8 +98,8 @@ impl<'a> Parting<'a> {
         Beside::Another
     }
 
-    /// Looks at the next revision, before [`Parting::take`], for signs of a database that was restored and copied here.
-    /// `is_all`: the log has all entries that the store has applied.
+    /// Checks the next revision for signs of a restored database that was copied here. Call it before
+    /// [`Parting::take`]. `is_all` means that the WAL has all applied entries.
     pub(super) fn look_for_other_store(
         &mut self,
         key: &[u8],
@@ -121,7 +121,7 @@ impl<'a> Parting<'a> {
         {
             return;
         }
-        // A damaged length cuts a row short or extends it. Other damage leaves the length.
+        // A damaged length truncates or extends a row. Other damage preserves its length.
         let is_other = |made: &Bytes| {
             made.len() != value.len() && !made.starts_with(value) && !value.starts_with(made)
         };
@@ -131,21 +131,22 @@ impl<'a> Parting<'a> {
             usize::from(made.is_some_and(|made| !is_all || !has_another_value(value, made)));
     }
 
-    /// Whether the log did not produce the store: it has other puts in a term that it has surely applied, or in
-    /// place of the log's last puts. Where it ends with the log, other values alone count as damage.
+    /// Whether the WAL did not produce the store: the store has different puts in a term that it has certainly applied,
+    /// or in place of the WAL's last puts. If the WAL has all applied entries, differences in values only count as
+    /// damage.
     pub(super) fn is_other_store(&self) -> bool {
         self.has_foreign_put || self.differing > 1
     }
 
-    /// Whether a deletion, whose row does not say its revision, is further on than there can be one.
+    /// Whether a tombstone's revision is impossibly far ahead. Its value has no revision to check the key against.
     fn is_stray(&self, key: &[u8]) -> bool {
         let is_behind = |before: i64| main_of(key) > before.saturating_add(1);
         let is_deletion = Revision::from_bytes(key).is_some_and(|stored| stored.tombstone);
         is_deletion && self.before.is_some_and(is_behind)
     }
 
-    /// Whether a row is the same but for what it counts on from: if a key is older than the entries, that may be
-    /// damaged in the store.
+    /// Whether a row matches except for `create_revision` and `version`. For a key that predates the entries, the
+    /// replay derives those from the store, which may be damaged.
     fn is_of_older_key(&self, value: &[u8], made: &[u8]) -> bool {
         let (Ok(kv), Ok(made)) = (KeyValue::decode(value), KeyValue::decode(made)) else {
             return false;
@@ -155,37 +156,37 @@ impl<'a> Parting<'a> {
             && made == KeyValue { create_revision, version, ..kv }
     }
 
-    /// Whether the store has applied the term of the log that made a revision, by those that were taken; where a
-    /// part of the revision is there, of another put perhaps, more of them must tell.
+    /// Whether the revisions seen so far show that the store has applied the term of `revision`. If part of the
+    /// revision exists, it may come from a different put, so more matches are required.
     pub(in crate::datadir) fn is_applied(&self, revision: i64, is_part_there: bool) -> bool {
         self.has_agreed(revision, if is_part_there { SURE } else { 1 })
     }
 
-    /// The same where so many revisions are enough.
+    /// Like `is_applied`, with `enough` as the required number of matches.
     fn has_agreed(&self, revision: i64, enough: usize) -> bool {
         let before = self.made.term_of(revision).1;
-        // The first term is one that it has, or nobody would compare them.
+        // The store has applied the first term, or the two would not have been aligned.
         before <= self.made.begins_after()
             || (self.agreed > before && self.agreed_in_term >= enough)
     }
 
-    /// Whether one revision may be another put or damage.
+    /// Whether a revision could be either damage or a different put.
     pub(super) fn is_doubtful(&self) -> bool {
         self.doubtful.is_some()
     }
 
-    /// The revision from which on there are two histories.
+    /// The first revision at which the histories differ.
     pub(super) fn since(&self) -> Option<i64> {
         self.first.map(|first| self.doubtful.map_or(first, |doubtful| doubtful.min(first)))
     }
 
-    /// The last revision that is surely from before that: it may be hidden where both have put the same.
+    /// The last revision that is certainly before the divergence. Identical puts can hide the exact point.
     pub(super) fn after(&self) -> Option<i64> {
         self.since().map(|since| self.made.term_of(since).1)
     }
 }
 
-/// Whether a row is one by itself.
+/// Whether a row is valid on its own.
 fn is_whole(key: &[u8], value: &[u8]) -> bool {
     Revision::from_bytes(key).is_some_and(|stored| {
         let is_its_own = |kv: KeyValue| stored.tombstone || kv.mod_revision == stored.revision.main;
@@ -198,7 +199,7 @@ pub(in crate::datadir) fn is_a_bit_away(one: &[u8], other: &[u8]) -> bool {
     one.len() == other.len() && one.iter().zip(other).map(bits).sum::<u32>() == 1
 }
 
-/// Whether two rows of the same length are the same but for the value.
+/// Whether two rows differ only in a value of the same length.
 fn has_another_value(one: &[u8], other: &[u8]) -> bool {
     let (Ok(one), Ok(other)) = (KeyValue::decode(one), KeyValue::decode(other)) else {
         return false;
@@ -206,8 +207,8 @@ fn has_another_value(one: &[u8], other: &[u8]) -> bool {
     one.value.len() == other.value.len() && KeyValue { value: other.value.clone(), ..one } == other
 }
 
-/// The last revision of which a store and what a log made both tell, `i64::MAX` if they tell one history.
-/// `is_all`: the store has applied no entry behind the log's last one.
+/// The last revision that the store and the replay share, or `i64::MAX` if they have the same history. `is_all` means
+/// that the store has applied no entry beyond the WAL.
 pub(in crate::datadir) fn last_told(
     made: &State,
     store: &Store<FileBackend>,

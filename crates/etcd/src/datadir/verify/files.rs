@@ -1,4 +1,4 @@
-//! Files that are missing, too many, or not what their names say.
+//! Finds missing files, stray files, and files whose contents do not match their names.
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
@@ -13,10 +13,10 @@ use crate::proto::walpb;
 use crate::snap::{DatabaseName, SnapName};
 use crate::wal::{Decoder, Record, RecordKind, Segment, SegmentName, ids};
 
-/// `--max-wals` and `--max-snapshots` unless they are set.
+/// The default of `--max-wals` and `--max-snapshots`.
 const KEPT_BY_DEFAULT: usize = 5;
 
-/// Checks the names and what belongs together.
+/// Checks the file names and that the files belong together.
 pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
     let mut found = Vec::new();
     stray(directory, &mut found);
@@ -27,7 +27,7 @@ pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
     snapshots(directory, &mut found);
     let db = format!("{SNAP_DIRECTORY}db");
     match directory.files().iter().find(|file| file.path == db) {
-        // A member that was stopped during its first start has none yet.
+        // A member that was stopped during its first startup has no database yet.
         None if scan.records.iter().all(|good| good.index.is_none())
             && snap::files(directory).next().is_none() => {}
         None if etcd_2::is_one(directory) => {}
@@ -51,7 +51,7 @@ pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
     found
 }
 
-/// Files that no server leaves there, and leftovers that one removes when it starts.
+/// Reports unknown files, and leftovers that a server removes at startup.
 fn stray(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in directory.files() {
         if let Some(words) = stray_words(&file.path) {
@@ -67,7 +67,7 @@ fn stray(directory: &DataDir, found: &mut Vec<DamageAt>) {
     }
 }
 
-/// A server takes a file without a byte for a new database: what it was received for is gone.
+/// Reports empty `.snap.db` files. A server treats one as a new database, so the received data is lost.
 fn empty_databases(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in directory.files().iter().filter(|file| file.is_empty()) {
         let name = file.path.strip_prefix(SNAP_DIRECTORY).and_then(DatabaseName::parse);
@@ -110,7 +110,7 @@ fn stray_words(path: &str) -> Option<Text> {
     }
 }
 
-/// Numbers of segments follow each other, and the first ones go only when there are many.
+/// Checks that segment numbers are consecutive, and that old segments are missing only if they could have been purged.
 fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     let segments = directory.segments();
     let Some(first) = segments.first() else {
@@ -136,7 +136,7 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for pair in segments.windows(2) {
         let (before, after) = (pair[0].name, pair[1].name);
         for sequence in before.sequence.saturating_add(1)..after.sequence {
-            // A name far away is no reason to list millions.
+            // A wildly wrong name must not produce millions of findings.
             if found.len() > 100 {
                 break;
             }
@@ -155,7 +155,7 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     }
 }
 
-/// Whether the oldest snapshot is not the first one that the server took.
+/// Whether older snapshots were purged, judging by the spacing of the remaining ones.
 fn was_purged(directory: &DataDir) -> bool {
     let mut indices: Vec<u64> =
         directory.files().iter().filter_map(|file| Some(snap::name(file)?.index)).collect();
@@ -182,14 +182,14 @@ fn missing_segment(sequence: u64, first_index: Option<u64>, detail: Phrase) -> D
     )
 }
 
-/// Whether the log may have had more records than there are: a crash leaves a torn record at most.
+/// Whether the WAL file was truncated and may have had more records. A crash leaves at most a torn record.
 pub(in crate::datadir) fn is_cut_short(directory: &DataDir, scan: &Scan) -> bool {
     tail(directory, scan).is_some()
         || scan.damage.iter().any(|damage| damage.kind == DamageKind::Truncated)
 }
 
-/// A server reserves space after the last record. A file that ends with a record was cut, unless a
-/// repair did it, which leaves a copy, or etcd 2 wrote it.
+/// A server preallocates space after the last record. A file that ends with a record was therefore truncated, unless
+/// etcd 2 wrote it or a repair left a `.broken` copy.
 fn tail(directory: &DataDir, scan: &Scan) -> Option<DamageAt> {
     let last = directory.segments().last()?;
     let file = format!("{WAL_DIRECTORY}{}", last.name);
@@ -208,7 +208,7 @@ fn tail(directory: &DataDir, scan: &Scan) -> Option<DamageAt> {
     Some(DamageAt::new(&file, (last.len, 0), DamageKind::Truncated, record, detail))
 }
 
-/// All segments name the same member of the same cluster.
+/// Checks that all segments have the same member and cluster ID.
 fn metadata(segments: &[Segment], found: &mut Vec<DamageAt>) {
     let named: Vec<(String, Record)> = segments
         .iter()
@@ -237,7 +237,7 @@ fn metadata(segments: &[Segment], found: &mut Vec<DamageAt>) {
 
 fn first_metadata(segment: &Segment) -> Option<Record> {
     let mut decoder = Decoder::new(std::slice::from_ref(segment));
-    // It is the second record.
+    // The metadata is normally the second record.
     for _ in 0..4 {
         let record = decoder.next_record().ok()??;
         if record.kind == RecordKind::Metadata {
@@ -247,7 +247,7 @@ fn first_metadata(segment: &Segment) -> Option<Record> {
     None
 }
 
-/// Each `.snap` file is whole and what its name says, and the newest mark in the log has one.
+/// Checks that each `.snap` file is intact and matches its name, and that the WAL's newest snapshot marker has a file.
 fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in snap::files(directory) {
         let (offset, detail) = match snap::read(file) {

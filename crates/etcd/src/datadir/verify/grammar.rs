@@ -1,9 +1,9 @@
-//! What record may follow which. The checksum does not cover a record's type: a bit flipped there
-//! makes another record of it, and the row tells.
+//! Checks the order of WAL records. The checksum does not cover a record's type, so only the order reveals a flipped
+//! bit there.
 //!
-//! A segment begins with a checksum and metadata, and has neither again. Terms and commit indices
-//! of hard states never go back. An entry follows the last one or takes its place, but never that
-//! of a committed one; only behind a snapshot's mark may there be a leap.
+//! A segment starts with one checksum record and one metadata record. The term and commit index of hard states never
+//! decrease. An entry follows the previous entry or overwrites an uncommitted entry. The index may jump only after a
+//! snapshot marker.
 
 use phrase::{Phrase, say};
 use prost::Message as _;
@@ -12,12 +12,12 @@ use crate::proto::strict::{self, Shape};
 use crate::proto::{raftpb, walpb};
 use crate::wal::RecordKind;
 
-/// Where a log stands.
+/// The state of the order check.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Grammar {
     /// Records so far in the segment.
     count: u64,
-    /// The last entry or mark; nothing where it is not known.
+    /// The index of the last entry or snapshot marker, if it is known.
     last_index: Option<u64>,
     term: u64,
     commit: u64,
@@ -29,18 +29,18 @@ impl Grammar {
         self.commit
     }
 
-    /// A segment begins.
+    /// Starts a new segment.
     pub(super) fn begin(&mut self) {
         self.count = 0;
     }
 
-    /// A record could not be read.
+    /// Skips an unreadable record.
     pub(super) fn skip(&mut self) {
         self.count += 1;
         self.last_index = None;
     }
 
-    /// Takes a record with the right checksum, and says what is wrong with it here.
+    /// Checks a record with a valid checksum, and returns what is wrong with its contents or position.
     pub(super) fn take(&mut self, kind: RecordKind, data: &[u8]) -> Option<Phrase> {
         let number = self.count;
         self.count += 1;

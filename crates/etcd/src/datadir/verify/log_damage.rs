@@ -1,8 +1,8 @@
-//! What is wrong with the log, whether or not a server minds: every segment is read to its end,
-//! and behind damage reading goes on where records follow each other again.
+//! Scans the whole WAL for damage, whether or not a server would notice it. After damage, the scan resumes at the next
+//! valid sequence of records.
 //!
-//! A record behind damage counts as good when the checksum of the one after it follows from its
-//! own: two in a row by chance are one in four thousand million.
+//! A record after damage is trusted if the next record's checksum continues from it. The chance of a false match is 1
+//! in 2^32.
 
 use bytes::Bytes;
 use files::checksum::crc32c_append;
@@ -21,13 +21,13 @@ use crate::wal::{
     flipped_padding, frame_after, frame_within, frames_but_for_a_bit,
 };
 
-/// A good record.
+/// An intact record.
 #[derive(Debug, Clone)]
 pub(in crate::datadir) struct Good {
-    /// Number of its segment.
+    /// Position of its segment in the list.
     pub(super) segment: usize,
     pub(super) offset: u64,
-    /// Entries alone have one.
+    /// The entry index. Other record types have none.
     pub(in crate::datadir) index: Option<u64>,
 }
 
@@ -43,7 +43,7 @@ impl Good {
 #[derive(Debug, Clone, Default)]
 pub(in crate::datadir) struct Scan {
     pub(in crate::datadir) damage: Vec<DamageAt>,
-    /// All good records in the order of the files.
+    /// All intact records, in file order.
     pub(in crate::datadir) records: Vec<Good>,
     /// The highest commit index of any hard state.
     pub(in crate::datadir) commit: u64,
@@ -51,18 +51,18 @@ pub(in crate::datadir) struct Scan {
     pub(in crate::datadir) flips: Vec<Flip>,
 }
 
-/// A bit that was turned over.
+/// A flipped bit.
 #[derive(Debug, Clone)]
 pub(in crate::datadir) struct Flip {
     /// Path in the directory.
     pub(in crate::datadir) file: String,
-    /// Its byte of the file.
+    /// File offset of the byte.
     pub(in crate::datadir) byte: u64,
-    /// From 0, the lowest.
+    /// The bit number, where 0 is the lowest.
     pub(in crate::datadir) bit: u8,
 }
 
-/// The first wrong byte of a record, and its bit if that alone is wrong.
+/// The offset of a record's first wrong byte, and the bit if only one bit is wrong.
 type Wrong = (u64, Option<u8>);
 
 /// Reads all segments.
@@ -81,14 +81,14 @@ pub(in crate::datadir) fn scan(segments: &[Segment]) -> Scan {
 
 struct Scanner {
     found: Scan,
-    /// The running checksum; nothing where it is not known.
+    /// The running checksum, if it is known.
     crc: Option<u32>,
-    /// How many records were good when each damage was met.
+    /// For each damage finding, the number of intact records before it.
     places: Vec<usize>,
     grammar: Grammar,
 }
 
-/// A record at a place, its checksum not compared.
+/// A decoded record whose checksum is not verified yet.
 struct Candidate {
     end: u64,
     record: walpb::Record,
@@ -98,7 +98,7 @@ impl Scanner {
     fn segment(&mut self, number: usize, segment: &Segment, is_last: bool) {
         let (mut at, mut count) = (0, 0);
         self.grammar.begin();
-        // Bytes that may be spent on looking for the next record.
+        // Limits the bytes examined while searching for the next record.
         let mut budget = resync_budget(segment);
         while let Some(frame) = frame_after(segment, at, self.crc.unwrap_or(0)).transpose() {
             let (crc, damage) = (self.crc, self.found.damage.len());
@@ -117,8 +117,8 @@ impl Scanner {
         self.explain_by_length(segment, at, crc, damage);
     }
 
-    /// Says of new damage, if nothing else explains it, whether a bit of the length does: then there is a
-    /// record with the right checksum, or one without data that the next one follows.
+    /// Checks whether a flipped bit in the length explains new, unexplained damage. It does if the corrected length
+    /// gives a record with a valid checksum, or an empty record that the next record continues.
     fn explain_by_length(&mut self, segment: &Segment, at: u64, crc: Option<u32>, damage: usize) {
         let is_explained = |damage: &DamageAt| damage.byte.is_some() || damage.offset != at;
         if self.found.damage.get(damage).is_none_or(is_explained) {
@@ -130,7 +130,7 @@ impl Scanner {
             match crc.map(|crc| found.is_after(crc)) {
                 Some(true) if has_data => true,
                 Some(false) => false,
-                // What has no data has no checksum of its own.
+                // A record without data has no checksum of its own.
                 Some(true) | None => found.is_chained(candidate(segment, found.end).as_ref()),
             }
         };
@@ -140,7 +140,7 @@ impl Scanner {
         }
     }
 
-    /// Says of damage that a bit of a header is what is wrong.
+    /// Attributes damage to a flipped bit in a frame header.
     fn flipped_in_header(&mut self, damage: usize, header: u64, bit: u32) {
         let damage = &mut self.found.damage[damage];
         let (byte, bit) = (header + u64::from(bit / 8), (bit % 8) as u8);
@@ -150,8 +150,8 @@ impl Scanner {
         self.found.flips.push(Flip { file: damage.file.clone(), byte, bit });
     }
 
-    /// Where the record behind a good one begins. A wrong bit in the length of the padding leads a server past
-    /// it; one that wrote on from there is followed.
+    /// Returns the offset after an intact record. A flipped bit in the padding length makes a server skip to the wrong
+    /// offset. If the server has written more records there, the scan follows them.
     fn behind_good(&mut self, segment: &Segment, frame: &Frame, count: u64) -> u64 {
         let end = frame.offset + frame.length();
         let Some((bit, right)) = flipped_padding(segment, frame) else { return end };
@@ -168,7 +168,7 @@ impl Scanner {
         right
     }
 
-    /// A frame whose bytes are there. Gives where to read on.
+    /// Checks a complete frame and returns the offset to continue at.
     fn frame(
         &mut self,
         number: usize,
@@ -250,7 +250,7 @@ impl Scanner {
         next
     }
 
-    /// Reports a damaged frame and finds where records go on.
+    /// Reports a damaged frame and finds where the records resume.
     fn damaged(
         &mut self,
         segment: &Segment,
@@ -279,7 +279,7 @@ impl Scanner {
         resumes.or(Some(segment.len)).filter(|next| *next > frame.offset)
     }
 
-    /// A place where no frame can be: too long, or cut off.
+    /// Reports a frame that is too long or truncated.
     fn no_frame(
         &mut self,
         segment: &Segment,
@@ -316,7 +316,7 @@ impl Scanner {
         next
     }
 
-    /// What lies behind the end of a segment: zeros, or what should not be there.
+    /// Checks that the rest of a segment is all zeros.
     fn rest(&mut self, number: usize, segment: &Segment, at: u64, count: u64, budget: &mut usize) {
         if is_rest_zero(segment, at) {
             return;
@@ -343,7 +343,7 @@ impl Scanner {
         }
     }
 
-    /// Goes on behind an end that was none.
+    /// Continues scanning after a false end of the segment.
     fn behind(
         &mut self,
         number: usize,
@@ -404,7 +404,7 @@ impl Scanner {
         self.found.damage.push(DamageAt { index, ..damage });
     }
 
-    /// Says of each damage what good records follow it.
+    /// Adds the intact records that follow each damage finding.
     fn finish(mut self) -> Scan {
         self.found.commit = self.grammar.commit();
         let Scan { damage, records, .. } = &mut self.found;
@@ -470,10 +470,10 @@ fn mismatch(
     ((DamageKind::Crc, detail), wrong)
 }
 
-/// The bit of a stored checksum that was turned over, if it is a single one: `apart` is all of them. The
-/// frame ends at `end`.
+/// Locates a single flipped bit in a stored checksum. `apart` is the XOR of both checksums, and the frame ends at
+/// `end`.
 fn flipped_in_checksum(frame: &Frame, end: u64, apart: u32) -> Option<Wrong> {
-    // Kinds are small numbers: the checksum begins behind two tags and one byte. Of each byte it has seven bits.
+    // The checksum varint starts after two tags and the one-byte type. Each of its bytes holds seven bits.
     let is_usual = matches!(frame.record[..], [0x08, 0..0x80, 0x10, ..]);
     let first = apart.trailing_zeros();
     let at = end - frame.body.len() as u64 + 3 + u64::from(first / 7);
@@ -499,7 +499,7 @@ impl Candidate {
     }
 }
 
-/// A record in the form in which etcd writes it, or none.
+/// Decodes a record at `at` if it has the exact layout that etcd writes.
 fn candidate(segment: &Segment, at: u64) -> Option<Candidate> {
     let start = segment.range(at, 11.min(usize::try_from(segment.len.checked_sub(at)?).ok()?));
     let is_record = start.len() == 11
@@ -513,12 +513,12 @@ fn candidate(segment: &Segment, at: u64) -> Option<Candidate> {
     Candidate::of(&frame_within(segment, at, LIMIT).ok()??)
 }
 
-/// What may be spent on [`resync`] in a segment: any bytes can look like records.
+/// The byte budget for [`resync`] in one segment. It is needed because arbitrary bytes can look like records.
 pub(in crate::datadir) fn resync_budget(segment: &Segment) -> usize {
     usize::try_from(segment.used()).unwrap_or(usize::MAX).saturating_mul(4).saturating_add(1 << 20)
 }
 
-/// The first place behind `from` where records follow each other.
+/// The first offset after `from` at which a valid sequence of records starts.
 pub(in crate::datadir) fn resync(segment: &Segment, from: u64, budget: &mut usize) -> Option<u64> {
     let used = segment.used();
     let mut at = from.checked_add(8)? / 8 * 8;
@@ -538,7 +538,7 @@ pub(in crate::datadir) fn resync(segment: &Segment, from: u64, budget: &mut usiz
     None
 }
 
-/// Whether the data of the last record are what its type says.
+/// Whether the data of the last record is valid for its type.
 fn is_payload(last: &Candidate) -> bool {
     let Some(data) = last.record.data.as_deref() else { return false };
     match RecordKind::from_number(last.record.r#type) {
@@ -574,7 +574,7 @@ fn length_of(header: &[u8]) -> u64 {
     u64::from_le_bytes(bytes)
 }
 
-/// The run of zeros that fills a sector's part of a record.
+/// Finds the first run of sectors in which a record is all zeros.
 fn zero_sectors(frame: &Frame) -> Option<(u64, u64)> {
     let start = frame.offset + FRAME_HEADER_BYTES;
     let (mut from, mut found) = (0, None);
@@ -593,10 +593,10 @@ fn zero_sectors(frame: &Frame) -> Option<(u64, u64)> {
     found
 }
 
-/// What a record is by its first bytes.
+/// A description of a record, based on its first bytes.
 struct Described {
     text: Phrase,
-    /// Index of its entry.
+    /// The entry index.
     index: Option<u64>,
 }
 
@@ -620,7 +620,7 @@ fn head(segment: &Segment, at: u64) -> Option<Described> {
     describe(&segment.range(start, left.min(256)))
 }
 
-/// The numbers that a message begins with.
+/// The varint fields at the start of a message.
 fn leading_numbers(message: &[u8]) -> Vec<(u32, u64)> {
     use prost::encoding::{WireType, decode_key, decode_varint};
     let (mut rest, mut numbers) = (message, Vec::new());
@@ -632,7 +632,7 @@ fn leading_numbers(message: &[u8]) -> Vec<(u32, u64)> {
     numbers
 }
 
-/// The data of a record, even if cut off: what follows its third field's length.
+/// Returns a record's data (field 3), even if it is truncated.
 fn data_of(record: &[u8]) -> Option<&[u8]> {
     use prost::encoding::{WireType, decode_key, decode_varint};
     let mut rest = record;

@@ -1,4 +1,4 @@
-//! What a boot drops without a word.
+//! Finds the data that a server drops silently at startup.
 
 use bytes::Bytes;
 use files::report::{Lost, LostKind};
@@ -16,10 +16,10 @@ use crate::datadir::{DataDir, snap};
 use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 use crate::proto::raftpb::EntryType;
 
-/// Revisions that are listed one by one.
+/// Maximum number of revisions to list.
 const SHOWN: usize = 1000;
 
-/// What a boot that comes to its end drops. `told` is what the log tells of the store.
+/// Lists what a successful startup drops. `told` holds the ranges of the store that the WAL covers.
 pub(super) fn lost(
     directory: &DataDir,
     boot: &Boot,
@@ -39,13 +39,13 @@ pub(super) fn lost(
     found
 }
 
-/// The last index of the boot's log; 0 if there is none.
+/// The last index that the server reads from the WAL, or else the snapshot's index.
 fn last_index(boot: &Boot) -> u64 {
     let last = boot.read.as_ref().and_then(|read| read.entries.last());
     last.map_or(boot.snapshot.index, |entry| entry.index)
 }
 
-/// Entries that can still be read and lie behind what the server takes for the end.
+/// Finds readable entries after the point where the server stops reading.
 fn entries_behind(directory: &DataDir, boot: &Boot, scan: &Scan, found: &mut Vec<Lost>) {
     let Some(segment) = directory.segments().len().checked_sub(1) else { return };
     let offset = boot.read.as_ref().map_or(0, |read| read.end.offset);
@@ -81,7 +81,7 @@ fn entries_behind(directory: &DataDir, boot: &Boot, scan: &Scan, found: &mut Vec
     }
 }
 
-/// The backend or a snapshot knows of entries that the log does not have.
+/// Finds entries that the backend or a snapshot includes but the WAL lacks.
 fn ahead_of_log(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     let last = last_index(boot);
     if let Some((consistent, path)) = boot.backend.as_ref().filter(|backend| backend.0 > last) {
@@ -111,7 +111,7 @@ fn ahead_of_log(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     }
 }
 
-/// Revisions on the pages that the restore does not come to, or that no search finds afterwards.
+/// Finds revisions in the file that the restore skips, or that a later search misses.
 fn unread_revisions(boot: &Boot, found: &mut Vec<Lost>) {
     let path = boot.backend.as_ref().map_or("member/snap/db", |backend| backend.1.as_str());
     let dies = text!("etcd panics when it is read: range failed to find revision pair");
@@ -137,7 +137,7 @@ fn unread_revision(path: &str, pair: &Pair, why: Text) -> Lost {
     Lost { offset: Some(pair.offset), revision, ..Lost::new(LostKind::Revision, path, detail) }
 }
 
-/// Revisions that the log makes, and the server does not have.
+/// Finds revisions that the WAL writes but the server does not have.
 fn missing_revisions(
     told: &[Told],
     boot: &Boot,
@@ -158,7 +158,7 @@ fn missing_revisions(
     }
 }
 
-/// Revisions that a log tells of and a store lacks, but for those that are known; at most [`SHOWN`].
+/// Lists up to [`SHOWN`] replayed revisions that the store lacks, except for those that are already reported.
 fn lacking(
     Told { made, last, .. }: &Told,
     store: &Store<FileBackend>,
@@ -182,7 +182,7 @@ fn missing_revision(path: &str, Revision { main, sub }: Revision) -> Lost {
     Lost { revision: Some(main), ..Lost::new(LostKind::Revision, path, detail) }
 }
 
-/// Entries that raft took back, and that releases up to 3.6 take for good again (issue 22442).
+/// Finds overwritten entries that releases up to 3.6 read as valid again (etcd issue 22442).
 fn resurrected(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     let Some(read) = &boot.read else { return };
     let Some(right) = entries_after(directory, &boot.snapshot) else { return };

@@ -1,10 +1,9 @@
-//! The backend as bbolt sees it: a file mapped into memory that is believed.
+//! Reads the backend as bbolt does: as a memory-mapped file whose contents are trusted.
 //!
-//! bbolt reads numbers of pages, positions and sizes and follows them. What lies behind the end
-//! of the file kills the server (a bus error); a wrong position inside it is read as if it were
-//! right. This module does the same, on bytes, so that its answers are those of the server and not
-//! those of [`crate::bolt`], which knows better. Every read is bounded, every walk is counted.
-//! Source: bbolt 1.3.6 and 1.3.10, `db.go`, `tx.go`, `tx_check.go`, `cursor.go`.
+//! bbolt follows page IDs, positions and sizes without validating them. Reading past the end of the file kills the
+//! server with a bus error, and a wrong position within the file is read as if it were right. This module reproduces
+//! that behavior, unlike the stricter [`crate::bolt`]. Every read and every walk is still bounded. Source: bbolt 1.3.6
+//! and 1.3.10, `db.go`, `tx.go`, `tx_check.go`, `cursor.go`.
 
 use std::cmp::Ordering;
 
@@ -14,18 +13,18 @@ use super::{Dies, Release, Rule};
 use crate::bolt::{File, Meta, MetaFault, OpenError};
 use crate::datadir::DataFile;
 
-/// Bytes of the array as which bbolt maps its file.
+/// The size of the Go array type through which bbolt accesses the mapping.
 const MAP_BYTES_MAX: u64 = 0xFFFF_FFFF_FFFF;
 
-/// Pages of the operating system on which servers mostly run: what is mapped ends at one.
+/// The usual operating system page size. The mapping ends at a multiple of it.
 const OS_PAGE_BYTES: u64 = 4096;
 const HEADER_BYTES: u64 = 16;
 const ELEMENT_BYTES: u64 = 16;
 const BRANCH: u16 = 1;
 const LEAF: u16 = 2;
-/// No key or value of a sound file comes near.
+/// Maximum size of one read. Valid keys and values are much smaller.
 const PIECE_BYTES_MAX: u64 = 64 << 20;
-/// How far from its element a key may end: Go minds that before anything is read.
+/// The maximum end of a key relative to its element. Go checks this slice bound before reading.
 const SLICE_END_MAX: u64 = 0x7fff_ffff;
 
 /// A mapped file.
@@ -46,28 +45,28 @@ pub(super) struct Header {
     pub(super) overflow: u32,
 }
 
-/// A page, or the one inside an inline bucket, by where its header begins.
+/// A page or inline page, with the file offset of its header.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct PageAt {
     pub(super) offset: u64,
     pub(super) header: Header,
 }
 
-/// A key with its value, and where the element is.
+/// A key-value pair with its location.
 #[derive(Debug, Clone)]
 pub(super) struct Pair {
     pub(super) key: Bytes,
     pub(super) value: Bytes,
     pub(super) is_bucket: bool,
-    /// Where the value begins.
+    /// File offset of the value.
     pub(super) value_offset: u64,
-    /// Where the element begins.
+    /// File offset of the element header.
     pub(super) offset: u64,
-    /// Number in its page.
+    /// Index of the element in its page.
     pub(super) index: u16,
 }
 
-/// Where a bucket's tree begins.
+/// The root of a bucket: a page ID, or the file offset of an inline page.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Root {
     Page(u64),
@@ -75,7 +74,7 @@ pub(super) enum Root {
 }
 
 impl Pair {
-    /// The same with bytes of its own: those of a file that is read by pieces keep a whole piece.
+    /// Copies the key and value. Shared bytes would keep a whole cached chunk in memory.
     pub(super) fn detached(&self) -> Pair {
         let key = Bytes::copy_from_slice(&self.key);
         Pair { key, value: Bytes::copy_from_slice(&self.value), ..*self }
@@ -83,7 +82,7 @@ impl Pair {
 }
 
 impl Mapped {
-    /// Opens the file as `bolt.Open` does. Nothing if it is empty: bbolt makes a new one of it.
+    /// Opens the file as `bolt.Open` does. Returns `None` for an empty file, which bbolt initializes as a new database.
     pub(super) fn open(data: &DataFile, release: Release) -> Result<Option<Mapped>, Dies> {
         let len = data.len();
         if len == 0 {
@@ -98,7 +97,7 @@ impl Mapped {
             && !is_strict
             && u64::from(meta.page_bytes) != OS_PAGE_BYTES
         {
-            // The second page is looked for at the distance of the machine's own page size.
+            // Older bbolt looks for the second meta page only at the operating system's page size.
             return Err(fails(meta_words(fault)));
         }
         if len < 2 * u64::from(meta.page_bytes) {
@@ -120,12 +119,12 @@ impl Mapped {
         self.is_strict
     }
 
-    /// Pages that the file has room for.
+    /// The number of whole pages in the file.
     pub(super) fn pages(&self) -> u64 {
         self.len / u64::from(self.meta.page_bytes)
     }
 
-    /// More elements than the file has room for lie over each other.
+    /// A limit on the elements to visit. A walk can exceed it only if elements overlap.
     pub(super) fn elements_max(&self) -> u64 {
         self.len / ELEMENT_BYTES * 4 + 1024
     }
@@ -133,9 +132,9 @@ impl Mapped {
     fn read(&self, offset: u64, len: u64) -> Result<Bytes, Dies> {
         let mapped = self.len.next_multiple_of(OS_PAGE_BYTES);
         let end = offset.checked_add(len).filter(|end| *end <= mapped && len <= PIECE_BYTES_MAX);
-        // What is behind the file has no place in it but its end.
+        // Report an offset beyond the file as the end of the file.
         end.ok_or_else(|| Dies::bus_error(offset.min(self.len)))?;
-        // A page that cannot be read kills the server as one that is not there.
+        // An unreadable page kills the server just like a missing page.
         let there = self.len.saturating_sub(offset).min(len);
         let piece = self.file.range(offset.min(self.len), there);
         let piece = piece.map_err(|_| Dies::bus_error(offset))?;
@@ -162,9 +161,9 @@ impl Mapped {
         })
     }
 
-    /// A page by its number, whose header no release checks before it is used: that of the list of free pages.
+    /// Reads a page without checking its header, as every release does for the freelist.
     pub(super) fn unchecked_page(&self, id: u64) -> Result<PageAt, Dies> {
-        // bbolt does not look for an overflow: a flipped high bit leads to the right page.
+        // bbolt does not check for overflow, so an ID with a flipped high bit can still give the right page.
         let offset = id.wrapping_mul(u64::from(self.meta.page_bytes));
         if offset >= MAP_BYTES_MAX {
             let words =
@@ -174,7 +173,7 @@ impl Mapped {
         Ok(PageAt { offset, header: self.header(offset)? })
     }
 
-    /// A page by its number. Newer releases check its header.
+    /// Reads a page by ID. Newer releases check its header.
     pub(super) fn page(&self, id: u64) -> Result<PageAt, Dies> {
         let PageAt { offset, header } = self.unchecked_page(id)?;
         if self.is_strict && header.id != id {
@@ -195,7 +194,7 @@ impl Mapped {
         Ok(PageAt { offset, header })
     }
 
-    /// The page that a bucket begins with.
+    /// Reads a bucket's root page.
     pub(super) fn root_page(&self, root: Root) -> Result<PageAt, Dies> {
         match root {
             Root::Page(id) => self.page(id),
@@ -210,7 +209,7 @@ impl Mapped {
         }
     }
 
-    /// Key and page of an element of a branch.
+    /// The child page ID of a branch element.
     pub(super) fn child(&self, page: &PageAt, index: u16) -> Result<u64, Dies> {
         self.u64_at(element(page, index) + 8)
     }
@@ -221,8 +220,8 @@ impl Mapped {
         self.read(offset, len).map_err(|_| Dies::bus_error(element(page, index)))
     }
 
-    /// How an element's key compares with another one. As in Go, no more is read than the shorter of
-    /// them has, so that a wrong length may do no harm.
+    /// Compares an element's key with `key`. As in Go, only the shorter length is read, so a wrong length may be
+    /// harmless.
     pub(super) fn compare(&self, page: &PageAt, index: u16, key: &[u8]) -> Result<Ordering, Dies> {
         let (offset, len) = self.key_place(page, index)?;
         let other_len = key.len() as u64;
@@ -245,7 +244,7 @@ impl Mapped {
         Ok((at + pos, len))
     }
 
-    /// An element of a leaf.
+    /// Reads a leaf element.
     pub(super) fn pair(&self, page: &PageAt, index: u16) -> Result<Pair, Dies> {
         let at = element(page, index);
         let bytes = self.read(at, ELEMENT_BYTES)?;
@@ -264,9 +263,9 @@ impl Mapped {
         })
     }
 
-    /// The bucket that a pair holds.
+    /// Reads the root of the bucket stored in a pair.
     pub(super) fn bucket(&self, pair: &Pair) -> Result<Root, Dies> {
-        // Go minds the value's length only where bbolt takes an address in it.
+        // Go checks the value's length only where bbolt takes an address in it.
         let address = |index: usize| {
             let len = pair.value.len();
             let words = format!("runtime error: index out of range [{index}] with length {len}");
@@ -297,7 +296,7 @@ fn element(page: &PageAt, index: u16) -> u64 {
     page.offset + HEADER_BYTES + ELEMENT_BYTES * u64::from(index)
 }
 
-/// Newer releases look for a page size first and say no more than that there is none.
+/// Newer releases look for the page size first, and report only that they found none.
 fn words(error: &OpenError, is_strict: bool) -> &'static str {
     if is_strict { "invalid database" } else { meta_words(error.first) }
 }

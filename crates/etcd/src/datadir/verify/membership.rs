@@ -1,7 +1,7 @@
-//! The members that a starting server knows, and those on which raft, the server's list and the database do not agree.
+//! Tracks the members at startup, and reports differences between raft, the member list and the database.
 //!
-//! Some releases do not write every change of the members to the database. Up to 3.5 no server minds, since it lists
-//! what the `.snap` file and the log contain; from 3.6 on the database is what it lists.
+//! Some releases do not write every membership change to the database. That has no effect up to 3.5, which lists the
+//! members from the `.snap` file and the WAL. From 3.6, the database is authoritative.
 
 use phrase::{Phrase, Text, say, text};
 
@@ -49,7 +49,7 @@ impl Members {
         Ok(Members { raft, database })
     }
 
-    /// Takes a committed entry; the database has those up to `applied`.
+    /// Applies a committed entry. `applied` is the database's consistent index.
     pub(super) fn apply(
         &mut self,
         entry: &raft::Entry,
@@ -59,7 +59,7 @@ impl Members {
         if !release.has(Rule::ClusterRequests) && sets_cluster(entry) {
             return Ok(());
         }
-        // Before 3.7 the lists in memory follow the whole log again.
+        // Before 3.7, the whole WAL is replayed on the in-memory lists.
         if release.has(Rule::StartsWithoutSnapFiles)
             && entry.index <= applied
             && !sets_cluster(entry)
@@ -71,7 +71,7 @@ impl Members {
     }
 }
 
-/// Takes an entry as a release does.
+/// Applies an entry as `release` does.
 fn apply(entry: &raft::Entry, cluster: &mut Cluster, release: Release) -> Result<(), Phrase> {
     let is_learner = |id: &u64| cluster.member(*id).is_some_and(|member| member.is_learner);
     let learner = changed_member(entry).filter(is_learner);
@@ -83,7 +83,7 @@ fn apply(entry: &raft::Entry, cluster: &mut Cluster, release: Release) -> Result
     Ok(())
 }
 
-/// Gives those a vote in the list that have one in the snapshot.
+/// Promotes the listed learners that are voters in the snapshot.
 fn correct_learners(database: &mut Cluster, in_snapshot: &Cluster) {
     let learners = database.members().filter(|member| member.is_learner);
     let wrong: Vec<u64> =
@@ -93,7 +93,7 @@ fn correct_learners(database: &mut Cluster, in_snapshot: &Cluster) {
     }
 }
 
-/// What needs care, each with the next step: differences that show already, or with the upgrade to 3.6.
+/// Warns about membership differences that are visible now or after an upgrade to 3.6, each with its remedy.
 pub(super) fn warnings(directory: &DataDir, release: Release) -> Vec<Phrase> {
     let log = Contents::of(directory);
     let Ok(Members { raft, database }) = log.members(directory) else { return Vec::new() };
@@ -102,7 +102,7 @@ pub(super) fn warnings(directory: &DataDir, release: Release) -> Vec<Phrase> {
         return vec![LEFT.into()];
     }
     let in_snapshot = members::newest(directory).unwrap_or_default();
-    // A release that keeps learners lists as voters only those whom an older one has put into a snapshot so.
+    // A release that keeps learners lists one as a voter only if an older release wrote it that way in a snapshot.
     let is_kept = |id: u64| {
         release.has(Rule::KeepsLearners) && in_snapshot.member(id).is_none_or(|it| it.is_learner)
     };
@@ -116,7 +116,7 @@ pub(super) fn warnings(directory: &DataDir, release: Release) -> Vec<Phrase> {
     found
 }
 
-/// The list of members in the database against that of snapshot and log.
+/// The database's member list, with the snapshot and raft lists to compare it with.
 struct Database {
     rows: Cluster,
     in_snapshot: Cluster,
@@ -126,8 +126,8 @@ struct Database {
 }
 
 impl Database {
-    /// What a server lists wrongly that reads the database, now or after the upgrade. What it corrects in memory alone
-    /// comes back once the log no longer has it, so that only promotions, which it also writes, are settled by the log.
+    /// Describes what a server that reads the database lists wrongly, now or after the upgrade. Corrections made only
+    /// in memory are lost once the WAL is purged, so the WAL settles only promotions, which the server also writes.
     fn differences(self, log: &[raft::Entry]) -> Vec<Phrase> {
         let is_now = self.release.has(Rule::MembersInDatabase);
         let reader =
@@ -143,7 +143,7 @@ impl Database {
         let stops = wrong.len() > 1;
         if !reader.has(Rule::StartsWithoutSnapFiles) {
             for entry in log {
-                // What cannot be applied is reported where the server starts.
+                // The startup simulation reports entries that cannot be applied.
                 let _ = apply(entry, &mut listed, reader);
             }
         }
@@ -166,7 +166,7 @@ impl Database {
         found
     }
 
-    /// What is wrong with a member in the list, on which it is a learner or not.
+    /// Describes what is wrong with a member's row. `is_learner` says whether the server lists it as a learner.
     fn difference(&self, row: &Member, is_learner: bool, is_now: bool) -> Option<Phrase> {
         let who = self.name(row);
         let Some(known) = self.raft.member(row.id) else {
@@ -203,7 +203,7 @@ impl Database {
     }
 }
 
-/// A learner whose peer URL was changed: the list calls it a voter from then on.
+/// Warns about a learner whose peer URL was changed, which makes etcd list it as a voter.
 fn without_vote(listed: &Member, raft: &Cluster) -> Option<Phrase> {
     let is_learner = raft.member(listed.id).is_some() && !raft.has_vote(listed.id);
     (is_learner && !listed.is_learner).then(|| {

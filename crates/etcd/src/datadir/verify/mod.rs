@@ -1,13 +1,11 @@
-//! What a server makes of a directory, and what is wrong with it.
+//! Implements `verify`, which predicts whether real etcd starts with a directory and finds all damage in it.
 //!
-//! Two questions that have different answers. [`boot`] follows a real server of a given release
-//! step by step and comes to its verdict and its message: servers believe much, and a hole in the
-//! log or a bit in a page does not keep them from starting. The other modules read everything and
-//! believe nothing: each record with its checksum, each page, each revision beside the ones before
-//! it and, where the log goes back to the beginning, beside what the log says. What they find is
-//! `damage`; what a boot drops without a word is `lost`.
+//! These are separate questions, because a server can start despite a hole in the WAL or a flipped bit in a page.
+//! [`boot`] follows the startup of a given release and produces the verdict and the server's message. The other modules
+//! check every record against its checksum, every page, and every revision against its predecessors and the WAL. Their
+//! findings are `damage`. Data that startup drops silently is `lost`.
 //!
-//! Everything is a function of bytes. It ends on any bytes, and panics on none.
+//! The result depends only on the input bytes. Verification terminates without a panic on any input.
 
 mod advice;
 mod against_log;
@@ -53,13 +51,13 @@ pub(super) use release::Rule;
 pub use release::{Release, UnknownRelease};
 pub(super) use revisions::{alarm_warning, excerpt};
 
-/// A server's last words.
+/// The fatal error with which a server exits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Dies {
     reason: Phrase,
     file: Option<String>,
     offset: Option<u64>,
-    /// Why, where more is known than the words say.
+    /// The cause, if more is known than the message says.
     cause: Option<Cause>,
 }
 
@@ -72,13 +70,13 @@ impl Dies {
         Dies { offset: Some(offset), ..Dies::new(reason) }
     }
 
-    /// What is read lies behind the end of the file.
+    /// A read past the end of the mapped file.
     fn bus_error(offset: u64) -> Dies {
         let reason = "fatal error: fault (unexpected fault address, SIGBUS: bus error)";
         Dies::at(reason, offset)
     }
 
-    /// Names the file, unless it is known.
+    /// Sets the file, unless it is already set.
     fn in_file(mut self, file: &str) -> Dies {
         self.file.get_or_insert_with(|| file.into());
         self
@@ -88,7 +86,7 @@ impl Dies {
         Dies { file: Some(file.into()), offset: Some(offset), ..self }
     }
 
-    /// Says at which entry of the log it happens.
+    /// Sets the location to a WAL entry.
     fn at_entry(self, directory: &DataDir, entry: &raft::Entry) -> Dies {
         match directory.place_of_entry(entry.index) {
             Some((file, offset)) => self.placed(&file, offset),
@@ -105,9 +103,8 @@ impl Dies {
     }
 }
 
-/// Verifies a directory as a server of a release would meet it; without one, of the release that
-/// wrote it as far as the files tell. They do not show the patch: unless that is known, what only later patches lose
-/// counts as lost.
+/// Verifies a directory for `release`, or else for the release line that wrote it. The files do not show the patch
+/// release, so unless `is_patch_known`, data that only later patches lose counts as lost.
 pub(super) fn verify(
     directory: &DataDir,
     release: Option<Release>,
@@ -181,7 +178,7 @@ fn member(directory: &DataDir, release: Release, loses_replaced_keys: bool) -> V
     found
 }
 
-/// Warns that etcd's usual way back from a lost majority does not work for a learner.
+/// Warns that `--force-new-cluster`, the usual recovery from quorum loss, does not work for a learner.
 fn learner_warning(boot: &boot::Boot) -> Option<Phrase> {
     let words = text!(
         "this member is a learner, so --force-new-cluster panics (removed all voters). If all voters are lost, use \
@@ -190,7 +187,7 @@ fn learner_warning(boot: &boot::Boot) -> Option<Phrase> {
     boot.quorum.filter(|quorum| quorum.is_learner).map(|_| words.into())
 }
 
-/// Warns of a log that is not where a server looks for it, or not that of the store.
+/// Warns about a WAL that is in a separate directory or belongs to an earlier store.
 fn log_warning(directory: &DataDir) -> Option<Phrase> {
     if let Some(folder) = directory.log_folder() {
         return Some(say!("the WAL is in {folder}: start etcd with --wal-dir"));
@@ -198,7 +195,8 @@ fn log_warning(directory: &DataDir) -> Option<Phrase> {
     mix_warning(directory).map(Phrase::from)
 }
 
-/// Says that the first patches of 3.7 may panic on what 3.6 still translates. No such server was tried.
+/// Notes that the first 3.7 releases may panic on v2 entries that 3.6 still translates. This was not tested with a real
+/// server.
 fn api_2_in_log(boot: &boot::Boot, release: Release) -> Option<Phrase> {
     let entries = &boot.read.as_ref()?.entries;
     let is_there = release.has(Rule::StartsWithoutSnapFiles)
@@ -209,14 +207,13 @@ fn api_2_in_log(boot: &boot::Boot, release: Release) -> Option<Phrase> {
     is_there.then(|| words.into())
 }
 
-/// Says that a release is newer than the rules that are known.
+/// Notes that a release is newer than the known rules.
 fn newer(release: Release) -> Option<Phrase> {
     let judged_as = release.judged_as()?;
     Some(say!("changes in etcd {release}: the rules of {judged_as} were used"))
 }
 
-/// What is wrong with a backend, beside the log too, and what the log tells of it; adds what could not be
-/// checked.
+/// Returns the damage in a backend and the ranges that the WAL covers. Adds skipped checks to `not_checked`.
 pub(super) fn backend_damage(
     directory: &DataDir,
     path: &str,
@@ -233,7 +230,7 @@ pub(super) fn backend_damage(
     (damage, told.unwrap_or_default())
 }
 
-/// The place at which a server exits is damaged, even if nothing else found it.
+/// Reports the location at which the server exits as damage, unless another finding covers it.
 fn name_death(dies: &Dies, damage: &mut Vec<DamageAt>) {
     let Some((file, offset)) = dies.place() else { return };
     let is_named = |known: &DamageAt| {
@@ -246,7 +243,7 @@ fn name_death(dies: &Dies, damage: &mut Vec<DamageAt>) {
     }
 }
 
-/// The release that wrote a directory, by its cluster's version.
+/// The release that wrote a directory, judging by its cluster version.
 pub(super) fn release_of(directory: &DataDir) -> Release {
     newest_among(&super::inspect::versions(directory))
 }

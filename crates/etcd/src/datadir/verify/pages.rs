@@ -1,4 +1,4 @@
-//! What is wrong with a bbolt file, whether or not a server minds.
+//! Finds damage in a bbolt file, whether or not a server would notice it.
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind, Served, Verdict, Verification};
@@ -12,27 +12,26 @@ use crate::bolt::{Check, Fault, File, OpenError, Problem};
 use crate::datadir::backend::check_digest;
 use crate::datadir::{DataDir, DataFile, Kind};
 
-/// Problems of pages that are listed.
+/// Maximum number of page problems to list.
 const PROBLEMS_SHOWN: usize = 100;
 
-/// What a file's buckets hold, as the pages have it. It is read whenever it is asked for: a
-/// database need not fit memory.
+/// The buckets of a file. Pairs are read on demand, so the database need not fit in memory.
 #[derive(Debug, Clone)]
 pub(super) struct Contents {
     pub(super) page_bytes: u64,
     mapped: Mapped,
-    /// Names of the buckets with their trees, in the order of the pages.
+    /// The bucket names with their trees, in page order.
     buckets: Vec<(String, Tree)>,
 }
 
 impl Contents {
-    /// Visits the pairs of a bucket, in the order of the pages.
+    /// Visits the pairs of a bucket in page order.
     pub(super) fn each(&self, name: &str, visit: &mut Visit<'_>) -> Result<(), Dies> {
         let found = self.buckets.iter().find(|bucket| bucket.0 == name);
         found.map_or(Ok(()), |(_, tree)| tree.each(&self.mapped, visit))
     }
 
-    /// The buckets' names, and how many pairs each has.
+    /// Each bucket's name and number of pairs.
     pub(super) fn buckets(&self) -> impl Iterator<Item = (&str, u64)> {
         self.buckets.iter().map(|(name, tree)| (name.as_str(), tree.len()))
     }
@@ -49,23 +48,23 @@ impl Contents {
         Ok(value)
     }
 
-    /// Whether the file is etcd's.
+    /// Whether the file is an etcd database.
     pub(super) fn is_of_etcd(&self) -> bool {
         self.buckets.iter().any(|bucket| bucket.0 == "key" || bucket.0 == "meta")
     }
 }
 
-/// A file whose pages were all looked at, once for all who ask.
+/// The result of checking all pages of a file, shared so that the check runs only once.
 pub(super) struct Walked {
     path: String,
-    /// Without a digest at the end.
+    /// The length without a trailing digest.
     len: u64,
     file: Result<File, OpenError>,
     check: Check,
 }
 
 impl Walked {
-    /// Walks over all pages of the file at a path, if there is one.
+    /// Checks all pages of the file at `path`, if it exists.
     pub(super) fn over(directory: &DataDir, path: &str) -> Option<Walked> {
         let file = directory.files().iter().find(|file| file.path == path)?;
         let digest = if directory.kind() == Kind::EtcdSnapshot { 32 } else { 0 };
@@ -102,7 +101,7 @@ impl Walked {
     fn of_problem(&self, problem: &Problem, page_bytes: u64) -> DamageAt {
         let detail = problem.fault.say();
         if problem.offset >= self.len {
-            // A page of the freelist that there is not.
+            // The page is beyond the end of the file.
             let record = say!("of a database" => "page {}", problem.page);
             return DamageAt::new(&self.path, (self.len, 0), DamageKind::Page, record, detail);
         }
@@ -123,7 +122,7 @@ impl Walked {
     }
 }
 
-/// What was read once and cannot be read again.
+/// Reports data that was readable earlier but no longer is.
 pub(super) fn unreadable(path: &str, dies: &Dies) -> DamageAt {
     let detail = say!("it can no longer be read: {}", dies.reason);
     DamageAt::new(
@@ -186,7 +185,7 @@ pub(super) fn file(
         found.reason = if is_snapshot || !is_backend {
             opens.into()
         } else {
-            // What `snapshot save` wrote has one: it may have been cut off.
+            // `snapshot save` writes a digest, so this is a plain copy or a truncated snapshot.
             say!("{opens}; it has no digest, so `etcdctl snapshot restore` needs --skip-hash-check")
         };
     }
@@ -218,8 +217,8 @@ fn served(
     Ok(Some(restored.revision))
 }
 
-/// Reports what is wrong with the pages, and returns the content of the buckets if the tree can be followed.
-/// `opened` is the file as a server has opened it, if one has.
+/// Reports page damage, and returns the buckets if the tree can be traversed. `opened` is the file from the startup
+/// simulation, if any.
 pub(super) fn check(
     directory: &DataDir,
     walked: &Walked,
@@ -261,7 +260,7 @@ fn contents(directory: &DataDir, path: &str, opened: Option<Opened>) -> Option<C
     Some(Contents { page_bytes, mapped: mapped.clone(), buckets })
 }
 
-/// The file has as many bytes as its pages, or more.
+/// Checks that the file is long enough for its pages and ends at a page boundary.
 fn length(path: &str, len: u64, bolt: &File, found: &mut Vec<DamageAt>) {
     let (page_bytes, expected) = (u64::from(bolt.meta().page_bytes), bolt.size_bytes());
     let (kind, detail) = if len < expected {

@@ -1,9 +1,8 @@
-//! The log as a real server reads it at a boot, the known mistake included.
+//! Reads the WAL as a real server does at startup, including a known bug.
 //!
-//! Unlike [`crate::wal::replay`] this follows the releases up to 3.6 where they are wrong: entries
-//! at or below the snapshot are skipped together with the truncation that they imply (issue
-//! 22442), and a mark that is missing is no error. Source: `wal/wal.go` and `wal/repair.go` of
-//! 3.4.23 and 3.5.12, `etcdserver/storage.go`.
+//! Unlike [`crate::wal::replay`], this reproduces releases up to 3.6: entries at or below the snapshot are skipped
+//! together with the truncation that they imply (etcd issue 22442), and a missing snapshot marker is not an error.
+//! Source: `wal/wal.go` and `wal/repair.go` of 3.4.23 and 3.5.12, `etcdserver/storage.go`.
 
 use crate::datadir::request::v3_request;
 use crate::datadir::unloaded::{Unloaded, is_write};
@@ -13,12 +12,12 @@ use crate::wal::{
     Decoder, Position, Record, RecordKind, RecordLimit, Segment, SnapshotMark, WalError,
 };
 
-/// What a boot has of the log.
+/// What a server reads from the WAL at startup.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Read {
     pub(super) metadata: Option<bytes::Bytes>,
     pub(super) hard_state: raft::HardState,
-    /// Writes that the database has are without their data.
+    /// Writes that the database already has are stored without their data.
     pub(super) entries: Vec<raft::Entry>,
     pub(super) unloaded: Unloaded,
     /// Where the log ends.
@@ -40,7 +39,7 @@ impl From<WalError> for Stop {
     }
 }
 
-/// The marks of snapshots at or below the commit index: `ValidSnapshotEntries`.
+/// etcd's `ValidSnapshotEntries`, which returns the snapshot markers at or below the commit index.
 pub(super) fn marks(segments: &[Segment], limit: RecordLimit) -> Result<Vec<SnapshotMark>, Stop> {
     let mut decoder = Decoder::with_limit(segments, limit);
     let (mut marks, mut commit) = (Vec::new(), 0);
@@ -70,7 +69,7 @@ pub(super) fn marks(segments: &[Segment], limit: RecordLimit) -> Result<Vec<Snap
     Ok(marks)
 }
 
-/// `ReadAll` of a log that is written to; the database has the entries up to `applied`.
+/// etcd's `ReadAll` in write mode. `applied` is the database's consistent index.
 pub(super) fn read_all(
     segments: &[Segment],
     from: &SnapshotMark,
@@ -144,7 +143,8 @@ fn take(
     Ok(())
 }
 
-/// Whether a server does nothing with an entry that its database has. It panics even then on one that it cannot decode.
+/// Whether a server ignores this entry if the database already has it. An entry that cannot be decoded causes a panic
+/// even then.
 fn is_skipped(entry: &raft::Entry) -> bool {
     is_write(entry) && v3_request(entry).is_some_and(|request| request.v2.is_none())
 }
@@ -160,7 +160,7 @@ fn must<M: prost::Message + Default>(shape: &Shape, record: &Record) -> Result<M
     M::decode(data).map_err(|error| panic(&error.to_string()))
 }
 
-/// What `Repair` does to the last segment: its good length, or nothing when it gives up.
+/// etcd's `Repair`. Returns the valid length of the last segment, or `None` if the repair fails.
 pub(super) fn repaired_len(segments: &[Segment], limit: RecordLimit) -> Option<u64> {
     let last = segments.last()?;
     let mut decoder = Decoder::with_limit(std::slice::from_ref(last), limit);

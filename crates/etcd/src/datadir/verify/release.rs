@@ -1,6 +1,7 @@
-//! Releases of etcd, and what changed between them in how a server reads a directory.
+//! Lists the etcd releases and the differences in how they read a data directory.
 //!
-//! [`Rule`] is the one table of these changes. docs/reference/compatibility.md prints it, and a test compares the two.
+//! [`Rule`] is the only table of these differences. docs/reference/compatibility.md repeats it, and a test compares the
+//! two.
 
 use std::fmt;
 use std::str::FromStr;
@@ -11,28 +12,28 @@ use crate::mvcc::Rules;
 use crate::server::Version;
 use crate::wal::RecordLimit;
 
-/// A release whose servers read a directory.
+/// An etcd release.
 ///
-/// One that is newer than those that are known here follows the newest rules of its line.
+/// A release that is newer than the known releases follows the newest rules of its minor version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Release(Version);
 
-/// The first line that is known, 3.4, and the last patches of that and the next ones.
+/// The first known minor version (3.4), and the last known patch of each minor version.
 const FIRST_MINOR: u16 = 4;
 const LAST_PATCHES: [u16; 4] = [45, 33, 14, 1];
 
-/// The text is no release that is known here.
+/// The text is not a supported version.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 #[say(
     "unknown version {text:?}: expected 3.4.0 to 3.4.45, 3.5.0 to 3.5.33, 3.6.0 to 3.6.14 or 3.7.0 to 3.7.1; newer \
      versions use the newest known rules"
 )]
 pub struct UnknownRelease {
-    /// The text.
+    /// The rejected text.
     pub text: String,
 }
 
-/// The patches of a line in which a rule holds.
+/// The patch releases of a minor version to which a rule applies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Patches {
     All,
@@ -47,7 +48,7 @@ use Patches::{All, From, None as Never, Only};
 /// which it holds.
 macro_rules! rules {
     ($($rule:ident: $words:literal, $patches:expr;)*) => {
-        /// Something that a server does in some releases.
+        /// A behavior that only some releases have.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub(in crate::datadir) enum Rule {
             $(#[doc = $words] $rule,)*
@@ -141,15 +142,15 @@ rules! {
 }
 
 impl Release {
-    /// 3.4.34: taken when the files do not show which release wrote them.
+    /// 3.4.34, which is assumed if the files do not show which release wrote them.
     pub const DEFAULT: Release = Release::new(4, 34);
 
     const fn new(minor: u16, patch: u16) -> Release {
         Release(Version { major: 3, minor, patch })
     }
 
-    /// The release to assume for a cluster version, which has no patch: the one of that line whose rules were
-    /// compared with real servers or read from its sources. Nothing for others.
+    /// The release to assume for a cluster version, which has no patch number. It is the release whose rules were
+    /// checked against real servers or read from the source. Returns `None` for unknown versions.
     pub fn of_cluster_version(version: &str) -> Option<Release> {
         match major_and_minor(version)? {
             (3, 4) => Some(Release::new(4, 23)),
@@ -160,19 +161,20 @@ impl Release {
         }
     }
 
-    /// The newest known release of a line; nothing for a line that is not known.
+    /// The newest known release of a minor version.
     fn newest(minor: u16) -> Option<Release> {
         let patch = LAST_PATCHES.get(usize::from(minor.checked_sub(FIRST_MINOR)?))?;
         Some(Release::new(minor, *patch))
     }
 
-    /// The newest known release of the line before this one; nothing for 3.4.
+    /// The newest known release of the previous minor version, or `None` for 3.4.
     pub(super) fn line_before(self) -> Option<Release> {
         Release::newest(self.0.minor.min(last_minor() + 1) - 1)
     }
 
-    /// The releases that a directory of this one can be given to: the newest of its line and of the next, since etcd
-    /// upgrades by one minor version at a time. 3.7 wants 3.6.11 or later before it, which no directory shows.
+    /// The releases that can take over a directory of this release: the newest patch of the same and of the next minor
+    /// version. 3.7 is not offered as an upgrade, because it requires 3.6.11 or later and the files do not show the
+    /// patch.
     pub(super) fn accepting(self) -> impl Iterator<Item = Release> {
         let own = self.0.minor;
         let is_known_to_follow =
@@ -183,7 +185,7 @@ impl Release {
     /// Warns if this release is more than one minor version after the newest of a directory's versions.
     pub(super) fn skipped_since(self, versions: &[String]) -> Option<Phrase> {
         let newest = versions.iter().filter_map(|version| major_and_minor(version)).max()?;
-        // 3.0 proves nothing: every cluster has that version until its members have agreed on one.
+        // Every cluster has version 3.0 until its members agree on a version, so 3.0 proves nothing.
         let (3, minor @ 1..) = newest else { return None };
         let next = minor.saturating_add(1);
         (next < u64::from(self.0.minor)).then(|| {
@@ -194,18 +196,18 @@ impl Release {
         })
     }
 
-    /// The newest known release of the line of a cluster version.
+    /// The newest known release for a cluster version.
     pub(super) fn newest_of(version: &str) -> Option<Release> {
         let (major, minor) = major_and_minor(version)?;
         Release::newest(u16::try_from(minor).ok().filter(|_| major == 3)?)
     }
 
-    /// The release whose rules are used, if this one is newer than those that are known.
+    /// The release whose rules apply, if this release is newer than the known releases.
     pub(super) fn judged_as(self) -> Option<Release> {
         Release::newest(self.0.minor.min(last_minor())).filter(|newest| self > *newest)
     }
 
-    /// Whether a rule holds.
+    /// Whether a rule applies to this release.
     pub(in crate::datadir) fn has(self, rule: Rule) -> bool {
         let Version { minor, patch, .. } = self.judged_as().unwrap_or(self).0;
         match rule.patches()[usize::from(minor - FIRST_MINOR)] {
@@ -222,7 +224,7 @@ impl Release {
         major_and_minor(version).is_some_and(|cluster| cluster > own)
     }
 
-    /// The rule for the size of a record.
+    /// The size limit for WAL records.
     pub(super) fn record_limit(self) -> RecordLimit {
         match (self.has(Rule::LongRecords), self.has(Rule::LongRecordIsTorn)) {
             (_, true) => RecordLimit::RestOfFileOrTorn,
@@ -231,7 +233,7 @@ impl Release {
         }
     }
 
-    /// The rules of the store.
+    /// The MVCC store rules of this release.
     pub fn rules(self) -> Rules {
         let mut rules = Rules::CURRENT;
         rules.tombstone_survives_compaction = self.has(Rule::KeepsTombstone);
@@ -249,7 +251,7 @@ fn major_and_minor(version: &str) -> Option<(u64, u64)> {
     Some((numbers.next()??, numbers.next()??))
 }
 
-/// Reads `3.6.4`, `v3.6.4`, and `3.6` for its newest known patch.
+/// Parses `3.6.4`, `v3.6.4`, or `3.6` for its newest known patch.
 impl FromStr for Release {
     type Err = UnknownRelease;
 

@@ -1,4 +1,4 @@
-//! What `verify` reports of keys that a compaction loses or has lost: see [`replaced_keys`].
+//! Reports keys that a compaction will lose or has lost. See [`replaced_keys`].
 
 use files::report::{Advice, DamageAt, DamageKind, Lost, LostKind, Verdict, Verification};
 use phrase::{Phrase, say, text};
@@ -8,11 +8,11 @@ use crate::datadir::replaced_keys::{self, Losses, LostPuts, Replacement};
 use crate::datadir::{DataDir, State};
 use crate::mvcc::{Compaction, FileBackend, Revision};
 
-/// Revisions that are listed one by one.
+/// Maximum number of revisions to list.
 const SHOWN: usize = 5;
 
-/// Adds the findings. `started` is the store after the start, if there is a log. `is_affected`: whether the server
-/// may be of a release that loses such keys. No revision before `from` replaces keys.
+/// Adds the findings. `started` is the store after startup, if there is a WAL. `is_affected` says whether the release
+/// may lose such keys. No revision before `from` replaces keys.
 pub(super) fn check(
     directory: &DataDir,
     started: Option<&State>,
@@ -36,7 +36,7 @@ pub(super) fn check(
     let losses = replaced_keys::lost(directory, &backend, applied);
     found.warnings.extend(losses.warning().map(|what| say!("not checked: {what}")));
     let Losses { certain: mut lost, undecided, .. } = losses;
-    // A log that is the store's whole history has shown the same rows, with their revisions and without the cause.
+    // A complete WAL has already revealed the same rows, with their revisions but without the cause.
     let is_shown = found.damage.iter().any(|known| known.kind == DamageKind::MissingRevision);
     let is_lost = !doomed.is_empty() || !lost.is_empty() || (is_shown && !undecided.is_empty());
     lost.retain(|one| !is_shown || !one.is_revision_assumed);

@@ -1,8 +1,8 @@
-//! What is wrong inside etcd's buckets.
+//! Finds damage inside etcd's buckets.
 //!
-//! bbolt has no checksums for its pages, but revisions have a grammar: a value names its own
-//! revision, versions of a key count up from its creation, and above the compact revision no main
-//! revision is missing. A flipped bit in those fields breaks it.
+//! bbolt pages have no checksums, but revisions have invariants: a value contains its own revision, a key's versions
+//! count up from its creation, and no main revision is missing above the compact revision. A flipped bit in these
+//! fields violates an invariant.
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
@@ -23,7 +23,7 @@ use crate::proto::mvccpb::KeyValue;
 use crate::proto::rpc::{AlarmMember, AlarmType};
 use crate::proto::strict;
 
-/// All buckets that releases up to 3.6 make.
+/// All buckets that releases up to 3.6 create.
 const BUCKETS: [&str; 10] = [
     "alarm",
     "auth",
@@ -36,14 +36,14 @@ const BUCKETS: [&str; 10] = [
     "members_removed",
     "meta",
 ];
-/// Damage of one kind that is listed.
+/// Maximum number of findings of each kind.
 const SHOWN: usize = 100;
 
-/// The alarms that stand, with what servers refuse for them, and a compaction that was broken off.
+/// Warns about active alarms and an interrupted compaction.
 pub(super) fn warnings(contents: &Contents) -> Vec<Phrase> {
     let compaction = Compaction::of(contents).ok();
     let mut found: Vec<Phrase> = compaction.and_then(Compaction::broken_off).into_iter().collect();
-    // What cannot be read is damage, and reported as such.
+    // Unreadable rows are reported as damage elsewhere.
     let _ = contents.each("alarm", &mut |pair| {
         found.extend(alarm_warning(&pair.key));
         Ok(())
@@ -51,7 +51,7 @@ pub(super) fn warnings(contents: &Contents) -> Vec<Phrase> {
     found
 }
 
-/// What servers refuse for an alarm, by its key in the database.
+/// Describes an alarm's effect and remedy, given its database key.
 pub(in crate::datadir) fn alarm_warning(key: &[u8]) -> Option<Phrase> {
     let words = match AlarmMember::decode(key).ok()?.alarm() {
         AlarmType::Nospace => {
@@ -86,11 +86,11 @@ struct Checker<'a> {
     path: &'a str,
     page_bytes: u64,
     found: Vec<DamageAt>,
-    /// The first revision that deletes a key and puts it again; without one, the last revision.
+    /// The first revision that deletes a key and puts it again, or else the last revision.
     first_replacing: Option<i64>,
 }
 
-/// All keys, with bytes of their own: those of a page would keep the page.
+/// All keys. They are copied, because shared bytes would keep their pages in memory.
 type Keys = SharedMap<Box<[u8]>, Newest>;
 
 /// The newest revision of a key so far.
@@ -173,7 +173,7 @@ impl Checker<'_> {
         }
     }
 
-    /// etcd has no buckets within its buckets.
+    /// etcd has no nested buckets.
     fn nested(&mut self, pair: &Pair, name: &str) {
         if pair.is_bucket {
             let what = say!("bucket {name}, key {}", excerpt(&pair.key));
@@ -181,7 +181,7 @@ impl Checker<'_> {
         }
     }
 
-    /// Checks the revisions, and gives the last one.
+    /// Checks the revisions and returns the last revision.
     fn history(&mut self, contents: &Contents, compact: i64) -> Result<i64, Dies> {
         let mut keys = Keys::new();
         let mut before: Option<Revision> = None;
@@ -193,7 +193,7 @@ impl Checker<'_> {
                 return Ok(());
             };
             self.gap(pair, stored, before, compact);
-            // Out of order, which the walk over the pages has reported.
+            // Skip revisions that are out of order, which the page check has reported.
             if before.is_none_or(|before| before < stored.revision) {
                 before = Some(stored.revision);
             }
@@ -214,7 +214,7 @@ impl Checker<'_> {
         Ok(before.map_or(1, |before| before.main))
     }
 
-    /// Above the compact revision every main revision is there, from sub 0 on.
+    /// Checks that no revision is missing above the compact revision.
     fn gap(&mut self, pair: &Pair, stored: StoredRevision, before: Option<Revision>, compact: i64) {
         let Revision { main, sub } = stored.revision;
         let expected = match before {
@@ -237,7 +237,7 @@ impl Checker<'_> {
         }
     }
 
-    /// A value is the next version of its key.
+    /// Checks that a value is the next version of its key.
     fn version(
         &mut self,
         pair: &Pair,
@@ -266,7 +266,7 @@ impl Checker<'_> {
             Some(say!("the value has mod_revision {}", kv.mod_revision))
         } else if kv.create_revision > main
             || kv.create_revision < 1
-            // Each version took a revision of its own.
+            // Each version uses up one revision.
             || !(1..=main - kv.create_revision + 1).contains(&kv.version)
         {
             Some(say!("create_revision {}, version {}", kv.create_revision, kv.version))
@@ -309,7 +309,7 @@ fn follows(before: &Newest, kv: &KeyValue) -> Option<Phrase> {
     })
 }
 
-/// Bytes for people: as text where they are text.
+/// Formats bytes for display, as text if they are printable and otherwise as hex.
 pub(in crate::datadir) fn excerpt(bytes: &[u8]) -> String {
     let shown = &bytes[..bytes.len().min(48)];
     let more = if shown.len() < bytes.len() { "…" } else { "" };

@@ -1,8 +1,8 @@
-//! The two walks that a server makes through its backend at a boot.
+//! Reproduces the two walks that a server makes through its backend at startup.
 //!
-//! First all pages: etcd keeps no list of free pages in the file, so bbolt walks everything that
-//! can be reached and takes the rest as free. Then the keys, from the first one on, in whatever
-//! order the pages have them. Pairs are visited, never collected: a database need not fit memory.
+//! etcd stores no freelist, so bbolt first walks all reachable pages and treats the rest as free. etcd then reads the
+//! keys in the order that the pages have them. Pairs are visited but never collected, so the database need not fit in
+//! memory.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -15,27 +15,26 @@ use super::Dies;
 use super::mapped::{Mapped, PageAt, Pair, Root};
 use crate::hex::hex;
 
-/// Called with each pair; what it returns ends the walk.
+/// A callback for each pair. An error ends the walk.
 pub(super) type Visit<'a> = dyn FnMut(&Pair) -> Result<(), Dies> + 'a;
 
-/// A leaf, by its number in the order of the tree, and an element in it.
+/// The index of a leaf in tree order, and of an element in that leaf.
 pub(super) type Position = (usize, u16);
 
-/// A bucket with the leaves of its tree in order. Cloning it costs nothing.
+/// A bucket with its leaves in order. Cloning is cheap.
 #[derive(Debug, Clone)]
 pub(super) struct Tree {
     root: Root,
     leaves: Arc<[PageAt]>,
 }
 
-/// The trees of buckets that have pages of their own, by the first page.
+/// The trees of buckets that are not inline, by root page.
 pub(super) type Trees = SharedMap<u64, Tree>;
 
-/// Walks all pages as `freepages` does, reads every pair, and gives the trees. An error is what that
-/// panics with.
+/// Walks all pages as bbolt's `freepages` does, reads every pair and returns the trees. An error is bbolt's panic.
 ///
-/// A server walks over each tree two or three times. Here once is enough, unless something is wrong:
-/// then its own order tells what it dies of.
+/// A server walks each tree two or three times. One pass is enough here, unless it fails. The walk is then repeated in
+/// the server's order to find the error that the server hits first.
 pub(super) fn free_pages(file: &Mapped) -> Result<Trees, Dies> {
     at_once(file).or_else(|_| in_steps(file))
 }
@@ -70,7 +69,7 @@ fn in_steps(file: &Mapped) -> Result<Trees, Dies> {
         for leaf in tree.leaves.iter() {
             for index in 0..leaf.header.count {
                 walk.spend(leaf)?;
-                // Whether a key is that of a bucket, bbolt finds out by a search for it from the root.
+                // bbolt searches from the root to find out whether a key is a bucket.
                 let pair = file.pair(leaf, index)?;
                 children.extend(tree.child(file, &pair.key)?);
             }
@@ -83,7 +82,7 @@ fn in_steps(file: &Mapped) -> Result<Trees, Dies> {
 
 struct Walk<'a> {
     file: &'a Mapped,
-    /// Numbers that the pages met say they have, overflow included.
+    /// The IDs in the headers of the visited pages, including overflow pages.
     reached: SharedSet<u64>,
     budget: u64,
 }
@@ -97,8 +96,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Every page of a tree with all that is asked of it: its leaves in order, and the names of the
-    /// buckets in them.
+    /// Runs all checks on a tree in one pass. Returns its leaves in order and the names of its nested buckets.
     fn tree(&mut self, root: u64) -> Result<(Vec<PageAt>, Vec<Bytes>), Dies> {
         let mut open = vec![(root, Bytes::new(), None)];
         let (mut leaves, mut buckets) = (Vec::new(), Vec::new());
@@ -115,7 +113,7 @@ impl Walk<'_> {
                 for index in (0..page.header.count).rev() {
                     self.spend(&page)?;
                     if !is_strict {
-                        // Searches will read it.
+                        // Searches will read this key.
                         self.file.key(&page, index)?;
                     }
                     let (at, child) = (usize::from(index), self.file.child(&page, index)?);
@@ -134,7 +132,7 @@ impl Walk<'_> {
         Ok((leaves, buckets))
     }
 
-    /// Every page of a tree, parents first; its leaves in order.
+    /// Visits every page of a tree, parents first, and returns the leaves in order.
     fn pages(&mut self, root: u64) -> Result<Vec<PageAt>, Dies> {
         let (mut open, mut leaves) = (vec![root], Vec::new());
         while let Some(id) = open.pop() {
@@ -165,7 +163,7 @@ impl Walk<'_> {
         if id > high_water {
             return fails(format!("out of bounds: {high_water}"));
         }
-        // A page cannot continue over more than there is, whatever it says.
+        // Limit the overflow to the end of the file, whatever the header says.
         let end = id.saturating_add(u64::from(header.overflow)).min(self.file.pages().max(id));
         for number in id..=end {
             if !self.reached.insert(number) {
@@ -187,7 +185,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// bbolt 1.3.7 and later: keys ascend in pages and lie within what the branch above says.
+    /// Checks, as bbolt 1.3.7 and later do, that keys ascend and are within the bounds of their parent branch.
     fn key_order(&mut self, root: u64) -> Result<(), Dies> {
         let mut open = vec![(root, Bytes::new(), None)];
         while let Some((id, from, to)) = open.pop() {
@@ -203,7 +201,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// The keys of a page, none below `from` and all below `to`.
+    /// Returns the keys of a page after checking that they ascend within `from..to`.
     fn ordered_keys(
         &mut self,
         id: u64,
@@ -242,7 +240,7 @@ impl Walk<'_> {
 }
 
 impl Tree {
-    /// The tree of a bucket, whose pages [`free_pages`] has found sound.
+    /// Loads the tree of a bucket whose pages [`free_pages`] has checked.
     pub(super) fn of(file: &Mapped, root: Root) -> Result<Tree, Dies> {
         let first = file.root_page(root)?;
         let (mut open, mut leaves) = (vec![first], Vec::new());
@@ -260,18 +258,18 @@ impl Tree {
         Ok(Tree { root, leaves: leaves.into() })
     }
 
-    /// The bucket of all buckets.
+    /// Loads the root bucket.
     pub(super) fn top(file: &Mapped) -> Result<Tree, Dies> {
         Tree::of(file, Root::Page(file.meta().root))
     }
 
-    /// The bucket of that name, as a search finds it.
+    /// Searches for a nested bucket.
     fn child(&self, file: &Mapped, name: &[u8]) -> Result<Option<Root>, Dies> {
         let pair = self.pair(file, name)?.filter(|pair| pair.is_bucket);
         pair.map(|pair| file.bucket(&pair)).transpose()
     }
 
-    /// The pair with that key, as a search finds it.
+    /// Searches for a key as bbolt does.
     pub(super) fn pair(&self, file: &Mapped, key: &[u8]) -> Result<Option<Pair>, Dies> {
         let Some((leaf, index)) = search(file, self.root, key)? else { return Ok(None) };
         if index >= leaf.header.count || file.compare(&leaf, index, key)?.is_ne() {
@@ -280,22 +278,22 @@ impl Tree {
         file.pair(&leaf, index).map(Some)
     }
 
-    /// How many pairs there are.
+    /// The number of pairs.
     pub(super) fn len(&self) -> u64 {
         self.leaves.iter().map(|leaf| u64::from(leaf.header.count)).sum()
     }
 
-    /// From the first pair to behind the last one.
+    /// The range of all positions.
     pub(super) fn positions(&self) -> Range<Position> {
         self.normal((0, 0))..(self.leaves.len(), 0)
     }
 
-    /// Visits all pairs in the order of the pages.
+    /// Visits all pairs in page order.
     pub(super) fn each(&self, file: &Mapped, visit: &mut Visit<'_>) -> Result<(), Dies> {
         self.each_at(file, &mut |_, pair| visit(pair))
     }
 
-    /// The same with their positions.
+    /// Like `each`, with the position of each pair.
     pub(super) fn each_at(
         &self,
         file: &Mapped,
@@ -311,8 +309,8 @@ impl Tree {
         Ok(())
     }
 
-    /// Visits what a range from `from` up to `to` gives: from where the search ends, on to the
-    /// first key that is not below `to`, and not more than `limit`. Gives the positions.
+    /// Visits up to `limit` pairs, from where a search for `from` ends to the first key that is not below `to`. Returns
+    /// the range of positions.
     pub(super) fn range(
         &self,
         file: &Mapped,
@@ -340,7 +338,7 @@ impl Tree {
         Ok(start..self.normal((leaf, index)))
     }
 
-    /// A position behind a leaf's last element is that of the next element.
+    /// Moves a position past the end of a leaf to the next element.
     fn normal(&self, (mut leaf, mut index): Position) -> Position {
         while self.leaves.get(leaf).is_some_and(|at| index >= at.header.count) {
             (leaf, index) = (leaf + 1, 0);
@@ -348,7 +346,7 @@ impl Tree {
         (leaf, index)
     }
 
-    /// The position where a cursor stops that looks for `key`.
+    /// The position at which a cursor's seek for `key` stops.
     fn seek(&self, file: &Mapped, key: &[u8]) -> Result<Option<Position>, Dies> {
         let Some((page, index)) = search(file, self.root, key)? else { return Ok(None) };
         let leaf = self.leaves.iter().position(|leaf| leaf.offset == page.offset);
@@ -357,10 +355,10 @@ impl Tree {
     }
 }
 
-/// Leaf and element where a search for `key` ends, perhaps behind the last element.
+/// The leaf and element index at which a search for `key` ends. The index may be past the last element.
 fn search(file: &Mapped, root: Root, key: &[u8]) -> Result<Option<(PageAt, u16)>, Dies> {
     let mut page = file.root_page(root)?;
-    // As many steps as any tree has; a tree without a cycle ends before.
+    // No valid tree is this deep, so the limit only breaks cycles.
     for _ in 0..64 {
         let (mut index, is_exact) = search_page(file, &page, key)?;
         if !page.header.is_branch() {
@@ -377,8 +375,8 @@ fn search(file: &Mapped, root: Root, key: &[u8]) -> Result<Option<(PageAt, u16)>
     Ok(None)
 }
 
-/// Go's `sort.Search` for the first element that is not below: in a page out of order it ends
-/// where it ends.
+/// Go's `sort.Search` for the first element that is not below `key`. It gives the same result as Go for a page that is
+/// out of order.
 fn search_page(file: &Mapped, page: &PageAt, key: &[u8]) -> Result<(u16, bool), Dies> {
     let (mut low, mut high, mut is_exact) = (0, page.header.count, false);
     while low < high {
@@ -411,7 +409,7 @@ mod tests {
         bytes
     }
 
-    /// How many leaves bbolt 1.3.6 reaches once bits of an element of the branch are flipped.
+    /// The number of leaves that bbolt 1.3.6 reaches after bits in a branch element are flipped.
     fn leaves(element: usize, byte: usize, flipped: u8) -> Result<usize, Dies> {
         let mut bytes = built();
         let branch = bytes.chunks(PAGE_BYTES).position(|page| page[8] == 1).unwrap();
@@ -422,19 +420,19 @@ mod tests {
         free_pages(&file).map(|trees| trees.values().map(|tree| tree.leaves.len()).sum())
     }
 
-    /// Each was seen with a real server of 3.4.23.
+    /// Each case was observed with real etcd 3.4.23.
     #[test]
     fn a_branch_is_followed_as_bbolt_follows_it() {
         let sound = leaves(0, 0, 0).unwrap();
         assert!(sound > 5, "{sound} leaves");
-        // Every key is searched for, not only the buckets': a position out of the file is met.
+        // bbolt searches for every key, not only bucket names, so it hits a position outside the file.
         let dies = leaves(3, 2, 0x10).unwrap_err();
         assert!(dies.reason.contains("SIGBUS"), "{dies:?}");
-        // Keys are compared as far as the shorter one goes: a length out of the file is not.
+        // Keys are compared only up to the shorter length, so a length beyond the file is harmless.
         assert_eq!(leaves(1, 7, 0x04), Ok(sound), "a key of 64 MiB");
         let dies = leaves(1, 7, 0x80).unwrap_err();
         assert!(dies.reason.contains("slice bounds out of range"), "{dies:?}");
-        // The offset of a page overflows, and is right again.
+        // The page offset overflows and wraps around to the right value.
         assert_eq!(leaves(0, 14, 0x80), Ok(sound), "page 2^55 and some");
     }
 }
