@@ -168,7 +168,7 @@ fn an_error_message_that_was_saved_as_a_snapshot_is_shown() {
     for source in [folder.join("snapshot.db"), folder] {
         let error = refusal(&quorarium(&["verify", source.to_str().unwrap()]));
         assert!(
-            error.contains("33 bytes, and begins with `Error: context deadline exceeded\\n`"),
+            error.contains("33 bytes and begins with `Error: context deadline exceeded\\n`"),
             "{error}"
         );
     }

@@ -49,7 +49,7 @@ fn a_directory_of_etcd_2_is_healthy_and_keeps_its_writes() {
     let found = directory.verify(None);
     assert!(found.is_clean() && found.verdict == Verdict::Boots, "{found:#?}");
     assert!(
-        found.warnings[0].contains("one minor version at a time, from 2.3 to 3.0"),
+        found.warnings[0].contains("one minor version at a time, from 2.3 through 3.0"),
         "{found:#?}"
     );
     let (repaired, new) = repaired(&directory);

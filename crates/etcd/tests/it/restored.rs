@@ -151,7 +151,7 @@ fn a_directory_without_its_log_is_told_and_takes_writes_once_it_is_repaired() {
     let consistent = alone.state().unwrap().backend_index();
     assert_eq!((found.lost[0].index, found.lost[0].last_index), (Some(1), Some(consistent)));
     let repaired = alone.repair(None, 0, Vec::new()).unwrap();
-    assert!(repaired.given_up.iter().any(|what| what.starts_with("the log")), "{repaired:?}");
+    assert!(repaired.given_up.iter().any(|what| what.starts_with("the WAL")), "{repaired:?}");
     let mut server = Machine::boot(&repaired.files);
     server.put("a", "new");
     let kvs = listed(&directory(server.files()), 0);

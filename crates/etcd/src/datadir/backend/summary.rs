@@ -36,8 +36,7 @@ pub(in crate::datadir) fn inspect(directory: &DataDir, inspection: &mut Inspecti
         Err(error) => not_read(inspection, &["snapshot_hash"], &error),
     }
     if matches!(backend.file().root().bucket(Bucket::Key.name().as_bytes()), Ok(None)) {
-        let (fields, reason) =
-            (KEY_FIELDS.to_vec(), say!("not an etcd database: no \"key\" bucket"));
+        let (fields, reason) = (KEY_FIELDS.to_vec(), say!("no `key` bucket: not an etcd database"));
         return inspection.not_read.push(NotRead { fields, reason });
     }
     fill(&backend, directory.kind(), inspection);

@@ -197,7 +197,7 @@ fn on_start(directory: &DataDir, boot: &Boot, found: &Verification) -> Option<Ad
     } else if !found.lost.is_empty() {
         say!("etcd starts, but silently drops the data listed as lost")
     } else if found.damage.iter().any(|damage| is_harmful(damage.kind)) {
-        say!("etcd starts despite the damage: {}", first_damage(found))
+        say!("etcd starts, but {}", first_damage(found))
     } else {
         return None;
     };

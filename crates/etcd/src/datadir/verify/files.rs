@@ -115,8 +115,7 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     let segments = directory.segments();
     let Some(first) = segments.first() else {
         if directory.files().iter().any(|file| file.path == format!("{SNAP_DIRECTORY}db")) {
-            let detail =
-                text!("etcd would start a new WAL; if it ran with --wal-dir, the WAL is there");
+            let detail = text!("etcd would start a new WAL; if it ran with --wal-dir, look there");
             let record = text!("part of a directory" => "the WAL");
             found.push(DamageAt::new(
                 WAL_DIRECTORY,
