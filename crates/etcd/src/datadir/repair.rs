@@ -1,20 +1,18 @@
-//! A directory that a real server accepts, made from a damaged one.
+//! Implements `repair`, which turns a damaged directory into a directory that real etcd accepts.
 //!
-//! Bits that a checksum identifies are restored first ([`super::flipped_bits`]). Then there are two ways, the gentle one
-//! first:
+//! Flipped bits that a checksum identifies are corrected first ([`super::flipped_bits`]). Then the first of two
+//! strategies that works is used:
 //!
-//! 1. The files stay as they are, but: the log is cut where it is damaged, as etcd's own repair does it (the complete
-//!    segment is kept as `.broken`); `.snap` files that cannot be read get `.broken` too; files that do not belong there
-//!    are left out.
-//! 2. Where that would lose what can still be read (entries after a hole, a database that is ahead of the log or has
-//!    damaged pages), the state is rebuilt from database and log ([`super::recovered_store`]) and written to new files, as
-//!    an export, with all members.
+//! 1. Copy the files. The WAL is truncated at the damage, as etcd's own repair does, and the original segment is kept
+//!    as `.broken`. Unreadable `.snap` files are renamed to `.broken`, and stray files are left out.
+//! 2. Rebuild. If copying would lose readable data (entries after a hole, or a database that is damaged or ahead of the
+//!    WAL), the state is rebuilt from the database and the WAL ([`super::recovered_store`]). It is written like an
+//!    export, but with all members.
 //!
-//! A database without a log is exported: a server that began a new log over it would ignore its first writes.
+//! A database without a WAL is exported, because a server that started a new WAL on top of it would ignore its first
+//! writes. A database and a WAL with different histories are never merged ([`super::two_histories`]).
 //!
-//! A database and a log of different histories are never merged ([`super::two_histories`]).
-//!
-//! New files are read back, and the result is verified before it is returned. What could not be kept is listed.
+//! New files are read back, and the result is verified before it is returned. All discarded data is listed.
 
 use files::NewFiles;
 use files::report::Served;
@@ -36,20 +34,19 @@ use super::{
 use crate::bolt::PageStore;
 use crate::mvcc::{Backend as _, Bucket, Compaction, Rules};
 
-/// For a server whose log was in another folder, or seems to have been.
+/// For a server that used, or seems to have used, `--wal-dir`.
 const OWN_LOG: Text = text!(
-    "the log is in member/wal of the new directory: start the server without the --wal-dir of before, or it \
-                       applies the old log again"
+    "the WAL is now in member/wal of the new directory. Start etcd without the old --wal-dir, or it replays the \
+     old WAL"
 );
-/// For a member that may have acknowledged what it no longer has.
+/// For a member that may have lost acknowledged entries.
 const REJOIN: Text = text!(
-    "do not start this member in its old cluster: it may have acknowledged entries that it \
-                      no longer has. Remove it there, and add it again with an empty directory"
+    "do not start this member in its old cluster: it may have lost entries that it acknowledged. Remove the \
+     member, then add it again with an empty data directory"
 );
-/// For a member that has lost its log, and with it its cluster.
+/// For a member that has lost its WAL and therefore starts a new cluster.
 const APART: Text = text!(
-    "the database names other members: keep this one apart from them, since it accepts \
-                     writes on its own"
+    "the database lists other members. Isolate this member from them, because it accepts writes on its own"
 );
 
 /// The files of a repaired directory.
@@ -63,11 +60,11 @@ pub struct Repaired {
     pub done: Vec<Phrase>,
     /// What could not be kept.
     pub given_up: Vec<Phrase>,
-    /// What must be known before a server starts with it.
+    /// What the operator must know before starting a server with the files.
     pub warnings: Vec<Phrase>,
-    /// Whether the member needs others to serve.
+    /// Whether the member needs a quorum of other members to serve.
     pub is_one_of_several: bool,
-    /// Whether it may have acknowledged entries that it no longer has.
+    /// Whether the member may have lost acknowledged entries.
     pub lacks_entries: bool,
 }
 
@@ -79,41 +76,41 @@ impl From<Repaired> for NewFiles {
     }
 }
 
-/// Why a directory cannot be mended.
+/// Why a repair failed.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
 pub enum RepairError {
-    /// No server of etcd would read it.
-    #[say("only etcd's directories and snapshot files can be repaired")]
+    /// The file is a bbolt database of another program.
+    #[say("only etcd data directories and snapshot files can be repaired")]
     NotEtcd,
     /// Neither the backend nor the log has all of the state.
-    #[say("{backend}; and it cannot be rebuilt from the log: {log}")]
+    #[say("{backend}; cannot rebuild it from the WAL: {log}")]
     NothingLeft {
         /// What is wrong with the backend.
         backend: Phrase,
-        /// What the log does not have.
+        /// Why the WAL cannot replace it.
         log: Phrase,
     },
-    /// The other members would go on with other revisions.
+    /// A bump of one member would make its revisions differ from the other members.
     #[say(
-        "the revision of one member alone cannot be bumped, since the others keep theirs: `export` makes a cluster of \
-         one, or a snapshot file to restore on all members"
+        "cannot bump the revision of only one member of a cluster. Use `export` to write a single-member cluster, \
+         or a snapshot file to restore on all members"
     )]
     BumpOfOne,
-    /// What is left cannot be written.
+    /// The recovered state cannot be written.
     #[say("{0}")]
     Export(#[from] ExportError),
-    /// What is left makes no state.
+    /// The recovered data does not form a valid state.
     #[say("{0}")]
     State(#[from] StateError),
-    /// The files that are left are no directory.
+    /// The resulting files do not form a data directory.
     #[say("{0}")]
     Files(#[from] DataDirError),
-    /// The result is still not right.
-    #[say("after the repair a server still refuses to start: {0}")]
+    /// The result fails verification.
+    #[say("etcd still refuses to start after the repair: {0}")]
     NotMended(Phrase),
 }
 
-/// Mends a directory for servers of a release.
+/// Repairs a directory for `release`.
 pub(super) fn repair(
     directory: &DataDir,
     release: Option<Release>,
@@ -122,7 +119,7 @@ pub(super) fn repair(
 ) -> Result<Repaired, RepairError> {
     let mut repaired = of_own_files(directory, release, bump_revision, store)?;
     repaired.given_up.extend(directory.deltas_warning());
-    // Files that were copied have it from their verification.
+    // Copied files already have this warning from their verification.
     let doubt = two_histories::doubt(directory).filter(|doubt| !repaired.warnings.contains(doubt));
     repaired.warnings.extend(doubt);
     repaired.warnings.extend(ignored::others(directory));
@@ -149,7 +146,7 @@ fn of_own_files(
     let (mended, scan, mut done) = flipped_bits::turned_back(directory);
     let with_database = etcd_2::with_database(&mended)?;
     done.extend(with_database.is_some().then(|| {
-        say!("an empty database is added: the directory is of etcd 2, whose keys are in its snapshots and log")
+        say!("added an empty database: this is an etcd 2 directory, with its keys in the snapshots and the WAL")
     }));
     let mended = with_database.unwrap_or(mended);
     let repaired = match cut(&mended, &scan) {
@@ -172,17 +169,16 @@ fn of_own_files(
     Ok(Repaired { done, ..repaired })
 }
 
-/// What the log had more, which nothing here shows: acknowledged writes, or the member's vote.
+/// Reports a truncated WAL file, which may have contained acknowledged writes or the member's vote.
 fn missing_end(scan: &Scan) -> Phrase {
     let last = scan.records.iter().filter_map(|good| good.index).max();
     say!(
-        "what followed entry {} in the log, if anything did: its file was cut, so that acknowledged writes may be \
-         missing",
+        "anything after entry {}: the WAL file was truncated, so acknowledged writes may be missing",
         last.unwrap_or(0)
     )
 }
 
-/// Whether it is a database of another program: one that can be read and has no revisions.
+/// Whether the file is a readable bbolt database without a `key` bucket, and so belongs to another program.
 fn is_of_others(directory: &DataDir) -> bool {
     let has_none = |file: BackendFile| {
         file.file().root().bucket(Bucket::Key.name().as_bytes()).is_ok_and(|found| found.is_none())
@@ -190,7 +186,7 @@ fn is_of_others(directory: &DataDir) -> bool {
     directory.kind() == Kind::Bbolt && directory.backend().is_ok_and(has_none)
 }
 
-/// A database that ends within a page, up to the end of that: mostly there is nothing but zeros.
+/// Pads a database that ends within a page with zeros. The missing bytes are usually zeros.
 fn up_to_the_page(directory: &DataDir) -> Option<DataDir> {
     let [file] = directory.files() else { return None };
     let page_bytes = u64::from(directory.backend().ok()?.file().meta().page_bytes);
@@ -199,7 +195,7 @@ fn up_to_the_page(directory: &DataDir) -> Option<DataDir> {
     DataDir::from_files([DataFile::new(&*file.path, bytes, len)]).ok()
 }
 
-/// The state of a backend alone, or of what can be read of it, and what cannot.
+/// Reads the state of a backend without its WAL, salvaging it if necessary, and returns the losses.
 fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
     let error = match State::despite_digest(directory) {
         Ok(state) => return Ok((state, Vec::new())),
@@ -215,7 +211,7 @@ fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
     Ok((State::uncompacted(store, &[])?, lost))
 }
 
-/// Writes the content of a snapshot file, or of a backend by itself, to a new snapshot file with its own digest.
+/// Writes the contents of a snapshot file or bare backend to a new snapshot file with a correct digest.
 fn snapshot(
     directory: &DataDir,
     bump_revision: i64,
@@ -227,7 +223,7 @@ fn snapshot(
     let mut given_up: Vec<Phrase> = lost.iter().map(Loss::say).collect();
     let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
     let exported = export::export_state(directory, state, export, store)?;
-    let done = vec![say!("the content was written to a new file, with a correct digest")];
+    let done = vec![say!("wrote the contents to a new file with a correct SHA-256 digest")];
     given_up.extend(exported.given_up);
     let (files, served) = (exported.files, Some(exported.revision));
     Ok(Repaired {
@@ -241,7 +237,7 @@ fn snapshot(
     })
 }
 
-/// A backend goes on as that of a new cluster, with a log that stands where it does.
+/// Exports a backend without a WAL as a new cluster, with a new WAL at its consistent index.
 fn without_log(
     directory: &DataDir,
     bump_revision: i64,
@@ -256,12 +252,12 @@ fn without_log(
     } else {
         export::export_state(directory, state, export, store)?
     };
-    let done = vec![say!("database, log and snapshot are new files: there was no log")];
+    let done = vec![say!("wrote a new database, WAL and snapshot: the WAL was missing")];
     let mut given_up = exported.given_up;
     given_up.extend(lost.iter().map(Loss::say));
     given_up.push(
-        say!("the log, with everything after the database's last commit and the name of the member: a server \
-         continues as the only member of a new cluster"),
+        say!("the WAL, including the member ID and all writes after the last database commit: etcd starts as a new \
+            single-member cluster"),
     );
     let mut warnings = vec![OWN_LOG.into()];
     warnings.extend((members > 1).then(|| APART.into()));
@@ -276,21 +272,20 @@ fn without_log(
     })
 }
 
-/// The same next to a log of another history that cannot be replayed.
+/// Like `without_log`, for a database next to an incomplete WAL with a different history.
 fn without_foreign_log(
     directory: &DataDir,
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
     let mut repaired = without_log(&directory.database_alone(), bump_revision, store)?;
-    repaired.done =
-        vec![say!("database, log and snapshot are new files, made from the database alone")];
+    repaired.done = vec![say!("wrote a new database, WAL and snapshot from the database only")];
     repaired.given_up.insert(0, Chosen::Database.other().into());
     Ok(repaired)
 }
 
-/// The gentle way; nothing if entries that can be read follow the damage, unless they are of etcd 2: a rebuilt store has
-/// none of its keys.
+/// The copy strategy. Returns `None` if readable entries follow the damage, except for etcd 2, whose keys a rebuilt
+/// store would not contain.
 fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
     let mut repaired = Repaired {
         files: Vec::new(),
@@ -318,7 +313,7 @@ fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
         let broken = || file.at(format!("{}.broken", file.path));
         if let Some(offset) = damaged {
             repaired.done.push(say!(
-                "{} is cut at offset {offset}; the complete file is kept as .broken",
+                "truncated {} at offset {offset}; the original is kept as .broken",
                 file.path
             ));
             repaired.files.push(broken());
@@ -328,10 +323,10 @@ fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
             repaired.given_up.push(say!("{}: it follows the damage", file.path));
             repaired.files.push(broken());
         } else if snap::name(file).is_some() && snap::read(file).is_err() {
-            repaired.done.push(say!("{} is renamed to .broken", file.path));
+            repaired.done.push(say!("renamed {} to .broken", file.path));
             repaired.files.push(broken());
         } else if verify::is_stray(file) {
-            repaired.done.push(say!("{} is left out", file.path));
+            repaired.done.push(say!("left out {}", file.path));
         } else {
             repaired.files.push(file.clone());
         }
@@ -348,8 +343,7 @@ fn is_segment(directory: &DataDir, file: &DataFile) -> bool {
     name.is_some_and(|name| directory.segment(name).is_some())
 }
 
-/// Whether a server boots from the files, loses nothing, and nothing is damaged but for files that
-/// are not there and not needed.
+/// Whether a server starts from the files without loss or damage. Missing files that it does not need are allowed.
 fn is_mended(files: &[DataFile], release: Release, is_patch_known: bool) -> bool {
     let Ok(directory) = DataDir::from_files(files.to_vec()) else { return false };
     let found = verify::verify(&directory, Some(release), is_patch_known);
@@ -359,7 +353,7 @@ fn is_mended(files: &[DataFile], release: Release, is_patch_known: bool) -> bool
     found.verdict == Verdict::Boots && found.lost.is_empty() && found.damage.iter().all(is_needless)
 }
 
-/// Gives out what a server boots from.
+/// Verifies the result, and fails unless a server starts from it without loss.
 fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairError> {
     let found = DataDir::from_files(repaired.files.clone())?.verify(Some(release));
     if found.verdict != Verdict::Boots || !found.lost.is_empty() {
@@ -369,8 +363,8 @@ fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairE
     repaired.is_one_of_several = found.quorum.is_some();
     repaired.warnings.extend(found.quorum.filter(|quorum| !quorum.is_learner).map(|quorum| {
         say!(
-            "the member is one of {} voters, and serves clients only together with a majority of them. \
-             `export` makes a directory for a single server",
+            "this member is one of {} voters and needs a quorum to serve clients. To run a single-member cluster, \
+             use `export`",
             quorum.voters
         )
     }));
@@ -378,13 +372,13 @@ fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairE
         found
             .damage
             .iter()
-            .map(|damage| say!("{}: {}; the server does not need it", damage.file, damage.detail)),
+            .map(|damage| say!("{}: {}; etcd does not need it", damage.file, damage.detail)),
     );
     repaired.warnings.extend(found.warnings);
     Ok(repaired)
 }
 
-/// The thorough way: state from all that is whole.
+/// The rebuild strategy, which recovers the state from all intact data.
 fn rebuilt(
     directory: &DataDir,
     scan: &Scan,
@@ -408,7 +402,7 @@ fn rebuilt(
     } = base;
     done.extend(base.compactions().last().map(|compaction| {
         let revision = compaction.revision();
-        say!("an interrupted compaction is completed: history up to revision {revision} is gone")
+        say!("finished an interrupted compaction: history up to revision {revision} is gone")
     }));
     let log = Contents::of(directory);
     let identity = Identity::of_member(directory, &log, &entries);
@@ -441,7 +435,7 @@ fn rebuilt(
     let identity = match identity {
         Ok(identity) => identity.at(applied, &entries, tail),
         Err(reason) => {
-            given_up.push(say!("the identity of the member ({reason}): it begins a new cluster"));
+            given_up.push(say!("the member's identity ({reason}): it starts a new cluster"));
             export::restored(directory, applied.max(1))
         }
     };
@@ -455,7 +449,7 @@ fn rebuilt(
     let last = state.store().revision();
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: true };
     let files = export::write(state, None, &identity, ExportAs::Directory, range, store)?;
-    done.push(say!("database, log and snapshot are new files, as of entry {applied}"));
+    done.push(say!("wrote a new database, WAL and snapshot as of entry {applied}"));
     Ok(Repaired {
         files,
         served: None,
@@ -467,7 +461,7 @@ fn rebuilt(
     })
 }
 
-/// Names the compactions that a real server must not be left to do.
+/// Reports the compactions that the repair runs itself because real etcd would lose keys in them.
 fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
     let due: Vec<i64> = state.store().compactions().map(Compaction::revision).collect();
     if due.is_empty() {
@@ -476,11 +470,11 @@ fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
     let at_risk = replaced_keys::at_risk(state.store().backend(), due[0]).into_iter();
     at_risk
         .filter(|one| due.contains(&one.revision))
-        .map(|one| say!("the compaction at revision {} is done, and keeps the keys that were replaced there", one.revision))
+        .map(|one| say!("finished the compaction at revision {} and kept the keys replaced in that revision", one.revision))
         .collect()
 }
 
-/// What raft holds after all good records, later ones in place of earlier ones.
+/// Builds the raft log from all intact records. Later entries overwrite earlier entries.
 fn held(directory: &DataDir, scan: &Scan) -> Map<u64, raft::Entry> {
     let mut held = Map::new();
     for entry in scan.records.iter().filter_map(|good| good.entry(directory.segments())) {
@@ -500,12 +494,12 @@ fn lost_entries(
     let mut gone = entries.range(kept.saturating_add(1)..).map(|(index, _)| index);
     let first = gone.next()?;
     Some(match gone.next_back() {
-        Some(last) => say!("log from entry {first} to {last}: entries before it are missing"),
-        None => say!("log from entry {first}: entries before it are missing"),
+        Some(last) => say!("WAL entries {first} to {last}: earlier entries are missing"),
+        None => say!("WAL entry {first}: earlier entries are missing"),
     })
 }
 
-/// Names entries that are known only from a commit index, a snapshot or the backend.
+/// Reports missing entries whose existence a commit index, a snapshot or the backend proves.
 fn known_of(
     directory: &DataDir,
     scan: &Scan,
@@ -516,16 +510,16 @@ fn known_of(
     let backend = directory.backend().and_then(|backend| backend.consistent_index());
     let backend = backend.ok().filter(|_| !is_database_foreign);
     let last = snapshots.chain(backend).chain([scan.commit]).max()?;
-    let words = || say!("entries {} to {last}: they existed and are gone", applied + 1);
+    let words = || say!("entries {} to {last}: missing from the WAL", applied + 1);
     (last > applied).then(words)
 }
 
-/// Whether a record was there, and not only something where zeros belong.
+/// Whether the damage affects a record, and is not just garbage after the end of the WAL.
 fn was_record(damage: &DamageAt) -> bool {
     damage.kind != DamageKind::Garbage || damage.index.is_some()
 }
 
-/// A record that cannot be read, unless what it asked for is in the state anyway.
+/// Describes an unreadable record, unless the state already includes its entry.
 fn unread(damage: &DamageAt, applied: u64) -> Option<Phrase> {
     if damage.index.is_some_and(|index| index <= applied) {
         return None;

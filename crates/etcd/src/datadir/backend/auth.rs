@@ -1,5 +1,4 @@
-//! Users and roles as the backend has them. They are shown, not enforced: nothing here asks for a
-//! password. Hashes of passwords are left out.
+//! Reads users and roles from the backend for display. Permissions are not enforced, and password hashes are omitted.
 
 use phrase::say;
 use prost::Message as _;
@@ -17,7 +16,7 @@ pub(super) fn read(backend: &BackendFile) -> Result<AuthSummary, BackendError> {
             b"authEnabled" => found.enabled = item.value[..] == [1],
             b"authRevision" => {
                 let number = item.value[..].try_into().map(u64::from_be_bytes);
-                found.revision = number.map_err(|_| say!("authRevision is no number"))?;
+                found.revision = number.map_err(|_| say!("authRevision is not a number"))?;
             }
             _ => {}
         }

@@ -1,4 +1,4 @@
-//! Files that are missing, too many, or not what their names say.
+//! Finds missing files, stray files, and files whose contents do not match their names.
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
@@ -13,10 +13,10 @@ use crate::proto::walpb;
 use crate::snap::{DatabaseName, SnapName};
 use crate::wal::{Decoder, Record, RecordKind, Segment, SegmentName, ids};
 
-/// `--max-wals` and `--max-snapshots` unless they are set.
+/// The default of `--max-wals` and `--max-snapshots`.
 const KEPT_BY_DEFAULT: usize = 5;
 
-/// Checks the names and what belongs together.
+/// Checks the file names and that the files belong together.
 pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
     let mut found = Vec::new();
     stray(directory, &mut found);
@@ -27,23 +27,22 @@ pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
     snapshots(directory, &mut found);
     let db = format!("{SNAP_DIRECTORY}db");
     match directory.files().iter().find(|file| file.path == db) {
-        // A member that was stopped during its first start has none yet.
+        // A member that was stopped during its first startup has no database yet.
         None if scan.records.iter().all(|good| good.index.is_none())
             && snap::files(directory).next().is_none() => {}
         None if etcd_2::is_one(directory) => {}
         None => {
-            let detail =
-                text!("without a snapshot, a server creates a new one and fills it from the log");
-            let record = text!("part of a directory" => "the backend");
+            let detail = text!("if there is no snapshot, etcd rebuilds the database from the WAL");
+            let record = text!("part of a directory" => "the database");
             found.push(DamageAt::new(&db, (0, 0), DamageKind::MissingFile, record, detail));
         }
         Some(file) if file.is_empty() => {
-            let detail = text!("the file is empty: a server creates a new database in it");
+            let detail = text!("the file is empty: etcd creates a new database in it");
             found.push(DamageAt::new(
                 &db,
                 (0, 0),
                 DamageKind::Truncated,
-                text!("part of a directory" => "the backend"),
+                text!("part of a directory" => "the database"),
                 detail,
             ));
         }
@@ -52,7 +51,7 @@ pub(super) fn check(directory: &DataDir, scan: &Scan) -> Vec<DamageAt> {
     found
 }
 
-/// Files that no server leaves there, and leftovers that one removes when it starts.
+/// Reports unknown files, and leftovers that a server removes at startup.
 fn stray(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in directory.files() {
         if let Some(words) = stray_words(&file.path) {
@@ -68,12 +67,12 @@ fn stray(directory: &DataDir, found: &mut Vec<DamageAt>) {
     }
 }
 
-/// A server takes a file without a byte for a new database: what it was received for is gone.
+/// Reports empty `.snap.db` files. A server treats one as a new database, so the received data is lost.
 fn empty_databases(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in directory.files().iter().filter(|file| file.is_empty()) {
         let name = file.path.strip_prefix(SNAP_DIRECTORY).and_then(DatabaseName::parse);
         if name.is_some() {
-            let detail = text!("the file is empty: a server that needs it starts without keys");
+            let detail = text!("the file is empty: if etcd needs it, etcd starts without keys");
             found.push(DamageAt::new(
                 &file.path,
                 (0, 0),
@@ -105,20 +104,19 @@ fn stray_words(path: &str) -> Option<Text> {
     if name.starts_with("db.tmp") {
         Some(Text::of("found orphaned defragmentation file; deleting"))
     } else if name.starts_with("tmp") {
-        Some(text!("left over from a snapshot that was being received; a server removes it"))
+        Some(text!("left over from an interrupted snapshot transfer; etcd removes it"))
     } else {
         (!is_known).then_some(Text::of("found unexpected non-snap file; skipping"))
     }
 }
 
-/// Numbers of segments follow each other, and the first ones go only when there are many.
+/// Checks that segment numbers are consecutive, and that old segments are missing only if they could have been purged.
 fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     let segments = directory.segments();
     let Some(first) = segments.first() else {
         if directory.files().iter().any(|file| file.path == format!("{SNAP_DIRECTORY}db")) {
-            let detail =
-                text!("a server would begin a new log; with --wal-dir it is in another folder");
-            let record = text!("part of a directory" => "the log");
+            let detail = text!("etcd would start a new WAL; if it ran with --wal-dir, look there");
+            let record = text!("part of a directory" => "the WAL");
             found.push(DamageAt::new(
                 WAL_DIRECTORY,
                 (0, 0),
@@ -131,13 +129,13 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     };
     for segment in segments.iter().filter(|segment| segment.used() == 0) {
         let file = format!("{WAL_DIRECTORY}{}", segment.name);
-        let detail = text!("no records: every segment begins with a checksum and metadata");
+        let detail = text!("no records: a segment must begin with a checksum and metadata");
         found.push(DamageAt::new(&file, (0, segment.len), DamageKind::Truncated, "#0", detail));
     }
     for pair in segments.windows(2) {
         let (before, after) = (pair[0].name, pair[1].name);
         for sequence in before.sequence.saturating_add(1)..after.sequence {
-            // A name far away is no reason to list millions.
+            // A wildly wrong name must not produce millions of findings.
             if found.len() > 100 {
                 break;
             }
@@ -148,15 +146,15 @@ fn segments(directory: &DataDir, found: &mut Vec<DamageAt>) {
     if first.name.sequence > 0 && segments.len() < KEPT_BY_DEFAULT && !was_purged(directory) {
         let from = (first.name.sequence == 1).then_some(0);
         let detail = say!(
-            "the log begins with {}, but a server keeps --max-wals segments, {KEPT_BY_DEFAULT} by default, \
-             and no snapshot was removed. With a lower --max-wals this is no damage",
+            "the WAL begins with {}, but etcd keeps --max-wals segments ({KEPT_BY_DEFAULT} by default) and no \
+             snapshot was purged. Ignore this if --max-wals is lower",
             first.name
         );
         found.push(missing_segment(first.name.sequence - 1, from, detail));
     }
 }
 
-/// Whether the oldest snapshot is not the first one that the server took.
+/// Whether older snapshots were purged, judging by the spacing of the remaining ones.
 fn was_purged(directory: &DataDir) -> bool {
     let mut indices: Vec<u64> =
         directory.files().iter().filter_map(|file| Some(snap::name(file)?.index)).collect();
@@ -183,14 +181,14 @@ fn missing_segment(sequence: u64, first_index: Option<u64>, detail: Phrase) -> D
     )
 }
 
-/// Whether the log may have had more records than there are: a crash leaves a torn record at most.
+/// Whether the WAL file was truncated and may have had more records. A crash leaves at most a torn record.
 pub(in crate::datadir) fn is_cut_short(directory: &DataDir, scan: &Scan) -> bool {
     tail(directory, scan).is_some()
         || scan.damage.iter().any(|damage| damage.kind == DamageKind::Truncated)
 }
 
-/// A server reserves space after the last record. A file that ends with a record was cut, unless a
-/// repair did it, which leaves a copy, or etcd 2 wrote it.
+/// A server preallocates space after the last record. A file that ends with a record was therefore truncated, unless
+/// etcd 2 wrote it or a repair left a `.broken` copy.
 fn tail(directory: &DataDir, scan: &Scan) -> Option<DamageAt> {
     let last = directory.segments().last()?;
     let file = format!("{WAL_DIRECTORY}{}", last.name);
@@ -204,13 +202,12 @@ fn tail(directory: &DataDir, scan: &Scan) -> Option<DamageAt> {
     let number = scan.records.iter().filter(|good| good.segment + 1 == directory.segments().len());
     let record = say!("after #{}", number.count().saturating_sub(1));
     let detail = text!(
-        "the file ends directly after a record, where a server reserves space for more: records \
-                  may be missing"
+        "the file ends right after a record, without preallocated space: records may be missing"
     );
     Some(DamageAt::new(&file, (last.len, 0), DamageKind::Truncated, record, detail))
 }
 
-/// All segments name the same member of the same cluster.
+/// Checks that all segments have the same member and cluster ID.
 fn metadata(segments: &[Segment], found: &mut Vec<DamageAt>) {
     let named: Vec<(String, Record)> = segments
         .iter()
@@ -239,7 +236,7 @@ fn metadata(segments: &[Segment], found: &mut Vec<DamageAt>) {
 
 fn first_metadata(segment: &Segment) -> Option<Record> {
     let mut decoder = Decoder::new(std::slice::from_ref(segment));
-    // It is the second record.
+    // The metadata is normally the second record.
     for _ in 0..4 {
         let record = decoder.next_record().ok()??;
         if record.kind == RecordKind::Metadata {
@@ -249,14 +246,14 @@ fn first_metadata(segment: &Segment) -> Option<Record> {
     None
 }
 
-/// Each `.snap` file is whole and what its name says, and the newest mark in the log has one.
+/// Checks that each `.snap` file is intact and matches its name, and that the WAL's newest snapshot marker has a file.
 fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
     for file in snap::files(directory) {
         let (offset, detail) = match snap::read(file) {
             Ok(snapshot) => {
                 let (index, term) = (snapshot.metadata.index, snapshot.metadata.term);
                 if snap::name(file).is_some_and(|name| (name.index, name.term) != (index, term)) {
-                    (0, say!("the file contains the snapshot of index {index}, term {term}"))
+                    (0, say!("the file contains the snapshot at index {index}, term {term}"))
                 } else if let Err(reason) = members::cluster_of(&snapshot) {
                     (0, reason)
                 } else {
@@ -267,7 +264,7 @@ fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
         };
         let record = snap::name(file).map_or_else(
             || say!("part of a directory" => "a snapshot"),
-            |name| say!("snapshot of index {}, term {}", name.index, name.term),
+            |name| say!("snapshot at index {}, term {}", name.index, name.term),
         );
         found.push(DamageAt::new(
             &file.path,
@@ -281,8 +278,8 @@ fn snapshots(directory: &DataDir, found: &mut Vec<DamageAt>) {
         let name = SnapName { index: mark.index, term: mark.term };
         if !directory.files().iter().any(|file| snap::name(file) == Some(name)) {
             let path = format!("{SNAP_DIRECTORY}{:016x}-{:016x}.snap", mark.term, mark.index);
-            let record = say!("snapshot of index {}, term {}", mark.index, mark.term);
-            let detail = text!("the log refers to it, but the file is missing");
+            let record = say!("snapshot at index {}, term {}", mark.index, mark.term);
+            let detail = text!("the WAL refers to it, but the file is missing");
             found.push(DamageAt::new(&path, (0, 0), DamageKind::MissingFile, record, detail));
         }
     }

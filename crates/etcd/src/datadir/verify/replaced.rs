@@ -1,4 +1,4 @@
-//! What `verify` reports of keys that a compaction loses or has lost: see [`replaced_keys`].
+//! Reports keys that a compaction will lose or has lost. See [`replaced_keys`].
 
 use files::report::{Advice, DamageAt, DamageKind, Lost, LostKind, Verdict, Verification};
 use phrase::{Phrase, say, text};
@@ -8,11 +8,11 @@ use crate::datadir::replaced_keys::{self, Losses, LostPuts, Replacement};
 use crate::datadir::{DataDir, State};
 use crate::mvcc::{Compaction, FileBackend, Revision};
 
-/// Revisions that are listed one by one.
+/// Maximum number of revisions to list.
 const SHOWN: usize = 5;
 
-/// Adds the findings. `started` is the store after the start, if there is a log. `is_affected`: whether the server
-/// may be of a release that loses such keys. No revision before `from` replaces keys.
+/// Adds the findings. `started` is the store after startup, if there is a WAL. `is_affected` says whether the release
+/// may lose such keys. No revision before `from` replaces keys.
 pub(super) fn check(
     directory: &DataDir,
     started: Option<&State>,
@@ -36,7 +36,7 @@ pub(super) fn check(
     let losses = replaced_keys::lost(directory, &backend, applied);
     found.warnings.extend(losses.warning().map(|what| say!("not checked: {what}")));
     let Losses { certain: mut lost, undecided, .. } = losses;
-    // A log that is the store's whole history has shown the same rows, with their revisions and without the cause.
+    // A complete WAL has already revealed the same rows, with their revisions but without the cause.
     let is_shown = found.damage.iter().any(|known| known.kind == DamageKind::MissingRevision);
     let is_lost = !doomed.is_empty() || !lost.is_empty() || (is_shown && !undecided.is_empty());
     lost.retain(|one| !is_shown || !one.is_revision_assumed);
@@ -44,8 +44,8 @@ pub(super) fn check(
     if found.verdict != Verdict::Refuses && is_lost {
         found.advice = Some(Advice {
             cause: text!(
-                "a compaction at a revision that deletes keys and puts them again loses these keys, on every member \
-                 (etcd issue 22376)"
+                "every member loses keys that were deleted and put again in the revision of a compaction (etcd \
+                 issue 22376)"
             )
             .into(),
             cure: text!(
@@ -62,8 +62,8 @@ pub(super) fn check(
 
 fn loss(path: &str, Replacement { revision, key, count }: &Replacement) -> Lost {
     let detail = say!(
-        "revision {revision} deletes and puts {count} keys, the first of them {}, and a compaction at that revision \
-         is due. etcd since 3.4.34 and 3.5.16 loses these keys, and exits when one is read: range failed to find \
+        "revision {revision} deletes and puts {count} keys, starting with {}, and a compaction at that revision is \
+         pending. etcd since 3.4.34 and 3.5.16 loses these keys and exits when one is read: range failed to find \
          revision pair",
         excerpt(key)
     );
@@ -72,8 +72,8 @@ fn loss(path: &str, Replacement { revision, key, count }: &Replacement) -> Lost 
 
 fn warning(Replacement { revision, key, count }: &Replacement) -> Phrase {
     say!(
-        "revision {revision} deletes and puts {count} keys, the first of them {}. etcd since 3.4.34 and 3.5.16 loses \
-         these keys in a compaction at exactly that revision (etcd issue 22376)",
+        "revision {revision} deletes and puts {count} keys, starting with {}. Do not compact at exactly that \
+         revision: etcd since 3.4.34 and 3.5.16 loses these keys (etcd issue 22376)",
         excerpt(key)
     )
 }
@@ -84,8 +84,7 @@ fn damage(path: &str, LostPuts { index, rows, is_revision_assumed }: &LostPuts) 
         let key = excerpt(&kv.key);
         let revision = (!is_revision_assumed).then_some(*main);
         let record = revision.map_or_else(|| say!("key {key}"), |_| say!("revision {main}_{sub}"));
-        let detail =
-            say!("entry {index} of the log puts {key}, and a compaction has removed that put");
+        let detail = say!("WAL entry {index} puts {key}, but a compaction removed that put");
         found.push(DamageAt {
             revision,
             ..DamageAt::new(path, (0, 0), DamageKind::MissingRevision, record, detail)
