@@ -200,6 +200,10 @@ impl<B: Backend> Applier<B> {
         &self.lessor
     }
 
+    pub(crate) fn store_mut(&mut self) -> &mut Store<B> {
+        &mut self.store
+    }
+
     pub(crate) fn lessor_mut(&mut self) -> &mut Lessor {
         &mut self.lessor
     }

@@ -34,18 +34,23 @@ pub(super) fn reaching(directory: &DataDir, range: &Range) -> Result<State, Stat
 /// The history of the keys of a range from the first revision on, in memory; nothing if the log does
 /// not have it. `state` is what the directory holds of these keys.
 fn made_again(directory: &DataDir, state: &State, keys: &Range) -> Option<State> {
-    let mut entries = whole_history::entries(directory).ok()?;
-    // The backend may have entries that no hard state has told to be committed.
-    entries.truncate(until(&entries, state.applied_index()).len());
-    let store = Store::restore(FileBackend::default(), Rules::CURRENT).ok()?;
-    let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
-    let made = State::witnessed(store, without_compactions(entries).into_iter(), &witness).ok()?;
+    let made = whole_replay(directory, state)?;
     let is_same = made.store().revision() == state.store().revision()
         && [0, state.store().compact_revision()].into_iter().all(|revision| {
             let keys = Range { revision, limit: 0, ..keys.clone() };
             made.range(&keys).ok().is_some_and(|made| Ok(made) == state.range(&keys))
         });
     is_same.then_some(made)
+}
+
+/// Replays a log that starts with the store, without its compactions, as far as `state` goes.
+pub(super) fn whole_replay(directory: &DataDir, state: &State) -> Option<State> {
+    let mut entries = whole_history::entries(directory).ok()?;
+    // The backend may have entries that no hard state has told to be committed.
+    entries.truncate(until(&entries, state.applied_index()).len());
+    let store = Store::restore(FileBackend::default(), Rules::CURRENT).ok()?;
+    let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
+    State::witnessed(store, without_compactions(entries).into_iter(), &witness).ok()
 }
 
 pub(super) fn without_compactions(mut entries: Vec<raft::Entry>) -> Vec<raft::Entry> {

@@ -38,6 +38,6 @@ pub(super) fn others(directory: &DataDir) -> Option<Phrase> {
 }
 
 /// The last revision of a delta.
-fn last_of(path: &str) -> Option<i64> {
+pub(super) fn last_of(path: &str) -> Option<i64> {
     path.rsplit('/').next()?.strip_prefix("Incr-")?.split('-').nth(1)?.parse().ok()
 }

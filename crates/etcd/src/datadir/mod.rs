@@ -5,6 +5,7 @@
 //! record of the log ([`DataDir::log`]), and the pieces of any file with the byte range of every field
 //! ([`DataDir::pieces`]). Nothing here writes, and damage is shown, not refused.
 
+mod agreement;
 mod alignment;
 mod backend;
 mod compacted;
@@ -15,6 +16,7 @@ mod etcd_2;
 mod export;
 mod fields;
 mod flipped_bits;
+mod history;
 mod ignored;
 mod inspect;
 mod kind;
@@ -45,9 +47,10 @@ use std::sync::OnceLock;
 use disk::{Disk, EntryKind};
 use phrase::Phrase;
 
+pub use agreement::{Agreement, Conflict, ConflictKind, MemberReport};
 pub use backend::{BackendError, BackendFile, SnapshotStatus};
 pub use error::DataDirError;
-pub use export::{Export, ExportAs, ExportError, Exported};
+pub use export::{Edited, Edits, Export, ExportAs, ExportError, Exported};
 pub use fields::{FieldsError, PageKind, PageRole, PieceIndex, Pieces, record_fields};
 use files::Content;
 pub use files::DataFile;
@@ -55,6 +58,7 @@ pub use files::report::{
     DamageAt, DamageKind, Field, Follows, Lost, LostKind, Piece, Quorum, Served, Uncommitted,
     Verdict, Verification,
 };
+pub use history::{History, KeyDifference, LiveKey, LiveKeys, Origin, Stored, Version};
 pub use kind::{Kind, is_backup, is_database, may_be_database};
 pub use listing::Listing;
 pub use log::{Damage, LogRecord, records_behind};

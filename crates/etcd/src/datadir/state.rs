@@ -337,6 +337,11 @@ impl State {
         self.applier.store()
     }
 
+    /// For changes that bypass leases and watches, which an export does not read.
+    pub(super) fn store_mut(&mut self) -> &mut Store<FileBackend> {
+        self.applier.store_mut()
+    }
+
     /// The hash of the history up to `revision`, 0 for all, as `etcdctl endpoint hashkv` has it from the release that
     /// wrote the directory: older ones refuse the compact revision.
     pub fn hash_kv_as_written(

@@ -16,9 +16,12 @@
 //! stood. The directory is a cluster of one, the source's member: it needs no other to serve.
 
 mod database;
+mod deltas;
+mod edits;
 mod read_back;
 
 pub(super) use database::{Written, users};
+pub use edits::{Edited, Edits};
 
 use bytes::Bytes;
 use files::NewFiles;

@@ -1,0 +1,124 @@
+//! Compares the members of a cluster, and chooses the best one to restore from.
+//!
+//! Two members agree if they have the same keys at the lower of their two revisions. A member that is only behind
+//! therefore agrees with the others. If that revision is compacted in one member, only the keys that this member still
+//! has from then are compared.
+
+use files::report::{Verdict, Verification};
+
+use super::{DataDir, History, Release, StateError};
+
+/// What a set of members has in common.
+#[derive(Debug, Clone)]
+pub struct Agreement {
+    /// In the order in which they were given.
+    pub members: Vec<MemberReport>,
+    /// Each pair of members with readable keys that does not agree.
+    pub conflicts: Vec<Conflict>,
+    /// The position of the best member. `None` if no member's keys can be read.
+    pub best: Option<usize>,
+}
+
+/// One member.
+#[derive(Debug, Clone)]
+pub struct MemberReport {
+    /// What `verify` reports for this member.
+    pub verification: Verification,
+    /// 0 if there is no log.
+    pub cluster_id: u64,
+    /// Its keys, or why they cannot be read.
+    pub history: Result<History, StateError>,
+}
+
+/// Two members that do not agree.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Conflict {
+    /// Their positions, the lower first.
+    pub members: [usize; 2],
+    /// How they differ.
+    pub kind: ConflictKind,
+}
+
+/// How two members differ.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ConflictKind {
+    /// They have different cluster IDs.
+    Cluster,
+    /// Keys differ at a revision that both have reached.
+    Keys {
+        /// The lower of their revisions.
+        revision: i64,
+        /// How many keys differ.
+        count: usize,
+    },
+    /// One member has applied at least as many log entries as the other, but has a lower revision.
+    Revision,
+}
+
+impl Agreement {
+    /// Verifies each member for a release, and compares all pairs.
+    pub fn of(directories: &[DataDir], release: Option<Release>) -> Result<Agreement, StateError> {
+        let report = |directory: &DataDir| MemberReport {
+            verification: directory.verify(release),
+            cluster_id: directory.response_header().cluster_id,
+            history: directory.history(),
+        };
+        let members: Vec<MemberReport> = directories.iter().map(report).collect();
+        let mut conflicts = Vec::new();
+        for (first, one) in members.iter().enumerate() {
+            for (second, other) in members.iter().enumerate().skip(first + 1) {
+                conflicts.extend(
+                    conflict(one, other)?.map(|kind| Conflict { members: [first, second], kind }),
+                );
+            }
+        }
+        let best = best(&members, &conflicts);
+        Ok(Agreement { members, conflicts, best })
+    }
+
+    /// Returns whether the members that start are fewer than a majority of the voters.
+    pub fn lacks_quorum(&self) -> bool {
+        let starting = self.members.iter().map(|member| &member.verification);
+        let starting = starting.filter(|found| found.verdict != Verdict::Refuses);
+        let quorums: Vec<_> = starting.map(|found| found.quorum).collect();
+        let voters = quorums.iter().flatten().map(|quorum| quorum.voters).max().unwrap_or(1);
+        let present =
+            quorums.iter().filter(|quorum| quorum.is_none_or(|one| !one.is_learner)).count();
+        present <= voters / 2
+    }
+}
+
+fn conflict(one: &MemberReport, other: &MemberReport) -> Result<Option<ConflictKind>, StateError> {
+    let (Ok(first), Ok(second)) = (&one.history, &other.history) else { return Ok(None) };
+    if one.cluster_id != other.cluster_id && one.cluster_id != 0 && other.cluster_id != 0 {
+        return Ok(Some(ConflictKind::Cluster));
+    }
+    let (behind, ahead) =
+        if first.revision() <= second.revision() { (first, second) } else { (second, first) };
+    let revision = behind.revision();
+    let is_partial = revision < ahead.compact_revision();
+    let (older, newer) = (behind.live_keys(revision)?, ahead.live_keys(revision)?);
+    let count = older.differences(&newer).filter(|key| !is_partial || key.second.is_some()).count();
+    let has_lost_revisions =
+        revision < ahead.revision() && behind.applied_index() >= ahead.applied_index();
+    Ok(if count > 0 {
+        Some(ConflictKind::Keys { revision, count })
+    } else {
+        has_lost_revisions.then_some(ConflictKind::Revision)
+    })
+}
+
+/// Prefers the member with the fewest conflicts, then one without damage, then the highest revision.
+fn best(members: &[MemberReport], conflicts: &[Conflict]) -> Option<usize> {
+    let rank = |(position, member): (usize, &MemberReport)| {
+        let conflicts =
+            conflicts.iter().filter(|conflict| conflict.members.contains(&position)).count();
+        Some((
+            conflicts,
+            !member.verification.is_clean(),
+            -member.history.as_ref().ok()?.revision(),
+            position,
+        ))
+    };
+    members.iter().enumerate().filter_map(rank).min().map(|(.., position)| position)
+}
