@@ -12,6 +12,7 @@ mod features;
 mod fmt;
 mod install;
 mod instructions;
+mod kubernetes;
 mod lint;
 mod names;
 mod peers;
@@ -77,6 +78,7 @@ fn run() -> Result<ExitCode, Failure> {
         "install" => install::run(&rest),
         "finish-site" => site::finish(),
         "words" => words::run(&rest),
+        "kubernetes-schema" => kubernetes::run(&rest),
         "conformance" => conformance(&rest),
         "bench" => bench::run(&rest),
         "compare" => compare::run(&rest).map(|()| ExitCode::SUCCESS),

@@ -86,7 +86,11 @@ impl fmt::Display for Tally {
         if skipped == 0 {
             return write!(f, "{ended} passed, {failed} failed");
         }
-        writeln!(f, "Tests were skipped for lack of {}: see docs/internals/testing.md.", self.missing())?;
+        writeln!(
+            f,
+            "Tests were skipped for lack of {}: see docs/internals/testing.md.",
+            self.missing()
+        )?;
         write!(f, "{} passed, {failed} failed, {skipped} skipped", ended.saturating_sub(skipped))
     }
 }
@@ -130,14 +134,16 @@ mod tests {
              SKIPPED: a page that needs nothing opens needs reference data\n\
              result: 2 passed; 0 failed; 1 skipped; 0 ignored\n",
         );
-        let why = "Tests were skipped for lack of etcd, reference data: see docs/internals/testing.md.";
+        let why =
+            "Tests were skipped for lack of etcd, reference data: see docs/internals/testing.md.";
         assert_eq!(lines[2..], [why, "5 passed, 0 failed, 3 skipped"]);
     }
 
     #[test]
     fn many_missing_files_take_one_short_line() {
         let skips = ["a", "b", "c", "d", "e", "f"].map(|file| format!("SKIPPED: t needs {file}\n"));
-        let why = "Tests were skipped for lack of a, b, c, d and 2 more: see docs/internals/testing.md.";
+        let why =
+            "Tests were skipped for lack of a, b, c, d and 2 more: see docs/internals/testing.md.";
         assert_eq!(printed(&skips.concat())[0], why);
     }
 }

@@ -1,0 +1,74 @@
+//! Parses JSON within the limits of the decoder.
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::DecodeError;
+use super::budget::Budget;
+
+/// Parses a whole value.
+pub(super) fn value(text: &[u8]) -> Result<Value, DecodeError> {
+    within(text, &mut Budget::default(), 0)
+}
+
+/// Parses JSON that is embedded in a value at a nesting depth.
+pub(super) fn within(text: &[u8], budget: &mut Budget, depth: usize) -> Result<Value, DecodeError> {
+    measure(text, budget, depth)?;
+    serde_json::from_slice(text).map_err(|error| invalid(&error))
+}
+
+/// The fields that every object has. The parser skips all others.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Head<Metadata> {
+    api_version: Option<String>,
+    kind: Option<String>,
+    metadata: Option<Metadata>,
+}
+
+/// Parses only `apiVersion`, `kind` and `metadata`.
+pub(super) fn metadata(text: &[u8]) -> Result<Value, DecodeError> {
+    measure(text, &mut Budget::default(), 0)?;
+    let head: Head<Value> = serde_json::from_slice(text).map_err(|error| invalid(&error))?;
+    Ok(json!({ "apiVersion": head.api_version, "kind": head.kind, "metadata": head.metadata }))
+}
+
+/// Checks the syntax, and that the value has a kind.
+pub(super) fn check(text: &[u8]) -> Result<(), DecodeError> {
+    let head: Head<serde::de::IgnoredAny> =
+        serde_json::from_slice(text).map_err(|error| invalid(&error))?;
+    head.api_version.and(head.kind).map(drop).ok_or(DecodeError::NotAnObject)
+}
+
+/// Charges the budget for every field and item, before the parser allocates them.
+fn measure(text: &[u8], budget: &mut Budget, mut depth: usize) -> Result<(), DecodeError> {
+    let mut rest = text;
+    while let Some(byte) = rest.split_off_first() {
+        match byte {
+            b'"' => rest = after_string(rest),
+            b'{' | b'[' => {
+                depth += 1;
+                budget.spend(depth)?;
+            }
+            b'}' | b']' => depth = depth.saturating_sub(1),
+            b',' => budget.spend(depth)?,
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn after_string(mut rest: &[u8]) -> &[u8] {
+    while let Some(at) = memchr::memchr2(b'"', b'\\', rest) {
+        if rest[at] == b'"' {
+            return &rest[at + 1..];
+        }
+        rest = rest.get(at + 2..).unwrap_or_default();
+    }
+    &[]
+}
+
+/// A type error means valid JSON whose `kind` or `apiVersion` is not a string.
+fn invalid(error: &serde_json::Error) -> DecodeError {
+    if error.is_data() { DecodeError::NotAnObject } else { DecodeError::Json(error.to_string()) }
+}

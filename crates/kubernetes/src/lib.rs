@@ -1,0 +1,20 @@
+//! Reads the objects that a Kubernetes API server stores in etcd.
+//!
+//! - [`decode`] turns one stored value into an [`Object`]. It accepts protobuf, JSON and CBOR, and recognizes encrypted
+//!   values. It knows nothing about etcd.
+//! - [`store`] finds the objects among the keys of a data directory or snapshot, under any key prefix. It reports what
+//!   takes the space, what was deleted, and which values the API server cannot decode.
+//!
+//! No input causes a panic. A value that cannot be decoded is an error for that value only.
+
+mod changes;
+pub mod decode;
+mod metadata;
+mod object;
+pub mod store;
+mod yaml;
+
+pub use changes::{Change, changes};
+pub use metadata::Writer;
+pub use object::{HIDDEN, Object};
+pub use yaml::to_yaml;

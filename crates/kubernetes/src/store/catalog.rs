@@ -1,0 +1,158 @@
+//! The objects of a database, with the revision and size of each version.
+//!
+//! Memory grows with the number of objects and versions. Keys of other programs take none.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use etcd::datadir::{History, StateError, Stored};
+use etcd::mvcc::revision::StoredRevision;
+
+use super::layout::{Id, Layout};
+use crate::decode::{self, Encryption};
+
+/// Every object that the database has a version of.
+#[derive(Debug, Clone, Default)]
+pub struct Catalog {
+    /// Sorted by key.
+    entries: Vec<Entry>,
+    pub(super) layout: Layout,
+    /// The size of the records that are not objects.
+    pub(super) other_bytes: u64,
+}
+
+/// One object.
+#[derive(Debug, Clone)]
+pub struct Entry {
+    /// Its key in etcd.
+    pub key: String,
+    /// Its type and name.
+    pub id: Id,
+    /// Oldest first, and never empty.
+    pub versions: Vec<Stamp>,
+}
+
+/// One version of an object.
+#[derive(Debug, Clone)]
+pub struct Stamp {
+    /// Identifies it for [`History::version`].
+    pub at: StoredRevision,
+    /// The size of its record.
+    pub bytes: u64,
+    /// What the value is.
+    pub content: Content,
+}
+
+/// What a version contains.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Content {
+    /// An object in clear text.
+    Plain,
+    /// An encrypted object.
+    Encrypted(Arc<Encryption>),
+    /// A value that the API server cannot decode.
+    Undecodable,
+    /// A tombstone.
+    Deleted,
+}
+
+/// How much of each value [`Catalog::read`] examines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Checks {
+    /// Only its first bytes, so most damaged values count as [`Content::Plain`].
+    Encoding,
+    /// Its whole structure.
+    Structure,
+}
+
+impl Entry {
+    /// Returns the version at a revision, unless the object did not exist then. 0 is the last revision.
+    pub fn at(&self, revision: i64) -> Option<&Stamp> {
+        let is_reached = |stamp: &&Stamp| revision <= 0 || stamp.at.revision.main <= revision;
+        self.versions.iter().rfind(is_reached).filter(|stamp| stamp.content != Content::Deleted)
+    }
+
+    /// Returns the version at the last revision, unless the object is deleted.
+    pub fn current(&self) -> Option<&Stamp> {
+        self.at(0)
+    }
+}
+
+impl Catalog {
+    /// Reads every version once. The catalog is empty if the keys are not those of Kubernetes.
+    pub fn read(history: &History, checks: Checks) -> Result<Catalog, StateError> {
+        let mut scan = Scan::default();
+        history.each(&mut |stored| scan.add(stored, checks))?;
+        Ok(scan.finish())
+    }
+
+    /// Returns the objects, sorted by key.
+    pub fn entries(&self) -> &[Entry] {
+        &self.entries
+    }
+
+    /// Returns the object with a key.
+    pub fn entry(&self, key: &[u8]) -> Option<&Entry> {
+        let found = self.entries.binary_search_by(|entry| entry.key.as_bytes().cmp(key));
+        found.ok().map(|position| &self.entries[position])
+    }
+}
+
+#[derive(Default)]
+struct Scan {
+    layout: Layout,
+    /// The keys that may be objects. Which of them are is decided when the layout is complete.
+    keys: BTreeMap<String, Vec<Stamp>>,
+    encryptions: BTreeSet<Arc<Encryption>>,
+    all_bytes: u64,
+}
+
+impl Scan {
+    fn add(&mut self, stored: Stored<'_>, checks: Checks) {
+        let bytes = stored.bytes as u64;
+        self.all_bytes += bytes;
+        let Ok(key) = str::from_utf8(stored.key) else { return };
+        let has_marker = decode::may_be_object(stored.value);
+        if has_marker {
+            self.layout.learn(key, stored.value);
+        } else if self.layout.prefix_of(key).is_none() && !self.keys.contains_key(key) {
+            return;
+        }
+        let stamp =
+            Stamp { at: stored.at, bytes, content: self.content(stored, has_marker, checks) };
+        match self.keys.get_mut(key) {
+            Some(versions) => versions.push(stamp),
+            None => _ = self.keys.insert(key.into(), vec![stamp]),
+        }
+    }
+
+    fn content(&mut self, stored: Stored<'_>, has_marker: bool, checks: Checks) -> Content {
+        if stored.at.tombstone {
+            return Content::Deleted;
+        }
+        if let Some(encryption) = Encryption::of(stored.value) {
+            let shared =
+                self.encryptions.get(&encryption).cloned().unwrap_or_else(|| Arc::new(encryption));
+            self.encryptions.insert(shared.clone());
+            return Content::Encrypted(shared);
+        }
+        let is_checked = checks == Checks::Structure || !has_marker;
+        let fails =
+            is_checked && decode::check(stored.value).is_err_and(|error| error.stops_api_server());
+        if fails { Content::Undecodable } else { Content::Plain }
+    }
+
+    fn finish(self) -> Catalog {
+        let Scan { layout, keys, all_bytes, .. } = self;
+        let entry = |(key, versions): (String, Vec<Stamp>)| {
+            let is_object =
+                |stamp: &Stamp| matches!(stamp.content, Content::Plain | Content::Encrypted(_));
+            let id = layout.locate(&key, versions.iter().any(is_object))?;
+            Some(Entry { key, id, versions })
+        };
+        let entries: Vec<Entry> = keys.into_iter().filter_map(entry).collect();
+        let object_bytes: u64 =
+            entries.iter().flat_map(|entry| &entry.versions).map(|stamp| stamp.bytes).sum();
+        Catalog { entries, layout, other_bytes: all_bytes - object_bytes }
+    }
+}

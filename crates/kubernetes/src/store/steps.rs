@@ -1,0 +1,38 @@
+//! Describes each version of a key: who wrote it, and which fields it changed.
+
+use etcd::datadir::Version;
+
+use crate::decode::{DecodeError, decode};
+use crate::{Change, Object, Writer, changes};
+
+/// One version, compared with the one before it.
+#[derive(Debug, Clone)]
+pub struct Step {
+    /// The decoded value, with its `resourceVersion`. `None` for a deletion.
+    pub object: Option<Result<Object, DecodeError>>,
+    /// A deletion has none.
+    pub writer: Option<Writer>,
+    /// `None` if there is no earlier object to compare with. The values of a Secret are masked.
+    pub changes: Option<Vec<Change>>,
+}
+
+/// Follows the versions of one key, oldest first.
+#[derive(Debug, Default)]
+pub struct Steps {
+    previous: Option<Object>,
+}
+
+impl Steps {
+    /// Describes the next version.
+    pub fn describe(&mut self, version: &Version) -> Step {
+        let object =
+            version.value.as_deref().map(|value| Ok(decode(value)?.at_revision(version.revision)));
+        let current = object.as_ref().and_then(|object| object.as_ref().ok());
+        let previous = std::mem::replace(&mut self.previous, current.cloned());
+        Step {
+            writer: current.and_then(|current| current.writer(previous.as_ref())),
+            changes: previous.zip(current).map(|(before, after)| changes(&before, after, false)),
+            object,
+        }
+    }
+}
