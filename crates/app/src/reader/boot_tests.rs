@@ -1,4 +1,4 @@
-//! Directories that servers wrote, booted again on the stage.
+//! Tests that data directories boot as simulated clusters.
 #![expect(clippy::wildcard_enum_match_arm, reason = "a test says which answer it wants")]
 
 use std::path::PathBuf;
@@ -22,7 +22,7 @@ const CLUSTER: &str = "cluster etcd nodes=3 seed=7 segment=16KB snapshot-count=6
 6s put greeting hello
 ";
 
-/// The files of these servers, each in a folder of its own; the members have names and URLs of other machines.
+/// Returns these servers' files, one folder each. The members have the names and URLs of other machines.
 fn files_of(world: &World, nodes: &[u32]) -> Vec<DataFile> {
     let files = |node: &u32| {
         let directory = DataDir::from_disk(&world.machine(Node(*node)).disk, DATA_DIR);
@@ -47,7 +47,7 @@ fn session(files: &[DataFile]) -> Bootable {
     }
 }
 
-/// The world as the stage has it, after a few seconds.
+/// Boots the session and returns its world after a few seconds.
 pub(super) fn revived(session: &Bootable) -> World {
     let records = file::unpack(&session.file).expect("our own file");
     let stored = Stored::from_records(&records).expect("it is whole").expect("it is there");
@@ -151,8 +151,7 @@ fn directories_that_do_not_belong_together_are_refused() {
     );
 }
 
-/// Directories that real servers wrote, or that were damaged then: those that `verify` says a server refuses stop the
-/// server on the stage, and no other does.
+/// Simulated servers must fail to start on exactly those real directories, intact or damaged, that `verify` rejects.
 #[test]
 fn servers_on_the_stage_boot_what_real_ones_boot() {
     let Some(folder) = reference::data("corpus/etcd") else { return };
@@ -180,7 +179,7 @@ fn servers_on_the_stage_boot_what_real_ones_boot() {
         if !broken.is_empty() {
             different.push(format!("{name}: {broken:?}"));
         }
-        // A removed member starts, and stops once it knows that.
+        // A removed member starts, and exits when it learns of its removal.
         let is_removed = verdict.reason == etcd::server::REMOVED;
         if failed.is_some() != (verdict.verdict == Verdict::Refuses || is_removed) {
             different.push(format!("{name}: verify {:?}; stage {failed:?}", verdict.reason));

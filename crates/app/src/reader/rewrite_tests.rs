@@ -1,4 +1,4 @@
-//! New files that are made of opened ones, opened again.
+//! Tests that repaired and exported files open again.
 #![expect(clippy::wildcard_enum_match_arm, reason = "a test says which answer it wants")]
 
 use std::fs;
@@ -19,7 +19,7 @@ pub(super) fn repaired(directory: &Directory) -> Result<Rewritten, Phrase> {
     directory.rewrite(&Rewrite::Repair { release: String::new() })
 }
 
-/// The new file, opened as a visitor opens it who has saved it.
+/// Opens the new file as a user would after downloading it.
 pub(super) fn reopened(made: &Rewritten) -> Directory {
     let mut bytes = Vec::new();
     made.write(1_600_000_000, &mut bytes).expect("in memory");
@@ -73,7 +73,7 @@ fn every_damaged_directory_of_a_real_server_boots_after_the_repair_and_loses_not
         assert_eq!(made.name, case.replace(".tar.gz", "-repaired.tar.gz"));
         let found = verdict(&reopened(&made));
         assert_eq!((found.verdict, found.lost_total), (Verdict::Boots, 0), "{case}: {found:?}");
-        // A `.snap` file or segment that is gone and that no server needs stays gone.
+        // A missing `.snap` file or segment that no server needs is not recreated.
         let is_gone = |damage: &Finding| damage.title.starts_with("missing file: ");
         assert!(found.damage.iter().all(is_gone), "{case}: {found:?}");
     }

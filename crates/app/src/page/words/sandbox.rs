@@ -16,7 +16,7 @@ pub(crate) const ENTRY_SIZE: Text = text!("6 bytes per entry while index and ter
 pub(crate) const REMOVED: Text = text!("entries" => "removed:");
 pub(crate) const SANDBOX_NEW: &str = "NewMemoryStorage";
 
-/// A method, its name, and its parameters, each with a number to begin with.
+/// A method with its name and its parameters, each with an initial value.
 pub(crate) type Signature = (Method, &'static str, &'static [(&'static str, &'static str)]);
 
 pub(crate) const METHODS: [Signature; 8] = [
@@ -30,13 +30,13 @@ pub(crate) const METHODS: [Signature; 8] = [
     (Method::InitialState, "InitialState", &[]),
 ];
 
-/// Says where the array begins and ends.
+/// Describes where the array begins and ends.
 pub(crate) fn sandbox_facts(ents: &[(u64, u64)], (index, term): (u64, u64)) -> String {
     let (first, last) = (ents[0].0 + 1, ents[ents.len() - 1].0);
     said!("FirstIndex {first} · LastIndex {last} · snapshot at {index}, term {term}")
 }
 
-/// Says how a call ended.
+/// Describes how a call ended.
 pub(crate) fn returned(method: &str, returned: &Returned) -> String {
     let result = match returned {
         Returned::Nil => said!("no error"),

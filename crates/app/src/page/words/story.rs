@@ -1,4 +1,4 @@
-//! Texts of the gallery and of a story's layout. The sentences of a story are in its scenario.
+//! UI text for the gallery and the story layout. A story's own sentences are in its scenario.
 
 use phrase::{Phrase, Text, say, text};
 
@@ -48,7 +48,7 @@ pub(crate) fn step(number: u32) -> String {
     said!("Step {number}")
 }
 
-/// Says whether the user's answer is right.
+/// Reports whether the user's answer is right.
 pub(crate) fn judged(is_right: bool, right: &str) -> String {
     if is_right {
         said!("Correct.")
