@@ -6,8 +6,8 @@
 use clap::{Parser, Subcommand};
 
 use crate::{
-    bugs, completions, diff, export, get, hand, hashkv, hunt, inspect, lab, link, log, open,
-    repair, run, serve, shrink, tree, verify,
+    bugs, completions, diff, export, get, hand, hashkv, history, hunt, inspect, lab, link, log,
+    objects, open, repair, run, serve, shrink, tree, verify,
 };
 
 /// The exit codes, as shown in the help and the manual page.
@@ -74,6 +74,8 @@ pub(crate) enum Command {
     #[command(after_long_help = example("quorarium open \"$LINK\" > shared.scn"))]
     Open(open::Arguments),
     /// Summarize the contents of a data directory or snapshot file.
+    ///
+    /// For Kubernetes data, also shows the space by kind and namespace, and how Secrets are encrypted.
     #[command(after_long_help = example("quorarium inspect /var/lib/etcd"))]
     Inspect(inspect::Arguments),
     /// Print etcd keys or a ZooKeeper node from a data directory.
@@ -81,22 +83,35 @@ pub(crate) enum Command {
     /// For etcd, the options and output match `etcdctl get`.
     #[command(after_long_help = example("quorarium get backup.db /registry/ --prefix --keys-only"))]
     Get(get::Arguments),
+    /// List and print Kubernetes objects in etcd data, like `kubectl get`.
+    ///
+    /// The data of a Secret is masked unless you select the Secret by name.
+    #[command(after_long_help = example("quorarium objects backup.db deployment web -n shop -o yaml"))]
+    Objects(objects::Arguments),
+    /// List every version of an etcd key that the database or the WAL still has.
+    ///
+    /// For a Kubernetes object, also shows the field manager and time of each version, and the fields that it changed.
+    #[command(after_long_help = example("quorarium history /var/lib/etcd /registry/deployments/shop/web"))]
+    History(history::Arguments),
     /// Hash an etcd member's key history, like `etcdctl endpoint hashkv`.
     #[command(after_long_help = example("quorarium hashkv /var/lib/etcd --rev 107"))]
     Hashkv(hashkv::Arguments),
     /// List the nodes in a ZooKeeper data directory.
     #[command(after_long_help = example("quorarium tree /var/lib/zookeeper /brokers --depth 2"))]
     Tree(tree::Arguments),
-    /// Compare two ZooKeeper data directories, or one directory at two transactions.
+    /// Compare two data directories or snapshots, or one of them at two points in time.
     ///
-    /// Marks each node with `-` (only in PATH), `+` (only in OTHER) or `~` (changed). Ignores data that each server
-    /// writes independently: the nodes under /zookeeper/quota and the mtime of /zookeeper/config.
-    #[command(after_long_help = example("quorarium diff n1.tar.gz n2.tar.gz"))]
+    /// Marks each key or node with `-` (only in PATH), `+` (only in OTHER) or `~` (changed). For etcd, compares values,
+    /// and Kubernetes objects field by field. For ZooKeeper, ignores data that each server writes independently: the
+    /// nodes under /zookeeper/quota and the mtime of /zookeeper/config.
+    #[command(after_long_help = example("quorarium diff monday.db tuesday.db"))]
     Diff(diff::Arguments),
     /// List the records in an etcd write-ahead log or ZooKeeper transaction log.
     #[command(after_long_help = example("quorarium log /var/lib/etcd --from 90 --to 99"))]
     Log(log::Arguments),
     /// Write the stored state to a new data directory or snapshot file.
+    ///
+    /// Applies Gardener's delta snapshots if they are next to the full snapshot.
     #[command(after_long_help = example("quorarium export n1.tar.gz --as etcd-snapshot --out n1.db"))]
     Export(export::Arguments),
     /// Write a repaired copy of a damaged data directory.
@@ -106,7 +121,8 @@ pub(crate) enum Command {
     Repair(repair::Arguments),
     /// Check whether a real server would start from a data directory.
     ///
-    /// Also reports any damage, the data that would be lost, and what to do next.
+    /// Also reports any damage, the data that would be lost, and what to do next. Warns about Kubernetes objects that
+    /// cannot be decoded. If PATH has several etcd members, reports whether they agree and which one to restore from.
     #[command(after_long_help = example("quorarium verify /var/lib/etcd --as 3.4.23"))]
     Verify(verify::Arguments),
     /// Print a shell completion script.

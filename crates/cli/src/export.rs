@@ -1,9 +1,11 @@
 //! `quorarium export PATH`: writes the state to a new data directory or snapshot file for a real server.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use etcd::datadir::{DataDir, Export, ExportAs, ExportError, Exported};
+use etcd::datadir::{DataDir, DataFile, Edits, Export, ExportAs, ExportError, Exported};
+use etcd::mvcc::{KeyRange, prefix_end};
 use files::NewFiles;
 use files::report::Served;
 use phrase::Phrase;
@@ -14,7 +16,7 @@ use crate::bump::Bump;
 use crate::failure::Failure;
 use crate::number;
 use crate::output::Output;
-use crate::source::{self, LogIn, Source};
+use crate::source::{self, Source};
 use crate::write_out::{self, FileWritten, Scratch};
 
 #[derive(Debug, clap::Args)]
@@ -38,6 +40,12 @@ pub(crate) struct Arguments {
     /// Omit users, roles and passwords, and disable authentication (etcd).
     #[arg(long)]
     without_auth: bool,
+    /// Omit this key, and compact the history of all keys (etcd). Can be repeated.
+    #[arg(long, value_name = "KEY", conflicts_with = "rev")]
+    without: Vec<OsString>,
+    /// Like --without, for all keys that start with PREFIX.
+    #[arg(long, value_name = "PREFIX", conflicts_with = "rev")]
+    without_prefix: Vec<OsString>,
     /// Print JSON.
     #[arg(long)]
     json: bool,
@@ -61,22 +69,35 @@ struct Written<'a> {
     /// The last transaction.
     #[serde(skip_serializing_if = "Option::is_none")]
     zxid: Option<Zxid>,
+    /// The Gardener deltas that were applied.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    deltas: &'a [String],
     given_up: &'a [Phrase],
     warnings: &'a [Phrase],
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let exported: NewFiles =
-        match source::open_beside(&arguments.path, &arguments.out, LogIn::Pieces)? {
-            Source::Etcd(directory) => of_etcd(&directory, arguments)?.into(),
-            Source::Zookeeper(directory) => of_zookeeper(&directory, arguments)?.into(),
+    let (exported, deltas): (NewFiles, _) =
+        match source::open_with_deltas(&arguments.path, &arguments.out)? {
+            (Source::Etcd(directory), neighbours) => {
+                let (exported, deltas) = of_etcd(&directory, neighbours, arguments)?;
+                (exported.into(), deltas)
+            }
+            (Source::Zookeeper(directory), _) => {
+                (of_zookeeper(&directory, arguments)?.into(), Vec::new())
+            }
         };
     write_out::new_files(&arguments.out, &exported)?;
-    report(&exported, arguments.json)?;
+    report(&exported, &deltas, arguments.json)?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Exported, Failure> {
+/// Also returns the paths of the deltas that were applied.
+fn of_etcd(
+    directory: &DataDir,
+    neighbours: Vec<DataFile>,
+    arguments: &Arguments,
+) -> Result<(Exported, Vec<String>), Failure> {
     if arguments.at.is_some() {
         return Err(Failure::Usage(
             "--at applies only to ZooKeeper; use --rev to select an etcd revision".into(),
@@ -89,9 +110,39 @@ fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Exported, Failu
     let (revision, bump_revision) = (arguments.rev, arguments.bump.revision()?);
     let without_auth = arguments.without_auth;
     let export = Export { form, revision, bump_revision, without_auth };
-    let exported = directory.export(export, Scratch::beside(&arguments.out)?);
+    let edits = Edits { neighbours, without: omitted(arguments)? };
+    let exported = directory.export_edited(export, &edits, Scratch::beside(&arguments.out)?);
     source::check_log(&arguments.path, directory)?;
-    exported.map_err(|error| failure(arguments.path.display().to_string(), &error))
+    let name = arguments.path.display().to_string();
+    let (exported, edited) = exported.map_err(|error| failure(name.clone(), &error))?;
+    let mut requested =
+        arguments.without.iter().chain(&arguments.without_prefix).zip(edited.left_out);
+    if let Some((key, _)) = requested.find(|(_, count)| *count == 0) {
+        return Err(Failure::state(
+            name,
+            &format!("no key matches {}, so nothing was written", key.display()),
+        ));
+    }
+    Ok((exported, edited.deltas))
+}
+
+/// Returns the ranges of `--without`, followed by those of `--without-prefix`.
+fn omitted(arguments: &Arguments) -> Result<Vec<KeyRange>, Failure> {
+    if arguments.without_prefix.iter().any(|prefix| prefix.is_empty()) {
+        return Err(Failure::Usage(
+            "--without-prefix must not be empty: that would omit every key".into(),
+        ));
+    }
+    let bytes = |key: &OsString| key.as_encoded_bytes().to_vec().into();
+    let keys = arguments.without.iter().map(|key| KeyRange::One(bytes(key)));
+    let prefixes = arguments.without_prefix.iter();
+    Ok(keys
+        .chain(
+            prefixes.map(|prefix| {
+                KeyRange::new(&bytes(prefix), &prefix_end(prefix.as_encoded_bytes()))
+            }),
+        )
+        .collect())
 }
 
 /// Exports the tree as one snapshot that a server can start from.
@@ -110,6 +161,9 @@ fn of_zookeeper(
             "--without-auth applies only to etcd: ZooKeeper has no users".into(),
         ));
     }
+    if !arguments.without.is_empty() || !arguments.without_prefix.is_empty() {
+        return Err(Failure::Usage("--without and --without-prefix apply only to etcd".into()));
+    }
     let exported = directory.export(arguments.at);
     exported.map_err(|error| Failure::state(arguments.path.display().to_string(), &error))
 }
@@ -123,7 +177,7 @@ fn failure(source_name: String, error: &ExportError) -> Failure {
 }
 
 /// Prints what was written and what was discarded.
-fn report(exported: &NewFiles, is_json: bool) -> Result<(), Failure> {
+fn report(exported: &NewFiles, deltas: &[String], is_json: bool) -> Result<(), Failure> {
     let NewFiles { files, served, given_up, warnings, .. } = exported;
     let mut output = Output::new();
     if is_json {
@@ -133,10 +187,16 @@ fn report(exported: &NewFiles, is_json: bool) -> Result<(), Failure> {
             None => (None, None),
         };
         let files = write_out::listed(files);
-        output.json(&Written { files, revision, zxid, given_up, warnings })?;
+        output.json(&Written { files, revision, zxid, deltas, given_up, warnings })?;
     } else {
         for file in files {
             output.line(&format!("{}  {} bytes", file.path, file.len()))?;
+        }
+        if let [first, .., last] | [first @ last] = deltas {
+            output.line(&format!(
+                "applied Gardener's deltas: {} in all, from {first} to {last}",
+                deltas.len()
+            ))?;
         }
         exported.notes().iter().try_for_each(|note| output.line(&note.to_string()))?;
     }

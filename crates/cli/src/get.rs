@@ -2,6 +2,7 @@
 //! `etcdctl get`. For ZooKeeper, it prints one node as zkCli does.
 
 mod answer;
+mod value;
 
 use std::ffi::{OsStr, OsString};
 use std::fmt::Display;
@@ -19,6 +20,7 @@ use zookeeper::datadir::NodeSummary;
 pub(crate) use self::answer::Kv;
 use self::answer::{Answer, Foot, Form};
 use crate::failure::Failure;
+use crate::manifest::Format;
 use crate::number;
 use crate::output::{Output, warn};
 use crate::source::{self, Source};
@@ -72,9 +74,15 @@ pub(crate) struct Arguments {
     /// Also print the node's stat (ZooKeeper).
     #[arg(short, long)]
     stat: bool,
-    /// Print only the node's data, with no trailing newline (ZooKeeper).
-    #[arg(long, conflicts_with_all = ["json", "stat"])]
+    /// Print only the exact bytes of the value or node, with no trailing newline.
+    #[arg(long, conflicts_with_all = ["json", "stat", "output", "for_apply"])]
     raw: bool,
+    /// Decode the value of KEY as a Kubernetes object.
+    #[arg(short, long, value_name = "FORMAT", conflicts_with = "json")]
+    output: Option<Format>,
+    /// Print the object as YAML that `kubectl apply` accepts, as in `objects`.
+    #[arg(long, conflicts_with = "json")]
+    for_apply: bool,
     /// Print JSON.
     #[arg(long)]
     json: bool,
@@ -112,13 +120,39 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         Source::Etcd(directory) => directory,
         Source::Zookeeper(directory) => return node(&directory, arguments),
     };
-    if arguments.at.is_some() || arguments.stat || arguments.raw {
-        return Err(Failure::Usage("--at, --stat and --raw apply only to ZooKeeper".to_owned()));
+    if arguments.at.is_some() || arguments.stat {
+        return Err(Failure::Usage("--at and --stat apply only to ZooKeeper".to_owned()));
     }
     source::warn_of_log(&directory);
-    keys(&directory, arguments, form)?;
+    if arguments.raw || arguments.is_decoded() {
+        value::print(&directory, &one_key(arguments, form)?, arguments)?;
+    } else {
+        keys(&directory, arguments, form)?;
+    }
     source::check_log(&arguments.path, &directory)?;
     Ok(ExitCode::SUCCESS)
+}
+
+impl Arguments {
+    fn is_decoded(&self) -> bool {
+        self.output.is_some() || self.for_apply
+    }
+}
+
+/// Returns the range for options that print one whole value.
+fn one_key(arguments: &Arguments, form: Form) -> Result<Range, Failure> {
+    let range = range(arguments);
+    if !range.range_end.is_empty() {
+        return Err(Failure::Usage(
+            "--raw, -o and --for-apply need exactly one KEY; use `objects` to print many".into(),
+        ));
+    }
+    if range.keys_only || range.count_only || !matches!(form, Form::Simple { is_hex: false, .. }) {
+        return Err(Failure::Usage(
+            "--raw, -o and --for-apply cannot be combined with another output format".into(),
+        ));
+    }
+    Ok(range)
 }
 
 fn form(arguments: &Arguments) -> Result<Form, Failure> {
@@ -151,7 +185,16 @@ fn keys(directory: &DataDir, arguments: &Arguments, form: Form) -> Result<(), Fa
         false if printed >= limit => Ok(None),
         false => listing.next_page(PAGE_KEYS.min(limit - printed)),
     };
-    let first = next(&mut listing, 0).map_err(fails)?.unwrap_or_default();
+    let first = match next(&mut listing, 0) {
+        Err(error) if value::is_compacted_key(&error, &range) => {
+            return value::print_logged(
+                value::from_log(directory, &range).map_err(fails)?,
+                form,
+                arguments,
+            );
+        }
+        page => page.map_err(fails)?.unwrap_or_default(),
+    };
     let (revision, count) = (first.header.revision, first.count);
     if count == 0 {
         warn_of_v2_keys(directory, &range);
@@ -204,6 +247,7 @@ fn node(
         || arguments.keys_only
         || arguments.count_only
         || arguments.hex
+        || arguments.is_decoded()
         || arguments.write_out != WriteOut::Simple;
     if is_for_etcd {
         return Err(fails(

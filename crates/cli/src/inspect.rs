@@ -1,14 +1,17 @@
 //! `quorarium inspect PATH`: summarizes a data directory's contents and space usage.
 
+mod objects;
+
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use etcd::datadir::DataDir;
+use etcd::datadir::{DataDir, Inspection, NotRead};
 use files::report::{Field, Overview, Piece};
 use phrase::Text;
 use serde::Serialize;
 
+use self::objects::Objects;
 use crate::failure::Failure;
 use crate::number;
 use crate::output::Output;
@@ -62,9 +65,31 @@ fn of_etcd(arguments: &Arguments, directory: &DataDir) -> Result<ExitCode, Failu
             space.map_err(|error| Failure::state(arguments.path.display().to_string(), &error))?;
         return print(&space, || space.overview(), arguments.json);
     }
-    let inspection = directory.inspect();
+    let mut inspection = directory.inspect();
+    let kubernetes = Objects::read(directory).unwrap_or_else(|error| {
+        let reason = format!("Kubernetes objects: {error}").into();
+        inspection.not_read.push(NotRead { fields: vec!["kubernetes"], reason });
+        None
+    });
     source::check_log(&arguments.path, directory)?;
-    print(&inspection, || inspection.overview(), arguments.json)
+    let report = Report { inspection, kubernetes };
+    print(&report, || report.overview(), arguments.json)
+}
+
+#[derive(Debug, Serialize)]
+struct Report {
+    #[serde(flatten)]
+    inspection: Inspection,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kubernetes: Option<Objects>,
+}
+
+impl Report {
+    fn overview(&self) -> Overview {
+        let mut overview = self.inspection.overview();
+        overview.topics.extend(self.kubernetes.iter().flat_map(Objects::topics));
+        overview
+    }
 }
 
 /// Prints a summary: complete as JSON, or shortened as text.

@@ -16,6 +16,7 @@ mod failure;
 mod get;
 mod hand;
 mod hashkv;
+mod history;
 mod host_file;
 mod hunt;
 mod inspect;
@@ -23,8 +24,10 @@ mod lab;
 mod link;
 mod log;
 mod man;
+mod manifest;
 mod node_disk;
 mod number;
+mod objects;
 mod open;
 mod output;
 #[cfg(test)]
@@ -73,6 +76,8 @@ fn run(command: Command) -> Result<ExitCode, Failure> {
         Command::Do(arguments) => hand::run(&arguments),
         Command::Inspect(arguments) => inspect::run(&arguments),
         Command::Get(arguments) => get::run(&arguments),
+        Command::Objects(arguments) => objects::run(&arguments),
+        Command::History(arguments) => history::run(&arguments),
         Command::Hashkv(arguments) => hashkv::run(&arguments),
         Command::Tree(arguments) => tree::run(&arguments),
         Command::Diff(arguments) => diff::run(&arguments),

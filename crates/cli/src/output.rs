@@ -7,6 +7,7 @@
 
 mod json;
 mod report;
+mod table;
 
 use std::fmt::Write as _;
 use std::io::{self, BufWriter, ErrorKind, IsTerminal as _, StdoutLock, Write};

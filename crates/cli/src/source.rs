@@ -15,7 +15,7 @@ use std::fs::{self, File};
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
-use etcd::datadir::{DataDirError, DataFile, Kind, Uncommitted};
+use etcd::datadir::{DataDirError, DataFile, History, Kind, Uncommitted};
 use files::archive::{Collector, FILES_MAX, Limits};
 use zookeeper::FileKind;
 use zookeeper::datadir::DataDirError::NotFound;
@@ -27,7 +27,11 @@ use crate::write_out::Place;
 /// Maximum depth of nested directories.
 const DEPTH_MAX: usize = 64;
 
+/// Every pair of members is compared, so an input with more directories is rejected.
+const MEMBERS_MAX: usize = 16;
+
 /// An opened input.
+#[derive(Clone)]
 pub(crate) enum Source {
     /// An etcd data directory, snapshot file or database file.
     Etcd(etcd::datadir::DataDir),
@@ -38,11 +42,48 @@ pub(crate) enum Source {
 /// Opens the data directory at `path`, where `-` means an archive on standard input. Files outside an archive are read
 /// lazily, so the caller must finish with [`check_log`].
 pub(crate) fn open(path: &Path) -> Result<Source, Failure> {
-    let source = read(path, None, LogIn::Pieces)?;
+    let source = read(path, None, LogIn::Pieces)?.source()?;
     if let Source::Etcd(directory) = &source {
         check_log(path, directory)?;
     }
     Ok(source)
+}
+
+/// An input that may have several etcd members.
+pub(crate) enum Opened {
+    One(Source),
+    /// The folder of each member, and its directory.
+    Members(Vec<(String, etcd::datadir::DataDir)>),
+}
+
+/// Like [`open`], but also accepts an input with several etcd data directories.
+pub(crate) fn open_members(path: &Path) -> Result<Opened, Failure> {
+    let input = read(path, None, LogIn::Pieces)?;
+    let failure = match input.source() {
+        Ok(source) => return Ok(Opened::One(source)),
+        Err(failure) => failure,
+    };
+    let Failure::NoDataDir { error: DataDirError::Several { roots, .. }, .. } = &failure else {
+        return Err(failure);
+    };
+    let member = |root: &String| {
+        let files = input.files.iter().filter_map(|file| file.clone().below(root));
+        Some((
+            root.trim_end_matches('/').to_owned(),
+            etcd::datadir::DataDir::from_files(files).ok()?,
+        ))
+    };
+    let members: Option<Vec<_>> = roots.iter().map(member).collect();
+    members.filter(|members| members.len() <= MEMBERS_MAX).map(Opened::Members).ok_or(failure)
+}
+
+/// Opens the history of an etcd directory's keys, and prints the warnings that apply to them.
+pub(crate) fn history(path: &Path, directory: &etcd::datadir::DataDir) -> Result<History, Failure> {
+    warn_of_log(directory);
+    let history =
+        directory.history().map_err(|error| Failure::keys(path.display().to_string(), &error))?;
+    warn_of_uncommitted(history.uncommitted());
+    Ok(history)
 }
 
 /// Fails if a read error prevented reading the whole log.
@@ -53,7 +94,16 @@ pub(crate) fn check_log(path: &Path, directory: &etcd::datadir::DataDir) -> Resu
 
 /// Opens the input of a command that writes to `out`. Fails if `out` is inside the input.
 pub(crate) fn open_beside(path: &Path, out: &Path, log: LogIn) -> Result<Source, Failure> {
-    read(path, Some(Place::of(out)?), log)
+    read(path, Some(Place::of(out)?), log)?.source()
+}
+
+/// Like [`open_beside`]. Also returns the files that may be Gardener's deltas for a snapshot.
+pub(crate) fn open_with_deltas(
+    path: &Path,
+    out: &Path,
+) -> Result<(Source, Vec<DataFile>), Failure> {
+    let input = read(path, Some(Place::of(out)?), LogIn::Pieces)?;
+    Ok((input.source()?, [input.files, input.deltas].concat()))
 }
 
 /// Opens the input of an etcd-only command. `instead` is the hint for a ZooKeeper directory.
@@ -146,7 +196,22 @@ pub(crate) enum LogIn {
     Pieces,
 }
 
-fn read(path: &Path, out: Option<Place>, log: LogIn) -> Result<Source, Failure> {
+/// The files at a path.
+struct Input {
+    name: String,
+    files: Vec<DataFile>,
+    /// The deltas next to the path, if it names one of Gardener's full snapshots.
+    deltas: Vec<DataFile>,
+}
+
+impl Input {
+    fn source(&self) -> Result<Source, Failure> {
+        let deltas = self.deltas.iter().map(|file| file.path.clone()).collect();
+        Ok(Source::of(&self.files, self.name.clone())?.beside(deltas))
+    }
+}
+
+fn read(path: &Path, out: Option<Place>, log: LogIn) -> Result<Input, Failure> {
     let is_stdin = path == Path::new("-");
     let source_name = if is_stdin { "standard input".into() } else { path.display().to_string() };
     let limits = if path.is_dir() { Limits::FOLDER } else { Limits::default() };
@@ -163,30 +228,35 @@ fn read(path: &Path, out: Option<Place>, log: LogIn) -> Result<Source, Failure> 
     let Sources { collector, mut databases, .. } = sources;
     databases.extend(collector.into_files());
     let deltas = if folder.as_os_str().is_empty() {
-        let entries = || sorted_entries(&path.with_file_name(".")).unwrap_or_default();
-        deltas_beside(path, entries)
+        deltas_on_disk(path)
     } else {
-        deltas_beside(folder, || {
-            databases
-                .iter()
-                .map(|file| PathBuf::from(&file.path))
-                .filter(|other| other.parent() == folder.parent())
-                .collect()
-        })
+        deltas_in_archive(folder, &databases)
     };
     let folder = folder.to_string_lossy();
-    let files: Vec<DataFile> =
-        databases.into_iter().filter_map(|file| file.below(&folder)).collect();
-    Ok(Source::of(&files, source_name)?.beside(deltas))
+    let files = databases.into_iter().filter_map(|file| file.below(&folder)).collect();
+    Ok(Input { name: source_name, files, deltas })
 }
 
-/// Returns the names of the Gardener delta snapshots next to `file`, if `file` is a Gardener full snapshot.
-fn deltas_beside(file: &Path, neighbours: impl FnOnce() -> Vec<PathBuf>) -> Vec<String> {
+/// Returns the name of `other` if it is a Gardener delta next to the full snapshot `full`.
+fn delta_name(full: &Path, other: &Path) -> Option<String> {
     let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    if !name(file).starts_with("Full-") {
-        return Vec::new();
-    }
-    neighbours().iter().map(|path| name(path)).filter(|name| name.starts_with("Incr-")).collect()
+    Some(name(other)).filter(|other| name(full).starts_with("Full-") && other.starts_with("Incr-"))
+}
+
+fn deltas_on_disk(full: &Path) -> Vec<DataFile> {
+    let is_full = delta_name(full, Path::new("Incr-")).is_some();
+    let paths = is_full.then(|| sorted_entries(&full.with_file_name(".")).unwrap_or_default());
+    let delta = |path: PathBuf| {
+        let (name, len) =
+            (delta_name(full, &path)?, fs::metadata(&path).map_or(0, |found| found.len()));
+        Some(DataFile::paged(name, host_file::unopened(path, len)))
+    };
+    paths.into_iter().flatten().filter_map(delta).collect()
+}
+
+fn deltas_in_archive(full: &Path, files: &[DataFile]) -> Vec<DataFile> {
+    let neighbours = files.iter().filter(|file| Path::new(&file.path).parent() == full.parent());
+    neighbours.filter_map(|file| Some(file.at(delta_name(full, Path::new(&file.path))?))).collect()
 }
 
 /// Splits a path into an archive and the directory inside it. Any other path is returned with an empty second part.

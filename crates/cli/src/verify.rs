@@ -1,5 +1,8 @@
 //! `quorarium verify PATH`: reports whether a real server would start from a directory, and what is damaged or lost.
 
+mod members;
+mod objects;
+
 use std::fmt::Display;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -10,7 +13,7 @@ use files::report::Verification;
 
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::source::{self, Source};
+use crate::source::{self, Opened, Source};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
@@ -24,22 +27,44 @@ pub(crate) struct Arguments {
     json: bool,
 }
 
-/// Exits with 1 when the server refuses to start, or when anything is damaged or would be lost.
+/// Exits with 1 when a server refuses to start, when anything is damaged or would be lost, or when members disagree.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let (server, found) = match source::open(&arguments.path)? {
-        Source::Etcd(directory) => ("etcd", of_etcd(&directory, arguments)?),
-        Source::Zookeeper(directory) => {
-            ("ZooKeeper", directory.verify(release(arguments.release.as_deref())?))
+    let is_clean = match source::open_members(&arguments.path)? {
+        Opened::Members(members) => members::print(members, arguments)?,
+        Opened::One(Source::Etcd(directory)) => {
+            let found = of_etcd(&directory, arguments)?;
+            let needs_others = found.quorum.is_some_and(|quorum| !quorum.is_learner);
+            print("etcd", &found, needs_others.then_some(WITHOUT_QUORUM), arguments)?
         }
+        Opened::One(Source::Zookeeper(directory)) => print(
+            "ZooKeeper",
+            &directory.verify(release(arguments.release.as_deref())?),
+            None,
+            arguments,
+        )?,
     };
+    Ok(if is_clean { ExitCode::SUCCESS } else { ExitCode::from(1) })
+}
+
+/// A learner gets a warning with this advice instead.
+const WITHOUT_QUORUM: &str = "if the cluster has lost its quorum for good, `quorarium export` turns this member into a new cluster";
+
+/// Returns whether nothing is wrong.
+fn print(
+    server: &str,
+    found: &Verification,
+    hint: Option<&str>,
+    arguments: &Arguments,
+) -> Result<bool, Failure> {
     let mut output = Output::new();
     if arguments.json {
-        output.json(&found)?;
+        output.json(found)?;
     } else {
         output.findings(found.findings(server, usize::MAX))?;
+        hint.into_iter().try_for_each(|hint| output.line(hint))?;
     }
     output.finish()?;
-    Ok(if found.is_clean() { ExitCode::SUCCESS } else { ExitCode::from(1) })
+    Ok(found.is_clean())
 }
 
 /// Parses the value of `--as`.
@@ -50,6 +75,7 @@ pub(crate) fn release<R: FromStr<Err: Display>>(named: Option<&str>) -> Result<O
 
 fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Verification, Failure> {
     let mut found = directory.verify(release(arguments.release.as_deref())?);
+    objects::check(directory, &mut found);
     source::check_log(&arguments.path, directory)?;
     // The warning does not apply to a directory inside an archive.
     let is_deeper =

@@ -21,7 +21,10 @@ fn root() -> PathBuf {
 fn pages() -> Vec<PathBuf> {
     let folders = ["", "crates/raft", "docs", "docs/guides", "docs/internals", "docs/reference"];
     let files = folders.iter().flat_map(|folder| fs::read_dir(root().join(folder)).unwrap());
-    files.map(|file| file.unwrap().path()).filter(|path| path.extension() == Some("md".as_ref())).collect()
+    files
+        .map(|file| file.unwrap().path())
+        .filter(|path| path.extension() == Some("md".as_ref()))
+        .collect()
 }
 
 /// What the tests need from one page.
@@ -70,7 +73,9 @@ fn every_link_leads_to_a_file_or_heading_and_every_page_and_image_is_linked() {
         for link in Page::read(&path).links.iter().filter(|link| !link.contains("://")) {
             let (file, heading) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() { path.clone() } else { path.with_file_name(file) };
-            let has_heading = |target: &PathBuf| heading.is_empty() || Page::read(target).anchors.contains(heading);
+            let has_heading = |target: &PathBuf| {
+                heading.is_empty() || Page::read(target).anchors.contains(heading)
+            };
             match target.canonicalize().ok().filter(has_heading) {
                 Some(target) => _ = linked.insert(target),
                 None => broken.push(format!("{}: {link}", path.display())),
@@ -78,16 +83,20 @@ fn every_link_leads_to_a_file_or_heading_and_every_page_and_image_is_linked() {
         }
     }
     assert_eq!(broken, Vec::<String>::new());
-    let images = fs::read_dir(root().join("docs/images")).unwrap().map(|image| image.unwrap().path());
-    let mut unlinked = pages().into_iter().chain(images).filter(|path| path.starts_with(root().join("docs")));
+    let images =
+        fs::read_dir(root().join("docs/images")).unwrap().map(|image| image.unwrap().path());
+    let mut unlinked =
+        pages().into_iter().chain(images).filter(|path| path.starts_with(root().join("docs")));
     assert_eq!(unlinked.find(|path| !linked.contains(path)), None);
 }
 
 #[test]
 fn the_source_files_that_the_architecture_names_exist() {
     let source = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
-    let codes = Parser::new(&source).filter_map(|event| if let Event::Code(code) = event { Some(code) } else { None });
-    let mut paths: Vec<String> = codes.map(|code| code.to_string()).filter(|code| code.contains('/')).collect();
+    let codes = Parser::new(&source)
+        .filter_map(|event| if let Event::Code(code) = event { Some(code) } else { None });
+    let mut paths: Vec<String> =
+        codes.map(|code| code.to_string()).filter(|code| code.contains('/')).collect();
     assert!(paths.len() > 50, "{paths:?}");
     paths.retain(|path| !root().join(path).exists() && !root().join("crates").join(path).exists());
     assert_eq!(paths, Vec::<String>::new());
@@ -99,15 +108,21 @@ fn the_commands_in_the_tutorial_and_the_guides_print_what_the_pages_show() {
     let (mut wrong, mut tested) = (Vec::new(), BTreeSet::new());
     for path in pages() {
         let name = path.file_name().unwrap().to_str().unwrap();
-        let (console, folder) = (format!("\n{}", Page::read(&path).console), scratch(&format!("docs-{name}")));
+        let (console, folder) =
+            (format!("\n{}", Page::read(&path).console), scratch(&format!("docs-{name}")));
         for shared in ["www", "examples"] {
             std::os::unix::fs::symlink(root().join(shared), folder.join(shared)).unwrap();
         }
         for block in console.split("\n$ ").skip(1) {
             let (command, expected) = block.split_once('\n').unwrap_or((block, ""));
             let printed = shell(command, &folder);
-            if !lines_match(&expected.lines().collect::<Vec<_>>(), &printed.lines().collect::<Vec<_>>()) {
-                wrong.push(format!("{name}: $ {command}\n--- the page shows\n{expected}\n--- it prints\n{printed}"));
+            if !lines_match(
+                &expected.lines().collect::<Vec<_>>(),
+                &printed.lines().collect::<Vec<_>>(),
+            ) {
+                wrong.push(format!(
+                    "{name}: $ {command}\n--- the page shows\n{expected}\n--- it prints\n{printed}"
+                ));
             }
             tested.insert(name.to_owned());
         }
@@ -127,8 +142,12 @@ fn shell(command: &str, folder: &Path) -> String {
 
 fn lines_match(expected: &[&str], printed: &[&str]) -> bool {
     match (expected, printed) {
-        (["...", rest @ ..], _) => (0..=printed.len()).any(|skipped| lines_match(rest, &printed[skipped..])),
-        ([pattern, rest @ ..], [line, later @ ..]) => line_matches(pattern, line.trim_end()) && lines_match(rest, later),
+        (["...", rest @ ..], _) => {
+            (0..=printed.len()).any(|skipped| lines_match(rest, &printed[skipped..]))
+        }
+        ([pattern, rest @ ..], [line, later @ ..]) => {
+            line_matches(pattern, line.trim_end()) && lines_match(rest, later)
+        }
         _ => expected.is_empty() && printed.is_empty(),
     }
 }

@@ -12,6 +12,7 @@ mod directories;
 mod docs;
 mod hunts;
 mod json_fields;
+mod kubernetes;
 mod lab;
 mod memory;
 mod real;

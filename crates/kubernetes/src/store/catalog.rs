@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use etcd::datadir::{History, StateError, Stored};
+use etcd::datadir::{DataDir, History, StateError, Stored};
 use etcd::mvcc::revision::StoredRevision;
 
 use super::layout::{Id, Layout};
@@ -79,6 +79,19 @@ impl Entry {
 }
 
 impl Catalog {
+    /// Reads the catalog of a directory that was just inspected or verified: see [`DataDir::history_if_any`]. Returns
+    /// `None` if no value in the database looks like an object.
+    pub fn of(
+        directory: &DataDir,
+        checks: Checks,
+    ) -> Result<Option<(History, Catalog)>, StateError> {
+        let Some(history) = directory.history_if_any(&decode::may_be_object)? else {
+            return Ok(None);
+        };
+        let catalog = Catalog::read(&history, checks)?;
+        Ok(Some((history, catalog)))
+    }
+
     /// Reads every version once. The catalog is empty if the keys are not those of Kubernetes.
     pub fn read(history: &History, checks: Checks) -> Result<Catalog, StateError> {
         let mut scan = Scan::default();

@@ -16,9 +16,9 @@ use prost::Message as _;
 use serde::{Deserialize, Serialize};
 
 pub use self::comparison::{KeyDifference, LiveKey, LiveKeys};
-use super::{DataDir, State, StateError, Uncommitted, compacted};
+use super::{DataDir, Kind, State, StateError, Uncommitted, compacted};
 use crate::mvcc::revision::StoredRevision;
-use crate::mvcc::{Backend as _, Bucket, Revision, Row};
+use crate::mvcc::{Backend as _, Bucket, FileBackend, Revision, Row};
 use crate::proto::mvccpb::KeyValue;
 use crate::request::{Range, RequestError};
 
@@ -71,6 +71,25 @@ impl DataDir {
         // No key is empty, so this range adds nothing to the index.
         let state = compacted::reaching(self, &Range::default())?;
         Ok(History { directory: self.clone(), state })
+    }
+
+    /// Opens the history only if some value in the database matches.
+    ///
+    /// It does not check a snapshot's SHA-256, which takes longer than reading the keys. Use it after
+    /// [`DataDir::inspect`] or [`DataDir::verify`], which report a mismatch.
+    pub fn history_if_any(
+        &self,
+        matches: &dyn Fn(&[u8]) -> bool,
+    ) -> Result<Option<History>, StateError> {
+        let backend =
+            self.backend().ok().and_then(|backend| FileBackend::new(backend.file().clone()).ok());
+        let mut is_found = false;
+        backend.unwrap_or_default().scan(Bucket::Key, &[], None, &mut |_, record| {
+            is_found = Row::read(record).is_some_and(|row| matches(row.value));
+            if is_found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        let kind = if self.kind == Kind::EtcdSnapshot { Kind::Bbolt } else { self.kind };
+        is_found.then(|| DataDir { kind, ..self.clone() }.history()).transpose()
     }
 }
 

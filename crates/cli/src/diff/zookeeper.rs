@@ -1,44 +1,24 @@
-//! `quorarium diff PATH [OTHER]`: lists the nodes that differ between two ZooKeeper directories, or between two
-//! transactions of one directory.
+//! Lists the ZooKeeper nodes that differ.
 
-use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::path::Path;
 
 use zookeeper::Zxid;
 use zookeeper::database::Restored;
 use zookeeper::datadir::{DataDir, Difference, Differs, diff};
 use zookeeper::tree::Tree;
 
+use super::Arguments;
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::{number, source};
 
-/// The hint for an etcd directory.
-const INSTEAD: &str = "use `hashkv` to compare etcd members";
-
-#[derive(Debug, clap::Args)]
-pub(crate) struct Arguments {
-    /// ZooKeeper data directory or archive.
-    path: PathBuf,
-    /// Directory or archive to compare with [default: PATH].
-    #[arg(required_unless_present_any = ["at", "other_at"])]
-    other: Option<PathBuf>,
-    /// Read PATH as of this transaction [default: the last].
-    #[arg(long, value_name = "ZXID", value_parser = number::zxid)]
-    at: Option<Zxid>,
-    /// Read OTHER as of this transaction [default: the last].
-    #[arg(long, value_name = "ZXID", value_parser = number::zxid)]
-    other_at: Option<Zxid>,
-    /// Print one JSON line per differing node.
-    #[arg(long)]
-    json: bool,
-}
-
-/// Exits with 1 if anything differs.
-pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let other = arguments.other.as_ref().unwrap_or(&arguments.path);
-    let first = Side::open(&arguments.path, arguments.at)?;
-    let second = Side::open(other, arguments.other_at)?;
+/// Returns whether the trees are equal.
+pub(super) fn print(
+    first: DataDir,
+    second: DataDir,
+    arguments: &Arguments,
+) -> Result<bool, Failure> {
+    let first = Side::read(&arguments.path, first, arguments.at)?;
+    let second = Side::read(arguments.other_path(), second, arguments.other_at)?;
     let mut output = Output::new();
     let is_of_now = arguments.at.or(arguments.other_at).is_none();
     if is_of_now && !arguments.json && first.last() != second.last() {
@@ -58,7 +38,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         output.line(&format!("the trees are equal at transactions {first} and {second}"))?;
     }
     output.finish()?;
-    Ok(if is_equal { ExitCode::SUCCESS } else { ExitCode::from(1) })
+    Ok(is_equal)
 }
 
 /// One side of the comparison.
@@ -69,8 +49,7 @@ struct Side<'a> {
 }
 
 impl<'a> Side<'a> {
-    fn open(path: &'a Path, at: Option<Zxid>) -> Result<Side<'a>, Failure> {
-        let directory = source::open_zookeeper(path, INSTEAD)?;
+    fn read(path: &'a Path, directory: DataDir, at: Option<Zxid>) -> Result<Side<'a>, Failure> {
         let fails = |error| Failure::state(path.display().to_string(), &error);
         let restored = directory.state_after(at).map_err(fails)?;
         Ok(Side { path, directory, restored })

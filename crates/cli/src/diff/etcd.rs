@@ -1,0 +1,170 @@
+//! Lists the etcd keys whose values differ, and for Kubernetes objects the fields.
+
+use std::path::Path;
+use std::thread;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use etcd::datadir::{DataDir, History, KeyDifference, LiveKey, LiveKeys, Version};
+use files::report::excerpt;
+use kubernetes::decode::DecodeError;
+use kubernetes::{Change, HIDDEN, changes};
+use serde::Serialize;
+
+use super::Arguments;
+use crate::failure::Failure;
+use crate::output::Output;
+use crate::{manifest, source};
+
+struct Side<'a> {
+    path: &'a Path,
+    history: History,
+    keys: LiveKeys,
+}
+
+#[derive(Debug, Serialize)]
+struct Line {
+    key: String,
+    #[serde(rename = "in")]
+    sides: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    first_revision: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    second_revision: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changes: Option<Vec<Change>>,
+}
+
+/// How two values of a key differ.
+enum Detail {
+    Fields(Vec<Change>),
+    /// At least one of them is not a readable object.
+    Values([String; 2]),
+}
+
+/// Returns whether all values are equal.
+pub(super) fn print(
+    first: &DataDir,
+    second: &DataDir,
+    arguments: &Arguments,
+) -> Result<bool, Failure> {
+    let (first, second) = thread::scope(|scope| {
+        let second =
+            scope.spawn(|| Side::read(arguments.other_path(), second, arguments.other_rev));
+        (Side::read(&arguments.path, first, arguments.rev), second.join())
+    });
+    let (first, second) =
+        (first?, second.unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
+    let (mut output, mut marks) = (Output::new(), String::new());
+    for difference in first.keys.differences(&second.keys).filter(|one| !one.is_same_value()) {
+        let detail = match difference.first.zip(difference.second) {
+            Some((old, new)) => {
+                Some(detail(&first.version(old)?, &second.version(new)?, arguments.show_secrets))
+            }
+            None => None,
+        };
+        marks.push(mark(&difference).0);
+        if arguments.json {
+            output.json(&line(&difference, detail))?;
+        } else {
+            output.line(&format!("{} {}", mark(&difference).0, excerpt(difference.key)))?;
+            detail
+                .iter()
+                .flat_map(Detail::lines)
+                .try_for_each(|line| output.line(&format!("    {line}")))?;
+        }
+    }
+    if !arguments.json {
+        output.line(&summary(&first, &second, &marks))?;
+    }
+    output.finish()?;
+    Ok(marks.is_empty())
+}
+
+impl<'a> Side<'a> {
+    fn read(
+        path: &'a Path,
+        directory: &DataDir,
+        revision: Option<i64>,
+    ) -> Result<Side<'a>, Failure> {
+        let unreadable = |error| Failure::keys(path.display().to_string(), &error);
+        let revision = revision.unwrap_or(0);
+        let history = source::history(path, directory)?.reaching(revision).map_err(unreadable)?;
+        let keys = history.live_keys(revision).map_err(unreadable)?;
+        source::check_log(path, directory)?;
+        Ok(Side { path, history, keys })
+    }
+
+    fn version(&self, key: LiveKey) -> Result<Version, Failure> {
+        self.history
+            .version(key.at)
+            .map_err(|error| Failure::keys(self.path.display().to_string(), &error))
+    }
+}
+
+/// Returns the mark of a line, and the value of `in` in JSON.
+fn mark(difference: &KeyDifference<'_>) -> (char, &'static str) {
+    match (difference.first, difference.second) {
+        (Some(_), Some(_)) => ('~', "both"),
+        (Some(_), None) => ('-', "first"),
+        (None, _) => ('+', "second"),
+    }
+}
+
+fn line(difference: &KeyDifference<'_>, detail: Option<Detail>) -> Line {
+    Line {
+        key: STANDARD.encode(difference.key),
+        sides: mark(difference).1,
+        first_revision: difference.first.map(|key| key.at.revision.main),
+        second_revision: difference.second.map(|key| key.at.revision.main),
+        changes: if let Some(Detail::Fields(changes)) = detail { Some(changes) } else { None },
+    }
+}
+
+fn detail(before: &Version, after: &Version, shows_secrets: bool) -> Detail {
+    let objects = [manifest::object(before), manifest::object(after)];
+    if let [Ok(old), Ok(new)] = &objects {
+        return Detail::Fields(changes(old, new, shows_secrets));
+    }
+    // A damaged Secret may not be recognizable by its value.
+    let is_masked = !shows_secrets && String::from_utf8_lossy(&before.key).contains("/secrets/");
+    Detail::Values([(before, &objects[0]), (after, &objects[1])].map(|(version, object)| {
+        match object {
+            Ok(object) => format!("({} in clear text)", object.kind()),
+            Err(DecodeError::NotAnObject) if is_masked => HIDDEN.into(),
+            Err(DecodeError::NotAnObject) => excerpt(version.value.as_deref().unwrap_or_default()),
+            Err(DecodeError::Encrypted(encryption)) => format!("(encrypted with {encryption})"),
+            Err(error) => format!("(cannot be decoded: {error})"),
+        }
+    }))
+}
+
+impl Detail {
+    fn lines(&self) -> Vec<String> {
+        let shown = |value: &Option<serde_json::Value>| match value {
+            None => "(none)".into(),
+            Some(value) if value == HIDDEN => HIDDEN.into(),
+            Some(value) => excerpt(value.to_string().as_bytes()),
+        };
+        match self {
+            Detail::Values([before, after]) => vec![format!("{before} -> {after}")],
+            Detail::Fields(changes) if changes.is_empty() => {
+                vec!["only managedFields or the encoding differ".into()]
+            }
+            Detail::Fields(changes) => changes
+                .iter()
+                .map(|one| format!("{}: {} -> {}", one.path, shown(&one.before), shown(&one.after)))
+                .collect(),
+        }
+    }
+}
+
+fn summary(first: &Side<'_>, second: &Side<'_>, marks: &str) -> String {
+    let [added, removed, changed] = ['+', '-', '~'].map(|mark| marks.matches(mark).count());
+    let [from, to] = [first, second]
+        .map(|side| format!("{} (revision {})", side.path.display(), side.keys.revision()));
+    let equal = first.keys.count() - removed - changed;
+    format!(
+        "from {from} to {to}: {added} added, {removed} removed, {changed} changed, {equal} unchanged"
+    )
+}

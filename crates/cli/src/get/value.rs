@@ -1,0 +1,100 @@
+//! Reads the value of one etcd key, for `get --raw`, `get -o` and for a compacted revision that the WAL still has.
+
+use etcd::datadir::{DataDir, Origin, StateError, Version};
+use etcd::request::{KeyValue, Range, RequestError, ResponseHeader};
+use files::report::excerpt;
+
+use super::Arguments;
+use super::answer::{Answer, Foot, Form};
+use crate::failure::Failure;
+use crate::manifest::{self, Format};
+use crate::output::{Output, print_raw, warn};
+use crate::source;
+
+/// Prints the exact bytes of a value, or the Kubernetes object in it.
+pub(super) fn print(
+    directory: &DataDir,
+    range: &Range,
+    arguments: &Arguments,
+) -> Result<(), Failure> {
+    let (name, key) = (arguments.path.display().to_string(), excerpt(&range.key));
+    let version = read(directory, range).map_err(|error| Failure::keys(name.clone(), &error))?;
+    let Some((version, value)) = version.as_ref().and_then(|one| Some((one, one.value.as_ref()?)))
+    else {
+        return Err(Failure::state(
+            name,
+            &format!("key {key} not found; `history` lists its earlier versions"),
+        ));
+    };
+    if arguments.raw {
+        return print_raw(value);
+    }
+    let object = manifest::object(version).map_err(|error| {
+        Failure::state(name, &format!("{key}: {error}; use --raw to get the stored bytes"))
+    })?;
+    let object = if arguments.for_apply { manifest::for_apply(object, &key) } else { object };
+    let mut output = Output::new();
+    arguments.output.unwrap_or(Format::Yaml).print(&mut output, &object)?;
+    output.finish()
+}
+
+fn read(directory: &DataDir, range: &Range) -> Result<Option<Version>, StateError> {
+    let mut listing = directory.list(range)?;
+    source::warn_of_uncommitted(listing.uncommitted());
+    source::warn(listing.permission_warning());
+    let kvs = match listing.next_page(1) {
+        Err(error) if is_compacted_key(&error, range) => {
+            return from_log(directory, range).map(Some);
+        }
+        page => page?.unwrap_or_default().kvs,
+    };
+    Ok(kvs.first().map(|kv| Version {
+        key: kv.key.clone(),
+        revision: Some(kv.mod_revision),
+        value: Some(kv.value.clone()),
+        origin: Origin::Database,
+    }))
+}
+
+/// Returns whether one key was requested at a compacted revision.
+pub(super) fn is_compacted_key(error: &StateError, range: &Range) -> bool {
+    *error == StateError::Request(RequestError::Compacted) && range.range_end.is_empty()
+}
+
+/// Fails like etcd unless the WAL shows the key's version at the compacted revision.
+pub(super) fn from_log(directory: &DataDir, range: &Range) -> Result<Version, StateError> {
+    let version = directory
+        .history()?
+        .in_log_at(&range.key, range.revision)?
+        .ok_or(RequestError::Compacted)?;
+    warn(format_args!(
+        "revision {} is compacted; this answer is from {}",
+        range.revision,
+        manifest::origin(version.origin)
+    ));
+    Ok(version)
+}
+
+/// Prints a version from the WAL in a format of etcdctl.
+pub(super) fn print_logged(
+    version: Version,
+    form: Form,
+    arguments: &Arguments,
+) -> Result<(), Failure> {
+    if !matches!(form, Form::Simple { .. }) {
+        warn("the WAL does not have create_revision, version and lease, so they are shown as 0");
+    }
+    let mut answer = Answer::begin(
+        form,
+        ResponseHeader { revision: arguments.rev, ..ResponseHeader::default() },
+    )?;
+    let (count, is_count_only) = (version.value.is_some().into(), arguments.count_only);
+    if let Some(mut value) = version.value.filter(|_| !is_count_only) {
+        if arguments.keys_only {
+            value.clear();
+        }
+        let mod_revision = version.revision.unwrap_or_default();
+        answer.key(&KeyValue { key: version.key, value, mod_revision, ..KeyValue::default() })?;
+    }
+    answer.end(Foot { more: false, count, is_count_only })
+}

@@ -1,0 +1,43 @@
+//! Warns about Kubernetes objects that the API server cannot decode. etcd serves such a value, so it is not damage.
+
+use etcd::datadir::{DataDir, StateError};
+use files::report::Verification;
+use kubernetes::store::{Catalog, Checks, Undecodable};
+
+/// Further objects are only counted.
+const NAMED_MAX: usize = 20;
+
+/// Adds a warning for each undecodable object. Does nothing if the keys are not those of Kubernetes.
+pub(super) fn check(directory: &DataDir, found: &mut Verification) {
+    match warnings(directory) {
+        Ok(warnings) => found.warnings.extend(warnings.into_iter().map(Into::into)),
+        Err(error) => found.not_checked.push(format!("Kubernetes objects: {error}").into()),
+    }
+}
+
+fn warnings(directory: &DataDir) -> Result<Vec<String>, StateError> {
+    let Some((history, catalog)) = Catalog::of(directory, Checks::Structure)? else {
+        return Ok(Vec::new());
+    };
+    let mut undecodable = catalog.undecodable(&history);
+    let mut warnings: Vec<String> = undecodable
+        .by_ref()
+        .take(NAMED_MAX)
+        .map(|one| one.map(|one| warning(&one)))
+        .collect::<Result<_, _>>()?;
+    let more = undecodable.count();
+    warnings.extend(
+        (more > 0).then(|| {
+            format!("{more} more objects cannot be decoded; `quorarium objects` marks them")
+        }),
+    );
+    Ok(warnings)
+}
+
+fn warning(Undecodable { key, id, error }: &Undecodable) -> String {
+    format!(
+        "{id} cannot be decoded ({error}). The Kubernetes API server cannot list {} while the key {key} exists. Delete it \
+         with `etcdctl del`, or leave it out with `quorarium export --without`",
+        id.resource.plural
+    )
+}
