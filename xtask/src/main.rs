@@ -11,6 +11,7 @@ mod features;
 mod fmt;
 mod install;
 mod instructions;
+mod kubernetes;
 mod lint;
 mod names;
 mod peers;
@@ -76,6 +77,7 @@ fn run() -> Result<ExitCode, Failure> {
         "install" => install::run(&rest),
         "finish-site" => site::finish(),
         "words" => words::run(&rest),
+        "kubernetes-schema" => kubernetes::run(&rest),
         "conformance" => conformance(&rest),
         "bench" => bench::run(&rest),
         "compare" => compare::run(&rest).map(|()| ExitCode::SUCCESS),

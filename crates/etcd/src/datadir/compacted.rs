@@ -33,18 +33,23 @@ pub(super) fn reaching(directory: &DataDir, range: &Range) -> Result<State, Stat
 /// Rebuilds the full history in memory from the WAL. Returns `None` if the WAL is incomplete, or if the result does not
 /// match `state` for `keys`.
 fn made_again(directory: &DataDir, state: &State, keys: &Range) -> Option<State> {
-    let mut entries = whole_history::entries(directory).ok()?;
-    // The backend may have applied entries that no hard state marks as committed.
-    entries.truncate(until(&entries, state.applied_index()).len());
-    let store = Store::restore(FileBackend::default(), Rules::CURRENT).ok()?;
-    let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
-    let made = State::witnessed(store, without_compactions(entries).into_iter(), &witness).ok()?;
+    let made = whole_replay(directory, state)?;
     let is_same = made.store().revision() == state.store().revision()
         && [0, state.store().compact_revision()].into_iter().all(|revision| {
             let keys = Range { revision, limit: 0, ..keys.clone() };
             made.range(&keys).ok().is_some_and(|made| Ok(made) == state.range(&keys))
         });
     is_same.then_some(made)
+}
+
+/// Replays a log that starts with the store, without its compactions, as far as `state` goes.
+pub(super) fn whole_replay(directory: &DataDir, state: &State) -> Option<State> {
+    let mut entries = whole_history::entries(directory).ok()?;
+    // The backend may have entries that no hard state marks as committed.
+    entries.truncate(until(&entries, state.applied_index()).len());
+    let store = Store::restore(FileBackend::default(), Rules::CURRENT).ok()?;
+    let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
+    State::witnessed(store, without_compactions(entries).into_iter(), &witness).ok()
 }
 
 pub(super) fn without_compactions(mut entries: Vec<raft::Entry>) -> Vec<raft::Entry> {

@@ -4,6 +4,7 @@
 //! returns plain data: a summary ([`DataDir::inspect`]), every WAL record ([`DataDir::log`]), and the byte range of
 //! every field ([`DataDir::pieces`]). The source files are never modified, and damaged files can still be inspected.
 
+mod agreement;
 mod alignment;
 mod backend;
 mod compacted;
@@ -14,6 +15,7 @@ mod etcd_2;
 mod export;
 mod fields;
 mod flipped_bits;
+mod history;
 mod ignored;
 mod inspect;
 mod kind;
@@ -44,9 +46,10 @@ use std::sync::OnceLock;
 use disk::{Disk, EntryKind};
 use phrase::Phrase;
 
+pub use agreement::{Agreement, Conflict, ConflictKind, MemberReport};
 pub use backend::{BackendError, BackendFile, SnapshotStatus};
 pub use error::DataDirError;
-pub use export::{Export, ExportAs, ExportError, Exported};
+pub use export::{Edited, Edits, Export, ExportAs, ExportError, Exported};
 pub use fields::{FieldsError, PageKind, PageRole, PieceIndex, Pieces, record_fields};
 use files::Content;
 pub use files::DataFile;
@@ -54,6 +57,7 @@ pub use files::report::{
     DamageAt, DamageKind, Field, Follows, Lost, LostKind, Piece, Quorum, Served, Uncommitted,
     Verdict, Verification,
 };
+pub use history::{History, KeyDifference, LiveKey, LiveKeys, Origin, Stored, Version};
 pub use kind::{Kind, is_backup, is_database, may_be_database};
 pub use listing::Listing;
 pub use log::{Damage, LogRecord, records_behind};

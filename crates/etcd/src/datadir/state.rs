@@ -336,6 +336,11 @@ impl State {
         self.applier.store()
     }
 
+    /// For changes that bypass leases and watches, which an export does not read.
+    pub(super) fn store_mut(&mut self) -> &mut Store<FileBackend> {
+        self.applier.store_mut()
+    }
+
     /// Computes `etcdctl endpoint hashkv` up to `revision` (0 for all), as the release that wrote the directory does.
     /// Older releases reject the compact revision.
     pub fn hash_kv_as_written(

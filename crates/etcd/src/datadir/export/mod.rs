@@ -15,9 +15,12 @@
 //! single-member cluster with the source's member ID.
 
 mod database;
+mod deltas;
+mod edits;
 mod read_back;
 
 pub(super) use database::{Written, users};
+pub use edits::{Edited, Edits};
 
 use bytes::Bytes;
 use files::NewFiles;
