@@ -101,12 +101,12 @@ fn a_secret_is_printed_only_when_it_is_selected_by_name() {
     assert_eq!(run("objects", &monday, "secrets --for-apply").0, 1);
     let diff = run("diff", &monday, &later).1;
     assert!(
-        diff.contains("(Secret in clear text) -> (encrypted with secretbox, key key2)")
+        diff.contains("(Secret in clear text) -> (encrypted with secretbox, key2)")
             && !diff.contains(word)
     );
     let summary = text("inspect", &later, "");
     assert!(
-        summary.contains("\naescbc, key key1 1 Secret (shop/mail-login); 1 old revision\n"),
+        summary.contains("\naescbc, key1 1 Secret (shop/mail-login); 1 old revision\n"),
         "{summary}"
     );
     assert!(

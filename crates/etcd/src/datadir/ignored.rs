@@ -1,7 +1,7 @@
 //! Reports the files next to a directory or database that no command reads.
 //!
-//! A Gardener backup is a full snapshot followed by deltas named `Incr-FIRST-LAST-TIME`. The deltas are not applied, so
-//! their revisions are reported as lost.
+//! A Gardener backup is a full snapshot followed by deltas named `Incr-FIRST-LAST-TIME`. Only an export applies them, so
+//! other commands report their revisions as lost.
 
 use files::report::{Lost, LostKind};
 use phrase::{Phrase, say};
@@ -22,7 +22,7 @@ pub(super) fn deltas(directory: &DataDir) -> Option<Lost> {
     let last = paths.iter().filter_map(|path| last_of(path)).max()?;
     let detail = say!(
         "the snapshot ends at revision {newest}. Gardener deltas up to revision {last} are not applied: {}. Use \
-         `etcdbrctl restore` to apply them",
+         `quorarium export` to apply them",
         first_of(&paths)
     );
     let revisions = Lost::new(LostKind::Revisions, &paths[0], detail);

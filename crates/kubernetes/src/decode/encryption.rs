@@ -9,7 +9,7 @@ const PREFIX_BYTES_MAX: usize = 256;
 
 /// The provider and key of an `EncryptionConfiguration` that encrypted a value.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Say)]
-#[say("{provider}, key {key_name}")]
+#[say("{provider}, {key_name}")]
 pub struct Encryption {
     /// `aescbc`, `aesgcm`, `secretbox`, `kms v1` or `kms v2`.
     pub provider: String,

@@ -57,8 +57,8 @@ fn secrets_are_counted_by_key_and_old_clear_text_is_found() {
     });
     let expected = [
         "clear: blog/admin-login",
-        "aescbc, key key1: shop/mail-login",
-        "secretbox, key key2: shop/api-login shop/db-login",
+        "aescbc, key1: shop/mail-login",
+        "secretbox, key2: shop/api-login shop/db-login",
     ];
     assert_eq!(groups.collect::<Vec<_>>(), expected);
     assert_eq!(summary.exposed_secret_names, ["shop/db-login", "shop/mail-login"]);
