@@ -93,7 +93,7 @@ fn a_node_is_printed_as_by_zkcli_and_its_data_can_be_piped() {
     assert!(error.contains("Node does not exist: /nowhere"), "{error}");
     let etcd = corpus().unwrap().join("etcd/A1_single.tar.gz");
     let error = refusal(&quorarium(&["get", etcd.to_str().unwrap(), "--raw"]));
-    assert!(error.contains("for ZooKeeper"), "{error}");
+    assert!(error.contains("apply only to ZooKeeper"), "{error}");
 }
 
 #[test]
