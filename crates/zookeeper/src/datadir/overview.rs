@@ -21,7 +21,7 @@ impl Inspection {
                 self.sessions.iter().flatten().map(session).collect(),
             ),
             (text!("overview" => "Snapshots"), self.snapshots.iter().map(snapshot).collect()),
-            (text!("ZooKeeper's overview" => "WAL"), self.logs.iter().map(log).collect()),
+            (text!("ZooKeeper's overview" => "Log"), self.logs.iter().map(log).collect()),
             (text!("May be deleted"), self.purgeable_files().map(file).collect()),
             (text!("overview" => "Files"), self.files.iter().map(file).collect()),
         ];
