@@ -72,7 +72,7 @@ pub struct Reconfig {
     pub from_version: i64,
 }
 
-/// A write, sent by itself or in a [`Request::Multi`].
+/// A write, sent separately or in a [`Request::Multi`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Write {
     /// Creates a node and returns its path. The response includes the stat for a container, a TTL node, or a
