@@ -11,6 +11,7 @@ mod changes;
 pub mod decode;
 mod metadata;
 mod object;
+mod served;
 pub mod store;
 mod yaml;
 

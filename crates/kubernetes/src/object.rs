@@ -20,6 +20,10 @@ const SERVER_METADATA: [&str; 8] = [
     "uid",
 ];
 
+/// Finalizers that the API server adds when it starts a deletion. They would change how the next deletion works.
+const DELETION_FINALIZERS: [&str; 3] =
+    ["customresourcecleanup.apiextensions.k8s.io", "foregroundDeletion", "orphan"];
+
 /// Labels that tie the Pods of a Job to the uid of the Job.
 const JOB_LABELS: [&str; 2] = ["controller-uid", "batch.kubernetes.io/controller-uid"];
 
@@ -104,9 +108,12 @@ impl Object {
     /// Returns a manifest that `kubectl apply` accepts, in the same cluster or another.
     ///
     /// It lacks the status and the metadata that the server sets. It also lacks owner references: the garbage collector
-    /// would delete the object at once if its owner is gone. Fields that are only known by number are removed.
+    /// would delete the object at once if its owner is gone. Fields that are only known by number are removed. A
+    /// version that is stored but not served, such as `v1beta1` of a CRD, is converted to `v1`.
     #[must_use]
     pub fn for_apply(mut self) -> Object {
+        crate::served::convert(&mut self.json);
+        self.remove_deletion_finalizers();
         self.remove("", &["status"]);
         self.remove("/metadata", &SERVER_METADATA);
         self.remove("/metadata", &["ownerReferences"]);
@@ -130,6 +137,16 @@ impl Object {
             remove_numbered(&mut self.json);
         }
         self
+    }
+
+    fn remove_deletion_finalizers(&mut self) {
+        let is_deleting = !self.metadata("deletionTimestamp").is_empty();
+        let finalizers = self.json.pointer_mut("/metadata/finalizers").filter(|_| is_deleting);
+        let Some(Value::Array(finalizers)) = finalizers else { return };
+        finalizers.retain(|name| DELETION_FINALIZERS.iter().all(|added| name != added));
+        if finalizers.is_empty() {
+            self.remove("/metadata", &["finalizers"]);
+        }
     }
 
     /// Another Service may have the cluster IP by now. `None` marks a headless Service, and stays.

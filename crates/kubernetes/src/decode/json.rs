@@ -1,10 +1,12 @@
 //! Parses JSON within the limits of the decoder.
 
 use serde::Deserialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
 
 use super::DecodeError;
 use super::budget::Budget;
+use crate::Object;
 
 /// Parses a whole value.
 pub(super) fn value(text: &[u8]) -> Result<Value, DecodeError> {
@@ -29,15 +31,25 @@ struct Head<Metadata> {
 /// Parses only `apiVersion`, `kind` and `metadata`.
 pub(super) fn metadata(text: &[u8]) -> Result<Value, DecodeError> {
     measure(text, &mut Budget::default(), 0)?;
-    let head: Head<Value> = serde_json::from_slice(text).map_err(|error| invalid(&error))?;
+    let Some(head) = head::<Value>(text)? else { return value(text) };
     Ok(json!({ "apiVersion": head.api_version, "kind": head.kind, "metadata": head.metadata }))
 }
 
 /// Checks the syntax, and that the value has a kind.
 pub(super) fn check(text: &[u8]) -> Result<(), DecodeError> {
-    let head: Head<serde::de::IgnoredAny> =
-        serde_json::from_slice(text).map_err(|error| invalid(&error))?;
-    head.api_version.and(head.kind).map(drop).ok_or(DecodeError::NotAnObject)
+    let fields = match head::<IgnoredAny>(text)? {
+        Some(head) => json!({ "apiVersion": head.api_version, "kind": head.kind }),
+        None => value(text)?,
+    };
+    Object::new(fields, false).map(drop)
+}
+
+/// Returns `None` if a field has another type, or occurs twice. The API server accepts the latter, and takes the last.
+fn head<Metadata: DeserializeOwned>(text: &[u8]) -> Result<Option<Head<Metadata>>, DecodeError> {
+    match serde_json::from_slice(text) {
+        Err(error) if error.is_data() => Ok(None),
+        parsed => parsed.map(Some).map_err(|error| invalid(&error)),
+    }
 }
 
 /// Charges the budget for every field and item, before the parser allocates them.
@@ -68,7 +80,6 @@ fn after_string(mut rest: &[u8]) -> &[u8] {
     &[]
 }
 
-/// A type error means valid JSON whose `kind` or `apiVersion` is not a string.
 fn invalid(error: &serde_json::Error) -> DecodeError {
-    if error.is_data() { DecodeError::NotAnObject } else { DecodeError::Json(error.to_string()) }
+    DecodeError::Json(error.to_string())
 }

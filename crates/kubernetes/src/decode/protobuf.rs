@@ -28,7 +28,11 @@ pub(super) fn metadata(envelope: &Envelope<'_>) -> Result<Object, DecodeError> {
     if let Some((1, content)) =
         fields(envelope.raw).next().transpose().map_err(|_| decoder.invalid())?
     {
-        decoder.field(schema::metadata_field(), content, &mut found)?;
+        let decoded = decoder.field(schema::metadata_field(), content, &mut found);
+        // Field 1 of an unknown kind may be something else.
+        if schema::kind(envelope.api_version, envelope.kind).is_some() {
+            decoded?;
+        }
     }
     finish(envelope, found, false)
 }

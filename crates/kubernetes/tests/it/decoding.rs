@@ -142,3 +142,19 @@ fn values_beyond_the_limits_are_refused_and_are_not_called_damaged() {
     let deep = (0..1000).fold(integer(1, 1), |inner, _| bytes(2, inner));
     assert!(decode(&stored("a.test/v1", "Odd", &[deep])).is_ok());
 }
+
+#[test]
+fn a_number_keeps_its_last_digit() {
+    let text = br#"{"apiVersion":"a.test/v1","kind":"Jar","spec":123456789.12345679}"#;
+    assert_eq!(json_of(text)["spec"].to_string(), "123456789.12345679");
+}
+
+#[test]
+fn the_check_and_the_metadata_accept_what_the_decoder_accepts() {
+    let twice = br#"{"apiVersion":"a.test/v1","kind":"Jar","kind":"Odd"}"#;
+    for value in [twice.to_vec(), stored("a.test/v1", "Odd", &[integer(1, 5)])] {
+        assert_eq!(json_of(&value)["kind"], "Odd");
+        assert_eq!(decode_metadata(&value).unwrap().kind(), "Odd");
+    }
+    assert_eq!(check(br#"{"apiVersion":"v1","kind":""}"#), Err(DecodeError::NotAnObject));
+}

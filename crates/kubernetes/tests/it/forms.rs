@@ -131,3 +131,39 @@ fn differences_name_fields_and_match_list_items_by_name() {
     );
     assert_eq!(paths(json!({ "a": { "b": 1 } }), json!({ "a": 1 })), ["spec.a"]);
 }
+
+#[test]
+fn a_manifest_has_a_version_that_the_api_server_serves() {
+    let (schema, config) = (json!({ "openAPIV3Schema": {} }), json!({ "caBundle": "AA==" }));
+    let stored = json!({ "spec": {
+        "version": "v1", "validation": schema,
+        "versions": [{ "name": "v1" }, { "name": "v2", "additionalPrinterColumns": [{ "JSONPath": ".a" }] }],
+        "conversion": { "webhookClientConfig": config, "conversionReviewVersions": ["v1"] },
+    } });
+    let served = json!({ "spec": {
+        "versions": [
+            { "name": "v1", "schema": schema },
+            { "name": "v2", "schema": schema, "additionalPrinterColumns": [{ "jsonPath": ".a" }] },
+        ],
+        "conversion": { "webhook": { "clientConfig": config, "conversionReviewVersions": ["v1"] } },
+    } });
+    let definition = |version, fields| object(version, "CustomResourceDefinition", fields);
+    let manifest = definition("apiextensions.k8s.io/v1beta1", stored).for_apply();
+    assert_eq!(manifest, definition("apiextensions.k8s.io/v1", served));
+    let claim = |version| object(version, "ResourceClaim", json!({}));
+    assert_eq!(claim("resource.k8s.io/v1beta2").for_apply(), claim("resource.k8s.io/v1"));
+    assert_eq!(claim("resource.k8s.io/v1beta1").for_apply(), claim("resource.k8s.io/v1beta1"));
+}
+
+#[test]
+fn a_manifest_lacks_the_finalizers_that_a_deletion_added() {
+    let kept = |time: Option<&str>, finalizers: &[&str]| {
+        let metadata = json!({ "deletionTimestamp": time, "finalizers": finalizers });
+        let pod = object("v1", "Pod", json!({ "metadata": metadata }));
+        pod.for_apply().json()["metadata"].get("finalizers").cloned()
+    };
+    let time = Some("2026-01-02T03:04:05Z");
+    assert_eq!(kept(time, &["orphan", "a.test/own"]), Some(json!(["a.test/own"])));
+    assert_eq!(kept(time, &["customresourcecleanup.apiextensions.k8s.io"]), None);
+    assert_eq!(kept(None, &["orphan"]), Some(json!(["orphan"])));
+}
