@@ -16,6 +16,7 @@
 //! | `zk_txn` | A ZooKeeper transaction: decode, encode, apply |
 //! | `zk_snapshot` | A ZooKeeper snapshot without its checksum |
 //! | `zk_directory` | A ZooKeeper data directory: inspect, verify, repair, export |
+//! | `kubernetes` | A value that Kubernetes stores: decode, check, compare, print |
 //! | `http2` | An HTTP/2 connection, passed through the header filter and the ping counter |
 //! | `grpc` | A gRPC request body: parse, record, send to a server |
 //! | `gateway` | A path and a JSON body: parse, record, send to a server |
@@ -27,6 +28,7 @@
 
 mod backend;
 mod import;
+mod kubernetes;
 mod log;
 mod member;
 mod network;
@@ -40,7 +42,7 @@ pub use split::{join, split};
 pub type Target = (&'static str, fn(&[u8]));
 
 /// All targets.
-pub const TARGETS: [Target; 15] = [
+pub const TARGETS: [Target; 16] = [
     ("wal_record", log::record),
     ("wal_directory", log::directory),
     ("snap_file", log::snap_file),
@@ -52,6 +54,7 @@ pub const TARGETS: [Target; 15] = [
     ("zk_txn", zookeeper::transaction),
     ("zk_snapshot", zookeeper::sealed_snapshot),
     ("zk_directory", zookeeper::directory),
+    ("kubernetes", kubernetes::value),
     ("http2", network::http2),
     ("grpc", network::grpc),
     ("gateway", network::gateway),

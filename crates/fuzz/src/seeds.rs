@@ -18,6 +18,7 @@ use zip::write::SimpleFileOptions;
 
 use crate::join;
 
+mod kubernetes;
 mod network;
 mod zookeeper;
 
@@ -71,6 +72,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "zk_txn" => zookeeper::transactions(),
         "zk_snapshot" => vec![zookeeper::snapshot_without_seal()],
         "zk_directory" => vec![zookeeper::directory()],
+        "kubernetes" => kubernetes::values(),
         "http2" => network::connections(),
         "grpc" => network::calls(),
         "gateway" => network::posts(),

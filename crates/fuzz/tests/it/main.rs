@@ -2,4 +2,4 @@
 
 mod corpus;
 mod damage;
-mod network;
+mod edits;

@@ -1,4 +1,4 @@
-//! Runs the network fuzz targets on reproducible random mutations of their seeds.
+//! Runs the network and Kubernetes fuzz targets on reproducible random mutations of their seeds.
 
 use quorarium_fuzz::{run, seeds};
 use rand_chacha::ChaCha8Rng;
@@ -63,4 +63,9 @@ fn posts_to_the_gateway_are_served() {
 #[test]
 fn zookeeper_sessions_are_served() {
     fuzz("zk_wire");
+}
+
+#[test]
+fn kubernetes_values_are_decoded() {
+    fuzz("kubernetes");
 }
