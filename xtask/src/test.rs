@@ -97,7 +97,9 @@ impl Plan {
         let of_part = |part: &Part| match (part, self.is_long) {
             // The instruction check installs its own runner, and only if valgrind is available.
             (Part::Native, false) | (Part::Checks, _) => Vec::new(),
-            (Part::Native, true) => vec![Tool::Etcd, Tool::ZooKeeper, Tool::Kazoo],
+            (Part::Native, true) => {
+                vec![Tool::Etcd, Tool::ZooKeeper, Tool::Kazoo, Tool::Kubernetes]
+            }
             (Part::Wasm, _) => vec![Tool::WasmTarget, Tool::WasmBindgen, Tool::Chromium],
             (Part::Page, is_long) => {
                 let browsers: &[Tool] =
@@ -118,6 +120,9 @@ fn native(plan: &Plan, report: &mut Report) -> Result<(), Failure> {
     }
     let mut cargo = Command::new("cargo");
     cargo.env("QUORARIUM_TIER", if plan.is_long { "long" } else { "short" });
+    if plan.is_long {
+        cargo.env("PATH", tools::path_for_tests()?);
+    }
     let mut options = GENERATORS.to_vec();
     if cfg!(unix) {
         // `--report-time` is unstable. Set the variable only for the test binaries, or Cargo would rebuild.
@@ -231,9 +236,9 @@ mod tests {
 
     #[test]
     fn the_short_tier_installs_no_tool_of_the_long_tier() {
-        use Tool::{ChineseFont, Etcd, Firefox, Kazoo, WasmOpt, ZooKeeper};
+        use Tool::{ChineseFont, Etcd, Firefox, Kazoo, Kubernetes, WasmOpt, ZooKeeper};
         let [short, long] = [false, true].map(tools_of_tier);
-        for tool in [Etcd, ZooKeeper, Kazoo, Firefox, ChineseFont, WasmOpt] {
+        for tool in [Etcd, ZooKeeper, Kazoo, Kubernetes, Firefox, ChineseFont, WasmOpt] {
             assert!(!short.contains(&tool) && long.contains(&tool), "{tool:?}");
         }
         assert_eq!(plan(&["native"]).unwrap().tools(), []);

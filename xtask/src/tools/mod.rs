@@ -8,6 +8,7 @@ mod browser;
 mod release;
 
 use std::env::consts::EXE_SUFFIX;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 pub(crate) use browser::{Browser, firefox};
@@ -23,6 +24,10 @@ const TRUNK: &str = "0.21.14";
 const TRUNK_LINE: &str = "trunk 0.21.";
 /// Must match Trunk.toml.
 const BINARYEN: &str = "132";
+/// The release that the proof against a real API server expects.
+const KUBERNETES: &str = "1.34.3";
+const KUBERNETES_PACKAGES: [&str; 2] = ["kubernetes-server", "kubernetes-client"];
+const KUBERNETES_PROGRAMS: [&str; 2] = ["kube-apiserver", "kubectl"];
 /// The Debian packages for Go and etcd's source.
 const ETCD_SOURCE: &[&str] = &["golang-go", "golang-etcd-server-dev"];
 /// Where Debian installs Go sources.
@@ -52,6 +57,7 @@ pub(crate) enum Tool {
     EtcdSource,
     ZooKeeper,
     Kazoo,
+    Kubernetes,
     Gungraun,
 }
 
@@ -105,6 +111,7 @@ impl Tool {
             Tool::Etcd => "etcd and etcdctl".to_owned(),
             Tool::ZooKeeper => "ZooKeeper and Java".to_owned(),
             Tool::Kazoo => "kazoo, a Python client for ZooKeeper".to_owned(),
+            Tool::Kubernetes => format!("kube-apiserver and kubectl {KUBERNETES}"),
             Tool::EtcdSource => "Go and etcd's source".to_owned(),
             Tool::Gungraun => format!("gungraun-runner {GUNGRAUN}"),
         }
@@ -123,6 +130,7 @@ impl Tool {
             | Tool::ChineseFont
             | Tool::Etcd
             | Tool::EtcdSource
+            | Tool::Kubernetes
             | Tool::ZooKeeper => "about a minute",
         }
     }
@@ -176,6 +184,12 @@ impl Tool {
                     || (on_path("java").is_some() && Path::new(ZOOKEEPER).exists())
             }
             Tool::Kazoo => on_path("apt-get").is_none() || Path::new(KAZOO).is_dir(),
+            // conda-forge has the API server only for Linux. Without it, the test that needs it is skipped.
+            Tool::Kubernetes => {
+                !cfg!(target_os = "linux")
+                    || release::conda().is_none()
+                    || KUBERNETES_PROGRAMS.iter().all(|name| kubernetes_bin().join(name).is_file())
+            }
             Tool::EtcdSource => {
                 on_path("go").is_some()
                     && Path::new(GO_PATH).join("src/go.etcd.io/etcd/mvcc").is_dir()
@@ -212,6 +226,7 @@ impl Tool {
             Tool::ChineseFont => install_packages(&["fonts-noto-cjk", "fontconfig"]),
             Tool::Etcd => install_packages(&["etcd-server", "etcd-client"]),
             Tool::Kazoo => install_packages(&["python3-kazoo"]),
+            Tool::Kubernetes => install_kubernetes(),
             Tool::EtcdSource => install_packages(ETCD_SOURCE),
             Tool::ZooKeeper => install_packages(&["zookeeper", "default-jdk-headless"]),
         }
@@ -232,7 +247,8 @@ impl Tool {
     }
 
     fn install_trunk(self) -> Result<(), Failure> {
-        let from_conda = |conda| release::from_conda(conda, "trunk", TRUNK, &cargo_bin());
+        let from_conda =
+            |conda| release::from_conda(conda, &["trunk"], TRUNK, &["trunk"], &cargo_bin());
         if self.is_downloaded(release::trunk(TRUNK), &["trunk"])
             || release::conda()
                 .is_some_and(|conda| self.works_from("conda-forge", from_conda(conda)))
@@ -307,6 +323,11 @@ impl Tool {
             Tool::Kazoo => {
                 "sudo apt-get update && sudo apt-get install -y python3-kazoo".to_owned()
             }
+            Tool::Kubernetes => format!(
+                "micromamba create --prefix {} --channel conda-forge {}",
+                kubernetes_prefix().display(),
+                KUBERNETES_PACKAGES.map(|package| format!("{package}={KUBERNETES}")).join(" ")
+            ),
             Tool::EtcdSource => {
                 format!("sudo apt-get update && sudo apt-get install -y {}", ETCD_SOURCE.join(" "))
             }
@@ -328,6 +349,27 @@ fn cargo_install(arguments: &[&str], optimised: &[&str]) -> Result<(), Failure> 
     // --force replaces a prebuilt program that does not run here.
     let words = settings.chain(["install", "--force"]).chain(arguments.iter().copied());
     process::run("cargo", &words.collect::<Vec<_>>())
+}
+
+fn install_kubernetes() -> Result<(), Failure> {
+    let conda = release::conda().ok_or("installing Kubernetes needs a conda client")?;
+    let into = kubernetes_bin();
+    release::from_conda(conda, &KUBERNETES_PACKAGES, KUBERNETES, &KUBERNETES_PROGRAMS, &into)
+}
+
+fn kubernetes_prefix() -> PathBuf {
+    cargo_home().join(format!("kubernetes-{KUBERNETES}"))
+}
+
+/// Returns the folder of kube-apiserver and kubectl. In Cargo's bin folder, this kubectl would hide the user's.
+fn kubernetes_bin() -> PathBuf {
+    kubernetes_prefix().join("bin")
+}
+
+/// Returns `PATH` for the native tests, which starts with the folder of kube-apiserver and kubectl.
+pub(crate) fn path_for_tests() -> Result<OsString, Failure> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    Ok(std::env::join_paths([kubernetes_bin()].into_iter().chain(std::env::split_paths(&path)))?)
 }
 
 fn install_packages(packages: &[&str]) -> Result<(), Failure> {

@@ -54,19 +54,22 @@ pub(super) fn install(url: &str, programs: &[&str], into: &Path) -> Result<(), F
     fetch(programs, into, |folder| unpack(url, folder))
 }
 
-/// Puts the program of a conda-forge package into a folder. The package must have the program's name.
+/// Copies the named programs from conda-forge packages into a folder.
 pub(super) fn from_conda(
     client: &str,
-    program: &str,
+    packages: &[&str],
     version: &str,
+    programs: &[&str],
     into: &Path,
 ) -> Result<(), Failure> {
-    fetch(&[program], into, |folder| {
+    fetch(programs, into, |folder| {
         // The conda client must create the folder itself.
         std::fs::remove_dir(folder)?;
-        let (prefix, package) = (folder.to_string_lossy(), format!("{program}={version}"));
+        let prefix = folder.to_string_lossy();
+        let pinned: Vec<String> = packages.iter().map(|name| format!("{name}={version}")).collect();
+        let pinned: Vec<&str> = pinned.iter().map(String::as_str).collect();
         let create = ["create", "--yes", "--quiet", "--override-channels", "--channel=conda-forge"];
-        process::run(client, &[&create[..], &["--prefix", &prefix, &package]].concat())
+        process::run(client, &[&create[..], &["--prefix", &prefix], &pinned].concat())
     })
 }
 

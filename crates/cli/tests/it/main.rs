@@ -13,6 +13,8 @@ mod docs;
 mod hunts;
 mod json_fields;
 mod kubernetes;
+#[cfg(target_os = "linux")]
+mod kubernetes_api_server;
 mod lab;
 mod memory;
 mod real;
