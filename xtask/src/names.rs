@@ -16,7 +16,7 @@ pub(crate) const SCENARIOS: &str = "scenarios.txt";
 pub(crate) const STYLES: &str = "styles.css";
 /// The files that Trunk does not hash, each with the files that refer to it. A file must precede its referrers, because
 /// renaming it changes their content.
-const FILES: [(&str, &[&str]); 16] = [
+const FILES: [(&str, &[&str]); 19] = [
     ("worker_bg.wasm", &["worker.js"]),
     ("worker.js", &["worker_loader.js"]),
     ("worker_loader.js", &[DOCUMENT]),
@@ -26,6 +26,9 @@ const FILES: [(&str, &[&str]); 16] = [
     ("reader_bg.wasm", &["reader.js"]),
     ("reader.js", &["reader_loader.js"]),
     ("reader_loader.js", &[DOCUMENT]),
+    ("decoder_bg.wasm", &["decoder.js"]),
+    ("decoder.js", &["decoder_loader.js"]),
+    ("decoder_loader.js", &[DOCUMENT]),
     (SCENARIOS, &[DOCUMENT]),
     (STYLES, &[DOCUMENT]),
     ("sources.txt", &[DOCUMENT]),
@@ -115,7 +118,7 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("names-{}", std::process::id()));
         let (one, other) = (site(&folder, "one"), site(&folder, "other"));
         let changed: Vec<&String> = one.iter().filter(|name| !other.contains(name)).collect();
-        assert_eq!(one.len(), 10);
+        assert_eq!(one.len(), 11);
         assert!(matches!(changed[..], [name] if name.starts_with("worker_loader-")), "{changed:?}");
     }
 }

@@ -49,7 +49,8 @@ impl Build {
             return process::run("trunk", &["build", "--dist", folder]);
         }
         // Cargo links the binaries in parallel. Trunk would link them one at a time.
-        let programs = ["--bin", "page", "--bin", "zookeeper", "--bin", "reader"];
+        let programs =
+            ["--bin", "page", "--bin", "zookeeper", "--bin", "reader", "--bin", "decoder"];
         let build = [
             "build",
             "--package",

@@ -15,7 +15,7 @@ const KB: u64 = 1_000;
 const FIRST_VISIT: u64 = 1_300;
 
 /// The programs that load on demand, with their limits in KB.
-const ON_DEMAND: [(&str, u64); 2] = [("zookeeper", 1070), ("reader", 650)];
+const ON_DEMAND: [(&str, u64); 3] = [("zookeeper", 1070), ("reader", 650), ("decoder", 600)];
 
 /// Prints the sizes of the built site in `folder`, and fails if one is above its limit.
 pub(crate) fn check(folder: &str) -> Result<(), Failure> {
@@ -45,7 +45,8 @@ pub(crate) fn check(folder: &str) -> Result<(), Failure> {
 
 /// Whether a first visit loads this file in addition to the two programs.
 fn is_asset(name: &str) -> bool {
-    let later = ["card", "scenarios", "sources", "samples", "reader", "zookeeper_", "words"];
+    let later =
+        ["card", "scenarios", "sources", "samples", "reader", "decoder", "zookeeper_", "words"];
     !is_program(name)
         && (name == "index.html" || !name.contains(".html"))
         && !later.iter().any(|one| name.starts_with(one))
@@ -90,10 +91,10 @@ mod tests {
     }
 
     /// Returns a site with every program, where the page has the given size.
-    fn site(page: usize) -> [(&'static str, usize); 4] {
-        let others = ["worker_bg.wasm", "zookeeper_bg.wasm", "reader_bg.wasm"];
-        let [worker, zookeeper, reader] = others.map(|name| (name, 9_000));
-        [("page-1_bg.wasm", page), worker, zookeeper, reader]
+    fn site(page: usize) -> [(&'static str, usize); 5] {
+        let others = ["worker_bg.wasm", "zookeeper_bg.wasm", "reader_bg.wasm", "decoder_bg.wasm"];
+        let [worker, zookeeper, reader, decoder] = others.map(|name| (name, 9_000));
+        [("page-1_bg.wasm", page), worker, zookeeper, reader, decoder]
     }
 
     /// Bytes that do not compress.

@@ -1,11 +1,12 @@
 //! The web app: the UI, the simulation worker and the data directory reader.
 //!
-//! The crate builds four WebAssembly programs:
+//! The crate builds five WebAssembly programs:
 //!
 //! ```text
 //! page ─┬ postcard ──→ worker      the world, its clock, and the redo log in IndexedDB
 //!       ├ postcard ──→ zookeeper   replaces `worker` when a session needs ZooKeeper; runs searches
-//!       └ postcard ──→ reader      reads one data directory and never modifies it
+//!       ├ postcard ──→ reader      reads one data directory and never modifies it
+//!       └ postcard ──→ decoder     shows the Kubernetes objects in that directory, if it has any
 //! ```
 //!
 //! `worker` and `zookeeper` differ only in the `zookeeper` feature, so a first visit does not download the second
@@ -30,6 +31,7 @@
 //! | [`page`] | the UI: state, components, console, keyboard |
 //! | [`search`] | finds when a failure became inevitable, and shrinks the scenario |
 //! | [`reader`] | reads data directories and snapshot files in a separate worker |
+//! | [`decoder`] | lays out the tabs for Kubernetes data in a separate worker |
 //! | [`api`] | `window.quorarium`, for embedding pages and tests |
 //!
 //! `ARCHITECTURE.md` follows a write through these modules.
@@ -37,6 +39,7 @@
 pub mod api;
 pub mod bridge;
 mod caption;
+pub mod decoder;
 pub mod page;
 pub mod protocol;
 pub mod reader;

@@ -1,5 +1,7 @@
 //! A decoded object, and the forms in which it is shown.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
@@ -97,6 +99,26 @@ impl Object {
             let fields = self.json.as_object_mut().into_iter().flatten();
             fields.filter(|(name, _)| !is_public(name)).for_each(|(_, value)| hide(value));
             self.json.pointer_mut("/metadata/annotations").map(hide);
+        }
+        self
+    }
+
+    /// Moves each value of a Secret that is text from `data` to `stringData`, which is not in base64. Other kinds are
+    /// unchanged.
+    #[must_use]
+    pub fn with_string_data(mut self) -> Object {
+        let text = |(name, value): (&String, &Value)| {
+            let text = String::from_utf8(STANDARD.decode(value.as_str()?).ok()?).ok()?;
+            Some((name.clone(), Value::from(text)))
+        };
+        let data = self.json["data"].as_object().filter(|_| self.is_secret());
+        let texts: Map<String, Value> = data.into_iter().flatten().filter_map(text).collect();
+        if let Some(data) = self.fields("/data").filter(|_| !texts.is_empty()) {
+            data.retain(|name, _| !texts.contains_key(name));
+            if data.is_empty() {
+                self.remove("", &["data"]);
+            }
+            self.json["stringData"] = texts.into();
         }
         self
     }

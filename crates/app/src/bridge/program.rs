@@ -46,7 +46,12 @@ impl Program {
 
     /// Posts a message to the worker.
     pub fn say(&self, word: &impl serde::Serialize) {
-        if let Err(error) = self.worker.post_message(&pack(word)) {
+        self.post(&pack(word));
+    }
+
+    /// Posts a JavaScript value, which may contain files.
+    pub fn post(&self, message: &JsValue) {
+        if let Err(error) = self.worker.post_message(message) {
             web_sys::console::error_2(&"the worker could not be reached:".into(), &error);
         }
     }

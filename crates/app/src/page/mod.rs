@@ -24,7 +24,7 @@ mod app;
 mod floors;
 pub(crate) mod model;
 mod panels;
-mod words;
+pub(crate) mod words;
 
 /// Loads the user's language, then mounts the UI in place of the static content of `index.html`.
 pub fn start() {

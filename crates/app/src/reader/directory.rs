@@ -30,9 +30,23 @@ impl Directory {
     }
 
     /// Opens files that are already unpacked.
-    pub fn of(name: &str, mut files: Vec<DataFile>) -> Result<Directory, OpenError> {
+    pub fn of(name: &str, files: Vec<DataFile>) -> Result<Directory, OpenError> {
+        Directory::announcing(name, files, &|| {})
+    }
+
+    /// Opens unpacked files. If they seem to hold Kubernetes data, calls `on_kubernetes` before the slow inspection.
+    pub(super) fn announcing(
+        name: &str,
+        mut files: Vec<DataFile>,
+        on_kubernetes: &dyn Fn(),
+    ) -> Result<Directory, OpenError> {
         let error = match DataDir::from_files(files.clone()) {
-            Ok(directory) => return Ok(Directory::Etcd(Box::new(Opened::of(name, directory)))),
+            Ok(directory) => {
+                if super::kubernetes::is_likely(&directory) {
+                    on_kubernetes();
+                }
+                return Ok(Directory::Etcd(Box::new(Opened::of(name, directory))));
+            }
             Err(error) => error,
         };
         let name = name.to_owned();

@@ -16,6 +16,7 @@
 //! | `ensemble` | maps ZooKeeper directories to simulated servers |
 //! | [`rewrite`] | repair and export |
 //! | `diagnosis` | the one-sentence verdict and the damage diagrams |
+//! | `kubernetes` | guesses whether the page should start the decoder |
 //! | [`session`] | the open directory, its last verdict, and the switch to a repaired copy |
 //! | `shell`, `file` | messaging and file access (browser only) |
 //!
@@ -30,6 +31,7 @@ pub mod dropped;
 mod ensemble;
 #[cfg(target_arch = "wasm32")]
 mod file;
+mod kubernetes;
 pub mod opened;
 pub mod pieces;
 pub mod protocol;
@@ -41,6 +43,8 @@ pub mod session;
 mod shell;
 pub mod zookeeper;
 
+#[cfg(target_arch = "wasm32")]
+pub(crate) use shell::files_in;
 #[cfg(target_arch = "wasm32")]
 pub use shell::start;
 

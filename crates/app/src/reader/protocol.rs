@@ -6,7 +6,7 @@
 //! The reader answers every message in order with one [`Told`], postcard-encoded in a transferred `ArrayBuffer`. The
 //! answer to `open` is an array of that buffer and the inspection report, a plain object equal to the output of
 //! `quorarium inspect --json` with 64-bit integers as `BigInt`. A repaired or exported `File` is attached in the same
-//! way.
+//! way. The string [`KUBERNETES`] may precede the answer to `open`.
 
 use files::report::{Fact, Note, Overview, Piece};
 use phrase::Phrase;
@@ -15,6 +15,8 @@ use sim::view::{DirectoryView, KeyView, PagesView, SegmentView, StoreView, WalRo
 
 use crate::protocol::Booted;
 
+/// The message that the files seem to hold Kubernetes data.
+pub const KUBERNETES: &str = "kubernetes";
 /// Maximum number of rows in one answer.
 pub const ROWS_MAX: u32 = 1_000;
 /// Maximum number of file bytes in one answer.

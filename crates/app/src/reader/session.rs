@@ -36,8 +36,18 @@ pub struct Session {
 impl Session {
     /// Opens the directory among these files. If there are several, they can still be booted together.
     pub fn open(&mut self, name: &str, files: Vec<DataFile>) -> Result<&Directory, OpenError> {
+        self.open_announcing(name, files, &|| {})
+    }
+
+    /// Opens the files, and calls `on_kubernetes` early if they seem to hold Kubernetes data.
+    pub fn open_announcing(
+        &mut self,
+        name: &str,
+        files: Vec<DataFile>,
+        on_kubernetes: &dyn Fn(),
+    ) -> Result<&Directory, OpenError> {
         self.files.clone_from(&files);
-        Ok(self.directory.insert(Directory::of(name, files)?))
+        Ok(self.directory.insert(Directory::announcing(name, files, on_kubernetes)?))
     }
 
     /// Answers a question.

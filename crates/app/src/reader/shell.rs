@@ -3,6 +3,8 @@
 use std::cell::RefCell;
 use std::io::{self, Write};
 
+use files::DataFile;
+use files::archive::ArchiveError;
 use js_sys::{Array, Uint8Array};
 use serde::Serialize;
 use serde_wasm_bindgen::Serializer;
@@ -13,7 +15,7 @@ use super::directory::Directory;
 use super::dropped::{self, Dropped};
 use super::file::BrowserFile;
 use super::opened::OpenError;
-use super::protocol::{Question, Told};
+use super::protocol::{KUBERNETES, Question, Told};
 use super::rewrite::Rewritten;
 use super::session::Session;
 use crate::bridge::unpack;
@@ -84,7 +86,7 @@ impl Write for Sink {
 
 fn hear(scope: &DedicatedWorkerGlobalScope, opened: &mut Session, data: &JsValue) {
     if let Some(message) = data.dyn_ref::<Array>() {
-        let (told, inspection) = open(opened, message);
+        let (told, inspection) = open(scope, opened, message);
         post(scope, &told, Some(&inspection));
         return;
     }
@@ -99,15 +101,15 @@ fn hear(scope: &DedicatedWorkerGlobalScope, opened: &mut Session, data: &JsValue
 }
 
 /// Handles `["open", name, [[path, file], …], folder]`.
-fn open(opened: &mut Session, message: &Array) -> (Told, JsValue) {
+fn open(
+    scope: &DedicatedWorkerGlobalScope,
+    opened: &mut Session,
+    message: &Array,
+) -> (Told, JsValue) {
     let name = message.get(1).as_string().unwrap_or_default();
-    let files = Array::from(&message.get(2));
-    let files = files.iter().map(|pair| dropped(&Array::from(&pair)));
-    let folder = message.get(3).as_string().unwrap_or_default();
-    let read = dropped::files(&name, files.collect()).map_err(OpenError::from);
-    let found = read.and_then(|files| {
-        opened.open(&name, files.into_iter().filter_map(|file| file.below(&folder)).collect())
-    });
+    let on_kubernetes = || _ = scope.post_message(&KUBERNETES.into());
+    let read = files_in(message).map_err(OpenError::from);
+    let found = read.and_then(|files| opened.open_announcing(&name, files, &on_kubernetes));
     match found {
         Ok(found) => {
             let inspection = match found {
@@ -118,6 +120,15 @@ fn open(opened: &mut Session, message: &Array) -> (Told, JsValue) {
         }
         Err(error) => (error.told(), JsValue::NULL),
     }
+}
+
+/// Returns the files of the message `[verb, name, [[path, file], …], folder]` that are below its folder.
+pub(crate) fn files_in(message: &Array) -> Result<Vec<DataFile>, ArchiveError> {
+    let text = |at| message.get(at).as_string().unwrap_or_default();
+    let (pairs, folder) = (Array::from(&message.get(2)), text(3));
+    let files = pairs.iter().map(|pair| dropped(&Array::from(&pair)));
+    let files = dropped::files(&text(1), files.collect())?;
+    Ok(files.into_iter().filter_map(|file| file.below(&folder)).collect())
 }
 
 fn dropped(pair: &Array) -> Dropped {

@@ -67,7 +67,8 @@ impl Id {
         format!("{}{dot}{group}/{}", kind.to_lowercase(), self.name)
     }
 
-    pub(super) fn is_secret(&self) -> bool {
+    /// Returns whether the object holds passwords or keys.
+    pub fn is_secret(&self) -> bool {
         self.resource.kind == "Secret" && self.resource.group.is_empty()
     }
 }

@@ -137,14 +137,21 @@ async fn inside(folder: &FileSystemDirectoryEntry) -> Result<Vec<FileSystemEntry
 
 /// Opens the files selected in a file input.
 pub(crate) fn open_list(reader: &Reader, list: &FileList) {
+    if let Some((name, files)) = selection(list) {
+        reader.open_and_forget(name, files);
+    }
+}
+
+/// Returns the name and the files of a file input's selection, unless it is empty.
+pub(crate) fn selection(list: &FileList) -> Option<(String, Vec<PathAndFile>)> {
     let files: Vec<PathAndFile> =
         (0..list.length()).filter_map(|n| list.get(n)).map(|file| (path(&file), file)).collect();
     let name = match &files[..] {
-        [] => return,
+        [] => return None,
         [(_, file)] => file.name(),
         [(path, _), ..] => path.split('/').next().unwrap_or_default().to_owned(),
     };
-    reader.open_and_forget(name, files);
+    Some((name, files))
 }
 
 /// Returns the file's name, or its relative path if the user selected a folder.

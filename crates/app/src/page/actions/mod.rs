@@ -4,6 +4,7 @@
 //! or call a function in a submodule.
 
 pub(crate) mod browser;
+mod decoder;
 pub(crate) mod files;
 pub(crate) mod keyboard;
 pub(crate) mod language;

@@ -16,14 +16,16 @@ use yew::UseReducerDispatcher;
 
 use crate::api::{Imported, content};
 use crate::bridge::{self, Bridge};
+use crate::decoder::protocol::Tab;
 use crate::page::model::directory::{Look, ROWS, ReadingEvent};
 use crate::page::model::page::{Page, PageEvent};
 use crate::page::words;
 use crate::protocol::{Answer, Command, Refusal, Speed};
-use crate::reader::protocol::{Bootable, Past, Question, Rewrite, Server, Told};
+use crate::reader::protocol::{Bootable, KUBERNETES, Past, Question, Rewrite, Server, Told};
 use crate::store::file::{MAGIC, UNPACKED_BYTES_MAX};
 
 use super::browser;
+use super::decoder::Decoder;
 
 /// The database's path within a data directory.
 const DATABASE: &str = "member/snap/db";
@@ -58,8 +60,10 @@ struct Inner {
 
 struct Session {
     worker: Worker,
-    /// The message to post once the reader is ready.
-    opening: Option<Array>,
+    /// The message that opens the files, which each worker gets once it is ready.
+    opening: Array,
+    /// Runs if the files seem to hold Kubernetes data.
+    decoder: Option<Decoder>,
     /// The caller waiting for the inspection report.
     tell: Option<Opening>,
     /// Pending questions. The reader answers them in order.
@@ -136,9 +140,9 @@ impl Reader {
         let inner = &self.inner;
         inner.session.take();
         inner.folder.replace(folder.to_owned());
-        let (name, files) = (inner.name(), pairs(&inner.files.borrow().1));
-        inner.dispatch(ReadingEvent::Opening(name.clone()));
-        match inner.start(&name, &files, folder) {
+        let opening = files_message("open", &inner.name(), &inner.files.borrow().1, folder);
+        inner.dispatch(ReadingEvent::Opening(inner.name()));
+        match inner.start(opening) {
             Ok(inspection) => match inspection.await {
                 Ok(inspection) => inspection,
                 Err(_) => Err(words::READER_CLOSED.into()),
@@ -180,6 +184,20 @@ impl Reader {
     pub(crate) fn ask(&self, question: Question) {
         if let Some(session) = self.inner.session.borrow_mut().as_mut() {
             session.ask(question);
+        }
+    }
+
+    /// Sends an action of a Kubernetes tab to the decoder. The reply updates the page state.
+    pub(crate) fn decode(&self, tab: Tab, action: &str, value: &str) {
+        if let Some(Session { decoder: Some(decoder), .. }) = &*self.inner.session.borrow() {
+            decoder.act(tab, action, value);
+        }
+    }
+
+    /// Compares the Kubernetes objects with those of a second selection.
+    pub(crate) fn compare(&self, name: &str, files: &[PathAndFile]) {
+        if let Some(Session { decoder: Some(decoder), .. }) = &*self.inner.session.borrow() {
+            decoder.post(&files_message("compare", name, files, ""));
         }
     }
 
@@ -274,9 +292,7 @@ impl Inner {
 
     fn start(
         self: &Rc<Self>,
-        name: &str,
-        files: &Array,
-        folder: &str,
+        opening: Array,
     ) -> Result<oneshot::Receiver<Result<JsValue, Phrase>>, Phrase> {
         let worker = bridge::spawn("reader", "")
             .map_err(|error| words::reader_not_started(&format!("{error:?}")))?;
@@ -294,10 +310,10 @@ impl Inner {
         worker.set_onmessage(Some(message.as_ref().unchecked_ref()));
         worker.set_onerror(Some(error.as_ref().unchecked_ref()));
         let (tell, inspection) = oneshot::channel();
-        let opening = Array::of4(&"open".into(), &name.into(), files, &folder.into());
         self.session.replace(Some(Session {
             worker,
-            opening: Some(opening),
+            opening,
+            decoder: None,
             tell: Some(tell),
             asked: VecDeque::new(),
             next_keys: None,
@@ -361,9 +377,15 @@ impl Inner {
         if let Told::Written(written, repaired) = &told
             && let Some(session) = self.session.borrow_mut().as_mut()
         {
-            session.written.insert(written.name.clone(), beside.unchecked_into());
+            let (name, file): (_, File) = (&written.name, beside.unchecked_into());
+            session.written.insert(name.clone(), file.clone());
             if let Some(repaired) = repaired {
                 session.ask_contents(repaired.description.server);
+                // The copy replaces the directory in the decoder too.
+                if session.decoder.take().is_some() {
+                    let opening = files_message("open", name, &[(name.clone(), file)], "");
+                    session.decoder = Some(Decoder::start(&self.page, opening));
+                }
             }
         }
         let found = match (&question, &told) {
@@ -382,9 +404,12 @@ impl Inner {
     fn take(&self, data: &JsValue) -> Option<(Option<Question>, Told, JsValue)> {
         let mut session = self.session.borrow_mut();
         let session = session.as_mut()?;
+        if *data == KUBERNETES {
+            session.decoder = Some(Decoder::start(&self.page, session.opening.clone()));
+            return None;
+        }
         if data.is_string() {
-            let opening = session.opening.take()?;
-            let posted = session.worker.post_message(&opening);
+            let posted = session.worker.post_message(&session.opening);
             let refused = posted.err().map(|error| Told::Refused(format!("{error:?}").into()));
             return refused.map(|refused| (None, refused, JsValue::NULL));
         }
@@ -485,7 +510,8 @@ fn decode(buffer: &JsValue) -> Option<Told> {
     told.inspect_err(|error| web_sys::console::error_1(&error.to_string().into())).ok()
 }
 
-/// Builds `[path, file]` pairs, so that the reader can read the files without copying them.
-fn pairs(files: &[PathAndFile]) -> Array {
-    files.iter().map(|(path, file)| Array::of2(&path.into(), file)).collect()
+/// Builds `[verb, name, [[path, file], …], folder]`, so that a worker can read the files without copying them.
+fn files_message(verb: &str, name: &str, files: &[PathAndFile], folder: &str) -> Array {
+    let pairs: Array = files.iter().map(|(path, file)| Array::of2(&path.into(), file)).collect();
+    Array::of4(&verb.into(), &name.into(), &pairs, &folder.into())
 }

@@ -7,6 +7,7 @@ use ordered::{Map, Set};
 use phrase::{Phrase, say};
 use sim::view::{KeyView, WalRow};
 
+use crate::decoder::protocol::{Element, Overview, Reply, Tab};
 use crate::reader::protocol::{
     Cell, Description, Diagnosis, Keys, Nodes, Pieces, Question, Records, Repaired, Rewrite, Told,
     Written,
@@ -38,6 +39,10 @@ pub(crate) enum Look {
     /// The verdict, the damage, and a summary of the contents.
     #[default]
     Overview,
+    /// The Kubernetes objects.
+    Objects,
+    /// The Kubernetes objects that differ from a second file.
+    Compare,
     Records,
     Keys,
     /// Export of the state to new files.
@@ -59,10 +64,26 @@ pub(crate) enum Making {
     Made(Rc<Written>),
 }
 
+/// What the decoder has sent about a directory with Kubernetes data.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Kubernetes {
+    /// The percentage of a file that has been read, while the decoder reads one.
+    pub(crate) progress: Option<u32>,
+    pub(crate) overview: Option<Rc<Overview>>,
+    /// The content of the selected tab, if that is Objects or Compare.
+    pub(crate) screen: Option<Rc<Element>>,
+    /// Why the decoder stopped.
+    pub(crate) failure: Option<Phrase>,
+    /// The confirmation of the last action, if it copied text.
+    pub(crate) copied: Phrase,
+}
+
 /// The directory that is open.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Directory {
+    /// Has only the name while the reader is still inspecting files whose Kubernetes objects are already shown.
     pub(crate) description: Rc<Description>,
+    pub(crate) kubernetes: Option<Rc<Kubernetes>>,
     /// The selected tab.
     pub(crate) look: Look,
     /// The loaded window of log records.
@@ -111,6 +132,10 @@ pub(crate) enum ReadingEvent {
     Failed(Phrase),
     /// The reader answered a question or, with `None`, finished opening.
     Told(Option<Question>, Told),
+    /// The decoder sent a message.
+    Decoded(Reply),
+    /// Text from the decoder was copied.
+    Copied(Phrase),
     /// The user selected a tab.
     Look(Look),
     /// The user expanded or collapsed a key.
@@ -150,6 +175,10 @@ impl Reading {
             (Reading::Opening(name), ReadingEvent::Told(None, Told::Several { folders, .. })) => {
                 Reading::Several(name, folders)
             }
+            (Reading::Opening(name), event @ ReadingEvent::Decoded(_)) => {
+                let directory = Directory::new(Description { name, ..Description::default() });
+                Reading::Open(Box::new(directory)).after(event)
+            }
             (Reading::Open(mut directory), event) => {
                 directory.change(event);
                 Reading::Open(directory)
@@ -164,9 +193,64 @@ impl Directory {
         Directory { description: Rc::new(description), ..Directory::default() }
     }
 
+    /// Whether the reader has opened the files.
+    pub(crate) fn is_inspected(&self) -> bool {
+        !self.description.overview.kind.is_empty()
+    }
+
+    /// Returns the overview of the Kubernetes objects, once they are read.
+    pub(crate) fn objects(&self) -> Option<&Overview> {
+        self.kubernetes.as_ref()?.overview.as_deref()
+    }
+
+    /// Returns that overview if it leads the Overview tab. Damage, a warning or a repair comes first.
+    pub(crate) fn leading_objects(&self) -> Option<&Overview> {
+        let is_fine = self.diagnosis.as_ref().is_none_or(|diagnosis| diagnosis.is_fine);
+        self.objects().filter(|_| is_fine && self.copy.is_none())
+    }
+
+    fn show(&mut self, look: Look) {
+        // The screen may contain a revealed Secret, so it does not outlive its tab.
+        if let Some(kubernetes) = self.kubernetes.as_mut().filter(|_| look != self.look) {
+            let kubernetes = Rc::make_mut(kubernetes);
+            (kubernetes.screen, kubernetes.copied) = (None, Phrase::new());
+        }
+        (self.look, self.refused) = (look, None);
+    }
+
+    fn decoded(&mut self, reply: Reply) {
+        let kubernetes = Rc::make_mut(self.kubernetes.get_or_insert_default());
+        (kubernetes.progress, kubernetes.copied) = (None, Phrase::new());
+        match reply {
+            Reply::Progress(percent) => {
+                (kubernetes.progress, kubernetes.screen) = (Some(percent), None)
+            }
+            Reply::NoObjects => (self.kubernetes, self.look) = (None, Look::Overview),
+            Reply::Failed(why) => kubernetes.failure = Some(why),
+            Reply::Overview(overview) => kubernetes.overview = Some(Rc::new(*overview)),
+            Reply::Screen(tab, element) => {
+                if matches!(
+                    (tab, self.look),
+                    (Tab::Objects, Look::Objects) | (Tab::Compare, Look::Compare)
+                ) {
+                    kubernetes.screen = Some(Rc::new(*element));
+                }
+            }
+            Reply::ShowObjects => self.show(Look::Objects),
+            // The decoder's handle passes these to the browser.
+            Reply::Download { .. } | Reply::Copy { .. } => {}
+        }
+    }
+
     fn change(&mut self, event: ReadingEvent) {
         match event {
-            ReadingEvent::Look(look) => (self.look, self.refused) = (look, None),
+            ReadingEvent::Look(look) => self.show(look),
+            ReadingEvent::Decoded(reply) => self.decoded(reply),
+            ReadingEvent::Copied(done) => {
+                if let Some(kubernetes) = &mut self.kubernetes {
+                    Rc::make_mut(kubernetes).copied = done;
+                }
+            }
             ReadingEvent::ToggleKey(key) => {
                 if !self.open_keys.remove(&key) {
                     self.open_keys.insert(key);
@@ -191,6 +275,7 @@ impl Directory {
 
     fn told(&mut self, question: Option<&Question>, told: Told) {
         match (question, told) {
+            (_, Told::Opened(description)) => self.description = Rc::new(*description),
             (_, Told::Records(records)) => self.records = Rc::new(records),
             (_, Told::Record { number, row }) => {
                 (self.record, self.refused) = (Some(Rc::new((number, *row))), None);
@@ -238,7 +323,7 @@ impl Directory {
                 self.refused = Some(say!("no entry has index {index} or a higher one"));
             }
             // The reader handle responds to `Found` itself, by requesting the record.
-            (_, Told::Found(_) | Told::Opened(_) | Told::Several { .. } | Told::Bootable(_)) => {}
+            (_, Told::Found(_) | Told::Several { .. } | Told::Bootable(_)) => {}
         }
     }
 }

@@ -5,13 +5,14 @@ use phrase::{Phrase, Text, say, text};
 
 use crate::reader::protocol::Written;
 
+use super::SLOT;
 use super::quantity::size;
 
 pub(crate) const OPEN_CARD: Text = text!("Open a data directory");
 pub(crate) const OPEN_TEXT: Text = text!(
     "Drop an etcd or ZooKeeper data directory anywhere on this page, or choose it here. It can be a folder, a .tar.gz, .tar or .zip archive, a snapshot or a bbolt file. Scenarios (.scn) and saved clusters open here too."
 );
-pub(crate) const SAMPLES_TEXT: Text = text!("Or try a sample that a simulated server wrote:");
+pub(crate) const SAMPLES_TEXT: Text = text!("Or try a sample:");
 pub(crate) const PRIVATE: Text = text!("Nothing leaves this tab.");
 pub(crate) const PRIVATE_TEXT: Text = text!("Your files are not uploaded or changed.");
 pub(crate) const BACK_TO_CLUSTER: Text = text!("Back to the cluster");
@@ -23,6 +24,12 @@ pub(crate) const SAMPLE_STATES: [(&str, Text); 3] = [
     ("healthy", text!("Healthy")),
 ];
 pub(crate) const OVERVIEW: Text = text!("Overview");
+pub(crate) const OBJECTS: Text = text!("Objects");
+pub(crate) const COMPARE_FILES: Text = text!("tab" => "Compare");
+pub(crate) const READING_OBJECTS: Text = text!("Reading the Kubernetes objects…");
+pub(crate) const KUBERNETES_SAMPLE: Text = text!("A snapshot from a real API server");
+pub(crate) const DOWNLOADED_INSTEAD: Text =
+    text!("The browser denied access to the clipboard, so the text was downloaded.");
 pub(crate) const VERIFYING: Text = text!("Checking the files…");
 pub(crate) const VERDICT_FOR: Text = text!("Verdict for version");
 pub(crate) const REPAIR: Text = text!("Repair");
@@ -85,6 +92,21 @@ pub(crate) fn written(written: &Written) -> Text {
 }
 
 pub(crate) const READER_CLOSED: Text = text!("it was closed, or another file was opened");
+
+/// The verdict on intact files. The [`SLOT`] takes a clause about Kubernetes objects.
+pub(crate) fn intact_with_problem() -> String {
+    said!("etcd finds no damage, but {SLOT}.")
+}
+
+/// The verdict while only the Kubernetes objects have been checked.
+pub(crate) fn verifying_with_problem() -> String {
+    said!("The files are still being checked, but {SLOT}.")
+}
+
+/// The error for a decoder that failed or crashed.
+pub(crate) fn objects_unreadable(why: &Phrase) -> Phrase {
+    say!("The Kubernetes objects cannot be read: {why}")
+}
 
 /// The heading for choosing among an archive's directories.
 pub(crate) fn several(name: &str, directories: usize) -> String {

@@ -2,6 +2,7 @@
 //! the cluster keeps running behind it.
 
 mod keys;
+mod kubernetes;
 mod nodes;
 mod overview;
 mod pages;
@@ -15,6 +16,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
+use crate::decoder::protocol::Tab;
 use crate::page::actions::{Actions, files, site, use_actions};
 use crate::page::model::directory::{Directory, Look, Reading, ReadingEvent};
 use crate::page::words;
@@ -140,13 +142,18 @@ fn choice(actions: &Actions) -> Html {
                 </label>
             </div>
             <p>{ words::SAMPLES_TEXT.html() }</p>
-            { for words::SAMPLE_ENGINES.into_iter().map(|engine| samples(actions, engine)) }
+            { for words::SAMPLE_ENGINES.into_iter().map(|engine| samples(actions, engine, &words::SAMPLE_STATES)) }
+            { samples(actions, ("kubernetes", "Kubernetes"), &[("snapshot", words::KUBERNETES_SAMPLE)]) }
         </>
     }
 }
 
 /// Draws the links to an engine's sample directories.
-fn samples(actions: &Actions, (engine, name): (&'static str, &'static str)) -> Html {
+fn samples(
+    actions: &Actions,
+    (engine, name): (&'static str, &'static str),
+    states: &[(&'static str, Text)],
+) -> Html {
     let sample = |(state, word)| {
         button(
             "choice",
@@ -155,16 +162,17 @@ fn samples(actions: &Actions, (engine, name): (&'static str, &'static str)) -> H
                 .clicking(move |actions| site::open_sample(actions, format!("{engine}-{state}"))),
         )
     };
-    html! { <div class="choices samples" role="group" aria-label={name}><b>{ name }</b>{ for words::SAMPLE_STATES.into_iter().map(sample) }</div> }
+    html! { <div class="choices samples" role="group" aria-label={name}><b>{ name }</b>{ for states.iter().copied().map(sample) }</div> }
 }
 
 fn open(actions: &Actions, directory: &Directory) -> Html {
     let description = &directory.description;
-    let name = vec![
-        within("h2", "", &description.name),
-        within("span", "quiet", description.overview.kind.html()),
-    ];
-    let offers_boot = directory.diagnosis.as_ref().is_some_and(|it| !it.needs_repair);
+    let kind = directory.objects().map_or(&description.overview.kind, |objects| &objects.kind);
+    let name = vec![within("h2", "", &description.name), within("span", "quiet", kind.html())];
+    let offers_boot = directory.diagnosis.as_ref().is_some_and(|it| !it.needs_repair)
+        && directory.leading_objects().is_none();
+    let decoded =
+        |tab| directory.kubernetes.as_ref().map(|it| kubernetes::tab(it, tab)).unwrap_or_default();
     let choose = actions.clicking(|actions| actions.reader().dispatch(ReadingEvent::Choose));
     let head = vec![
         around("div", "who", name),
@@ -183,7 +191,9 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
             if let Some(why) = &directory.refused { { error(why) } }
             <div class="reading-body" data-look={look_id(directory.look)} role="tabpanel" tabindex="0" aria-label={look_word(directory.look, directory.description.server).spoken()}>
                 { match directory.look {
-                    Look::Overview => overview::draw(actions, directory),
+                    Look::Overview => overview::draw(actions, directory, decoded(Tab::Overview)),
+                    Look::Objects => decoded(Tab::Objects),
+                    Look::Compare => decoded(Tab::Compare),
                     Look::Records => html! { <records::RecordList total={directory.description.records} window={directory.records.clone()} record={directory.record.clone()} server={directory.description.server} /> },
                     Look::Keys if directory.description.server == Server::Zookeeper => nodes::draw(actions, directory),
                     Look::Keys => keys::draw(actions, directory),
@@ -196,16 +206,22 @@ fn open(actions: &Actions, directory: &Directory) -> Html {
 }
 
 /// Returns the tabs. ZooKeeper has no files of pages.
-fn looks_of(server: Server) -> &'static [Look] {
-    match server {
-        Server::Etcd => &[Look::Overview, Look::Records, Look::Keys, Look::Pages, Look::Export],
-        Server::Zookeeper => &[Look::Overview, Look::Records, Look::Keys, Look::Export],
+fn looks_of(directory: &Directory) -> &'static [Look] {
+    use Look::{Compare, Export, Keys, Objects, Overview, Pages, Records};
+    match directory.description.server {
+        Server::Etcd if directory.kubernetes.is_some() => {
+            let all = &[Overview, Objects, Compare, Records, Keys, Pages, Export];
+            if directory.is_inspected() { all } else { &all[..3] }
+        }
+        Server::Etcd => &[Overview, Records, Keys, Pages, Export],
+        Server::Zookeeper => &[Overview, Records, Keys, Export],
     }
 }
 
 fn look_id(look: Look) -> &'static str {
     match look {
         Look::Overview => "overview",
+        Look::Objects | Look::Compare => "objects",
         Look::Records => "records",
         Look::Keys => "keys",
         Look::Export => "export",
@@ -217,6 +233,8 @@ fn look_word(look: Look, server: Server) -> Text {
     match look {
         Look::Keys if server == Server::Zookeeper => words::NODES,
         Look::Overview => words::OVERVIEW,
+        Look::Objects => words::OBJECTS,
+        Look::Compare => words::COMPARE_FILES,
         Look::Records => words::RECORDS,
         Look::Keys => words::KEYS,
         Look::Export => words::EXPORT,
@@ -226,8 +244,9 @@ fn look_word(look: Look, server: Server) -> Text {
 
 /// Draws the tabs. The first shows the number of findings.
 fn looks(actions: &Actions, directory: &Directory) -> Html {
+    let errors = directory.objects().map_or(0, |objects| objects.errors);
     let badge = |look| match directory.diagnosis.as_ref() {
-        Some(found) if look == Look::Overview => match found.count {
+        Some(found) if look == Look::Overview => match found.count + errors {
             0 if found.is_fine => within("span", "badge agreed", "✓"),
             0 => within("span", "badge undecided", "!"),
             total => within("span", "badge broken", count(total)),
@@ -244,7 +263,7 @@ fn looks(actions: &Actions, directory: &Directory) -> Html {
         }
     };
     let (reader, look) = (actions.reader().clone(), directory.look);
-    let looks = looks_of(directory.description.server);
+    let looks = looks_of(directory);
     let step = Callback::from(move |event: KeyboardEvent| {
         let steps = match event.key().as_str() {
             "ArrowRight" => 1,

@@ -14,17 +14,36 @@ use crate::reader::protocol::{Cell, Diagnosis, Link, Question, Rewrite};
 
 use super::records::{field, jump};
 use super::rewrite::{download, notes};
-use super::{boot, error};
+use super::{boot, error, kubernetes};
 
-pub(super) fn draw(actions: &Actions, directory: &Directory) -> Html {
-    let contents = contents(&directory.description.overview);
+/// `objects` is the decoder's part of the tab, which is empty without Kubernetes data.
+pub(super) fn draw(actions: &Actions, directory: &Directory, objects: Html) -> Html {
+    let contents = directory.is_inspected().then(|| contents(&directory.description.overview));
+    let contents = contents.unwrap_or_default();
+    if let Some(overview) = directory.leading_objects() {
+        let diagnosis = directory.diagnosis.as_deref();
+        let checks = diagnosis.map(|diagnosis| {
+            let version = within("section", "", version_field(actions, diagnosis));
+            [version, cells(actions, diagnosis.findings.as_slice())].into_iter().collect()
+        });
+        let verdict = kubernetes::verdict(actions, overview, diagnosis);
+        return around(
+            "div",
+            "overview",
+            vec![verdict, objects, checks.unwrap_or_default(), contents],
+        );
+    }
     let Some(diagnosis) = &directory.diagnosis else {
         let verdict = around("div", "hero", vec![within("h1", "quiet", words::VERIFYING)]);
-        return around("div", "overview", vec![verdict, contents]);
+        return around("div", "overview", vec![verdict, objects, contents]);
     };
     let picture = directory.picture.as_deref().unwrap_or(&diagnosis.picture);
-    let mut parts =
-        vec![cells(actions, picture), cells(actions, diagnosis.findings.as_slice()), contents];
+    let mut parts = vec![
+        cells(actions, picture),
+        cells(actions, diagnosis.findings.as_slice()),
+        objects,
+        contents,
+    ];
     if let Some(copy) = &directory.copy {
         // Losses and warnings must be seen before the copy is used.
         let matters = |kind| matches!(kind, NoteKind::NotKept | NoteKind::Warning);
@@ -45,14 +64,18 @@ fn section(title: Html, inside: Html) -> Html {
     around("section", "", vec![within("h2", "", title), inside])
 }
 
-fn verdict(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> Html {
+fn version_field(actions: &Actions, diagnosis: &Diagnosis) -> Html {
     let reader = actions.reader().clone();
     let verify = move |release: &str| {
         reader.ask(Question::Verify { release: release.into() });
         true
     };
+    field(words::VERDICT_FOR, diagnosis.release.clone(), "text", verify)
+}
+
+fn verdict(actions: &Actions, directory: &Directory, diagnosis: &Diagnosis) -> Html {
     let mut buttons = buttons(actions, directory, diagnosis);
-    let version = field(words::VERDICT_FOR, diagnosis.release.clone(), "text", verify);
+    let version = version_field(actions, diagnosis);
     let buttons = vec![buttons.remove(0), buttons.into_iter().collect(), version];
     html! {
         <div class="hero" aria-live="polite">

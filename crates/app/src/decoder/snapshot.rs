@@ -1,0 +1,180 @@
+//! The objects of one data directory or snapshot file, live and deleted, with their versions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use etcd::datadir::{DataDir, DataFile, History, Kind, StateError, Version, is_database};
+use kubernetes::store::{Catalog, Checks, Content, Id, Listed, Source};
+use phrase::{Phrase, Say as _};
+
+/// Receives an estimate of the work done, in percent.
+pub(super) type Progress<'a> = &'a dyn Fn(u32);
+
+/// A database up to this size is copied into memory. It is walked four times, and a browser reads only about 100 MB/s.
+const IN_MEMORY_BYTES_MAX: u64 = 600_000_000;
+const COPY_STEP_BYTES: u64 = 8 << 20;
+
+/// An open file.
+pub(super) struct Snapshot {
+    pub(super) name: String,
+    /// Whether it is a single file, not a data directory.
+    pub(super) is_file: bool,
+    pub(super) history: History,
+    pub(super) catalog: Catalog,
+    /// Sorted by kind, namespace and name.
+    pub(super) rows: Vec<Row>,
+    /// `None` if there is no database file.
+    pub(super) pages: Option<Pages>,
+    /// Why the log could not be read, if the objects come only from the database.
+    pub(super) without_log: Option<Phrase>,
+    /// The versions that a compaction has removed and the log still has, by key.
+    logged: BTreeMap<Bytes, Vec<Version>>,
+    /// The kinds that exist in several API groups.
+    ambiguous: BTreeSet<String>,
+}
+
+/// The size of a database file.
+#[derive(Clone, Copy)]
+pub(super) struct Pages {
+    pub(super) bytes: u64,
+    pub(super) free_bytes: u64,
+}
+
+/// One object.
+pub(super) struct Row {
+    pub(super) listed: Listed,
+    /// See [`Snapshot::kind_label`].
+    pub(super) kind: String,
+    /// `KIND NAMESPACE/NAME` in lower case.
+    pub(super) search_text: String,
+    pub(super) is_deleted: bool,
+}
+
+impl Snapshot {
+    /// Reads every value once. If the log cannot be read, only the database is used.
+    pub(super) fn open(
+        name: &str,
+        files: Vec<DataFile>,
+        progress: Progress<'_>,
+    ) -> Result<Snapshot, Phrase> {
+        let found = DataDir::from_files(files).map_err(|error| error.say())?;
+        let files: Vec<DataFile> =
+            found.files().iter().map(|file| in_memory(file, &found, progress)).collect();
+        let directory = DataDir::from_files(files.clone()).map_err(|error| error.say())?;
+        Snapshot::read(name, &directory, progress).or_else(|error| {
+            let databases = files.into_iter().filter(|file| is_database(&file.path));
+            let database =
+                DataDir::from_files(databases).ok().filter(|_| found.kind() == Kind::Etcd);
+            let read = database.and_then(|database| Snapshot::read(name, &database, progress).ok());
+            let without_log = Some(error.say());
+            read.map(|read| Snapshot { without_log, is_file: false, ..read })
+                .ok_or_else(|| error.say())
+        })
+    }
+
+    fn read(name: &str, directory: &DataDir, progress: Progress<'_>) -> Result<Self, StateError> {
+        progress(50);
+        let history = directory.history()?;
+        progress(65);
+        let catalog = Catalog::read(&history, Checks::Structure)?;
+        progress(90);
+        let mut logged: BTreeMap<Bytes, Vec<Version>> = BTreeMap::new();
+        for version in history.only_in_log(&|_| true)? {
+            logged.entry(version.key.clone()).or_default().push(version);
+        }
+        let live = catalog.live(0).map(|listed| (listed, false));
+        let deleted = catalog.deleted(&history)?.into_iter().map(|listed| (listed, true));
+        let listed: Vec<(Listed, bool)> = live.chain(deleted).collect();
+        let mut snapshot = Snapshot {
+            name: name.to_owned(),
+            is_file: directory.kind() != Kind::Etcd,
+            ambiguous: ambiguous_kinds(listed.iter().map(|(listed, _)| &listed.id)),
+            pages: pages(directory),
+            rows: Vec::new(),
+            without_log: None,
+            history,
+            catalog,
+            logged,
+        };
+        snapshot.rows = snapshot.sorted_rows(listed);
+        Ok(snapshot)
+    }
+
+    fn sorted_rows(&self, listed: Vec<(Listed, bool)>) -> Vec<Row> {
+        let row = |(listed, is_deleted): (Listed, bool)| {
+            let kind = self.kind_label(&listed.id.resource.kind, &listed.id.resource.group);
+            let search_text = format!("{kind} {}", listed.id.path()).to_lowercase();
+            Row { listed, kind, search_text, is_deleted }
+        };
+        let mut rows: Vec<Row> = listed.into_iter().map(row).collect();
+        rows.sort_by(|one, other| one.order().cmp(&other.order()));
+        rows
+    }
+
+    /// Returns the kind, followed by its API group if another group has a kind of that name.
+    pub(super) fn kind_label(&self, kind: &str, group: &str) -> String {
+        let needs_group = self.ambiguous.contains(kind) && !group.is_empty();
+        if needs_group { format!("{kind}.{group}") } else { kind.to_owned() }
+    }
+
+    /// Returns the position of the object with a key.
+    pub(super) fn row_of(&self, key: &str) -> Option<usize> {
+        self.rows.iter().position(|row| row.listed.key == key)
+    }
+
+    /// Returns where the versions of a key are, oldest first.
+    pub(super) fn versions(&self, key: &str) -> Vec<Source> {
+        let logged = self.logged.get(key.as_bytes()).into_iter().flatten().cloned();
+        let stored = self.catalog.entry(key.as_bytes()).into_iter().flat_map(|it| &it.versions);
+        logged.map(Source::Logged).chain(stored.map(|stamp| Source::Stored(stamp.at))).collect()
+    }
+
+    /// Returns what the current version of a key contains, unless the key is deleted.
+    pub(super) fn content(&self, key: &str) -> Option<&Content> {
+        Some(&self.catalog.entry(key.as_bytes())?.current()?.content)
+    }
+}
+
+impl Row {
+    fn order(&self) -> [&str; 3] {
+        [&self.kind, &self.listed.id.namespace, &self.listed.id.name]
+    }
+
+    pub(super) fn is_secret(&self) -> bool {
+        self.listed.id.is_secret()
+    }
+}
+
+/// Copies a database into memory. A file that is too large or cannot be read stays where it is.
+fn in_memory(file: &DataFile, directory: &DataDir, progress: Progress<'_>) -> DataFile {
+    let is_backend = directory.kind() != Kind::Etcd || is_database(&file.path);
+    let copy = || {
+        let (mut bytes, len) = (Vec::new(), file.len());
+        bytes.try_reserve_exact(usize::try_from(len).ok()?).ok()?;
+        while (bytes.len() as u64) < len {
+            let at = bytes.len() as u64;
+            progress(u32::try_from(at * 50 / len).ok()?);
+            bytes.extend_from_slice(&file.range(at, COPY_STEP_BYTES.min(len - at)).ok()?);
+        }
+        Some(DataFile::new(file.path.clone(), bytes, len))
+    };
+    let is_wanted = is_backend && file.kept().is_none() && file.len() <= IN_MEMORY_BYTES_MAX;
+    is_wanted.then(copy).flatten().unwrap_or_else(|| file.clone())
+}
+
+fn pages(directory: &DataDir) -> Option<Pages> {
+    let backend = directory.backend().ok()?;
+    let file = backend.file();
+    let free_bytes = file.check().statistics.free_pages * u64::from(file.meta().page_bytes);
+    Some(Pages { bytes: file.size_bytes(), free_bytes })
+}
+
+fn ambiguous_kinds<'a>(ids: impl Iterator<Item = &'a Id>) -> BTreeSet<String> {
+    let (mut groups, mut ambiguous) = (BTreeMap::new(), BTreeSet::new());
+    for resource in ids.map(|id| &id.resource) {
+        if *groups.entry(&resource.kind).or_insert(&resource.group) != &resource.group {
+            ambiguous.insert(resource.kind.clone());
+        }
+    }
+    ambiguous
+}
