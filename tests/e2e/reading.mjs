@@ -30,7 +30,7 @@ const texts = (json) => json.replaceAll(/([:[,]\s*)(-?\d+)(?=\s*[,}\]])/g, '$1"$
 const asTexts = (value) => JSON.parse(texts(JSON.stringify(value)));
 
 /** Clicks a button and returns the downloaded file. */
-async function saved(page, name) {
+export async function saved(page, name) {
   const button = page.getByRole("button", { name });
   await button.waitFor();
   const coming = page.waitForEvent("download");

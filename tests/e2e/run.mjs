@@ -11,6 +11,7 @@ import { session } from "./session.mjs";
 import { survival } from "./survival.mjs";
 import { damage } from "./damage.mjs";
 import { ensemble } from "./ensemble.mjs";
+import { kubernetes } from "./kubernetes.mjs";
 import { languages } from "./languages.mjs";
 import { layouts } from "./layouts.mjs";
 import { live } from "./live.mjs";
@@ -39,7 +40,7 @@ if (!directory) {
 }
 
 // The longest come first, so that no job is idle at the end.
-const all = [firefox, stories, looks, languages, layouts, sources, live, moments, pictures, panels, sharing, messages, ensemble, zookeeper, survival, reading, damage, links, releases, keeping, tabs, session].flat();
+const all = [firefox, stories, looks, languages, layouts, sources, live, moments, pictures, panels, sharing, messages, ensemble, zookeeper, survival, reading, kubernetes, damage, links, releases, keeping, tabs, session].flat();
 const isWanted = ({ claim, journey }) =>
   words.length === 0 ? isLong || journey : words.some((word) => claim.includes(word));
 const chosen = all.filter(isWanted);

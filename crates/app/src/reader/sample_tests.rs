@@ -12,6 +12,7 @@ use super::rewrite_tests::{lines, reopened, repaired, verdict};
 use super::tests::{Written, archive};
 
 const SAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/samples.tgz");
+const KUBERNETES: &str = "kubernetes-snapshot/snapshot.db";
 
 /// Each scenario ends with an unsynced write that is long enough to reach into a second sector.
 const SCENARIOS: [(&str, &str); 2] = [
@@ -64,7 +65,19 @@ fn the_samples_are_written() {
             }
         }
     }
+    files.push(Written { path: KUBERNETES.to_owned(), bytes: kubernetes_snapshot() });
     std::fs::write(SAMPLES, archive(&files)).expect("the repository can be written");
+}
+
+/// Returns the file that `KUBERNETES_SAMPLE` names, or else the current sample. `tests/kubernetes/make-sample.sh` makes
+/// such a file with a real API server.
+fn kubernetes_snapshot() -> Vec<u8> {
+    if let Some(path) = std::env::var_os("KUBERNETES_SAMPLE") {
+        return std::fs::read(path).expect("KUBERNETES_SAMPLE names a file");
+    }
+    let directory = sample("kubernetes", "snapshot");
+    let file = &directory.files()[0];
+    file.range(0, file.len()).expect("in memory").to_vec()
 }
 
 /// Applies a sample's damage. For a torn tail, at most one sector of the last record (at `last`) reaches the disk.
@@ -93,6 +106,17 @@ fn each_sample_has_the_damage_of_its_name_and_a_flipped_bit_is_put_back() {
         assert_eq!(lines(&made.notes, NoteKind::NotKept), [""; 0]);
         assert!(verdict(&reopened(&made)).is_fine(), "{engine}");
     }
+}
+
+#[test]
+fn only_the_kubernetes_sample_starts_the_decoder() {
+    let starts_decoder = |directory: &Directory| {
+        let Directory::Etcd(opened) = directory else { panic!("it is an etcd directory") };
+        super::kubernetes::is_likely(&opened.directory)
+    };
+    let snapshot = sample("kubernetes", "snapshot");
+    assert!(starts_decoder(&snapshot) && verdict(&snapshot).is_fine());
+    assert!(!starts_decoder(&sample("etcd", "healthy")));
 }
 
 #[test]

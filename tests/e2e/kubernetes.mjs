@@ -1,0 +1,176 @@
+// Tests the tabs for Kubernetes data on the sample snapshot, and on copies of it with some bytes replaced.
+
+import { execFileSync } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { check, same, until } from "./harness.mjs";
+import { accessible, onEveryScreen, picture } from "./looks.mjs";
+import { importBytes, saved, verdict } from "./reading.mjs";
+import { visit } from "./session.mjs";
+
+const SAMPLES = fileURLToPath(new URL("../../www/samples.tgz", import.meta.url));
+const SECRET = "fake-key-for-the-sample";
+const OTHER_SECRET = "next-key-for-the-sample";
+const DIGEST_BYTES = 32;
+
+/** Returns the sample with texts replaced by texts of the same length. Its digest then no longer fits. */
+function snapshot(replacements = {}) {
+  let bytes = execFileSync("tar", ["-xzOf", SAMPLES, "kubernetes-snapshot/snapshot.db"]).toString("latin1");
+  for (const [text, replacement] of Object.entries(replacements)) {
+    check(bytes.includes(text) && text.length === replacement.length, `${text} can be replaced`);
+    bytes = bytes.replaceAll(text, replacement);
+  }
+  return Buffer.from(bytes, "latin1");
+}
+
+/** Returns the same as an undamaged database file, which has no digest. */
+const database = (replacements) => snapshot(replacements).subarray(0, -DIGEST_BYTES);
+
+const button = (page, name) => page.locator(".reading").getByRole("button", { name });
+const tab = (page, name) => page.locator(".reading").getByRole("tab", { name }).click();
+const shows = (page, selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+
+async function openSample(page) {
+  await page.evaluate(() => (location.hash = "#sample/kubernetes-snapshot"));
+  await verdict(page, "No damage was found");
+  await page.locator(".treemap").waitFor();
+}
+
+/** Selects the first object that a search finds. */
+async function find(page, search, name) {
+  await page.getByRole("searchbox").fill(search);
+  await shows(page, ".items li:first-child", name);
+  await page.locator(".items button").first().click();
+  await shows(page, ".object h2", name);
+}
+
+async function compareWith(page, buffer) {
+  await tab(page, "Compare");
+  await page.locator(".kubernetes [type=file]").setInputFiles({ name: "other.db", mimeType: "application/octet-stream", buffer });
+  await page.locator(".comparison").waitFor();
+}
+
+/** Waits until the document has neither value of the Secret, as text or in base64. */
+function masked(page, when) {
+  const values = [SECRET, OTHER_SECRET].flatMap((value) => [value, btoa(value)]);
+  return until(`the Secret to be masked ${when}`, async () => {
+    const html = await page.content();
+    return html.includes("••••") && !values.some((value) => html.includes(value));
+  });
+}
+
+async function recovery({ page }, context) {
+  await context.grantPermissions(["clipboard-read", "clipboard-write"]);
+  await openSample(page);
+  await page.locator(".treemap").getByRole("button", { name: "StockReport in warehouse" }).click();
+  await shows(page, ".object h2", "warehouse/shelf-01");
+  await page.locator(".items button").first().press("ArrowDown");
+  await shows(page, ".object h2", "warehouse/shelf-02");
+  await button(page, /^All/).first().click();
+  await shows(page, ".items li", "warehouse/shelf-02");
+  await page.locator(".items").evaluate((list) => list.scrollTo(0, list.scrollHeight));
+  await shows(page, ".items li", "warehouse/shelf-78");
+  check((await page.locator(".items li").count()) < 100, "only the rows near the window are drawn");
+  await find(page, "configmap shipping", "shipping-rates");
+  await shows(page, ".yaml .remark", "Deleted at revision");
+  await button(page, "Copy for kubectl apply").click();
+  await shows(page, ".toast", "Copied without uid");
+  const manifest = await page.evaluate(() => navigator.clipboard.readText());
+  check(manifest.includes("name: shipping-rates") && !/uid|resourceVersion|managedFields/.test(manifest), manifest);
+  const { bytes } = await saved(page, "Download bytes");
+  check(bytes.toString("latin1").startsWith("k8s\0") && snapshot().includes(bytes), "the download is the stored value");
+}
+
+async function secrets({ page }) {
+  await openSample(page);
+  await button(page, "payments/card-gateway").click();
+  await masked(page, "at first");
+  check(await button(page, "Copy for kubectl apply").isDisabled(), "a masked Secret cannot be copied");
+  const reveal = async () => {
+    await button(page, "Reveal").click();
+    await shows(page, ".ln", SECRET);
+  };
+  await reveal();
+  await button(page, /^refunds/).click();
+  await shows(page, ".yaml", "Encrypted with");
+  await button(page, /^card-gateway/).click();
+  await masked(page, "after another object");
+  await reveal();
+  await tab(page, "Export");
+  await tab(page, "Objects");
+  await masked(page, "after another tab");
+  await compareWith(page, database({ [SECRET]: OTHER_SECRET }));
+  await verdict(page, "Since other.db, 1 object changed.");
+  await masked(page, "in Compare");
+  same(await page.locator(".plus").allTextContents(), ["  api-key: ••••••••••••"], "the changed line");
+  await reveal();
+  same(await page.locator(".minus").allTextContents(), [`  api-key: ${OTHER_SECRET}`], "the revealed line");
+  await page.locator(".items button").click();
+  await masked(page, "after a selection in Compare");
+}
+
+async function markup({ page }) {
+  const [name, value] = ["<img src=x a=>", "<script>boom()<`b`><hr>"];
+  await importBytes(page, "<i>.db", database({ "shipping-rates": name, [SECRET]: value }));
+  await tab(page, "Objects");
+  await find(page, "<img", name);
+  await shows(page, ".ln", name);
+  await find(page, "card-gateway", "card-gateway");
+  await button(page, "Reveal").click();
+  await shows(page, ".ln", value);
+  same(await page.locator(".reading :is(img, script, hr, .ln code)").count(), 0, "elements made from names and values");
+}
+
+async function damaged({ page }) {
+  await importBytes(page, "snapshot.db", snapshot({ [SECRET]: OTHER_SECRET }));
+  await page.locator(".treemap").waitFor();
+  await page.locator(".hero").getByRole("button", { name: "Repair" }).click();
+  await verdict(page, "Repaired");
+  await tab(page, "Objects");
+  await find(page, "card-gateway", "card-gateway");
+}
+
+async function loading({ page }, context) {
+  const fetched = [];
+  context.on("request", (request) => fetched.push(request.url()));
+  const hasDecoder = () => fetched.some((address) => address.includes("/decoder"));
+  await page.evaluate(() => (location.hash = "#sample/etcd-healthy"));
+  await verdict(page, "No damage was found");
+  same([hasDecoder(), await page.getByRole("tab", { name: "Objects" }).count()], [false, 0], "the decoder and its tab");
+  await button(page, "Open another").click();
+  await button(page, "A snapshot from a real API server").click();
+  await page.locator(".treemap").waitFor();
+  check(hasDecoder(), "the decoder is fetched for Kubernetes data");
+}
+
+async function screens(visitor, screen) {
+  const { page } = visitor;
+  const look = async (state) => {
+    await picture(visitor, screen, `kubernetes-${state}`);
+    await accessible(visitor, `${state} on ${screen}`);
+  };
+  await openSample(page);
+  await look("overview");
+  await tab(page, "Objects");
+  await page.locator(".items li").first().waitFor();
+  await look("list");
+  await find(page, "deployment storefront/web", "web");
+  await page.locator(".edited").first().waitFor();
+  await look("object");
+  await compareWith(page, database({ [SECRET]: OTHER_SECRET, "checkout-h6n3c": "checkout-a1b2c" }));
+  await verdict(page, "1 object was added, 1 removed and 1 changed.");
+  await look("compare");
+  await button(page, "card-gateway").click();
+  await page.locator(".plus").first().waitFor();
+  await look("difference");
+}
+
+export const kubernetes = [
+  ...[
+    ["a deleted object is found, copied for kubectl apply and downloaded", recovery],
+    ["a Secret is in the document only while it is revealed", secrets],
+    ["markup in names and values stays text", markup],
+    ["a damaged snapshot shows its damage first, and its repaired copy has the objects", damaged],
+    ["the decoder is not fetched for other directories", loading],
+  ].map(([claim, test]) => ({ claim: `Kubernetes: ${claim}`, test: (place) => visit(place, test) })),
+  ...onEveryScreen("Kubernetes: the three tabs fit and are accessible, on the screen", screens),
+];
