@@ -15,7 +15,7 @@ const KB: u64 = 1_000;
 const FIRST_VISIT: u64 = 1_300;
 
 /// The programs that load on demand, with their limits in KB.
-const ON_DEMAND: [(&str, u64); 3] = [("zookeeper", 1070), ("reader", 650), ("decoder", 600)];
+const ON_DEMAND: [(&str, u64); 3] = [("zookeeper", 1070), ("reader", 650), ("decoder", 500)];
 
 /// Prints the sizes of the built site in `folder`, and fails if one is above its limit.
 pub(crate) fn check(folder: &str) -> Result<(), Failure> {

@@ -180,7 +180,7 @@ impl Shown<'_> {
         Some(note(
             "",
             title,
-            viewed.map(|it| say!("You are viewing revision {it}.")).unwrap_or_default(),
+            viewed.map(|revision| say!("You are viewing revision {revision}.")).unwrap_or_default(),
         ))
     }
 }

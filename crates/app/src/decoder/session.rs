@@ -9,7 +9,7 @@ use super::compare::{self, Comparison};
 use super::objects::Objects;
 use super::overview::overview;
 use super::protocol::{Reply, SCROLL, Tab};
-use super::snapshot::Snapshot;
+use super::snapshot::{Digest, Snapshot};
 
 /// What a button or an input does. `None` stands for all kinds or namespaces.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,7 +90,7 @@ impl Session {
         files: Vec<DataFile>,
         progress: &dyn Fn(u32),
     ) -> (Option<Session>, Reply) {
-        let snapshot = match Snapshot::open(name, files, progress) {
+        let snapshot = match Snapshot::open(name, files, Digest::Ignored, progress) {
             Ok(snapshot) => snapshot,
             Err(why) => return (None, Reply::Failed(why)),
         };
@@ -114,7 +114,7 @@ impl Session {
     ) -> Reply {
         // Free the previous file before the next is read.
         self.comparison = None;
-        let other = files.and_then(|files| Snapshot::open(name, files, progress));
+        let other = files.and_then(|files| Snapshot::open(name, files, Digest::Checked, progress));
         let compared = other.and_then(|other| Comparison::new(&self.snapshot, other));
         self.comparison = Some(compared.map_err(|why| say!("{name}: {why}")));
         self.act_on_comparison(&Action::Show)

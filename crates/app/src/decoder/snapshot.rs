@@ -33,6 +33,14 @@ pub(super) struct Snapshot {
     ambiguous: BTreeSet<String>,
 }
 
+/// Whether a snapshot file is rejected if the SHA-256 at its end does not match.
+#[derive(Clone, Copy)]
+pub(super) enum Digest {
+    Checked,
+    /// For the open file, whose damage the reader reports.
+    Ignored,
+}
+
 /// The size of a database file.
 #[derive(Clone, Copy)]
 pub(super) struct Pages {
@@ -55,11 +63,15 @@ impl Snapshot {
     pub(super) fn open(
         name: &str,
         files: Vec<DataFile>,
+        digest: Digest,
         progress: Progress<'_>,
     ) -> Result<Snapshot, Phrase> {
         let found = DataDir::from_files(files).map_err(|error| error.say())?;
-        let files: Vec<DataFile> =
+        let mut files: Vec<DataFile> =
             found.files().iter().map(|file| in_memory(file, &found, progress)).collect();
+        if let (Digest::Ignored, [file], Ok(backend)) = (digest, &mut files[..], found.backend()) {
+            *file = file.until(backend.file().len());
+        }
         let directory = DataDir::from_files(files.clone()).map_err(|error| error.say())?;
         Snapshot::read(name, &directory, progress).or_else(|error| {
             let databases = files.into_iter().filter(|file| is_database(&file.path));

@@ -9,6 +9,8 @@ use etcd::bolt::{PIECE_BYTES, PageSource, Paged};
 use etcd::datadir::DataFile;
 use files::archive::{ArchiveError, Collector};
 
+use super::protocol::SAMPLES;
+
 /// One file of the user's selection.
 pub struct Dropped {
     /// The path within the selection.
@@ -28,6 +30,7 @@ impl Dropped {
 pub(super) fn files(name: &str, dropped: Vec<Dropped>) -> Result<Vec<DataFile>, ArchiveError> {
     let (mut collector, mut databases) = (Collector::new(name), Vec::new());
     let is_alone = dropped.len() == 1;
+    let are_samples = is_alone && dropped[0].path == SAMPLES;
     let stream = |Dropped { path, source }| (path, Stream { source, at: 0 });
     let mut streams: Vec<(String, Stream)> = dropped.into_iter().map(stream).collect();
     let mut is_archive =
@@ -51,6 +54,10 @@ pub(super) fn files(name: &str, dropped: Vec<Dropped>) -> Result<Vec<DataFile>, 
         }
     }
     databases.extend(collector.into_files());
+    // The verdict on a sample must not tell the user to unpack the archive in which the site delivers it.
+    for file in databases.iter_mut().filter(|_| are_samples) {
+        *file = DataFile::new(&file.path, file.kept().cloned().unwrap_or_default(), file.len());
+    }
     Ok(databases)
 }
 

@@ -17,6 +17,8 @@ use crate::protocol::Booted;
 
 /// The message that the files seem to hold Kubernetes data.
 pub const KUBERNETES: &str = "kubernetes";
+/// The path of the archive of samples. No path of a user's file starts with a slash.
+pub const SAMPLES: &str = "/samples";
 /// Maximum number of rows in one answer.
 pub const ROWS_MAX: u32 = 1_000;
 /// Maximum number of file bytes in one answer.

@@ -7,7 +7,7 @@ use sim::view::{Query, Viewer, contents};
 use super::boot_tests::{act, lived, revived};
 use super::directory::Directory;
 use super::dropped::Dropped;
-use super::protocol::{Question, Told};
+use super::protocol::{self, Question, Told};
 use super::rewrite_tests::{lines, reopened, repaired, verdict};
 use super::tests::{Written, archive};
 
@@ -90,7 +90,7 @@ fn damage(state: &str, log: &mut Vec<u8>, last: usize) {
 }
 
 pub(super) fn sample(engine: &str, state: &str) -> Directory {
-    let file = Dropped::new("samples", std::fs::read(SAMPLES).expect("it is there"));
+    let file = Dropped::new(protocol::SAMPLES, std::fs::read(SAMPLES).expect("it is there"));
     Directory::open("samples", vec![file], &format!("{engine}-{state}/")).expect("it opens")
 }
 

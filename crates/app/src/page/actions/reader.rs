@@ -175,7 +175,7 @@ impl Reader {
     pub(crate) fn boot(&self, command: Option<String>) {
         self.dispatch(ReadingEvent::Opening(self.inner.name()));
         if let Some(session) = self.inner.session.borrow_mut().as_mut() {
-            session.after_boot = command;
+            (session.after_boot, session.decoder) = (command, None);
             session.ask(Question::Boot);
         }
     }

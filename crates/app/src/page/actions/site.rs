@@ -10,6 +10,7 @@ use crate::page::model::directory::ReadingEvent;
 use crate::page::model::page::PageEvent;
 use crate::page::model::sources;
 use crate::page::words;
+use crate::reader::protocol::SAMPLES;
 
 use super::{Actions, browser};
 
@@ -53,7 +54,7 @@ pub(crate) fn open_sample(actions: &Actions, folder: String) {
         match file {
             Ok(file) => {
                 // Without a name for the archive, the directory is named after its folder.
-                reader.hold(String::new(), vec![(name.to_owned(), file)]);
+                reader.hold(String::new(), vec![(SAMPLES.to_owned(), file)]);
                 reader.open_folder(&format!("{folder}/"));
             }
             Err(why) => reader.dispatch(ReadingEvent::Failed(why)),

@@ -203,10 +203,10 @@ impl Directory {
         self.kubernetes.as_ref()?.overview.as_deref()
     }
 
-    /// Returns that overview if it leads the Overview tab. Damage, a warning or a repair comes first.
+    /// Returns that overview if it leads the Overview tab. Damage or a repair comes first.
     pub(crate) fn leading_objects(&self) -> Option<&Overview> {
-        let is_fine = self.diagnosis.as_ref().is_none_or(|diagnosis| diagnosis.is_fine);
-        self.objects().filter(|_| is_fine && self.copy.is_none())
+        let is_intact = self.diagnosis.as_ref().is_none_or(|diagnosis| !diagnosis.needs_repair);
+        self.objects().filter(|_| is_intact && self.copy.is_none())
     }
 
     fn show(&mut self, look: Look) {
@@ -433,6 +433,32 @@ mod tests {
             !shown(&same.after(ReadingEvent::Told(None, window("x.snap")))),
             "another file does not"
         );
+    }
+
+    #[test]
+    fn objects_appear_before_the_reader_has_finished_and_a_screen_ends_with_its_tab() {
+        let screen = |tab| ReadingEvent::Decoded(Reply::Screen(tab, Box::default()));
+        let has_screen = |reading: &Reading| {
+            let Reading::Open(directory) = reading else { panic!("{reading:?}") };
+            directory.kubernetes.as_ref().expect("the decoder has replied").screen.is_some()
+        };
+        let objects = Reading::Opening("a.db".into())
+            .after(ReadingEvent::Decoded(Reply::Overview(Box::default())))
+            .after(ReadingEvent::Decoded(Reply::ShowObjects))
+            .after(screen(Tab::Objects))
+            .after(ReadingEvent::Told(None, Told::Opened(Box::default())));
+        assert!(has_screen(&objects));
+        let left = objects.after(ReadingEvent::Look(Look::Compare));
+        assert!(!has_screen(&left.after(screen(Tab::Objects))), "a late screen is dropped too");
+    }
+
+    #[test]
+    fn files_without_objects_lose_the_tabs_of_the_decoder() {
+        let reading = open()
+            .after(ReadingEvent::Decoded(Reply::Progress(0)))
+            .after(ReadingEvent::Look(Look::Objects))
+            .after(ReadingEvent::Decoded(Reply::NoObjects));
+        assert_eq!(reading, open());
     }
 
     #[test]

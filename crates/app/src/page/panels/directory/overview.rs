@@ -22,16 +22,16 @@ pub(super) fn draw(actions: &Actions, directory: &Directory, objects: Html) -> H
     let contents = contents.unwrap_or_default();
     if let Some(overview) = directory.leading_objects() {
         let diagnosis = directory.diagnosis.as_deref();
-        let checks = diagnosis.map(|diagnosis| {
-            let version = within("section", "", version_field(actions, diagnosis));
-            [version, cells(actions, diagnosis.findings.as_slice())].into_iter().collect()
-        });
         let verdict = kubernetes::verdict(actions, overview, diagnosis);
-        return around(
-            "div",
-            "overview",
-            vec![verdict, objects, checks.unwrap_or_default(), contents],
-        );
+        let mut parts =
+            vec![verdict, Html::default(), objects, Html::default(), Html::default(), contents];
+        if let Some(diagnosis) = diagnosis {
+            // Warnings must be seen before the objects.
+            parts[if diagnosis.is_fine { 3 } else { 1 }] =
+                cells(actions, diagnosis.findings.as_slice());
+            parts[4] = within("section", "", version_field(actions, diagnosis));
+        }
+        return around("div", "overview", parts);
     }
     let Some(diagnosis) = &directory.diagnosis else {
         let verdict = around("div", "hero", vec![within("h1", "quiet", words::VERIFYING)]);
