@@ -1,7 +1,7 @@
-//! The `quorarium` command: one file per command, no logic that the page would need too.
+//! The `quorarium` CLI. Each command has its own module. Logic that the web app also needs belongs in the other crates.
 //!
-//! Exit codes: 0, all well; 1, it ran and an expectation or a check failed; 2, bad usage or
-//! unreadable input, with one line on standard error that names the place.
+//! The exit code is 0 on success, and 1 if the command ran and found a problem. Invalid usage, unreadable input and
+//! write errors exit with 2 and one line on standard error.
 
 // These macros panic when their stream is closed, and do not escape data. Use `output`.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
@@ -16,6 +16,7 @@ mod failure;
 mod get;
 mod hand;
 mod hashkv;
+mod history;
 mod host_file;
 mod hunt;
 mod inspect;
@@ -23,10 +24,14 @@ mod lab;
 mod link;
 mod log;
 mod man;
+mod manifest;
 mod node_disk;
 mod number;
+mod objects;
 mod open;
 mod output;
+#[cfg(test)]
+mod reference_page;
 mod repair;
 mod report;
 mod run;
@@ -49,7 +54,7 @@ use clap::Parser;
 use crate::commands::{Command, Options};
 use crate::failure::Failure;
 
-/// A hunt is a million small pieces of memory a second.
+/// A seed search makes about a million small allocations per second.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -71,6 +76,8 @@ fn run(command: Command) -> Result<ExitCode, Failure> {
         Command::Do(arguments) => hand::run(&arguments),
         Command::Inspect(arguments) => inspect::run(&arguments),
         Command::Get(arguments) => get::run(&arguments),
+        Command::Objects(arguments) => objects::run(&arguments),
+        Command::History(arguments) => history::run(&arguments),
         Command::Hashkv(arguments) => hashkv::run(&arguments),
         Command::Tree(arguments) => tree::run(&arguments),
         Command::Diff(arguments) => diff::run(&arguments),

@@ -1,19 +1,21 @@
-//! The data directory at a PATH, of etcd or ZooKeeper. PATH is a folder, an archive of one at any depth, a single file,
-//! or an archive on standard input. Archives are read with the limits of `files::archive`. Other files are read where
-//! they lie, databases page by page, and what no server needs not at all. Nothing is written.
+//! Opens the etcd or ZooKeeper data directory at PATH, without writing to it.
 //!
-//! In a folder of backups the only one is opened, packed or not; several are listed, for the user to choose. A path may
-//! lead on into an archive, `backup.tar.gz/n1`, where that has several members.
+//! PATH is a directory, an archive that contains a data directory at any depth, a single file, or `-` for an archive on
+//! standard input. Archives are read with the limits of `files::archive`. Other files are read in place, databases page
+//! by page. Files that no server needs are not read.
 //!
-//! Links in a folder are followed, unlike those in an archive: a log on a disk of its own is often
-//! linked to `member/wal`. What cannot be read and is not needed is skipped, as a server does, and
-//! named on standard error: `lost+found`, a link to nowhere.
+//! If a directory contains exactly one backup, compressed or not, that backup is opened. If it contains several, the
+//! error lists them. A path can select one member inside an archive: `backup.tar.gz/n1`.
+//!
+//! Symbolic links are followed in a directory, because `member/wal` often links to a separate disk. They are not
+//! followed in an archive. An unreadable entry that the server does not need, such as `lost+found` or a dangling link,
+//! is skipped with a warning.
 
 use std::fs::{self, File};
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
-use etcd::datadir::{DataDirError, DataFile, Kind, Uncommitted};
+use etcd::datadir::{DataDirError, DataFile, History, Kind, Uncommitted};
 use files::archive::{Collector, FILES_MAX, Limits};
 use zookeeper::FileKind;
 use zookeeper::datadir::DataDirError::NotFound;
@@ -22,50 +24,100 @@ use crate::failure::Failure;
 use crate::host_file;
 use crate::write_out::Place;
 
-/// How deep folders may nest.
+/// Maximum depth of nested directories.
 const DEPTH_MAX: usize = 64;
 
-/// A data directory.
+/// Every pair of members is compared, so an input with more directories is rejected.
+const MEMBERS_MAX: usize = 16;
+
+/// An opened input.
+#[derive(Clone)]
 pub(crate) enum Source {
-    /// A directory of etcd, or a file of one.
+    /// An etcd data directory, snapshot file or database file.
     Etcd(etcd::datadir::DataDir),
-    /// A directory of ZooKeeper.
+    /// A ZooKeeper data directory.
     Zookeeper(zookeeper::datadir::DataDir),
 }
 
-/// Opens the data directory at `path`; `-` is an archive on standard input. What is not in an archive is read piece by
-/// piece, so the command ends with [`check_log`].
+/// Opens the data directory at `path`, where `-` means an archive on standard input. Files outside an archive are read
+/// lazily, so the caller must finish with [`check_log`].
 pub(crate) fn open(path: &Path) -> Result<Source, Failure> {
-    let source = read(path, None, LogIn::Pieces)?;
+    let source = read(path, None, LogIn::Pieces)?.source()?;
     if let Source::Etcd(directory) = &source {
         check_log(path, directory)?;
     }
     Ok(source)
 }
 
-/// Refuses answers from a log that could not be read to its end.
+/// An input that may have several etcd members.
+pub(crate) enum Opened {
+    One(Source),
+    /// The folder of each member, and its directory.
+    Members(Vec<(String, etcd::datadir::DataDir)>),
+}
+
+/// Like [`open`], but also accepts an input with several etcd data directories.
+pub(crate) fn open_members(path: &Path) -> Result<Opened, Failure> {
+    let input = read(path, None, LogIn::Pieces)?;
+    let failure = match input.source() {
+        Ok(source) => return Ok(Opened::One(source)),
+        Err(failure) => failure,
+    };
+    let Failure::NoDataDir { error: DataDirError::Several { roots, .. }, .. } = &failure else {
+        return Err(failure);
+    };
+    let member = |root: &String| {
+        let files = input.files.iter().filter_map(|file| file.clone().below(root));
+        Some((
+            root.trim_end_matches('/').to_owned(),
+            etcd::datadir::DataDir::from_files(files).ok()?,
+        ))
+    };
+    let members: Option<Vec<_>> = roots.iter().map(member).collect();
+    members.filter(|members| members.len() <= MEMBERS_MAX).map(Opened::Members).ok_or(failure)
+}
+
+/// Opens the history of an etcd directory's keys, and prints the warnings that apply to them.
+pub(crate) fn history(path: &Path, directory: &etcd::datadir::DataDir) -> Result<History, Failure> {
+    warn_of_log(directory);
+    let history =
+        directory.history().map_err(|error| Failure::keys(path.display().to_string(), &error))?;
+    warn_of_uncommitted(history.uncommitted());
+    Ok(history)
+}
+
+/// Fails if a read error prevented reading the whole log.
 pub(crate) fn check_log(path: &Path, directory: &etcd::datadir::DataDir) -> Result<(), Failure> {
     let problem = directory.problem();
     problem.map_or(Ok(()), |problem| Err(Failure::state(path.display().to_string(), &problem)))
 }
 
-/// The same before something is written, which must not be to a folder that is read.
+/// Opens the input of a command that writes to `out`. Fails if `out` is inside the input.
 pub(crate) fn open_beside(path: &Path, out: &Path, log: LogIn) -> Result<Source, Failure> {
-    read(path, Some(Place::of(out)?), log)
+    read(path, Some(Place::of(out)?), log)?.source()
 }
 
-/// Opens one of etcd, for a command that only etcd has; `instead` names the one for ZooKeeper.
+/// Like [`open_beside`]. Also returns the files that may be Gardener's deltas for a snapshot.
+pub(crate) fn open_with_deltas(
+    path: &Path,
+    out: &Path,
+) -> Result<(Source, Vec<DataFile>), Failure> {
+    let input = read(path, Some(Place::of(out)?), LogIn::Pieces)?;
+    Ok((input.source()?, [input.files, input.deltas].concat()))
+}
+
+/// Opens the input of an etcd-only command. `instead` is the hint for a ZooKeeper directory.
 pub(crate) fn open_etcd(path: &Path, instead: &str) -> Result<etcd::datadir::DataDir, Failure> {
     match open(path)? {
         Source::Etcd(directory) => Ok(directory),
         Source::Zookeeper(_) => Err(Failure::Unsupported {
             source_name: path.display().to_string(),
-            detail: format!("a ZooKeeper data directory: {instead}"),
+            detail: format!("this is a ZooKeeper data directory; {instead}"),
         }),
     }
 }
 
-/// Opens one of ZooKeeper, for a command that only ZooKeeper has; `instead` names the one for etcd.
+/// Opens the input of a ZooKeeper-only command. `instead` is the hint for an etcd directory.
 pub(crate) fn open_zookeeper(
     path: &Path,
     instead: &str,
@@ -74,13 +126,13 @@ pub(crate) fn open_zookeeper(
         Source::Zookeeper(directory) => Ok(directory),
         Source::Etcd(_) => Err(Failure::Unsupported {
             source_name: path.display().to_string(),
-            detail: format!("no ZooKeeper data directory: {instead}"),
+            detail: format!("not a ZooKeeper data directory; {instead}"),
         }),
     }
 }
 
 impl Source {
-    /// The directory among files, or in the only archive among them.
+    /// Finds the data directory in `files`, or in the only archive among them.
     fn of(files: &[DataFile], source_name: String) -> Result<Source, Failure> {
         let found = Source::among(files.to_vec(), source_name.clone());
         let Err(Failure::NoDataDir {
@@ -112,7 +164,7 @@ impl Source {
         }
     }
 
-    /// Notes files next to a directory of etcd that are not read.
+    /// Records the unread files next to an etcd directory.
     fn beside(self, paths: Vec<String>) -> Source {
         match self {
             Source::Etcd(directory) => Source::Etcd(directory.beside(paths)),
@@ -120,13 +172,13 @@ impl Source {
         }
     }
 
-    /// The directory among files. One with files of etcd's is etcd's.
+    /// Finds the data directory in `files`. etcd takes precedence over ZooKeeper.
     fn among(mut files: Vec<DataFile>, source_name: String) -> Result<Source, Failure> {
         let error = match etcd::datadir::DataDir::from_files(files.clone()) {
             Ok(directory) => return Ok(Source::Etcd(directory)),
             Err(error) => error,
         };
-        // `snapshot.db` is a usual name for one of etcd, and for ZooKeeper the snapshot of transaction 0xdb.
+        // `snapshot.db` is a common name for an etcd backup, but ZooKeeper would read it as the snapshot at zxid 0xdb.
         files.retain(|file| !etcd::datadir::is_backup(file));
         match zookeeper::datadir::DataDir::from_files(files) {
             Ok(directory) => Ok(Source::Zookeeper(directory)),
@@ -136,14 +188,30 @@ impl Source {
     }
 }
 
-/// Where segments of etcd's log are while a command runs. `repair` changes them, and needs them in memory.
+/// Whether etcd's log segments are loaded into memory or read on demand. `repair` modifies them, so it needs them in
+/// memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LogIn {
     Memory,
     Pieces,
 }
 
-fn read(path: &Path, out: Option<Place>, log: LogIn) -> Result<Source, Failure> {
+/// The files at a path.
+struct Input {
+    name: String,
+    files: Vec<DataFile>,
+    /// The deltas next to the path, if it names one of Gardener's full snapshots.
+    deltas: Vec<DataFile>,
+}
+
+impl Input {
+    fn source(&self) -> Result<Source, Failure> {
+        let deltas = self.deltas.iter().map(|file| file.path.clone()).collect();
+        Ok(Source::of(&self.files, self.name.clone())?.beside(deltas))
+    }
+}
+
+fn read(path: &Path, out: Option<Place>, log: LogIn) -> Result<Input, Failure> {
     let is_stdin = path == Path::new("-");
     let source_name = if is_stdin { "standard input".into() } else { path.display().to_string() };
     let limits = if path.is_dir() { Limits::FOLDER } else { Limits::default() };
@@ -160,33 +228,38 @@ fn read(path: &Path, out: Option<Place>, log: LogIn) -> Result<Source, Failure> 
     let Sources { collector, mut databases, .. } = sources;
     databases.extend(collector.into_files());
     let deltas = if folder.as_os_str().is_empty() {
-        let entries = || sorted_entries(&path.with_file_name(".")).unwrap_or_default();
-        deltas_beside(path, entries)
+        deltas_on_disk(path)
     } else {
-        deltas_beside(folder, || {
-            databases
-                .iter()
-                .map(|file| PathBuf::from(&file.path))
-                .filter(|other| other.parent() == folder.parent())
-                .collect()
-        })
+        deltas_in_archive(folder, &databases)
     };
     let folder = folder.to_string_lossy();
-    let files: Vec<DataFile> =
-        databases.into_iter().filter_map(|file| file.below(&folder)).collect();
-    Ok(Source::of(&files, source_name)?.beside(deltas))
+    let files = databases.into_iter().filter_map(|file| file.below(&folder)).collect();
+    Ok(Input { name: source_name, files, deltas })
 }
 
-/// The names of Gardener's deltas among the `neighbours` of a file, if that is one of its full snapshots.
-fn deltas_beside(file: &Path, neighbours: impl FnOnce() -> Vec<PathBuf>) -> Vec<String> {
+/// Returns the name of `other` if it is a Gardener delta next to the full snapshot `full`.
+fn delta_name(full: &Path, other: &Path) -> Option<String> {
     let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    if !name(file).starts_with("Full-") {
-        return Vec::new();
-    }
-    neighbours().iter().map(|path| name(path)).filter(|name| name.starts_with("Incr-")).collect()
+    Some(name(other)).filter(|other| name(full).starts_with("Full-") && other.starts_with("Incr-"))
 }
 
-/// The archive that a path leads into, and the folder in it; of any other path the path itself.
+fn deltas_on_disk(full: &Path) -> Vec<DataFile> {
+    let is_full = delta_name(full, Path::new("Incr-")).is_some();
+    let paths = is_full.then(|| sorted_entries(&full.with_file_name(".")).unwrap_or_default());
+    let delta = |path: PathBuf| {
+        let (name, len) =
+            (delta_name(full, &path)?, fs::metadata(&path).map_or(0, |found| found.len()));
+        Some(DataFile::paged(name, host_file::unopened(path, len)))
+    };
+    paths.into_iter().flatten().filter_map(delta).collect()
+}
+
+fn deltas_in_archive(full: &Path, files: &[DataFile]) -> Vec<DataFile> {
+    let neighbours = files.iter().filter(|file| Path::new(&file.path).parent() == full.parent());
+    neighbours.filter_map(|file| Some(file.at(delta_name(full, Path::new(&file.path))?))).collect()
+}
+
+/// Splits a path into an archive and the directory inside it. Any other path is returned with an empty second part.
 fn within_archive(path: &Path) -> (&Path, &Path) {
     let around = path.ancestors().skip(1).find(|around| around.is_file());
     let within = around.and_then(|around| Some((around, path.strip_prefix(around).ok()?)));
@@ -195,20 +268,20 @@ fn within_archive(path: &Path) -> (&Path, &Path) {
 
 struct Sources {
     collector: Collector,
-    /// Files that are read where they lie.
+    /// Files that are read in place.
     databases: Vec<DataFile>,
-    /// Where something will be written.
+    /// The output location, if the command writes files.
     out: Option<Place>,
     log: LogIn,
 }
 
 impl Sources {
-    /// An archive, or the one file that it is.
+    /// Adds an archive's contents, or a single file.
     fn file(&mut self, path: &Path) -> Result<(), Failure> {
         let read = |error| Failure::Read { path: path.into(), error };
         let mut file = File::open(path).map_err(read)?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        // A snapshot of ZooKeeper may be compressed.
+        // A compressed ZooKeeper snapshot must not be mistaken for an archive.
         let is_snapshot = FileKind::Snapshot.zxid(&name).is_some();
         let is_archive = !is_snapshot && files::archive::is_archive(&mut file).map_err(read)?;
         if is_archive || !etcd::datadir::may_be_database(&name) {
@@ -219,7 +292,7 @@ impl Sources {
         Ok(())
     }
 
-    /// All files below a folder, which lies in those of `around`.
+    /// Adds all files under a directory. `around` has its ancestors, to detect link cycles.
     fn folder(
         &mut self,
         folder: &Path,
@@ -227,13 +300,13 @@ impl Sources {
         around: &mut Vec<PathBuf>,
     ) -> Result<(), Failure> {
         if around.len() > DEPTH_MAX {
-            let limit = format!("{DEPTH_MAX} folders inside each other");
+            let limit = format!("{DEPTH_MAX} nested directories");
             return Err(self.collector.too_large(&limit).into());
         }
         let read = |error| Failure::Read { path: folder.into(), error };
         let place = folder.canonicalize().map_err(read)?;
         if around.contains(&place) {
-            return Err(read(io::Error::other("a link to a folder that contains it")));
+            return Err(read(io::Error::other("symbolic link to one of its parent directories")));
         }
         self.out.as_ref().map_or(Ok(()), |out| out.check_outside(&place))?;
         around.push(place);
@@ -259,7 +332,7 @@ impl Sources {
         files::archive::is_read_whole(name) && !is_in_pieces
     }
 
-    /// What lies in a folder under a name.
+    /// Adds one directory entry.
     fn entry(&mut self, path: &Path, name: &str, around: &mut Vec<PathBuf>) -> Result<(), Failure> {
         let read = |error| Failure::Read { path: path.into(), error };
         let found = fs::metadata(path).map_err(read)?;
@@ -277,7 +350,7 @@ impl Sources {
     }
 }
 
-/// Whether a server would read a file, or a folder, of this name.
+/// Whether a server would read a file or directory with this name.
 fn is_needed(name: &str) -> bool {
     let last = name.rsplit('/').next().unwrap_or(name);
     let is_folder = matches!(last, "member" | "wal" | "snap" | "version-2");
@@ -289,7 +362,7 @@ fn is_needed(name: &str) -> bool {
         || files::archive::is_read_whole(name)
 }
 
-/// Says what a member cannot know to be committed, and so is left out.
+/// Warns about log entries that are ignored because the member cannot tell whether they are committed.
 pub(crate) fn warn_of_uncommitted(entries: Option<Uncommitted>) {
     if let Some(entries) = entries {
         crate::output::warn(entries);
@@ -303,15 +376,15 @@ pub(crate) fn warn(warning: Option<impl std::fmt::Display>) {
     }
 }
 
-/// Warns where the keys are not the right ones because the log is missing or of another history, or deltas are left out.
+/// Warns if the keys may be wrong because the log is missing, the log belongs to another history, or delta snapshots
+/// are ignored.
 pub(crate) fn warn_of_log(directory: &etcd::datadir::DataDir) {
     for warning in directory.history_warning().into_iter().chain(directory.deltas_warning()) {
         crate::output::warn(warning);
     }
     if directory.kind() == Kind::Etcd && directory.segments().is_empty() {
         crate::output::warn(
-            "there is no log (member/wal): what was written after the database's last commit is \
-             missing",
+            "the log (member/wal) is missing, so writes after the database's last commit are not included",
         );
     }
 }

@@ -1,4 +1,7 @@
-//! `quorarium verify PATH`: what a real server makes of a directory, and what is wrong with it.
+//! `quorarium verify PATH`: reports whether a real server would start from a directory, and what is damaged or lost.
+
+mod members;
+mod objects;
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -10,42 +13,61 @@ use files::report::Verification;
 
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::source::{self, Source};
+use crate::source::{self, Opened, Source};
 
-/// Arguments of `verify`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// A data directory, an archive of one (.tar.gz, .tar, .zip), a snapshot file, or - for an
-    /// archive on standard input.
+    /// Data directory, archive or snapshot file (- for standard input).
     path: PathBuf,
-    /// The release whose server is asked; by default the one that wrote the files, as far as they
-    /// tell.
+    /// Server release to check against [default: detected from the files].
     #[arg(long = "as", value_name = "VERSION")]
     release: Option<String>,
-    /// Print one JSON document.
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
 
-/// Exits with 1 when the server refuses to start, or when anything is damaged or would be lost.
+/// Exits with 1 when a server refuses to start, when anything is damaged or would be lost, or when members disagree.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let (server, found) = match source::open(&arguments.path)? {
-        Source::Etcd(directory) => ("etcd", of_etcd(&directory, arguments)?),
-        Source::Zookeeper(directory) => {
-            ("ZooKeeper", directory.verify(release(arguments.release.as_deref())?))
+    let is_clean = match source::open_members(&arguments.path)? {
+        Opened::Members(members) => members::print(members, arguments)?,
+        Opened::One(Source::Etcd(directory)) => {
+            let found = of_etcd(&directory, arguments)?;
+            let needs_others = found.quorum.is_some_and(|quorum| !quorum.is_learner);
+            print("etcd", &found, needs_others.then_some(WITHOUT_QUORUM), arguments)?
         }
+        Opened::One(Source::Zookeeper(directory)) => print(
+            "ZooKeeper",
+            &directory.verify(release(arguments.release.as_deref())?),
+            None,
+            arguments,
+        )?,
     };
-    let mut output = Output::new();
-    if arguments.json {
-        output.json(&found)?;
-    } else {
-        output.findings(found.findings(server, usize::MAX))?;
-    }
-    output.finish()?;
-    Ok(if found.is_clean() { ExitCode::SUCCESS } else { ExitCode::from(1) })
+    Ok(if is_clean { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
-/// A release as `--as` names it.
+/// A learner gets a warning with this advice instead.
+const WITHOUT_QUORUM: &str = "if the cluster has lost its quorum for good, `quorarium export` turns this member into a new cluster";
+
+/// Returns whether nothing is wrong.
+fn print(
+    server: &str,
+    found: &Verification,
+    hint: Option<&str>,
+    arguments: &Arguments,
+) -> Result<bool, Failure> {
+    let mut output = Output::new();
+    if arguments.json {
+        output.json(found)?;
+    } else {
+        output.findings(found.findings(server, usize::MAX))?;
+        hint.into_iter().try_for_each(|hint| output.line(hint))?;
+    }
+    output.finish()?;
+    Ok(found.is_clean())
+}
+
+/// Parses the value of `--as`.
 pub(crate) fn release<R: FromStr<Err: Display>>(named: Option<&str>) -> Result<Option<R>, Failure> {
     let parsed = named.map(str::parse).transpose();
     parsed.map_err(|error: R::Err| Failure::Usage(error.to_string()))
@@ -53,13 +75,14 @@ pub(crate) fn release<R: FromStr<Err: Display>>(named: Option<&str>) -> Result<O
 
 fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Verification, Failure> {
     let mut found = directory.verify(release(arguments.release.as_deref())?);
+    objects::check(directory, &mut found);
     source::check_log(&arguments.path, directory)?;
-    // A directory in an archive has no such path.
+    // The warning does not apply to a directory inside an archive.
     let is_deeper =
         !directory.folder().is_empty() && arguments.path.join(directory.folder()).is_dir();
     if directory.kind() == Kind::Etcd && is_deeper {
         let warning = format!(
-            "the data directory is {}: a server that is started with {} begins without data",
+            "the data directory is {}; with --data-dir {}, etcd would start with no data",
             arguments.path.join(directory.folder()).display(),
             arguments.path.display()
         );

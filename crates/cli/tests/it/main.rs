@@ -1,4 +1,4 @@
-//! All tests that run the command, in one program.
+//! The CLI's integration tests, built as one binary.
 #![allow(
     clippy::missing_assert_message,
     clippy::unwrap_used,
@@ -9,7 +9,10 @@ mod acceptance;
 mod acceptance_simulated;
 mod data_loss;
 mod directories;
+mod docs;
 mod hunts;
+mod json_fields;
+mod kubernetes;
 mod lab;
 mod memory;
 mod real;

@@ -1,4 +1,4 @@
-//! What the commands print of ZooKeeper directories that users have reported.
+//! Tests the commands' output on ZooKeeper directories from user reports.
 
 use crate::directories::{json, quorarium, refusal, scratch};
 
@@ -18,16 +18,16 @@ fn text(arguments: &[&str], code: i32) -> String {
 fn members_in_step_are_equal_and_one_that_lags_says_so_first() {
     let Some(first) = report("members-equal-n1") else { return };
     let second = report("members-equal-n2").unwrap();
-    let equal = "the trees are equal: transactions 0x200000043 and 0x200000043\n";
+    let equal = "the trees are equal at transactions 0x200000043 and 0x200000043\n";
     assert_eq!(text(&["diff", &first, &second], 0), equal);
     let behind = report("member-is-behind").unwrap();
     let differences = text(&["diff", &first, &behind], 1);
     let mut lines = differences.lines();
     let sides = format!(
-        "{first} goes up to transaction 0x200000043, {behind} up to transaction 0x20000003c"
+        "{first} ends at transaction 0x200000043, {behind} ends at transaction 0x20000003c"
     );
     assert_eq!(lines.next(), Some(&*sides));
-    let rest = format!("up to 0x20000003c nothing differs; what follows is only in {first}");
+    let rest = format!("the trees are equal at 0x20000003c; only {first} has later transactions");
     assert_eq!(lines.next(), Some(&*rest));
     assert_eq!(lines.next(), Some("~ /  pzxid, cversion"));
     let lines = text(&["diff", &first, &behind, "--json"], 1);
@@ -46,7 +46,7 @@ fn damage_is_named_with_its_file_and_offset_and_restored_if_it_is_one_bit() {
     let out = out.to_str().unwrap();
     assert_eq!(
         text(&["repair", &path, "--out", out], 0),
-        "version-2/log.a7: bit 0 of byte 978 was flipped, by the checksum; it is restored\n\
+        "restored flipped bit 0 of byte 978 in version-2/log.a7\n\
          a server will serve transaction 0xb1\n"
     );
 }

@@ -1,5 +1,5 @@
-//! Backends of real servers: revisions, hashes, leases, alarms and members are what etcd and its
-//! tools say.
+//! Reads real etcd's backends, and checks that revisions, hashes, leases, alarms and members match the output of etcd
+//! and its tools.
 
 use std::path::Path;
 
@@ -293,5 +293,5 @@ fn damage_is_told_and_what_it_hides_is_not_read() {
     assert_eq!(damaged(&folder, "E18_db_truncated_half").revision, None);
     let removed = corpus::open(&folder, "E19_db_removed").inspect();
     assert!(removed.damage.is_empty() && removed.revision.is_none());
-    assert_eq!(removed.not_read[0].reason, "member/snap/db: not there");
+    assert_eq!(removed.not_read[0].reason, "member/snap/db: not found");
 }

@@ -1,4 +1,4 @@
-//! `export` and `repair` notice when what they wrote is not what they meant to write.
+//! Checks that `export` and `repair` detect output that differs from what they meant to write.
 
 use etcd::bolt::{PageSource, PageStore};
 use etcd::datadir::{Export, ExportAs};
@@ -54,7 +54,9 @@ fn a_wrong_byte_in_a_new_database_is_an_error() {
         ];
         assert_eq!(
             errors,
-            [(); 3].map(|()| format!("the new files were read back and are discarded: {why}"))
+            [(); 3].map(|()| format!(
+                "the new files failed the read-back check and were discarded: {why}"
+            ))
         );
     }
 }

@@ -1,4 +1,5 @@
-//! A restored database in a live directory: every command reads the log's history or the database's, never a mix.
+//! Tests a restored database inside a live data directory. Every command must use either the WAL's history or the
+//! database's history, never a mix.
 
 use etcd::datadir::{DataDir, DataFile, ExportAs};
 use etcd::request::{KeyValue, Request};
@@ -54,7 +55,7 @@ fn assert_never_merged(start: &[DataFile], own: &[u32], prefix: &str) {
         let (index, last) = (found.consistent_index.unwrap(), found.wal.unwrap().last_index);
         // A partial log whose puts all come after the database: a server that is killed early leaves the same files.
         if let Some(doubt) =
-            mixed.history_warning().filter(|it| it.contains("none of the log's writes"))
+            mixed.history_warning().filter(|it| it.contains("none of the WAL's writes"))
         {
             assert!(!start.is_empty() && index + LIVE_WRITES <= last, "{case}");
             assert!(

@@ -1,5 +1,5 @@
-//! What real servers and their clients print where a simulated one could be content with less: every text was seen at
-//! etcd 3.4.23 with its etcdctl, or at ZooKeeper 3.8.0 with its zkCli.
+//! Tests that simulated servers and clients print the same details as real ones. Every expected text was observed with
+//! etcd 3.4.23 and its etcdctl, or with ZooKeeper 3.8.0 and its zkCli.
 
 use std::fmt::Write as _;
 
@@ -173,10 +173,7 @@ fn a_client_that_dies_has_not_ended_its_session() {
     typed(world, "as worker vanish");
     run_for(world, 2);
     let ended = world.clients().watchers().next().and_then(|one| one.ended.clone());
-    assert_eq!(
-        ended.as_deref(),
-        Some("the client is gone: its server ends the session after the timeout")
-    );
+    assert_eq!(ended.as_deref(), Some("the client is gone; its session expires after the timeout"));
     let query = sim::view::Query { node: Some(sim::Node(1)), ..sim::view::Query::default() };
     let view = sim::view::Viewer::new().view(world, &query);
     let Some(Inside::Zookeeper(inside)) = view.server.map(|server| server.inside) else {

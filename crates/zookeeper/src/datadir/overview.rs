@@ -1,4 +1,4 @@
-//! The summary of a data directory in words: first whether a tree can be restored, and which transactions are there.
+//! Formats an inspection as text, starting with whether the tree is restorable and which transactions the log has.
 
 use files::report::{Fact, Overview, fact};
 use phrase::{Phrase, say, text};
@@ -8,28 +8,27 @@ use super::survey::{LogSummary, Run, SnapshotSummary};
 use super::verify::membership::Removed;
 
 impl Inspection {
-    /// The summary in words.
+    /// Returns the human-readable summary.
     pub fn overview(&self) -> Overview {
         let summary = [Some(restorable(self)), Some(transactions(&self.transactions))];
         let warnings =
             [self.snapshot_bytes.map(room), purge_breaks(&self.purge_breaks), removed(self)];
         let topics = vec![
             (text!("overview" => "Tree"), tree(self)),
-            (text!("Member of an ensemble"), member(self)),
+            (text!("Ensemble member"), member(self)),
             (
                 text!("overview" => "Sessions"),
                 self.sessions.iter().flatten().map(session).collect(),
             ),
             (text!("overview" => "Snapshots"), self.snapshots.iter().map(snapshot).collect()),
             (text!("ZooKeeper's overview" => "Log"), self.logs.iter().map(log).collect()),
-            (text!("May be deleted"), self.purgeable_files().map(file).collect()),
+            (text!("Safe to delete"), self.purgeable_files().map(file).collect()),
             (text!("overview" => "Files"), self.files.iter().map(file).collect()),
         ];
         let summary = summary.into_iter().chain(warnings).flatten().collect();
         Overview::new(say!("ZooKeeper data directory"), summary, topics)
     }
 
-    /// What no server needs.
     fn purgeable_files(&self) -> impl Iterator<Item = &FileSummary> {
         self.files.iter().filter(|file| self.purgeable.contains(&file.path))
     }
@@ -37,52 +36,54 @@ impl Inspection {
 
 fn restorable(inspection: &Inspection) -> Phrase {
     if let Some(reason) = &inspection.reason {
-        return say!("NOT restorable: {reason} (`verify` has the cause and what to do)");
+        return say!("NOT restorable: {reason} (run `verify` for the cause and the fix)");
     }
     let zxid = inspection.restored_zxid.unwrap_or_default();
     let replayed = inspection.txns_replayed.unwrap_or_default();
     match inspection.snapshot_used {
         Some(snapshot) => say!(
-            "restorable up to transaction {zxid}, from the snapshot at {snapshot} and {replayed} transactions of the log"
+            "restorable up to transaction {zxid}, from snapshot {snapshot} and {replayed} logged transactions"
         ),
         None => say!(
-            "restorable up to transaction {zxid}, from nothing and {replayed} transactions of the log"
+            "restorable up to transaction {zxid}, from an empty tree and {replayed} logged transactions"
         ),
     }
 }
 
-/// Runs of transactions that are listed.
+/// Maximum number of transaction ranges to list.
 const RUNS_MAX: usize = 20;
 
-/// Lists the runs, between which transactions are missing.
+/// Describes the log's transaction ranges and gaps.
 fn transactions(runs: &[Run]) -> Phrase {
     let one = |run: &Run| say!("range" => "{} to {}", run.first, run.last);
     match runs {
         [] => say!("the log has no transactions"),
-        [only] => say!("the log has transactions {}, without a gap", one(only)),
+        [only] => say!("the log has transactions {}, with no gaps", one(only)),
         _ => {
             let listed =
                 Phrase::join(runs.iter().take(RUNS_MAX).map(one), text!("list" => ", then "));
             match runs.len().saturating_sub(RUNS_MAX) {
-                0 => say!("the log has GAPS: there are transactions {listed}"),
+                0 => say!("the log has GAPS: it contains transactions {listed}"),
                 more => {
-                    say!("the log has GAPS: there are transactions {listed}, and {more} more runs")
+                    say!(
+                        "the log has GAPS: it contains transactions {listed}, and {more} more ranges"
+                    )
                 }
             }
         }
     }
 }
 
-/// Why a server with a full disk does not start.
+/// Describes the free space that startup needs.
 fn room(bytes: u64) -> Phrase {
-    say!("a start needs {bytes} bytes of free space: a server begins with a snapshot")
+    say!("startup needs {bytes} bytes of free space to write a snapshot")
 }
 
-/// What autopurge would delete by mistake.
+/// Warns that autopurge would delete files that recovery needs.
 fn purge_breaks(files: &[String]) -> Option<Phrase> {
     (!files.is_empty()).then(|| {
         say!(
-            "WARNING: autopurge would delete {}, from which the tree is restored: the newer snapshots are damaged",
+            "WARNING: autopurge would delete {}, which recovery needs because the newer snapshots are damaged",
             files.join(", ")
         )
     })
@@ -98,10 +99,10 @@ fn tree(inspection: &Inspection) -> Vec<Fact> {
         inspection.nodes.map(|NodeCounts { total, ephemeral, containers, ttl, data_bytes }| {
             vec![
                 fact(text!("overview" => "nodes"), total.to_string()),
-                fact(text!("bytes of data"), data_bytes.to_string()),
+                fact(text!("data bytes"), data_bytes.to_string()),
                 fact(text!("overview" => "ephemeral"), ephemeral.to_string()),
                 fact(text!("overview" => "containers"), containers.to_string()),
-                fact(text!("with a time to live"), ttl.to_string()),
+                fact(text!("with a TTL"), ttl.to_string()),
             ]
         });
     let digest = inspection
@@ -127,7 +128,7 @@ fn session(session: &SessionSummary) -> Fact {
 
 fn snapshot(snapshot: &SnapshotSummary) -> Fact {
     let state = if snapshot.is_used {
-        text!("overview" => "restored from")
+        text!("overview" => "used for recovery")
     } else {
         text!("overview" => "not used")
     };
@@ -144,7 +145,7 @@ fn log(log: &LogSummary) -> Fact {
     fact(file, damaged(damage.as_ref(), text))
 }
 
-/// Text about a file, with its damage in front.
+/// Prefixes a file's description with its damage, if any.
 fn damaged(damage: Option<&Phrase>, text: Phrase) -> Phrase {
     match damage {
         Some(damage) => say!("DAMAGED: {damage}; {text}"),

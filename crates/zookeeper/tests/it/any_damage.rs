@@ -1,4 +1,5 @@
-//! Damage anywhere in a log: `repair` keeps what can be kept, and never a tree that did not exist.
+//! Tests damage at every position in a log. `repair` must keep all recoverable data and never produce a tree that did
+//! not exist.
 
 use files::DataFile;
 use zookeeper::datadir::{DataDir, diff};
@@ -36,7 +37,7 @@ fn kept(whole: &DataDir, damaged: &DataDir) -> i64 {
 #[test]
 fn a_single_flipped_bit_loses_nothing() {
     let Some((whole, bytes)) = whole() else { return };
-    // Seven and eight have no common divisor, so every place in a byte has its turn.
+    // 7 and 8 are coprime, so every bit position is covered.
     for bit in (16 * 8..bytes.len() * 8).step_by(7) {
         let mut damaged = bytes.clone();
         damaged[bit / 8] ^= 1 << (bit % 8);
@@ -54,4 +55,42 @@ fn a_log_that_was_cut_anywhere_keeps_every_complete_transaction() {
         let kept = kept(&whole, &with_log(&whole, bytes[..len].to_vec()));
         assert_eq!(usize::try_from(kept), Ok(complete), "{len} bytes");
     }
+}
+
+/// Returns the losses that `repair` lists after `change` has damaged the last record, which starts at the given offset.
+fn losses(whole: &DataDir, bytes: &[u8], change: impl FnOnce(&mut Vec<u8>, usize)) -> Vec<String> {
+    let last = usize::try_from(whole.records().last().unwrap().offset).unwrap();
+    let mut bytes = bytes.to_vec();
+    change(&mut bytes, last);
+    let repaired = with_log(whole, bytes).repair(None).unwrap();
+    repaired.given_up.iter().map(ToString::to_string).collect()
+}
+
+#[test]
+fn a_corrupt_last_record_is_a_loss_and_a_torn_one_is_not() {
+    let Some((whole, bytes)) = whole() else { return };
+    let offset = whole.records().last().unwrap().offset;
+    let lost = [format!(
+        "the damaged record in {LOG} at offset {offset}, which may have held an acknowledged transaction"
+    )];
+    let overwritten = |at: usize, new: [u8; 4]| {
+        losses(&whole, &bytes, |bytes, last| bytes[last + at..][..4].copy_from_slice(&new))
+    };
+    assert_eq!(overwritten(4, *b"oops"), lost, "wrong checksum");
+    assert_eq!(overwritten(8, [0xf0; 4]), lost, "negative length");
+    assert_eq!(overwritten(8, [0x70; 4]), lost, "length above the limit");
+    let truncated = losses(&whole, &bytes, |bytes, last| bytes.truncate(last + 20));
+    assert!(truncated.is_empty(), "{truncated:?}");
+    let zeroed = losses(&whole, &bytes, |bytes, last| bytes[last + 20..].fill(0));
+    assert!(zeroed.is_empty(), "{zeroed:?}");
+}
+
+#[test]
+fn a_corrupt_last_record_is_no_loss_if_a_snapshot_contains_it() {
+    let Some((whole, bytes)) = whole() else { return };
+    let files = whole.files().iter().cloned().chain(whole.export(None).unwrap().files);
+    let whole = DataDir::from_files(files).unwrap();
+    let lost =
+        losses(&whole, &bytes, |bytes, last| bytes[last + 4..][..4].copy_from_slice(b"oops"));
+    assert!(lost.is_empty(), "{lost:?}");
 }

@@ -1,4 +1,4 @@
-//! `repair` writes directories that a server starts with, and lists what is gone.
+//! Tests that `repair` writes bootable directories and lists what is lost.
 
 use files::report::{Served, Verdict};
 use zookeeper::Zxid;
@@ -6,11 +6,11 @@ use zookeeper::datadir::{DataDir, diff};
 
 use crate::corpus;
 
-/// The last transaction after the repair, and words of what is left out.
+/// For each case, the last transaction after the repair and an excerpt of the listed loss.
 const REPAIRED: [(&str, i64, &str); 24] = [
     ("c01-bitflip-txn-last-log", 0x117, ""),
     ("c02-bitflip-old-log", 0x117, ""),
-    ("c03-wrong-adler-last-txn", 0x116, ""),
+    ("c03-wrong-adler-last-txn", 0x116, "damaged record in version-2/log.e6 at offset 7727"),
     ("c04-truncated-tail", 0x116, ""),
     ("c05-torn-zeros", 0x116, ""),
     ("c06-missing-0x42-middle", 0x100, "22 intact transactions, 0x102 to 0x117"),
@@ -31,7 +31,7 @@ const REPAIRED: [(&str, i64, &str); 24] = [
     ("c26-newest-snapshot-missing", 0x117, ""),
     ("c27-bad-snapshot-magic", 0x117, ""),
     ("c28-duplicate-last-txn", 0x117, ""),
-    ("c29-garbage-after-last-txn", 0x117, ""),
+    ("c29-garbage-after-last-txn", 0x117, "damaged record in version-2/log.e6 at offset 7838"),
 ];
 
 #[test]
@@ -57,7 +57,7 @@ fn a_repaired_directory_starts_with_every_state_that_is_left() {
         let found = directory.verify(None);
         assert_eq!(found.verdict, Verdict::Boots, "{name}");
         assert_eq!(found.served, Some(Served::Transaction(Zxid(served))), "{name}");
-        // The tree is that which the undamaged server had then.
+        // The tree must equal the undamaged tree at the same zxid.
         if name != "c14-missing-middle-log" {
             let (ours, theirs) =
                 (directory.state().unwrap(), undamaged.state_at(Zxid(served)).unwrap());

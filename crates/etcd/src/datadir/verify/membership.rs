@@ -1,7 +1,7 @@
-//! The members that a starting server knows, and those on which raft, the server's list and the database do not agree.
+//! Tracks the members at startup, and reports differences between raft, the member list and the database.
 //!
-//! Some releases do not write every change of the members to the database. Up to 3.5 no server minds, since it lists
-//! what the `.snap` file and the log contain; from 3.6 on the database is what it lists.
+//! Some releases do not write every membership change to the database. That has no effect up to 3.5, which lists the
+//! members from the `.snap` file and the WAL. From 3.6, the database is authoritative.
 
 use phrase::{Phrase, Text, say, text};
 
@@ -15,16 +15,15 @@ use crate::membership::{Cluster, Member, promote_context};
 
 /// For clusters that have not reached 3.6 yet.
 const UPGRADE: Text = text!(
-    "Upgrade all members to 3.5.26 or later, wait until they are healthy, and only then to 3.6"
+    "Upgrade all members to 3.5.26 or later and wait until they are healthy before you upgrade to 3.6"
 );
 /// For a member that its cluster has removed.
 const LEFT: Text = text!(
-    "the cluster has removed this member: the server exits a second after its start. To join again, add \
-                    the member (`etcdctl member add`) and start it with an empty directory"
+    "the cluster has removed this member, so etcd exits a second after startup. To rejoin, run `etcdctl member \
+     add` and start it with an empty data directory"
 );
 /// For clusters that have reached 3.6.
-const RESTORE: Text =
-    text!("A snapshot of the leader that is restored on all members has the right list");
+const RESTORE: Text = text!("To correct the list, restore a snapshot of the leader on all members");
 
 impl Members {
     /// The members with which a server of a release starts.
@@ -50,7 +49,7 @@ impl Members {
         Ok(Members { raft, database })
     }
 
-    /// Takes a committed entry; the database has those up to `applied`.
+    /// Applies a committed entry. `applied` is the database's consistent index.
     pub(super) fn apply(
         &mut self,
         entry: &raft::Entry,
@@ -60,7 +59,7 @@ impl Members {
         if !release.has(Rule::ClusterRequests) && sets_cluster(entry) {
             return Ok(());
         }
-        // Before 3.7 the lists in memory follow the whole log again.
+        // Before 3.7, the whole WAL is replayed on the in-memory lists.
         if release.has(Rule::StartsWithoutSnapFiles)
             && entry.index <= applied
             && !sets_cluster(entry)
@@ -72,7 +71,7 @@ impl Members {
     }
 }
 
-/// Takes an entry as a release does.
+/// Applies an entry as `release` does.
 fn apply(entry: &raft::Entry, cluster: &mut Cluster, release: Release) -> Result<(), Phrase> {
     let is_learner = |id: &u64| cluster.member(*id).is_some_and(|member| member.is_learner);
     let learner = changed_member(entry).filter(is_learner);
@@ -84,7 +83,7 @@ fn apply(entry: &raft::Entry, cluster: &mut Cluster, release: Release) -> Result
     Ok(())
 }
 
-/// Gives those a vote in the list that have one in the snapshot.
+/// Promotes the listed learners that are voters in the snapshot.
 fn correct_learners(database: &mut Cluster, in_snapshot: &Cluster) {
     let learners = database.members().filter(|member| member.is_learner);
     let wrong: Vec<u64> =
@@ -94,7 +93,7 @@ fn correct_learners(database: &mut Cluster, in_snapshot: &Cluster) {
     }
 }
 
-/// What needs care, each with the next step: differences that show already, or with the upgrade to 3.6.
+/// Warns about membership differences that are visible now or after an upgrade to 3.6, each with its remedy.
 pub(super) fn warnings(directory: &DataDir, release: Release) -> Vec<Phrase> {
     let log = Contents::of(directory);
     let Ok(Members { raft, database }) = log.members(directory) else { return Vec::new() };
@@ -103,7 +102,7 @@ pub(super) fn warnings(directory: &DataDir, release: Release) -> Vec<Phrase> {
         return vec![LEFT.into()];
     }
     let in_snapshot = members::newest(directory).unwrap_or_default();
-    // A release that keeps learners lists as voters only those whom an older one has put into a snapshot so.
+    // A release that keeps learners lists one as a voter only if an older release wrote it that way in a snapshot.
     let is_kept = |id: u64| {
         release.has(Rule::KeepsLearners) && in_snapshot.member(id).is_none_or(|it| it.is_learner)
     };
@@ -117,7 +116,7 @@ pub(super) fn warnings(directory: &DataDir, release: Release) -> Vec<Phrase> {
     found
 }
 
-/// The list of members in the database against that of snapshot and log.
+/// The database's member list, with the snapshot and raft lists to compare it with.
 struct Database {
     rows: Cluster,
     in_snapshot: Cluster,
@@ -127,8 +126,8 @@ struct Database {
 }
 
 impl Database {
-    /// What a server lists wrongly that reads the database, now or after the upgrade. What it corrects in memory alone
-    /// comes back once the log no longer has it, so that only promotions, which it also writes, are settled by the log.
+    /// Describes what a server that reads the database lists wrongly, now or after the upgrade. Corrections made only
+    /// in memory are lost once the WAL is purged, so the WAL settles only promotions, which the server also writes.
     fn differences(self, log: &[raft::Entry]) -> Vec<Phrase> {
         let is_now = self.release.has(Rule::MembersInDatabase);
         let reader =
@@ -144,7 +143,7 @@ impl Database {
         let stops = wrong.len() > 1;
         if !reader.has(Rule::StartsWithoutSnapFiles) {
             for entry in log {
-                // What cannot be applied is reported where the server starts.
+                // The startup simulation reports entries that cannot be applied.
                 let _ = apply(entry, &mut listed, reader);
             }
         }
@@ -152,14 +151,12 @@ impl Database {
         if stops && !is_now {
             let who = Phrase::join(wrong, text!("list" => " and "));
             found.push(say!(
-                "{who} come back as learners in 3.6, though they have votes: their promotions are missing in the \
-                 database. 3.6 then refuses to start (`too many learner members in cluster`). {cure}"
+                "{who} are voters, but 3.6 will list them as learners because the database lacks their promotions. \
+                 3.6 then refuses to start (`too many learner members in cluster`). {cure}"
             ));
         }
         if !is_now && listed.member(self.own).is_none() {
-            found.push(say!(
-                "the database does not list this member, without which 3.6 panics. {cure}"
-            ));
+            found.push(say!("the database does not list this member, so 3.6 will panic. {cure}"));
         }
         for row in self.rows.members() {
             let is_learner = !stops && listed.member(row.id).is_some_and(|it| it.is_learner);
@@ -169,34 +166,34 @@ impl Database {
         found
     }
 
-    /// What is wrong with a member in the list, on which it is a learner or not.
+    /// Describes what is wrong with a member's row. `is_learner` says whether the server lists it as a learner.
     fn difference(&self, row: &Member, is_learner: bool, is_now: bool) -> Option<Phrase> {
         let who = self.name(row);
         let Some(known) = self.raft.member(row.id) else {
             return Some(if is_now {
-                say!("{who} is listed again, though it was removed: the database still has it")
+                say!("{who} was removed, but is listed again because the database still has it")
             } else {
                 say!(
-                    "{who} comes back in the member list of 3.6, though it was removed: the database still has it"
+                    "{who} was removed, but 3.6 will list it again because the database still has it"
                 )
             });
         };
         if is_learner && self.raft.has_vote(row.id) {
             return Some(if is_now {
                 say!(
-                    "{who} is listed as a learner, though it has a vote: its promotion is missing in the database"
+                    "{who} is a voter, but is listed as a learner because the database lacks its promotion"
                 )
             } else {
                 say!(
-                    "{who} comes back as a learner in 3.6, though it has a vote: its promotion is missing in the database"
+                    "{who} is a voter, but 3.6 will list it as a learner because the database lacks its promotion"
                 )
             });
         }
         let url = (row.peer_urls != known.peer_urls).then(|| row.peer_urls.join(","))?;
         Some(if is_now {
-            say!("{who} is listed with its old peer URL, {url}: the database still has it")
+            say!("{who} is listed with its old peer URL, {url}, which the database still has")
         } else {
-            say!("{who} gets back in 3.6 its old peer URL, {url}: the database still has it")
+            say!("3.6 will list {who} with its old peer URL, {url}, which the database still has")
         })
     }
 
@@ -206,13 +203,13 @@ impl Database {
     }
 }
 
-/// A learner whose peer URL was changed: the list calls it a voter from then on.
+/// Warns about a learner whose peer URL was changed, which makes etcd list it as a voter.
 fn without_vote(listed: &Member, raft: &Cluster) -> Option<Phrase> {
     let is_learner = raft.member(listed.id).is_some() && !raft.has_vote(listed.id);
     (is_learner && !listed.is_learner).then(|| {
         say!(
-            "{} is listed as a voter, but has no vote: it is a learner whose peer URL was changed. It cannot be \
-             promoted. Remove it and add it again",
+            "{} is listed as a voter, but is a learner whose peer URL was changed. It cannot be promoted. Remove \
+             it and add it again",
             name(listed)
         )
     })

@@ -1,8 +1,8 @@
-//! What is wrong inside etcd's buckets.
+//! Finds damage inside etcd's buckets.
 //!
-//! bbolt has no checksums for its pages, but revisions have a grammar: a value names its own
-//! revision, versions of a key count up from its creation, and above the compact revision no main
-//! revision is missing. A flipped bit in those fields breaks it.
+//! bbolt pages have no checksums, but revisions have invariants: a value contains its own revision, a key's versions
+//! count up from its creation, and no main revision is missing above the compact revision. A flipped bit in these
+//! fields violates an invariant.
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
@@ -23,7 +23,7 @@ use crate::proto::mvccpb::KeyValue;
 use crate::proto::rpc::{AlarmMember, AlarmType};
 use crate::proto::strict;
 
-/// All buckets that releases up to 3.6 make.
+/// All buckets that releases up to 3.6 create.
 const BUCKETS: [&str; 10] = [
     "alarm",
     "auth",
@@ -36,14 +36,14 @@ const BUCKETS: [&str; 10] = [
     "members_removed",
     "meta",
 ];
-/// Damage of one kind that is listed.
+/// Maximum number of findings of each kind.
 const SHOWN: usize = 100;
 
-/// The alarms that stand, with what servers refuse for them, and a compaction that was broken off.
+/// Warns about active alarms and an interrupted compaction.
 pub(super) fn warnings(contents: &Contents) -> Vec<Phrase> {
     let compaction = Compaction::of(contents).ok();
     let mut found: Vec<Phrase> = compaction.and_then(Compaction::broken_off).into_iter().collect();
-    // What cannot be read is damage, and reported as such.
+    // Unreadable rows are reported as damage elsewhere.
     let _ = contents.each("alarm", &mut |pair| {
         found.extend(alarm_warning(&pair.key));
         Ok(())
@@ -51,20 +51,20 @@ pub(super) fn warnings(contents: &Contents) -> Vec<Phrase> {
     found
 }
 
-/// What servers refuse for an alarm, by its key in the database.
+/// Describes an alarm's effect and remedy, given its database key.
 pub(in crate::datadir) fn alarm_warning(key: &[u8]) -> Option<Phrase> {
     let words = match AlarmMember::decode(key).ok()?.alarm() {
         AlarmType::Nospace => {
             text!(
-                "alarm NOSPACE: writes that take space are refused until it is disarmed. First compact (`etcdctl compact \
-                 REVISION`), then defragment (`etcdctl defrag`), then disarm (`etcdctl alarm disarm`). If that frees too little, delete keys or raise \
+                "alarm NOSPACE: etcd rejects writes that need space. Run `etcdctl compact REVISION`, `etcdctl \
+                 defrag` and `etcdctl alarm disarm`, in that order. If that frees too little, delete keys or raise \
                  --quota-backend-bytes"
             )
         }
         AlarmType::Corrupt => {
             text!(
-                "alarm CORRUPT: the members have different data. Writes are refused, reads are served. Replace the member that \
-                 differs, then disarm (`etcdctl alarm disarm`), which by itself cures nothing"
+                "alarm CORRUPT: the members have different data. etcd rejects writes but serves reads. Replace the \
+                 member that differs, then run `etcdctl alarm disarm`. Disarming does not fix the data"
             )
         }
         AlarmType::None => return None,
@@ -86,11 +86,11 @@ struct Checker<'a> {
     path: &'a str,
     page_bytes: u64,
     found: Vec<DamageAt>,
-    /// The first revision that deletes a key and puts it again; without one, the last revision.
+    /// The first revision that deletes a key and puts it again, or else the last revision.
     first_replacing: Option<i64>,
 }
 
-/// All keys, with bytes of their own: those of a page would keep the page.
+/// All keys. They are copied, because shared bytes would keep their pages in memory.
 type Keys = SharedMap<Box<[u8]>, Newest>;
 
 /// The newest revision of a key so far.
@@ -117,7 +117,7 @@ impl Checker<'_> {
                 Ok(())
             })?;
             if !BUCKETS.contains(&name) {
-                let detail = say!("{keys} keys in a bucket that etcd does not know");
+                let detail = say!("unknown bucket with {keys} keys");
                 let record = say!("bucket {:?}", excerpt(name.as_bytes()));
                 let at = (first.unwrap_or(0), 0);
                 self.found.push(DamageAt::new(self.path, at, DamageKind::Bucket, record, detail));
@@ -131,7 +131,7 @@ impl Checker<'_> {
                 self.path,
                 (0, 0),
                 DamageKind::CompactRevision,
-                text!("compactions in bucket meta"),
+                text!("compaction markers in bucket meta"),
                 detail,
             )
         }));
@@ -161,19 +161,19 @@ impl Checker<'_> {
             b"confState" => serde_json::from_slice::<serde::de::IgnoredAny>(&pair.value).is_ok(),
             b"storageVersion" => pair.value.is_ascii(),
             _ => {
-                let detail = say!("a key that etcd does not know");
+                let detail = say!("unknown key");
                 return self.add(pair, DamageKind::Meta, &say!("meta {name:?}"), detail);
             }
         };
         if !is_right {
-            let detail = say!("it holds {}", excerpt(&pair.value));
+            let detail = say!("invalid value {}", excerpt(&pair.value));
             let is_index = pair.key[..] == *b"consistent_index";
             let kind = if is_index { DamageKind::ConsistentIndex } else { DamageKind::Meta };
             self.add(pair, kind, &say!("meta {name}"), detail);
         }
     }
 
-    /// etcd has no buckets within its buckets.
+    /// etcd has no nested buckets.
     fn nested(&mut self, pair: &Pair, name: &str) {
         if pair.is_bucket {
             let what = say!("bucket {name}, key {}", excerpt(&pair.key));
@@ -181,19 +181,19 @@ impl Checker<'_> {
         }
     }
 
-    /// Checks the revisions, and gives the last one.
+    /// Checks the revisions and returns the last revision.
     fn history(&mut self, contents: &Contents, compact: i64) -> Result<i64, Dies> {
         let mut keys = Keys::new();
         let mut before: Option<Revision> = None;
         contents.each("key", &mut |pair| {
             self.nested(pair, "key");
             let Some(stored) = Revision::from_bytes(&pair.key) else {
-                let detail = say!("{} is no revision", excerpt(&pair.key));
+                let detail = say!("{} is not a revision", excerpt(&pair.key));
                 self.add(pair, DamageKind::Revision, &say!("bucket key"), detail);
                 return Ok(());
             };
             self.gap(pair, stored, before, compact);
-            // Out of order, which the walk over the pages has reported.
+            // Skip revisions that are out of order, which the page check has reported.
             if before.is_none_or(|before| before < stored.revision) {
                 before = Some(stored.revision);
             }
@@ -214,7 +214,7 @@ impl Checker<'_> {
         Ok(before.map_or(1, |before| before.main))
     }
 
-    /// Above the compact revision every main revision is there, from sub 0 on.
+    /// Checks that no revision is missing above the compact revision.
     fn gap(&mut self, pair: &Pair, stored: StoredRevision, before: Option<Revision>, compact: i64) {
         let Revision { main, sub } = stored.revision;
         let expected = match before {
@@ -229,7 +229,7 @@ impl Checker<'_> {
         let expected = expected.max(Revision::new(compact.saturating_add(1), 0));
         if stored.revision > expected && main > compact {
             let detail = say!(
-                "revisions {}_{} to before {main}_{sub} are missing",
+                "revisions from {}_{} are missing, up to but excluding {main}_{sub}",
                 expected.main,
                 expected.sub
             );
@@ -237,7 +237,7 @@ impl Checker<'_> {
         }
     }
 
-    /// A value is the next version of its key.
+    /// Checks that a value is the next version of its key.
     fn version(
         &mut self,
         pair: &Pair,
@@ -256,7 +256,7 @@ impl Checker<'_> {
         let wrong = if is_tombstone {
             let rest = KeyValue { key: Bytes::new(), ..kv.clone() };
             if rest != KeyValue::default() {
-                Some(say!("a tombstone that contains more than its key"))
+                Some(say!("the tombstone contains more than a key"))
             } else if before.is_none() && main > compact {
                 Some(say!("it deletes a key that did not exist"))
             } else {
@@ -266,14 +266,14 @@ impl Checker<'_> {
             Some(say!("the value has mod_revision {}", kv.mod_revision))
         } else if kv.create_revision > main
             || kv.create_revision < 1
-            // Each version took a revision of its own.
+            // Each version uses up one revision.
             || !(1..=main - kv.create_revision + 1).contains(&kv.version)
         {
             Some(say!("create_revision {}, version {}", kv.create_revision, kv.version))
         } else if (kv.version == 1) != (kv.create_revision == main) && sub == 0 {
             Some(say!("version {} with create_revision {}", kv.version, kv.create_revision))
         } else if is_first && kv.version > 1 && main > compact {
-            Some(say!("version {} of a key whose previous version is missing", kv.version))
+            Some(say!("the key has version {}, but its previous version is missing", kv.version))
         } else {
             before.filter(|_| !is_first).and_then(|before| follows(before, kv))
         };
@@ -309,7 +309,7 @@ fn follows(before: &Newest, kv: &KeyValue) -> Option<Phrase> {
     })
 }
 
-/// Bytes for people: as text where they are text.
+/// Formats bytes for display, as text if they are printable and otherwise as hex.
 pub(in crate::datadir) fn excerpt(bytes: &[u8]) -> String {
     let shown = &bytes[..bytes.len().min(48)];
     let more = if shown.len() < bytes.len() { "…" } else { "" };

@@ -1,4 +1,4 @@
-//! Messages and entries in words.
+//! Formats short descriptions of peer messages and log entries.
 
 use ::etcd::membership::promote_context;
 use ::etcd::proto::LoggedRequest;
@@ -10,7 +10,7 @@ use raft::{ConfChange, ConfChangeType};
 use super::Message;
 use crate::view::excerpt;
 
-/// Name, term and a few words.
+/// Returns a message's name, term and summary.
 pub(super) fn message(message: &Message) -> (String, u64, Phrase) {
     let message = match message {
         Message::Raft(message) => message,
@@ -43,9 +43,9 @@ pub(super) fn message(message: &Message) -> (String, u64, Phrase) {
 fn hash_label(message: &HashMessage) -> (&'static str, Phrase) {
     let revision = message.revision;
     match message.says {
-        HashSays::Ask => ("HashKV", say!("hash of the history up to revision {revision}?")),
+        HashSays::Ask => ("HashKV", say!("requests the KV hash at revision {revision}")),
         HashSays::Is(found) => ("HashKVResp", format!("{:08x}", found.hash).into()),
-        HashSays::Refused => ("HashKVResp", say!("no hash of revision {revision}")),
+        HashSays::Refused => ("HashKVResp", say!("no hash for revision {revision}")),
     }
 }
 
@@ -69,7 +69,7 @@ fn label(message: &raft::Message) -> Phrase {
             [one] => say!("entry {} (term {})", one.index, one.term),
             [first, .., last] => say!("entries {} to {}", first.index, last.index),
         },
-        // A follower of 3.4 names its last entry, and its leader then goes back one by one.
+        // An etcd 3.4 follower reports its last entry, and the leader then steps back one entry at a time.
         Type::AppResp if message.reject => say!(
             "rejected at index {}, with a hint as in etcd 3.5: entry {} (term {})",
             message.index,
@@ -110,14 +110,14 @@ pub(crate) fn logged(entry_type: i32, data: Option<&Bytes>) -> (Phrase, Phrase) 
     let summary = match entry_type {
         0 => return request(data),
         1 => conf_change(data),
-        _ => say!("a change of members"),
+        _ => say!("membership change"),
     };
     (say!("kind of entry" => "conf change"), summary)
 }
 
 fn conf_change(data: &Bytes) -> Phrase {
     let Ok(ConfChange { change_type, node_id, context, .. }) = ConfChange::decode(data) else {
-        return say!("a change of members");
+        return say!("membership change");
     };
     match change_type {
         ConfChangeType::AddNode if context == promote_context(node_id).as_bytes() => {

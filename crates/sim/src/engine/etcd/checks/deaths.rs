@@ -1,4 +1,4 @@
-//! No server dies without a reason: `fatal`.
+//! Checks the `fatal` invariant: a server exits only for a known reason.
 
 use phrase::say;
 
@@ -8,12 +8,12 @@ use crate::check::{Found, Promise};
 use crate::machine::{Blame, Excuse, Fatal};
 use crate::scenario::Node;
 
-/// See the module's head; nothing is remembered.
+/// The stateless `fatal` check.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Deaths;
 
 impl Check for Deaths {
-    /// Accepts a death that a fault or a signal caused, or the removal of the member.
+    /// Accepts an exit caused by a fault, a signal or the member's removal.
     fn died(&mut self, facts: &Facts, node: Node, fatal: &Fatal, found: &mut Found) {
         let shadow = facts.shadows.of(node);
         let by_disk = shadow.excuses.iter().any(|excuse| excuse.explains(fatal))
@@ -23,11 +23,11 @@ impl Check for Deaths {
         if by_disk || is_removed || fatal.blames == Blame::Signal {
             return;
         }
-        let detail = say!("{node}: {}; before that: {}", fatal.reason, facts.past.of(node));
+        let detail = say!("{node}: {}; preceded by: {}", fatal.reason, facts.past.of(node));
         found.broken(Promise::Fatal, &[node], 0, &[], detail);
     }
 
-    /// A server that comes up again could have died of what it found on its disk.
+    /// A successful restart exercises the invariant, since the server could have exited on what it read from disk.
     fn stepped(&mut self, facts: &Facts, step: &Step<'_>, _: &News, found: &mut Found) {
         let shadow = facts.shadows.of(step.node);
         if shadow.recovered.is_some() && shadow.boots > 1 {
@@ -80,7 +80,7 @@ mod tests {
         let mut checks = world.checks().clone();
         checks.refused(machine, &Fatal::of("member 1 has already been bootstrapped"));
         let detail = &checks.found().violations()[0].detail;
-        let words = "n1: member 1 has already been bootstrapped; before that: start 1 of n1 at 0s";
+        let words = "n1: member 1 has already been bootstrapped; preceded by: boot 1 of n1 at 0s";
         assert_eq!(detail, words, "it has lost its disk");
     }
 }

@@ -1,4 +1,4 @@
-//! What is in the logs and what is committed: R2, R3, R5, R6, R7, R9, R10.
+//! Checks the log and commit invariants: R2, R3, R5, R6, R7, R9 and R10.
 
 use ordered::SharedMap;
 use phrase::say;
@@ -10,10 +10,10 @@ use super::{Check, Step};
 use crate::check::{Found, Promise};
 use crate::scenario::Node;
 
-/// Term of the entries that every server of a new cluster begins with, without a message.
+/// The term of the bootstrap entries, which every server of a new cluster writes on its own.
 const FOUNDING_TERM: u64 = 1;
 
-/// What is remembered of logs beyond what is known of them.
+/// The state of the log checks, in addition to the shared facts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Logs {
     /// The chain of every entry that was ever in a log, by index and term.
@@ -49,7 +49,7 @@ impl Check for Logs {
 }
 
 impl Logs {
-    /// R3.
+    /// Checks R3, log matching.
     fn matches(&mut self, shadow: &Shadow, found: &mut Found) {
         let old = shadow.cut_to.unwrap_or(shadow.before.last_index);
         let from = if shadow.recovered.is_some() { shadow.now.sentinel } else { old };
@@ -63,8 +63,7 @@ impl Logs {
                 Some(&chain) => {
                     found.look(Promise::R3, chain == written.chain, &[shadow.node], index, || {
                         say!(
-                            "{} has an entry {index} of term {} that differs from another log's \
-                             there, in itself or in what is before it",
+                            "{} and another server both have entry {index} (term {}), but their logs differ up to it",
                             shadow.node,
                             written.term
                         )
@@ -75,19 +74,19 @@ impl Logs {
     }
 }
 
-/// R2.
+/// Checks R2: a leader only appends.
 fn only_appended(shadow: &Shadow, found: &mut Found) {
     let (before, now, node) = (shadow.before, shadow.now, shadow.node);
     let leads_on = before.leads() && now.leads() && before.term == now.term;
     if leads_on && (shadow.cut_to.is_some() || now.last_index != before.last_index) {
         let holds = shadow.cut_to.is_none() && now.last_index >= before.last_index;
         found.look(Promise::R2, holds, &[node], before.last_index, || {
-            say!("{node} leads in term {} and overwrote its own log", now.term)
+            say!("{node} overwrote its own log as leader in term {}", now.term)
         });
     }
 }
 
-/// R9.
+/// Checks R9: term and commit index never decrease.
 fn went_on(shadow: &Shadow, found: &mut Found) {
     let (before, now, node) = (shadow.before, shadow.now, shadow.node);
     if now == before {
@@ -99,7 +98,7 @@ fn went_on(shadow: &Shadow, found: &mut Found) {
         && now.sentinel <= now.commit;
     found.look(Promise::R9, holds, &[node], now.commit, || {
         say!(
-            "{node} was at term {} commit {}, and is at term {} commit {} applied {} snapshot {}",
+            "{node} went from term {} commit {} to term {} commit {} applied {} snapshot {}",
             before.term,
             before.commit,
             now.term,
@@ -110,7 +109,7 @@ fn went_on(shadow: &Shadow, found: &mut Found) {
     });
 }
 
-/// R5, as far as something was known to be committed before.
+/// Checks R5 for the entries that were known to be committed before this step.
 fn is_committed_prefix(shadow: &Shadow, committed: &Log, before: u64, found: &mut Found) {
     let Shadow { node, now, log, .. } = shadow;
     let known = before.min(now.commit);
@@ -120,8 +119,7 @@ fn is_committed_prefix(shadow: &Shadow, committed: &Log, before: u64, found: &mu
     found.look(Promise::R5, log.agrees(committed, known), &[*node], known, || {
         let first = first_difference(log, committed, known);
         say!(
-            "{node} takes {} for committed; its entry {first} is of term {}, and one of term {} is \
-             committed there",
+            "{node} has commit index {}, but its entry {first} has term {} and the committed entry has term {}",
             now.commit,
             log.term(first),
             committed.term(first)
@@ -133,7 +131,7 @@ fn first_difference(one: &Log, other: &Log, last: u64) -> u64 {
     (1..=last).find(|index| one.get(*index) != other.get(*index)).unwrap_or(last)
 }
 
-/// R10, where entries of earlier terms were still to be committed.
+/// Checks R10, if entries from earlier terms were still uncommitted.
 fn commits_own_term(shadow: &Shadow, found: &mut Found) {
     let (before, now, node) = (shadow.before, shadow.now, shadow.node);
     let of = shadow.log.term(now.commit);
@@ -141,11 +139,11 @@ fn commits_own_term(shadow: &Shadow, found: &mut Found) {
         return;
     }
     found.look(Promise::R10, of == now.term, &[node], now.commit, || {
-        say!("{node} leads in term {} and commits entry {} of term {of}", now.term, now.commit)
+        say!("{node}, leader in term {}, committed entry {} from term {of}", now.term, now.commit)
     });
 }
 
-/// R7.
+/// Checks R7: a committed entry is durable on a quorum.
 fn commit_is_durable(facts: &Facts, leader: &Shadow, found: &mut Found) {
     let Facts { shadows, configurations, .. } = facts;
     let (now, node) = (leader.now, leader.node);
@@ -154,17 +152,17 @@ fn commit_is_durable(facts: &Facts, leader: &Shadow, found: &mut Found) {
     let Some(has_quorum) = configurations.quorum_could(shadows, index, is_durable) else { return };
     let holds = index <= now.last_index && has_quorum;
     found.look(Promise::R7, holds, &[node], index, || {
-        say!("{node} commits up to {index}, which is durable on {}", list(shadows, is_durable))
+        say!("{node} committed entry {index}, which is durable on {}", list(shadows, is_durable))
     });
 }
 
-/// R6, for a server that has applied every change of members: who replays its log knows a part of
-/// them, and who joins hears of a commit index before it knows any.
+/// Checks R6, but only for a server that has applied every membership change. A server that is replaying its log has
+/// applied only some, and a joining server learns a commit index before it learns any.
 fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, found: &mut Found) {
     let index = shadows.committed.last_index();
     let is_change = |index| shadows.committed.get(index).is_some_and(|entry| entry.is_change);
     let knows_all = !(shadows.of(node).now.applied + 1..=index).any(is_change);
-    // Members whose directories nobody had when this world began are on no machine, and may hold anything.
+    // If the run began without some members' data directories, those members are on no machine and may have any log.
     let are_all_here = conf.voters.len() <= shadows.iter().count();
     let is_founded = shadows.committed.term(index) > FOUNDING_TERM && !conf.voters.is_empty();
     if !(is_founded && knows_all && are_all_here) {
@@ -174,11 +172,11 @@ fn quorum_holds(shadows: &Shadows, node: Node, conf: &ConfState, found: &mut Fou
         |shadow: &Shadow| shadow.is_unknown || shadow.holds().agrees(&shadows.committed, index);
     let holds = every_quorum_has_one(shadows, conf, holds_it);
     found.look(Promise::R6, holds, &[node], index, || {
-        say!("up to {index} is committed; of all servers {} hold that", list(shadows, holds_it))
+        say!("entries up to {index} are committed but stored only on {}", list(shadows, holds_it))
     });
 }
 
-/// Whether no quorum can be made of those for which it is not true.
+/// Whether every possible quorum includes a server that matches `is`.
 fn every_quorum_has_one(shadows: &Shadows, conf: &ConfState, is: impl Fn(&Shadow) -> bool) -> bool {
     let blocks = |voters: &[u64]| {
         let no = voters.iter().filter(|id| !shadows.of_member(**id).is_some_and(&is)).count();
@@ -195,7 +193,7 @@ mod tests {
     use crate::scenario::ClusterSpec;
     use crate::world::World;
 
-    /// A server between two stands, of one life.
+    /// A server that went from `before` to `now` without a restart.
     fn moved(before: Stand, now: Stand, cut_to: Option<u64>) -> Shadow {
         let world = World::new(ClusterSpec::default());
         let mut shadow = Shadows::new(world.machines()).of(Node(1)).clone();

@@ -1,4 +1,4 @@
-//! Requests of programs, byte for byte: `call KV/Put CgFhEgEx`.
+//! The `call` command, which replays an external client's request byte for byte: `call KV/Put CgFhEgEx`.
 
 use std::fmt;
 
@@ -17,7 +17,7 @@ pub(super) const VERBS: &[Verb] = &[Verb {
     name: "call",
     group: Group::Client,
     usage: "call METHOD MESSAGE [--hasleader] [--token=TOKEN]",
-    help: text!("sends a message of gRPC, in base64, as a program did"),
+    help: text!("replays an external client's gRPC message (base64)"),
     example: "call KV/Put CgFhEgEx",
     parse: |words, _| client(words, call),
 }];
@@ -26,23 +26,20 @@ fn call(words: &mut Words) -> Result<Command, Problem> {
     let arguments = Arguments::read(words, &["--hasleader"], &["--token"])?;
     arguments.at_most(2)?;
     let method = arguments.required(0, text!("a method such as `KV/Put`"))?;
-    let message = arguments.required(1, text!("a message in base64; an empty one is ''"))?;
+    let message = arguments.required(1, text!("a base64 message ('' if empty)"))?;
     let bytes = STANDARD.decode(&message.text);
     let bytes = bytes.map_err(|_| {
-        message.problem(text!("problem" => "not base64:"), text!("a message in base64"))
+        message.problem(text!("problem" => "not base64:"), text!("a base64 message"))
     })?;
     if !Call::methods().any(|known| known == method.text) {
         let problem =
-            method.problem(text!("problem" => "unknown method"), text!("a method of etcd's API"));
+            method.problem(text!("problem" => "unknown method"), text!("an etcd API method"));
         return Err(problem.suggest(&method.text, Call::methods()));
     }
     let call = Call::new(&method.text, bytes.into(), arguments.has("--hasleader"));
     let token = arguments.value("--token").map_or("", |word| &word.text);
     call.map(|call| Command::Call(call.signed(token))).map_err(|error| {
-        message.problem(
-            text!("problem" => "servers refuse"),
-            say!("a message that they take ({error})"),
-        )
+        message.problem(text!("problem" => "invalid message"), say!("a valid request ({error})"))
     })
 }
 
@@ -56,7 +53,7 @@ pub(super) fn print(call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     flag(f, "--hasleader", call.requires_leader())
 }
 
-/// The request, unless the message is one on a watch stream.
+/// The request, or `None` for a message on a watch stream.
 pub(crate) fn request(call: &Call) -> Option<&Request> {
     match call.asked() {
         Asked::Request(request) => Some(request),
@@ -95,7 +92,7 @@ pub(super) fn is_read(request: &Request) -> bool {
     }
 }
 
-/// Whether only the leader answers it, and others ask there.
+/// Whether followers forward the request to the leader.
 pub(super) fn is_passed_on(request: &Request) -> bool {
     matches!(
         request,
@@ -105,7 +102,7 @@ pub(super) fn is_passed_on(request: &Request) -> bool {
     )
 }
 
-/// Whether it changes or lists members.
+/// Whether the request changes or lists members.
 pub(super) fn is_about_members(request: &Request) -> bool {
     matches!(
         request,
@@ -117,7 +114,7 @@ pub(super) fn is_about_members(request: &Request) -> bool {
     )
 }
 
-/// Whether it is work on a server rather than a request to the cluster.
+/// Whether the request acts on one server instead of the cluster.
 pub(super) fn is_act(request: &Request) -> bool {
     matches!(
         request,

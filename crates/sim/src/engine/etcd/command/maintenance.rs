@@ -1,7 +1,7 @@
-//! Looking after a server: `endpoint`, `alarm`, `defrag`, `snapshot`, `raft`.
+//! The maintenance commands: `endpoint`, `alarm`, `defrag`, `snapshot` and `raft`.
 //!
-//! `snapshot take` and `raft compact` are none of etcdctl's: they do at once what a server does by itself.
-//! Their server follows the verb, as after `crash`.
+//! `snapshot take` and `raft compact` do not exist in etcdctl. They trigger work that a server normally schedules
+//! itself. The server name follows the command, as with `crash`.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ use crate::scenario::verb::{Group, Verb};
 use crate::scenario::word::Words;
 use crate::scenario::{Action, ClientAction, Context, Target};
 
-/// What is asked about one server.
+/// A maintenance command for one server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Maintenance {
     /// `endpoint status`
@@ -24,7 +24,7 @@ pub enum Maintenance {
     Health,
     /// `endpoint hashkv`
     HashKv {
-        /// Up to this revision; 0 for now.
+        /// The revision to hash up to; 0 for the current revision.
         revision: i64,
     },
     /// `alarm list`
@@ -39,7 +39,7 @@ pub enum Maintenance {
     SnapshotTake,
     /// `raft compact`
     LogCompact {
-        /// The last entry that goes.
+        /// The last entry to drop.
         index: u64,
     },
 }
@@ -49,7 +49,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "endpoint",
         group: Group::Client,
         usage: "endpoint status · endpoint health · endpoint hashkv [--rev N]",
-        help: text!("what one server says of itself"),
+        help: text!("shows one server's status"),
         example: "on n2 endpoint status",
         parse: |words, _| client(words, |words| endpoint(words).map(Command::Maintenance)),
     },
@@ -57,7 +57,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "alarm",
         group: Group::Client,
         usage: "alarm list · alarm disarm",
-        help: text!("alarms that members raised: no space, corrupt data"),
+        help: text!("lists or clears NOSPACE and CORRUPT alarms"),
         example: "alarm list",
         parse: |words, _| client(words, |words| alarm(words).map(Command::Maintenance)),
     },
@@ -65,7 +65,7 @@ pub(super) const VERBS: &[Verb] = &[
         name: "defrag",
         group: Group::Client,
         usage: "defrag",
-        help: text!("one server writes its database anew, without free pages; it waits meanwhile"),
+        help: text!("rewrites one server's database without free pages; blocks that server"),
         example: "on n2 defrag",
         parse: |words, _| client(words, |_| Ok(Command::Maintenance(Maintenance::Defrag))),
     },
@@ -74,7 +74,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "snapshot save · snapshot take SERVER|leader",
         help: text!(
-            "save reads a whole database from one server; take makes a server snapshot its state now"
+            "save downloads a server's database; take makes a server write a raft snapshot now"
         ),
         example: "snapshot take n2",
         parse: snapshot,
@@ -84,7 +84,7 @@ pub(super) const VERBS: &[Verb] = &[
         group: Group::Client,
         usage: "raft compact SERVER|leader INDEX",
         help: text!(
-            "drops a server's raft entries from memory up to an index that a snapshot covers"
+            "drops a server's in-memory raft entries up to an index that a snapshot covers"
         ),
         example: "raft compact n2 40",
         parse: log,
@@ -119,12 +119,11 @@ fn snapshot(words: &mut Words, context: Context) -> Result<Action, Problem> {
 fn log(words: &mut Words, context: Context) -> Result<Action, Problem> {
     sub_command(words, &[("compact", Maintenance::LogCompact { index: 0 })])?;
     let on = server(words, context)?;
-    let index =
-        words.expect(text!("the index of an entry"))?.number(text!("the index of an entry"))?;
+    let index = words.expect(text!("a log index"))?.number(text!("a log index"))?;
     Ok(on_server(on, Maintenance::LogCompact { index }))
 }
 
-/// The server that follows the verb; none where `on` has named it.
+/// Parses the server name after the command. Returns `None` if `on` already named the server.
 fn server(words: &mut Words, context: Context) -> Result<Option<Target>, Problem> {
     let is_named =
         words.peek().is_some_and(|word| !word.starts_with(|one: char| one.is_ascii_digit()));

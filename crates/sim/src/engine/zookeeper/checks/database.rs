@@ -1,4 +1,4 @@
-//! Looking at databases: how two of them differ, and Z2.
+//! Compares two databases, and checks Z2.
 
 use ::zookeeper::database::Database;
 use ::zookeeper::tree::{CONFIG, Node as Znode, Tree};
@@ -10,26 +10,26 @@ use crate::check::{Found, Promise};
 use crate::scenario::Node;
 use crate::view::excerpt;
 
-/// No node outlives the session that it belongs to.
+/// Checks Z2: no ephemeral znode outlives its session.
 pub(super) fn look_at_ephemerals(node: Node, database: &Database, found: &mut Found) {
     let owners = database.tree.owners();
     let left = owners.iter().find(|owner| !database.sessions.contains_key(owner));
     found.look(Promise::Z2, left.is_none(), &[node], number(database.last_processed), || {
         let owner = left.copied().unwrap_or_default();
         let path = database.tree.ephemerals(owner).next().unwrap_or_default();
-        say!("{node}: session {owner:#x} has ended, and {path} is still there")
+        say!("{node}: session {owner:#x} has ended, but {path} still exists")
     });
 }
 
-/// The first thing in which two databases of one transaction differ.
+/// The first difference between two databases at the same transaction.
 #[derive(Debug, Default)]
 pub(super) struct Difference {
     pub(super) what: Phrase,
-    /// The last transaction that changed it.
+    /// The last transaction that changed the differing item.
     pub(super) since: Zxid,
 }
 
-/// The session that only one of two databases has, or with another timeout.
+/// Finds a session that is in only one database, or has different timeouts in the two.
 fn other_session(live: &Database, restored: &Database) -> Option<Difference> {
     let differs = |id: &&i64| live.sessions.get(id) != restored.sessions.get(id);
     let session = live.sessions.keys().chain(restored.sessions.keys()).find(differs)?;
@@ -37,7 +37,7 @@ fn other_session(live: &Database, restored: &Database) -> Option<Difference> {
         Some(timeout_ms) => say!("a timeout of {timeout_ms} ms"),
         None => say!("no such session"),
     };
-    let what = say!("session {session:#x} has {}, and had {}", of(restored), of(live));
+    let what = say!("session {session:#x}: found {}, expected {}", of(restored), of(live));
     Some(Difference { what, since: live.last_processed })
 }
 
@@ -58,17 +58,17 @@ fn other_field(was: &Stat, is: &Stat) -> Option<Phrase> {
     };
     let mut pairs = fields(was).into_iter().zip(fields(is));
     let ((name, was), (_, is)) = pairs.find(|(was, is)| was != is)?;
-    Some(say!("{name} {is:#x}, and had {was:#x}"))
+    Some(say!("{name} {is:#x}, expected {was:#x}"))
 }
 
-/// Compares two databases, but for the configuration, which a member of an ensemble sets without a transaction.
+/// Compares two databases. Ignores the config znode, which an ensemble member sets without a transaction.
 pub(super) fn difference(live: &Database, restored: &Database) -> Option<Difference> {
     if live.sessions != restored.sessions {
         return other_session(live, restored);
     }
     let there = |node: &Znode, what| Some(Difference { what, since: node.stat.mzxid });
-    let gone = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} is gone"));
-    let come = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} has come"));
+    let gone = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} is missing"));
+    let come = |path: &str, node: &Znode| there(node, say!("a znode" => "{path} should not exist"));
     let is_compared = |(path, _): &(&str, &Znode)| *path != CONFIG;
     let mut before = live.tree.nodes().filter(is_compared);
     let mut after = restored.tree.nodes().filter(is_compared);
@@ -89,15 +89,11 @@ pub(super) fn difference(live: &Database, restored: &Database) -> Option<Differe
                 let (had, has) = (list(&live.tree, was), list(&restored.tree, is));
                 let path = if path.is_empty() { "/" } else { path };
                 let what = if was.data != is.data {
-                    say!("{path} has the data `{}`, and had `{}`", data(is), data(was))
+                    say!("{path} has data `{}`, expected `{}`", data(is), data(was))
                 } else if let Some(field) = other_field(&was.stat, &is.stat) {
                     say!("a field of a znode" => "{path} has {field}")
                 } else if had != has {
-                    say!(
-                        "{path} has the access list {}, and had {}",
-                        print_list(has),
-                        print_list(had)
-                    )
+                    say!("{path} has ACL {}, expected {}", print_list(has), print_list(had))
                 } else {
                     continue;
                 };
@@ -124,10 +120,10 @@ mod tests {
         assert!(difference(&live, &restored).is_none(), "they are equal");
         restored.sessions.insert(7, 4000);
         let found = difference(&live, &restored).expect("there is one session more");
-        assert_eq!(found.what, "session 0x7 has a timeout of 4000 ms, and had no such session");
+        assert_eq!(found.what, "session 0x7: found a timeout of 4000 ms, expected no such session");
         let was = Stat { mzxid: Zxid(6), ..Stat::default() };
         let is = Stat { mzxid: Zxid(5), ..was };
-        assert_eq!(other_field(&was, &is).as_deref(), Some("mZxid 0x5, and had 0x6"));
+        assert_eq!(other_field(&was, &is).as_deref(), Some("mZxid 0x5, expected 0x6"));
         assert_eq!(other_field(&was, &was), None);
     }
 
@@ -151,7 +147,7 @@ mod tests {
         look_at_ephemerals(Node(1), &database, found);
         assert_eq!(
             found.violations()[0].detail,
-            "n1: session 0x7 has ended, and /left is still there"
+            "n1: session 0x7 has ended, but /left still exists"
         );
     }
 }

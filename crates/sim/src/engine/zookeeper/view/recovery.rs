@@ -1,4 +1,5 @@
-//! The last start of a server, step by step, from the boot of a copy; kept until the next start.
+//! Builds the step-by-step view of a server's last startup by booting a copy. The steps are cached until the next
+//! startup.
 
 use std::sync::Arc;
 
@@ -15,10 +16,10 @@ use crate::view::{
     Query, Rebuilt, RebuiltTree, Recovered, RecoveryView, StepKind, StepView, Steps, WalRow,
 };
 
-/// The start that was looked at last.
+/// The startup that was viewed last.
 pub(super) type Cache = Option<Start>;
 
-/// A start, with the log as it was then.
+/// A startup's steps, and the log at that time.
 #[derive(Clone, Debug)]
 pub(super) struct Start {
     of: Arc<Started>,
@@ -33,7 +34,7 @@ enum Step {
     Stop(usize),
 }
 
-/// Shows the part that is asked for; nothing of a server whose start was not kept.
+/// Builds the part of the view that the query selects. Returns `None` if the server's startup was not kept.
 pub(super) fn view(cache: &mut Cache, machine: &Machine, query: &Query) -> Option<RecoveryView> {
     let of = Arc::clone(machine.started().filter(|_| query.steps.rows > 0)?);
     cache.take_if(|known| !Arc::ptr_eq(&known.of, &of));
@@ -126,7 +127,7 @@ impl Steps for Start {
             }
             BootStep::Loaded(progress) => (
                 StepKind::Found,
-                say!("loads snapshot.{:x}, the newest that can be read", progress.zxid.0),
+                say!("loads snapshot.{:x}, the newest readable snapshot", progress.zxid.0),
             ),
             BootStep::Replayed(progress) => {
                 let summary = self.record(progress.zxid).map(|row| row.piece.summary);
@@ -134,7 +135,7 @@ impl Steps for Start {
             }
             BootStep::Saved => {
                 let zxid = self.tree_after(number).zxid;
-                (StepKind::Found, say!("writes snapshot.{zxid:x}, and serves clients after that"))
+                (StepKind::Found, say!("writes snapshot.{zxid:x}, then serves clients"))
             }
             BootStep::Refused(fatal) => (StepKind::Refused, refusal(fatal)),
         };
@@ -161,7 +162,7 @@ impl Steps for Start {
     }
 }
 
-/// Adds the place to the server's message, which has none.
+/// Adds the file and offset, which the server's own message lacks.
 fn refusal(Fatal { reason, cause }: &Fatal) -> Phrase {
     let Cause::Files(RestoreError::Log { file, end }) = cause else {
         return say!("exits: {reason}");
