@@ -88,7 +88,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
             }
         };
     write_out::new_files(&arguments.out, &exported)?;
-    report(&exported, &deltas, arguments.json)?;
+    report(&exported, &deltas, arguments)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -177,10 +177,10 @@ fn failure(source_name: String, error: &ExportError) -> Failure {
 }
 
 /// Prints what was written and what was discarded.
-fn report(exported: &NewFiles, deltas: &[String], is_json: bool) -> Result<(), Failure> {
+fn report(exported: &NewFiles, deltas: &[String], arguments: &Arguments) -> Result<(), Failure> {
     let NewFiles { files, served, given_up, warnings, .. } = exported;
     let mut output = Output::new();
-    if is_json {
+    if arguments.json {
         let (revision, zxid) = match *served {
             Some(Served::Revision(revision)) => (Some(revision), None),
             Some(Served::Transaction(zxid)) => (None, Some(zxid)),
@@ -190,7 +190,12 @@ fn report(exported: &NewFiles, deltas: &[String], is_json: bool) -> Result<(), F
         output.json(&Written { files, revision, zxid, deltas, given_up, warnings })?;
     } else {
         for file in files {
-            output.line(&format!("{}  {} bytes", file.path, file.len()))?;
+            let path = if exported.is_snapshot {
+                arguments.out.display().to_string()
+            } else {
+                file.path.clone()
+            };
+            output.line(&format!("{path}  {} bytes", file.len()))?;
         }
         if let [first, .., last] | [first @ last] = deltas {
             output.line(&format!(

@@ -57,7 +57,8 @@ impl Objects {
 fn shares(shares: &[Share]) -> Vec<Fact> {
     let name = |share: &Share| match (share.kind.as_deref(), share.namespace.as_deref()) {
         (None, Some("") | None) => "(cluster-scoped)".into(),
-        (None, Some(name)) | (Some(name), Some("") | None) => name.into(),
+        (None, Some(name)) | (Some(name), None) => name.into(),
+        (Some(kind), Some("")) => format!("{kind} (cluster-scoped)"),
         (Some(kind), Some(namespace)) => format!("{kind} in {namespace}"),
     };
     shares.iter().take(SHARES_SHOWN).map(|share| fact(name(share), sizes(share))).collect()

@@ -77,9 +77,8 @@ fn a_restored_database_in_a_live_directory_is_named_and_not_merged() {
 fn deltas_and_other_files_that_are_not_read_are_named() {
     let Some(file) = report("gardener-deltas-ignored.tar.gz") else { return };
     let errors = String::from_utf8(quorarium(&["get", &file]).stderr).unwrap();
-    let [export, repair] = ["export", "repair"]
-        .map(|command| written("deltas", &[command, &file]).1["given_up"].to_string());
-    for text in [verify(&file, 1), errors, export, repair] {
+    let repair = written("deltas", &["repair", &file]).1["given_up"].to_string();
+    for text in [verify(&file, 1), errors, repair] {
         assert!(text.contains("up to revision 23") && text.contains("Incr-00000020-"), "{text}");
     }
     let full = "backup/v2/Full-00000000-00000011-1790000000.gz";

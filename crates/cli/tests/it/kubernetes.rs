@@ -17,7 +17,7 @@ fn sample(name: &str) -> Option<String> {
 fn run(command: &str, path: &str, more: &str) -> (i32, String) {
     let output =
         quorarium(&[command, path].into_iter().chain(more.split_whitespace()).collect::<Vec<_>>());
-    let printed = String::from_utf8(output.stdout).unwrap();
+    let printed = String::from_utf8_lossy(&output.stdout);
     let lines =
         printed.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ") + "\n");
     (output.status.code().unwrap(), lines.collect())

@@ -94,7 +94,7 @@ fn a_node_is_printed_as_by_zkcli_and_its_data_can_be_piped() {
     let error = refusal(&quorarium(&["get", &path, "/nowhere"]));
     assert!(error.contains("Node does not exist: /nowhere"), "{error}");
     let etcd = corpus().unwrap().join("etcd/A1_single.tar.gz");
-    let error = refusal(&quorarium(&["get", etcd.to_str().unwrap(), "--raw"]));
+    let error = refusal(&quorarium(&["get", etcd.to_str().unwrap(), "--stat"]));
     assert!(error.contains("apply only to ZooKeeper"), "{error}");
 }
 

@@ -40,7 +40,8 @@ impl Reader<'_> {
         Ok(match decoder.datatype()? {
             Type::Null => decoder.null().map(|()| Value::Null)?,
             Type::Bool => decoder.bool()?.into(),
-            Type::F16 | Type::F32 | Type::F64 => decoder.f64()?.into(),
+            Type::F16 => self.half_float()?,
+            Type::F32 | Type::F64 => decoder.f64()?.into(),
             Type::String => decoder.str()?.into(),
             Type::Bytes => text(decoder.bytes()?),
             Type::Tag => match decoder.tag()?.as_u64() {
@@ -51,6 +52,21 @@ impl Reader<'_> {
             Type::Map | Type::MapIndef => self.map(depth + 1)?,
             _ => decoder.i64()?.into(),
         })
+    }
+
+    /// Reads an IEEE 754 binary16. The library would need two more crates for it, one of them a procedural macro.
+    fn half_float(&mut self) -> Result<Value, DecodeError> {
+        let start = self.decoder.position() + 1;
+        self.decoder.skip()?;
+        let bytes = self.decoder.input().get(start..).and_then(<[u8]>::first_chunk);
+        let bits = u16::from_be_bytes(*bytes.ok_or_else(minicbor::decode::Error::end_of_input)?);
+        let (exponent, fraction) = (i32::from(bits >> 10 & 0x1f), f64::from(bits & 0x3ff));
+        let magnitude = match exponent {
+            0 => fraction * 2_f64.powi(-24),
+            31 => f64::NAN,
+            _ => (1024.0 + fraction) * 2_f64.powi(exponent - 25),
+        };
+        Ok(if bits >> 15 == 0 { magnitude } else { -magnitude }.into())
     }
 
     fn array(&mut self, depth: usize) -> Result<Value, DecodeError> {

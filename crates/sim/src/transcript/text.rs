@@ -112,7 +112,8 @@ fn figures(world: &World) -> Vec<String> {
     let names = |faults: &FaultNames| faults.iter().collect::<Vec<_>>().join(", ");
     if !world.faults_drawn().is_empty() {
         lines.push(format!("  faults injected: {}", names(world.faults_drawn())));
-        lines.push(format!("  faults that took effect: {}", names(&world.faults_fired())));
+        let fired = Some(names(&world.faults_fired())).filter(|fired| !fired.is_empty());
+        lines.push(format!("  faults that took effect: {}", fired.as_deref().unwrap_or("none")));
     }
     lines
 }
@@ -124,42 +125,37 @@ fn last_error_of_load(world: &World) -> Option<Phrase> {
     console::answer_of(last).error.filter(|_| last.outcome == Outcome::Failed)
 }
 
-/// Counts the invariants that hold, and lists those that are violated or unknown.
+/// Lists the invariants that are violated, and counts the others by their result.
 fn promises(world: &World) -> String {
-    let checks = world.checks();
-    let (mut kept, mut broken, mut unknown) = (0, String::new(), String::new());
+    let (checks, found) = (world.checks(), world.checks().found());
+    let (mut held, mut inconclusive, mut unexercised, mut violated) = (0, 0, 0, Vec::new());
     for promise in checks.promises() {
-        match checks.found().state(promise) {
-            State::Holds { .. } => kept += 1,
-            State::Broken { .. } => broken = format!("{broken} {}", promise.id()),
-            State::Unknown { .. } => unknown = format!("{unknown} {}", promise.id()),
+        match found.state(promise) {
+            State::Holds { .. } => held += 1,
+            State::Broken { .. } => violated.push(promise.id()),
+            State::Unknown { .. } if found.undecided_ones().any(|(one, _)| one == promise) => {
+                inconclusive += 1
+            }
+            State::Unknown { .. } => unexercised += 1,
         }
     }
-    let of = |what: &str, ids: String| {
-        if ids.is_empty() { String::new() } else { format!("; {what}:{ids}") }
-    };
-    format!("  invariants: {kept} hold{}{}", of("violated", broken), of("unknown", unknown))
+    let mut parts = vec![format!("  invariants: {held} hold")];
+    parts.extend((!violated.is_empty()).then(|| format!("violated: {}", violated.join(" "))));
+    parts.extend((inconclusive > 0).then(|| format!("{inconclusive} inconclusive")));
+    parts.extend((unexercised > 0).then(|| format!("{unexercised} not exercised")));
+    parts.join("; ")
 }
 
-/// Explains why invariants are unknown, one line per reason. The last line covers all that the run did not exercise.
+/// Explains why checks are inconclusive, one line per reason.
 fn reasons(world: &World) -> Vec<String> {
-    let (checks, found) = (world.checks(), world.checks().found());
     let mut groups: Vec<(String, &Phrase)> = Vec::new();
-    for (promise, why) in found.undecided_ones() {
+    for (promise, why) in world.checks().found().undecided_ones() {
         match groups.iter_mut().find(|(_, known)| *known == why) {
             Some((ids, _)) => *ids = format!("{ids} {}", promise.id()),
             None => groups.push((promise.id().to_owned(), why)),
         }
     }
-    let line = |(ids, why): &(String, &Phrase)| format!("    unknown {ids}: {why}");
-    let mut lines: Vec<String> = groups.iter().map(line).collect();
-    let unexercised = checks.promises().into_iter().find_map(|promise| {
-        let State::Unknown { why } = found.state(promise) else { return None };
-        found.undecided_ones().all(|(other, _)| other != promise).then_some(why)
-    });
-    let which = if lines.is_empty() { "unknown" } else { "other unknown invariants" };
-    lines.extend(unexercised.map(|why| format!("    {which}: {why}")));
-    lines
+    groups.iter().map(|(ids, why)| format!("    inconclusive {ids}: {why}")).collect()
 }
 
 fn answered(ended: &Ended) -> Vec<String> {

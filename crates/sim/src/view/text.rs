@@ -75,7 +75,7 @@ fn words(what: &TraceEvent, stream: Text) -> Option<Words> {
         }
         TraceEvent::Died(node, reason) => of(*node, Tone::Broken, say!("exits: {reason}")),
         TraceEvent::Flipped { node, ok: true } => {
-            of(*node, Tone::Broken, say!("a bit flips on the disk"))
+            of(*node, Tone::Broken, say!("has a flipped bit on its disk"))
         }
         TraceEvent::DiskTouched { node, ok: false } => {
             of(*node, Tone::Plain, say!("disk fault skipped: no such location"))

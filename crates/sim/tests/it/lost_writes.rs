@@ -92,7 +92,7 @@ fn the_text_of_a_run_has_the_loss_and_the_reason_of_every_unknown_invariant() {
     let loss = "the disk of n2 was wiped, and then n1 became leader without these acknowledged writes: `create /a`, `multi /a`";
     for part in [
         format!("! data loss: {loss}"),
-        format!("    unknown W1: {loss}"),
+        format!("    inconclusive W1: {loss}"),
         "Z8 Z9: the disk of n2 was wiped, and then n1 started epoch 2".to_owned(),
     ] {
         assert!(text.contains(&part), "{part} is not in\n{text}");

@@ -20,7 +20,7 @@ use super::protocol::{Cell, Diagnosis, Link, Past, Question, Told};
 #[derive(Debug)]
 pub(super) struct Repair {
     has_losses: bool,
-    /// Whether a transaction could not be read. ZooKeeper's repair drops it without listing a loss.
+    /// Whether a transaction could not be read. ZooKeeper's repair drops a torn record without listing a loss.
     has_unreadable: bool,
     flip: Option<Flip>,
 }
