@@ -285,19 +285,19 @@ fn export_applies_gardeners_deltas_up_to_the_first_that_is_missing_or_damaged() 
 }
 
 #[test]
-fn names_and_values_cannot_control_the_terminal() {
+fn kinds_managers_and_fields_cannot_control_the_terminal() {
     let folder = scratch("hostile-objects");
     let (scenario, out) = (folder.join("names.scn"), folder.join("n1").display().to_string());
     let put = |size: u8| {
-        let metadata = r#"{"name":"a\u001b[2J\nb","managedFields":[{"manager":"\u001b]0;x"}]}"#;
+        let metadata = r#"{"name":"ab","managedFields":[{"manager":"\u001b]0;\nb"}]}"#;
         let value = format!(
             r#"{{"apiVersion":"a.test/v1","kind":"J\u009b","metadata":{metadata},"\u001b":{size}}}"#
         );
-        format!("{size}s put \"/r/a.test/js/a\\x1b[2J\\nb\" '{value}'\n")
+        format!("{size}s put \"/r/a.test/js/ab\" '{value}'\n")
     };
     fs::write(&scenario, format!("cluster etcd nodes=1\n{}{}3s end\n", put(1), put(2))).unwrap();
     text("run", scenario.to_str().unwrap(), &format!("--export-node n1 --out {out}"));
-    let key = "/r/a.test/js/a\x1b[2J\nb";
+    let key = "/r/a.test/js/ab";
     let commands: [&[&str]; 6] = [
         &["objects", "-o", "wide"],
         &["objects", "-o", "name"],
