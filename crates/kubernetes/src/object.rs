@@ -121,7 +121,7 @@ impl Object {
         match (self.api_version(), self.kind()) {
             ("v1", "Service") => self.release_addresses(),
             ("v1", "PersistentVolume") => {
-                self.remove("/spec/claimRef", &["uid", "resourceVersion"])
+                self.remove("/spec/claimRef", &["uid", "resourceVersion"]);
             }
             ("batch/v1", "Job") if self.json["spec"]["manualSelector"] != true => {
                 self.remove("/spec", &["selector"]);

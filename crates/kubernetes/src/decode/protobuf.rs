@@ -28,10 +28,10 @@ pub(super) fn metadata(envelope: &Envelope<'_>) -> Result<Object, DecodeError> {
     if let Some((1, content)) =
         fields(envelope.raw).next().transpose().map_err(|_| decoder.invalid())?
     {
-        let decoded = decoder.field(schema::metadata_field(), content, &mut found);
+        let result = decoder.field(schema::metadata_field(), content, &mut found);
         // Field 1 of an unknown kind may be something else.
         if schema::kind(envelope.api_version, envelope.kind).is_some() {
-            decoded?;
+            result?;
         }
     }
     finish(envelope, found, false)

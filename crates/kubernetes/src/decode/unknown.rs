@@ -23,10 +23,11 @@ pub(super) fn add(
         Content::Delimited(bytes) => delimited(bytes, budget, depth + 1)?,
         Content::Fixed(bytes) => opaque(bytes),
     };
-    match into.entry(format!("#{number}")).or_insert(Value::Null) {
-        first @ Value::Null => *first = value,
-        Value::Array(items) => items.push(value),
-        second => *second = vec![second.take(), value].into(),
+    let slot = into.entry(format!("#{number}")).or_insert(Value::Null);
+    if let Value::Array(items) = slot {
+        items.push(value);
+    } else {
+        *slot = if slot.is_null() { value } else { vec![slot.take(), value].into() };
     }
     Ok(())
 }

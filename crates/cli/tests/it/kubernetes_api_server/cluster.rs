@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::real::{ours, scratch};
 use crate::running::Running;
 
-const STARTUP_MAX: Duration = Duration::from_secs(120);
+const STARTUP_MAX: Duration = Duration::from_mins(2);
 
 /// The files are in the cluster's folder. The endpoint reconciler rejects a loopback address. The admission plugins
 /// depend on controllers, which do not run. Without the watch cache, every read decodes what etcd stores.
