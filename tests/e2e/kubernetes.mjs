@@ -148,6 +148,8 @@ async function screens(visitor, screen) {
     await picture(visitor, screen, `kubernetes-${state}`);
     await accessible(visitor, `${state} on ${screen}`);
   };
+  await visitor.leader();
+  await visitor.call("pause");
   await openSample(page);
   await look("overview");
   await tab(page, "Objects");

@@ -74,14 +74,12 @@ impl Decoded {
 
     /// Explains why there is no YAML for a value.
     pub(super) fn error_note(&self) -> Option<Element> {
-        Some(match self.value.as_ref()?.as_ref().err()? {
-            DecodeError::Encrypted(key) => {
-                let why =
-                    say!("etcd does not store the encryption key, so the object cannot be shown.");
-                note("", say!("Encrypted with {key}."), why)
-            }
-            error => note("alarming", say!("This value cannot be decoded:"), error.say()),
-        })
+        let error = self.value.as_ref()?.as_ref().err()?;
+        let DecodeError::Encrypted(key) = error else {
+            return Some(note("alarming", say!("This value cannot be decoded:"), error.say()));
+        };
+        let why = say!("etcd does not store the encryption key, so the object cannot be shown.");
+        Some(note("", say!("Encrypted with {key}."), why))
     }
 }
 

@@ -94,7 +94,7 @@ impl Objects {
                 }
             }
             Action::Namespace(namespace) => {
-                (self.filter.namespace, self.filter.kind) = (namespace, None)
+                (self.filter.namespace, self.filter.kind) = (namespace, None);
             }
             Action::Kind(kind) => self.filter.kind = kind,
             Action::Search => value.clone_into(&mut self.filter.search),
@@ -156,8 +156,8 @@ impl Objects {
             facet_list(say!("object" => "Kind"), &kinds, self.kinds.omitted),
         ];
         let selects = [
-            facet_select(say!("Namespace"), say!("All namespaces"), namespaces),
-            facet_select(say!("object" => "Kind"), say!("All kinds"), kinds),
+            facet_select(say!("Namespace"), &say!("All namespaces"), namespaces),
+            facet_select(say!("object" => "Kind"), &say!("All kinds"), kinds),
         ];
         let list = group("div", "listing", [self.finder(selects), self.list(snapshot)]);
         let class = if self.is_open { "browser opened" } else { "browser" };
@@ -309,7 +309,7 @@ fn facet_list(title: Phrase, options: &[FacetOption], omitted: usize) -> Element
     group("div", "", [text("p", "cap", title), list]).with(more)
 }
 
-fn facet_select(title: Phrase, all: Phrase, options: Vec<FacetOption>) -> Element {
+fn facet_select(title: Phrase, all: &Phrase, options: Vec<FacetOption>) -> Element {
     let option =
         |it: FacetOption| (it.label.unwrap_or_else(|| all.clone()), it.action, it.is_selected);
     select(options.into_iter().map(option)).set("aria-label", title)

@@ -61,10 +61,8 @@ impl Action {
                 let (first, rows) = value.split_once(' ')?;
                 Some(Action::Scroll(first.parse().ok()?, rows.parse().ok()?))
             }
-            _ => match serde_json::from_str(action).ok()? {
-                Action::InValue => serde_json::from_str(value).ok(),
-                action => Some(action),
-            },
+            _ if action == Action::InValue.encoded() => serde_json::from_str(value).ok(),
+            _ => serde_json::from_str(action).ok(),
         }
     }
 

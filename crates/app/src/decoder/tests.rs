@@ -153,7 +153,7 @@ fn a_secret_leaves_the_worker_only_while_it_is_revealed() {
     }
     assert!(!user.has_secret());
     user.search("secret mail");
-    user.sees("Encrypted with aescbc, key key1.");
+    user.sees("Encrypted with aescbc, key1.");
 }
 
 #[test]

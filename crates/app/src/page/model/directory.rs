@@ -223,7 +223,7 @@ impl Directory {
         (kubernetes.progress, kubernetes.copied) = (None, Phrase::new());
         match reply {
             Reply::Progress(percent) => {
-                (kubernetes.progress, kubernetes.screen) = (Some(percent), None)
+                (kubernetes.progress, kubernetes.screen) = (Some(percent), None);
             }
             Reply::NoObjects => (self.kubernetes, self.look) = (None, Look::Overview),
             Reply::Failed(why) => kubernetes.failure = Some(why),

@@ -137,7 +137,7 @@ fn draw(actions: &Actions, tab: Tab, element: &Element) -> Html {
     };
     let reader = actions.reader().clone();
     let ask = Callback::from(move |Window { first, rows }| {
-        reader.decode(tab, SCROLL, &format!("{first} {rows}"))
+        reader.decode(tab, SCROLL, &format!("{first} {rows}"));
     });
     html! {
         <Scroll key={element.key.as_str()} class="items" label={words::OBJECTS} total={rows.total} first={rows.first}
