@@ -80,7 +80,7 @@ pub(crate) enum Command {
     Inspect(inspect::Arguments),
     /// Print etcd keys or a ZooKeeper node from a data directory.
     ///
-    /// For etcd, the options and output match `etcdctl get`.
+    /// For etcd, the options and output match `etcdctl get`. Values are printed as stored, including Kubernetes Secrets.
     #[command(after_long_help = example("quorarium get backup.db /registry/ --prefix --keys-only"))]
     Get(get::Arguments),
     /// List and print Kubernetes objects in etcd data, like `kubectl get`.

@@ -57,7 +57,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let mut versions = history.of_key(key).map_err(unreadable)?.peekable();
     if versions.peek().is_none() {
         let detail = format!(
-            "no version of key {} found; `objects --deleted -o wide` lists deleted keys",
+            "no version of the etcd key {} found; `objects -o wide` shows the keys of objects, also with --deleted",
             excerpt(key)
         );
         return Err(Failure::state(name, &detail));

@@ -32,19 +32,24 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let is_clean = match source::open_members(&arguments.path)? {
         Opened::Members(members) => members::print(members, arguments)?,
         Opened::One(Source::Etcd(directory)) => {
-            let found = of_etcd(&directory, arguments)?;
+            let mut found = of_etcd(&directory, arguments)?;
+            let has_undecodable = objects::check(&directory, &mut found);
             let needs_others = found.quorum.is_some_and(|quorum| !quorum.is_learner);
-            print("etcd", &found, needs_others.then_some(WITHOUT_QUORUM), arguments)?
+            let hints =
+                [has_undecodable.then_some(UNDECODABLE), needs_others.then_some(WITHOUT_QUORUM)];
+            print("etcd", &found, &hints, arguments)?
         }
         Opened::One(Source::Zookeeper(directory)) => print(
             "ZooKeeper",
             &directory.verify(release(arguments.release.as_deref())?),
-            None,
+            &[],
             arguments,
         )?,
     };
     Ok(if is_clean { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
+
+const UNDECODABLE: &str = "that verdict is for etcd only: the Kubernetes API server fails on the objects in the warnings above";
 
 /// A learner gets a warning with this advice instead.
 const WITHOUT_QUORUM: &str = "if the cluster has lost its quorum for good, `quorarium export` turns this member into a new cluster";
@@ -53,7 +58,7 @@ const WITHOUT_QUORUM: &str = "if the cluster has lost its quorum for good, `quor
 fn print(
     server: &str,
     found: &Verification,
-    hint: Option<&str>,
+    hints: &[Option<&str>],
     arguments: &Arguments,
 ) -> Result<bool, Failure> {
     let mut output = Output::new();
@@ -61,7 +66,7 @@ fn print(
         output.json(found)?;
     } else {
         output.findings(found.findings(server, usize::MAX))?;
-        hint.into_iter().try_for_each(|hint| output.line(hint))?;
+        hints.iter().flatten().try_for_each(|hint| output.line(hint))?;
     }
     output.finish()?;
     Ok(found.is_clean())
@@ -75,7 +80,6 @@ pub(crate) fn release<R: FromStr<Err: Display>>(named: Option<&str>) -> Result<O
 
 fn of_etcd(directory: &DataDir, arguments: &Arguments) -> Result<Verification, Failure> {
     let mut found = directory.verify(release(arguments.release.as_deref())?);
-    objects::check(directory, &mut found);
     source::check_log(&arguments.path, directory)?;
     // The warning does not apply to a directory inside an archive.
     let is_deeper =

@@ -1,4 +1,4 @@
-//! `quorarium objects PATH [KIND [NAME]]`: lists and prints Kubernetes objects, as `kubectl get` does.
+//! `quorarium objects PATH [KIND [NAME…]]`: lists and prints Kubernetes objects, as `kubectl get` does.
 
 mod rows;
 mod selection;
@@ -24,8 +24,9 @@ pub(crate) struct Arguments {
     path: PathBuf,
     /// Resource types as in kubectl: pods, deploy,svc or deployment/web [default: all types].
     kind: Option<String>,
-    /// Name of the object.
-    name: Option<String>,
+    /// Names of the objects.
+    #[arg(value_name = "NAME")]
+    names: Vec<String>,
     /// Select one namespace [default: all namespaces].
     #[arg(short, long)]
     namespace: Option<String>,

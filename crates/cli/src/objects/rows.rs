@@ -67,7 +67,7 @@ pub(super) fn print(
             "NAME",
             "CREATED",
             "REVISION",
-            "DELETED AT",
+            "DELETED IN REV",
             "SOURCE",
             "BYTES",
             "KEY",
@@ -123,7 +123,10 @@ impl<'a> Row<'a> {
     fn cells(self, version: Option<&Version>, arguments: &Arguments) -> [String; 10] {
         let only_if =
             |is_shown: bool, cell: &str| if is_shown { cell.into() } else { String::new() };
-        let has_one_kind = arguments.kind.as_ref().is_some_and(|kinds| !kinds.contains(','));
+        let has_one_kind = arguments
+            .kind
+            .as_ref()
+            .is_some_and(|kinds| kinds != "all" && !kinds.contains([',', '/']));
         let source =
             version.filter(|_| arguments.deleted).map(|version| manifest::origin(version.origin));
         [

@@ -15,11 +15,21 @@ pub(super) struct Selection {
     pub(super) is_by_name: bool,
 }
 
+/// One type, and perhaps a name, as the arguments give them.
+struct Request<'a> {
+    kind: &'a str,
+    selector: Selector,
+    name: Option<&'a str>,
+}
+
+/// The types that kubectl's `all` stands for.
+const ALL: &str = "po,rc,svc,ds,deploy,rs,sts,hpa,cj,jobs";
+
 impl Selection {
     /// Fails if the arguments name an unknown type, or an object that does not exist.
     pub(super) fn read(history: &History, arguments: &Arguments) -> Result<Selection, Failure> {
         let unreadable = |error| arguments.unreadable(&error);
-        let (kinds, name) = kinds_and_name(arguments)?;
+        let (requests, namespace) = (requests(arguments)?, arguments.namespace.as_deref());
         let history = history.reaching(arguments.rev).map_err(unreadable)?;
         let catalog = Catalog::read(&history, Checks::Encoding).map_err(unreadable)?;
         if catalog.entries().is_empty() {
@@ -30,26 +40,18 @@ impl Selection {
         } else {
             catalog.live(arguments.rev).collect()
         };
-        let ids = || {
-            catalog.entries().iter().map(|entry| &entry.id).chain(objects.iter().map(|one| &one.id))
-        };
-        let is_known = |selector: &Selector| {
-            selector.is_built_in() || ids().any(|id| selector.matches(&id.resource))
-        };
-        if let Some(unknown) = kinds.iter().find(|kind| !is_known(&Selector::new(kind))) {
-            return Err(arguments.fails(&format!(
-                "no objects of type {unknown:?} found; omit the type to list all objects"
-            )));
+        if let Some(problem) =
+            requests.iter().find_map(|one| one.problem(&catalog, &objects, arguments))
+        {
+            return Err(arguments.fails(&problem));
         }
-        let selectors: Vec<Selector> = kinds.iter().map(|kind| Selector::new(kind)).collect();
-        objects.retain(|listed| {
-            is_selected(&listed.id, &selectors, name, arguments.namespace.as_deref())
+        objects.retain(|listed| match &requests[..] {
+            [] => namespace.is_none_or(|namespace| namespace == listed.id.namespace),
+            some => some.iter().any(|request| request.matches(&listed.id, namespace)),
         });
         objects.sort_by(|one, other| one.id.cmp(&other.id));
-        if let Some(name) = name.filter(|_| objects.is_empty()) {
-            return Err(arguments.fails(&not_found(&kinds.join(","), name, arguments)));
-        }
-        Ok(Selection { history, objects, is_by_name: name.is_some() })
+        let is_by_name = requests.iter().any(|request| request.name.is_some());
+        Ok(Selection { history, objects, is_by_name })
     }
 
     /// Reads an object's value. A deleted object may have none.
@@ -58,44 +60,65 @@ impl Selection {
     }
 }
 
-/// Accepts `KIND[,KIND…] [NAME]` and `KIND/NAME`.
-fn kinds_and_name(arguments: &Arguments) -> Result<(Vec<&str>, Option<&str>), Failure> {
-    let (kind, name) = (arguments.kind.as_deref(), arguments.name.as_deref());
-    match (kind.and_then(|kind| kind.split_once('/')), name) {
-        (Some(("", _)), _) => Err(Failure::Usage(
+/// Accepts `KIND[,KIND…] [NAME…]` and `KIND/NAME…`. Either all requests have a name, or none has.
+fn requests(arguments: &Arguments) -> Result<Vec<Request<'_>>, Failure> {
+    let Some(first) = arguments.kind.as_deref() else { return Ok(Vec::new()) };
+    let request = |kind, name| Request { kind, selector: Selector::new(kind), name };
+    let names = arguments.names.iter().map(String::as_str);
+    if first.starts_with('/') {
+        return Err(Failure::Usage(
             "expected a resource type, not a key; use `get PATH KEY -o yaml`".into(),
-        )),
-        (Some(_), Some(_)) => {
-            Err(Failure::Usage("give the name only once: KIND NAME or KIND/NAME".into()))
-        }
-        (Some((kind, name)), None) => Ok((vec![kind], Some(name))),
-        (None, name) => Ok((kind.into_iter().flat_map(|kinds| kinds.split(',')).collect(), name)),
+        ));
     }
+    if first.contains('/') {
+        let pairs = std::iter::once(first).chain(names).map(|pair| pair.split_once('/'));
+        let requests = pairs.map(|pair| pair.map(|(kind, name)| request(kind, Some(name))));
+        let mixed = || Failure::Usage("use either KIND NAME… or KIND/NAME…, not both".into());
+        return requests.collect::<Option<_>>().ok_or_else(mixed);
+    }
+    let names: Vec<Option<&str>> =
+        if arguments.names.is_empty() { vec![None] } else { names.map(Some).collect() };
+    let kinds = first.split(',').flat_map(|kind| if kind == "all" { ALL } else { kind }.split(','));
+    Ok(kinds.flat_map(|kind| names.iter().map(move |name| request(kind, *name))).collect())
 }
 
-/// As in kubectl, `--namespace` does not apply to a cluster-scoped type that is asked for.
-fn is_selected(
-    id: &Id,
-    selectors: &[Selector],
-    name: Option<&str>,
-    namespace: Option<&str>,
-) -> bool {
-    let ignores_namespace = id.namespace.is_empty() && !selectors.is_empty();
-    (selectors.is_empty() || selectors.iter().any(|selector| selector.matches(&id.resource)))
-        && name.is_none_or(|name| name == id.name)
-        && (ignores_namespace || namespace.is_none_or(|namespace| namespace == id.namespace))
-}
+impl Request<'_> {
+    /// As in kubectl, a namespace does not apply to a cluster-scoped type.
+    fn matches(&self, id: &Id, namespace: Option<&str>) -> bool {
+        self.selector.matches(&id.resource)
+            && self.name.is_none_or(|name| name == id.name)
+            && (id.namespace.is_empty()
+                || namespace.is_none_or(|namespace| namespace == id.namespace))
+    }
 
-fn not_found(kind: &str, name: &str, arguments: &Arguments) -> String {
-    let place = arguments
-        .namespace
-        .as_ref()
-        .map_or(String::new(), |namespace| format!(" in namespace {namespace:?}"));
-    if arguments.deleted {
-        format!(
-            "no deleted {kind} {name:?} found{place}; if it still exists, omit --deleted, or else try an older backup"
-        )
-    } else {
-        format!("{kind} {name:?} not found{place}; if it was deleted, add --deleted")
+    /// Returns an error message if the type is unknown, or if the named object is not among `objects`.
+    fn problem(
+        &self,
+        catalog: &Catalog,
+        objects: &[Listed],
+        arguments: &Arguments,
+    ) -> Option<String> {
+        let (kind, namespace) = (self.kind, arguments.namespace.as_deref());
+        let mut ids = catalog
+            .entries()
+            .iter()
+            .map(|entry| &entry.id)
+            .chain(objects.iter().map(|one| &one.id));
+        if !self.selector.is_built_in() && !ids.any(|id| self.selector.matches(&id.resource)) {
+            return Some(format!(
+                "no objects of type {kind:?} found; omit the type to list all objects"
+            ));
+        }
+        let name =
+            self.name.filter(|_| !objects.iter().any(|one| self.matches(&one.id, namespace)))?;
+        let place =
+            namespace.map_or(String::new(), |namespace| format!(" in namespace {namespace:?}"));
+        Some(if arguments.deleted {
+            format!(
+                "no deleted {kind} {name:?} found{place}; omit --deleted if it still exists, or try an older backup"
+            )
+        } else {
+            format!("{kind} {name:?} not found{place}; if it was deleted, add --deleted")
+        })
     }
 }

@@ -91,7 +91,7 @@ impl<'a> Report<'a> {
         }
         if let Some(Pair { members: [one, other], .. }) = self.conflicts.first() {
             lines.push(format!(
-                "to see the keys, run: quorarium diff {} {}",
+                "to compare their current values, run: quorarium diff {} {}",
                 within(one),
                 within(other)
             ));
@@ -100,7 +100,9 @@ impl<'a> Report<'a> {
             lines.push("run `quorarium repair` on each member, and compare the results".into());
             return lines;
         };
-        lines.push(format!("best member to restore from: {best}"));
+        lines.push(format!(
+            "best member to restore from (by fewest conflicts, no damage, highest revision): {best}"
+        ));
         if self.lacks_quorum {
             lines.push("the members that start are not a quorum; if the others are lost, create a new cluster from that member:".into());
             lines.push(format!(
@@ -154,10 +156,10 @@ fn describe(kind: ConflictKind) -> String {
     match kind {
         ConflictKind::Cluster => "they belong to different clusters".into(),
         ConflictKind::Keys { revision, count: 1 } => {
-            format!("1 key differs at revision {revision}")
+            format!("at revision {revision}, 1 key has another value or mod_revision")
         }
         ConflictKind::Keys { revision, count } => {
-            format!("{count} keys differ at revision {revision}")
+            format!("at revision {revision}, {count} keys have another value or mod_revision")
         }
         ConflictKind::Revision => {
             "one has a lower revision although it has applied the same log entries".into()

@@ -7,12 +7,15 @@ use kubernetes::store::{Catalog, Checks, Undecodable};
 /// Further objects are only counted.
 const NAMED_MAX: usize = 20;
 
-/// Adds a warning for each undecodable object. Does nothing if the keys are not those of Kubernetes.
-pub(super) fn check(directory: &DataDir, found: &mut Verification) {
-    match warnings(directory) {
-        Ok(warnings) => found.warnings.extend(warnings.into_iter().map(Into::into)),
-        Err(error) => found.not_checked.push(format!("Kubernetes objects: {error}").into()),
-    }
+/// Adds a warning for each undecodable object, and returns whether there is one. Does nothing if the keys are not those
+/// of Kubernetes.
+pub(super) fn check(directory: &DataDir, found: &mut Verification) -> bool {
+    let warnings = warnings(directory).unwrap_or_else(|error| {
+        found.not_checked.push(format!("Kubernetes objects: {error}").into());
+        Vec::new()
+    });
+    found.warnings.extend(warnings.iter().map(Into::into));
+    !warnings.is_empty()
 }
 
 fn warnings(directory: &DataDir) -> Result<Vec<String>, StateError> {

@@ -60,6 +60,15 @@ fn objects_are_selected_and_listed_as_by_kubectl() {
         text("objects", &tuesday, "deploy,svc -n shop -o name"),
         "deployment.apps/web\nservice/web\n"
     );
+    for same in ["deploy/web svc/web", "deploy,svc web", "all -n shop"] {
+        let names = text("objects", &tuesday, &format!("{same} -o name"))
+            .replace("pod/web-0\npod/web-1\npod/web-2\n", "");
+        assert_eq!(names, "deployment.apps/web\nservice/web\n", "{same}");
+    }
+    assert!(
+        refusal(&quorarium(&["objects", &tuesday, "deploy", "web", "shop"]))
+            .contains("deploy \"shop\" not found")
+    );
     assert_eq!(text("objects", &tuesday, "nodes -n shop -o name").lines().count(), 1);
     assert!(text("objects", &tuesday, "deployment/web -o yaml").contains("\nreplicas: 5\n"));
     assert!(
@@ -194,7 +203,7 @@ fn members_that_are_only_behind_agree_and_a_lost_quorum_leads_to_export() {
     assert!(
         healthy.contains("\nn1 2 starts")
             && healthy.contains("the members agree")
-            && healthy.contains("from: n2\n"),
+            && healthy.contains("revision): n2\n"),
         "{healthy}"
     );
     assert!(!healthy.contains("quorarium export"));

@@ -203,7 +203,7 @@ impl<'a> Decoder<'a> {
         })
     }
 
-    /// Formats `{1 seconds, 2 nanos}` with so many digits of the fraction. The zero time is stored as no bytes.
+    /// Formats `{1 seconds, 2 nanos}` with `digits` decimal places. The zero time is stored as no bytes.
     fn time(&self, content: Content<'_>, digits: usize) -> Result<Value, DecodeError> {
         let [Some(seconds), nanos] = self.parts(self.delimited(content)?)? else {
             return Ok(Value::Null);

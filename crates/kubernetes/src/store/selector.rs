@@ -3,7 +3,7 @@
 use super::layout::{Resource, built_in_resource};
 
 /// The short names of built-in types.
-const SHORT_NAMES: [(&str, &str); 24] = [
+const SHORT_NAMES: [(&str, &str); 25] = [
     ("cj", "cronjobs"),
     ("cm", "configmaps"),
     ("crd", "customresourcedefinitions"),
@@ -23,6 +23,7 @@ const SHORT_NAMES: [(&str, &str); 24] = [
     ("pv", "persistentvolumes"),
     ("pvc", "persistentvolumeclaims"),
     ("quota", "resourcequotas"),
+    ("rc", "replicationcontrollers"),
     ("rs", "replicasets"),
     ("sa", "serviceaccounts"),
     ("sc", "storageclasses"),

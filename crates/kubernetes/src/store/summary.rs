@@ -1,6 +1,6 @@
 //! Adds up what fills a database, and how its Secrets are protected.
 //!
-//! Sizes are those of the stored records, without the pages around them. *Live* is the current version of each object.
+//! Sizes count the stored records, without the pages around them. *Live* is the current version of each object.
 //! *Old* is every earlier version and tombstone, which a compaction removes.
 
 use std::cmp::Reverse;

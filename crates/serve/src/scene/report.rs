@@ -85,7 +85,7 @@ fn lost_hold(seen: &Seen<'_>, loss: &str) -> Vec<String> {
                 first.name()
             )
         }
-        None => format!("did not write without holding {held} after {loss}"),
+        None => format!("wrote nothing after {loss}, except while it held {held} again"),
     };
     let refused = seen.after(Did::Refused).find(is_work);
     let refused = refused.map(|one| format!("had a conditional write to {} rejected", one.name()));

@@ -118,7 +118,7 @@ fn a_write_without_the_lease_is_reported_and_one_under_a_new_lease_is_not() {
     for scene in ["paused-holder", "lease-partition"] {
         let mut run = Run::of(scene);
         run.send("lease grant 3 --id 7").reports("has not started");
-        run.send("put lock me --lease 7").finish().send("del lock").reports("did not write");
+        run.send("put lock me --lease 7").finish().send("del lock").reports("wrote nothing after");
         run.send("put work 1").send("lease grant 60 --id 8").send("put lock me --lease 8");
         run.send("put work 2").reports("after its lease had expired: 1 write without holding lock");
     }

@@ -151,7 +151,7 @@ impl Log {
 
     /// Rejects each attempt that compares a key with an older revision than an earlier attempt did.
     ///
-    /// Of two attempts that compare with the same revision, the second fails too, unless the server may have refused the
+    /// If two attempts compare with one revision, the second fails too, unless the server may have refused the
     /// first for another reason: an alarm, a permission (`may_refuse`) or an expired lease.
     pub(super) fn reject_failed_comparisons(&mut self, may_refuse: bool) {
         // For each key, the lowest revision with which a comparison can still succeed.
