@@ -15,6 +15,7 @@ use self::objects::Objects;
 use crate::failure::Failure;
 use crate::number;
 use crate::output::Output;
+use crate::parallel::in_parallel;
 use crate::source::{self, Source};
 
 #[derive(Debug, clap::Args)]
@@ -65,8 +66,9 @@ fn of_etcd(arguments: &Arguments, directory: &DataDir) -> Result<ExitCode, Failu
             space.map_err(|error| Failure::state(arguments.path.display().to_string(), &error))?;
         return print(&space, || space.overview(), arguments.json);
     }
-    let mut inspection = directory.inspect();
-    let kubernetes = Objects::read(directory).unwrap_or_else(|error| {
+    let (mut inspection, kubernetes) =
+        in_parallel(|| directory.inspect(), || Objects::read(directory));
+    let kubernetes = kubernetes.unwrap_or_else(|error| {
         let reason = format!("Kubernetes objects: {error}").into();
         inspection.not_read.push(NotRead { fields: vec!["kubernetes"], reason });
         None

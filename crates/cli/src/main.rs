@@ -30,6 +30,7 @@ mod number;
 mod objects;
 mod open;
 mod output;
+mod parallel;
 #[cfg(test)]
 mod reference_page;
 mod repair;

@@ -273,7 +273,9 @@ impl Stage {
 
     fn enter(&mut self, line: &str) -> Pending {
         if line.trim() == "report" {
-            return Pending::Done(hand::refused("no scene is running; start one with `serve --scene NAME`"));
+            return Pending::Done(hand::refused(
+                "no scene is running; start one with `serve --scene NAME`",
+            ));
         }
         if line.trim() == "clients" {
             return Pending::Done(hand::done(self.peers.list()));

@@ -179,8 +179,9 @@ fn said(members: &[Member]) -> Phrase {
         members.iter().any(|member| member.is_restored).then(|| RESTORED.into()),
         Some(DEFAULTS.into()),
         members.iter().any(has_users).then(|| say!("Users and roles are not enforced.")),
-        is_short(members)
-            .then(|| say!("No majority: {here} of {all} voting members. No leader can be elected.")),
+        is_short(members).then(|| {
+            say!("No majority: {here} of {all} voting members. No leader can be elected.")
+        }),
         Some(say!("To share this run, save it as a file.")),
     ];
     Phrase::sentences(sentences.into_iter().flatten())

@@ -1,7 +1,6 @@
 //! Lists the etcd keys whose values differ, and for Kubernetes objects the fields.
 
 use std::path::Path;
-use std::thread;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -14,6 +13,7 @@ use serde::Serialize;
 use super::Arguments;
 use crate::failure::Failure;
 use crate::output::Output;
+use crate::parallel::in_parallel;
 use crate::{manifest, source};
 
 struct Side<'a> {
@@ -48,13 +48,11 @@ pub(super) fn print(
     second: &DataDir,
     arguments: &Arguments,
 ) -> Result<bool, Failure> {
-    let (first, second) = thread::scope(|scope| {
-        let second =
-            scope.spawn(|| Side::read(arguments.other_path(), second, arguments.other_rev));
-        (Side::read(&arguments.path, first, arguments.rev), second.join())
-    });
-    let (first, second) =
-        (first?, second.unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
+    let (first, second) = in_parallel(
+        || Side::read(&arguments.path, first, arguments.rev),
+        || Side::read(arguments.other_path(), second, arguments.other_rev),
+    );
+    let (first, second) = (first?, second?);
     let (mut output, mut marks) = (Output::new(), String::new());
     for difference in first.keys.differences(&second.keys).filter(|one| !one.is_same_value()) {
         let detail = match difference.first.zip(difference.second) {
