@@ -152,6 +152,7 @@ fn a_secret_leaves_the_worker_only_while_it_is_revealed() {
         leave(&mut user);
     }
     assert!(!user.has_secret());
+    user.press("All");
     user.search("secret mail");
     user.sees("Encrypted with aescbc, key1.");
 }
