@@ -134,7 +134,7 @@ fn promises(world: &World) -> String {
             State::Holds { .. } => held += 1,
             State::Broken { .. } => violated.push(promise.id()),
             State::Unknown { .. } if found.undecided_ones().any(|(one, _)| one == promise) => {
-                inconclusive += 1
+                inconclusive += 1;
             }
             State::Unknown { .. } => unexercised += 1,
         }

@@ -75,7 +75,7 @@ fn apply_deltas(
             match deltas::apply(store, file) {
                 Ok(count) => (without_lease, problem) = (without_lease + count, None),
                 Err(reason) => {
-                    _ = problem.get_or_insert(format!("{} cannot be applied: {reason}", file.path))
+                    _ = problem.get_or_insert(format!("{} cannot be applied: {reason}", file.path));
                 }
             }
         }

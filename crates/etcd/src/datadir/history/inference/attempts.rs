@@ -140,7 +140,7 @@ impl Log {
                         .push(Write::deletion(self.intern(key, is_wanted), is_only_write));
                 }
                 writes::Write::Delete(range, _) => {
-                    attempt.indirect.push(Indirect::Range(range.clone()))
+                    attempt.indirect.push(Indirect::Range(range.clone()));
                 }
             }
         }

@@ -51,9 +51,9 @@ impl Numbering {
             log.attempts.iter().enumerate().filter(|(_, one)| is_undecided(one))
         {
             for write in &attempt.writes {
-                write.digest.inspect(|value| {
-                    by_value.entry((write.key, *value)).or_default().push(position)
-                });
+                if let Some(value) = write.digest {
+                    by_value.entry((write.key, value)).or_default().push(position);
+                }
             }
         }
         for record in records.iter().rev() {

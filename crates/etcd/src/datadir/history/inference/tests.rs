@@ -49,8 +49,7 @@ impl Workload {
     /// Returns the key's `mod_revision`, or now and then one that was read earlier, as a stale cache does.
     fn read(&mut self, key: &Bytes) -> i64 {
         let range = crate::request::Range { key: key.clone(), ..Default::default() };
-        let now =
-            self.applier.range(&range).unwrap().kvs.iter().next().map_or(0, |kv| kv.mod_revision);
+        let now = self.applier.range(&range).unwrap().kvs.first().map_or(0, |kv| kv.mod_revision);
         let age = if self.below(12) == 0 { 1 + self.below(2) as usize } else { 0 };
         let seen = self.seen.entry(key.clone()).or_default();
         seen.push(now);

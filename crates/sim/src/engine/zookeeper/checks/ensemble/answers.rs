@@ -70,7 +70,7 @@ impl Answered<'_> {
         }
         match self.fits(&state.tree, history.state_before(zxid).map(|was| &was.tree)) {
             Some(false) => {
-                self.broken(&say!("but the tree at that point gives a different result"), found)
+                self.broken(&say!("but the tree at that point gives a different result"), found);
             }
             Some(true) => found.looked(Promise::Replay),
             None if is_sync => found.looked(Promise::Replay),
