@@ -6,6 +6,10 @@ use std::collections::BTreeMap;
 
 use super::attempts::{Attempt, Log, Outcome};
 
+/// Each wrong anchor that fits needs another conflict right at the start of the log. Two in a row do occur. Dropping this
+/// many costs the revisions of only the first few writes, among the thousands in a segment.
+const DOUBTFUL_ANCHORS: usize = 8;
+
 /// A version in the database of a key that the log has.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Record {
@@ -83,20 +87,20 @@ impl Numbering {
     }
 
     /// A comparison near the start of the log may name a revision from before the log, and a put that failed is then taken
-    /// for its creator. Such anchors can only be the first ones. They are dropped up to and including the first one that
-    /// fits its successor exactly.
+    /// for its creator. Such anchors can only be the first ones, so anchors are dropped until [`DOUBTFUL_ANCHORS`] of them
+    /// have fitted their successors exactly.
     fn drop_doubtful_start(&mut self, log: &mut Log, is_trusted_from: i64) {
-        while let Some(first) =
-            self.anchors.first_entry().filter(|first| *first.key() < is_trusted_from)
+        let mut fitted = 0;
+        while let Some(first) = self.anchors.first_entry()
+            && *first.key() < is_trusted_from
+            && fitted < DOUBTFUL_ANCHORS
         {
             let (revision, position) = first.remove_entry();
             log.attempts[position].outcome = Outcome::Undecided;
-            let next = self.anchors.first_key_value();
-            if next.is_some_and(|(later, at)| {
+            let fits = |(later, at): (&i64, &usize)| {
                 later - revision == self.counts[*at] - self.counts[position]
-            }) {
-                break;
-            }
+            };
+            fitted += usize::from(self.anchors.first_key_value().is_some_and(fits));
         }
     }
 
