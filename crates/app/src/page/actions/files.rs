@@ -25,12 +25,15 @@ pub(crate) fn use_drop(reader: &Reader) {
         let document = web_sys::window().and_then(|window| window.document());
         let document = document.expect("the page is a document");
         let may_prevent = EventListenerOptions::enable_prevent_default();
-        let over = EventListener::new_with_options(&document, "dragover", may_prevent, |event| {
-            // Ignore text that is dragged into the console.
-            if transfer(event).is_some_and(|dragged| has_files(&dragged)) {
-                event.prevent_default();
-                show_target(true);
-            }
+        // If the element under the pointer changes just before the drop, `dragenter` decides whether the drop is allowed.
+        let over = ["dragenter", "dragover"].map(|name| {
+            EventListener::new_with_options(&document, name, may_prevent, |event| {
+                // Ignore text that is dragged into the console.
+                if transfer(event).is_some_and(|dragged| has_files(&dragged)) {
+                    event.prevent_default();
+                    show_target(true);
+                }
+            })
         });
         let away = EventListener::new(&document, "dragleave", |event| {
             let event = event.dyn_ref::<DragEvent>();
