@@ -165,7 +165,7 @@ export const sharing = [
         await open.click();
         const text = async () => (await visitor.call("marks")).map(({ text }) => text).join();
         await visitor.call("play", 10);
-        await until("the same promise broken again", async () => (await text()).includes("breaks"));
+        await until("the same promise broken again", async () => (await text()).includes("violates"));
         await (await broken(visitor)).getByRole("button", { name: "When did it become inevitable?" }).click();
         await page.locator(".timeline .curve").first().waitFor({ state: "attached", timeout: 120_000 });
         const cause = page.locator(".notice", { hasText: "reruns" });

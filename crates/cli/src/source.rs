@@ -56,7 +56,7 @@ pub(crate) enum Opened {
     Members(Vec<(String, etcd::datadir::DataDir)>),
 }
 
-/// Like [`open`], but also accepts an input with several etcd data directories.
+/// Like [`open()`], but also accepts an input with several etcd data directories.
 pub(crate) fn open_members(path: &Path) -> Result<Opened, Failure> {
     let input = read(path, None, LogIn::Pieces)?;
     let failure = match input.source() {
