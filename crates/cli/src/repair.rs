@@ -12,7 +12,7 @@ use serde::Serialize;
 use crate::bump::Bump;
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::source::{self, LogIn, Source};
+use crate::source::{self, Source};
 use crate::verify;
 use crate::write_out::{self, FileWritten, Scratch};
 
@@ -46,7 +46,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let Arguments { path, out, release, bump, is_json } = arguments;
     let failure = |error: &dyn Display| Failure::state(path.display().to_string(), error);
     let release = release.as_deref();
-    let repaired: NewFiles = match source::open_beside(path, out, LogIn::Memory)? {
+    let repaired: NewFiles = match source::open_for_repair(path, out)? {
         Source::Etcd(directory) => directory
             .repair(verify::release(release)?, bump.revision()?, Scratch::beside(out)?)
             .map_err(|error| failure(&error))?

@@ -30,6 +30,10 @@ const DEPTH_MAX: usize = 64;
 /// Every pair of members is compared, so an input with more directories is rejected.
 const MEMBERS_MAX: usize = 16;
 
+/// How the names of Gardener's full and delta snapshots start.
+const FULL: &str = "Full-";
+const DELTA: &str = "Incr-";
+
 /// An opened input.
 #[derive(Clone)]
 pub(crate) enum Source {
@@ -92,12 +96,13 @@ pub(crate) fn check_log(path: &Path, directory: &etcd::datadir::DataDir) -> Resu
     problem.map_or(Ok(()), |problem| Err(Failure::state(path.display().to_string(), &problem)))
 }
 
-/// Opens the input of a command that writes to `out`. Fails if `out` is inside the input.
-pub(crate) fn open_beside(path: &Path, out: &Path, log: LogIn) -> Result<Source, Failure> {
-    read(path, Some(Place::of(out)?), log)?.source()
+/// Opens the input of `repair`, with its log in memory. Fails if `out` is inside the input.
+pub(crate) fn open_for_repair(path: &Path, out: &Path) -> Result<Source, Failure> {
+    read(path, Some(Place::of(out)?), LogIn::Memory)?.source()
 }
 
-/// Like [`open_beside`]. Also returns the files that may be Gardener's deltas for a snapshot.
+/// Opens the input of `export`, and returns it with the files that may be Gardener's deltas. Fails if `out` is inside
+/// the input.
 pub(crate) fn open_with_deltas(
     path: &Path,
     out: &Path,
@@ -191,7 +196,7 @@ impl Source {
 /// Whether etcd's log segments are loaded into memory or read on demand. `repair` modifies them, so it needs them in
 /// memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LogIn {
+enum LogIn {
     Memory,
     Pieces,
 }
@@ -227,36 +232,38 @@ fn read(path: &Path, out: Option<Place>, log: LogIn) -> Result<Input, Failure> {
     }
     let Sources { collector, mut databases, .. } = sources;
     databases.extend(collector.into_files());
-    let deltas = if folder.as_os_str().is_empty() {
+    let deltas = if name_starting(folder, FULL).is_some() {
+        deltas_in_archive(folder, &databases)
+    } else if folder.as_os_str().is_empty() && name_starting(path, FULL).is_some() {
         deltas_on_disk(path)
     } else {
-        deltas_in_archive(folder, &databases)
+        Vec::new()
     };
     let folder = folder.to_string_lossy();
     let files = databases.into_iter().filter_map(|file| file.below(&folder)).collect();
     Ok(Input { name: source_name, files, deltas })
 }
 
-/// Returns the name of `other` if it is a Gardener delta next to the full snapshot `full`.
-fn delta_name(full: &Path, other: &Path) -> Option<String> {
-    let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    Some(name(other)).filter(|other| name(full).starts_with("Full-") && other.starts_with("Incr-"))
+/// Returns the file name of a path if it starts with `start`.
+fn name_starting(path: &Path, start: &str) -> Option<String> {
+    Some(path.file_name()?.to_string_lossy().into_owned()).filter(|name| name.starts_with(start))
 }
 
 fn deltas_on_disk(full: &Path) -> Vec<DataFile> {
-    let is_full = delta_name(full, Path::new("Incr-")).is_some();
-    let paths = is_full.then(|| sorted_entries(&full.with_file_name(".")).unwrap_or_default());
     let delta = |path: PathBuf| {
-        let (name, len) =
-            (delta_name(full, &path)?, fs::metadata(&path).map_or(0, |found| found.len()));
+        let name = name_starting(&path, DELTA)?;
+        let len = fs::metadata(&path).map_or(0, |found| found.len());
         Some(DataFile::paged(name, host_file::unopened(path, len)))
     };
-    paths.into_iter().flatten().filter_map(delta).collect()
+    let paths = sorted_entries(&full.with_file_name(".")).unwrap_or_default();
+    paths.into_iter().filter_map(delta).collect()
 }
 
 fn deltas_in_archive(full: &Path, files: &[DataFile]) -> Vec<DataFile> {
     let neighbours = files.iter().filter(|file| Path::new(&file.path).parent() == full.parent());
-    neighbours.filter_map(|file| Some(file.at(delta_name(full, Path::new(&file.path))?))).collect()
+    neighbours
+        .filter_map(|file| Some(file.at(name_starting(Path::new(&file.path), DELTA)?)))
+        .collect()
 }
 
 /// Splits a path into an archive and the directory inside it. Any other path is returned with an empty second part.
