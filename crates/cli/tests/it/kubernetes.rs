@@ -327,3 +327,36 @@ fn kinds_managers_and_fields_cannot_control_the_terminal() {
         );
     }
 }
+
+#[test]
+fn a_changed_secret_is_shown_only_with_show_secrets_or_by_its_key() {
+    let folder = scratch("changed-secret");
+    let (scenario, out) = (folder.join("secret.scn"), folder.join("n1").display().to_string());
+    let key = "/registry/secrets/shop/login";
+    let put = |time: u8, word: &str| {
+        let head =
+            r#""apiVersion":"v1","kind":"Secret","metadata":{"name":"login","namespace":"shop"}"#;
+        format!("{time}s put {key} '{{{head},\"data\":{{\"word\":\"{word}\"}}}}'\n")
+    };
+    fs::write(
+        &scenario,
+        format!("cluster etcd nodes=1\n{}{}3s end\n", put(1, "b2xk"), put(2, "bmV3")),
+    )
+    .unwrap();
+    text("run", scenario.to_str().unwrap(), &format!("--export-node n1 --out {out}"));
+    assert!(run("diff", &out, "--rev 2").1.contains("\ndata.word: (hidden) -> (hidden)\n"));
+    assert!(!run("diff", &out, "--rev 2 --json").1.contains("bmV3"));
+    assert!(
+        run("diff", &out, "--rev 2 --show-secrets")
+            .1
+            .contains("\ndata.word: \"b2xk\" -> \"bmV3\"\n")
+    );
+    assert!(!text("history", &out, key).contains("bmV3"));
+    let documents = text("history", &out, &format!("{key} -o yaml"));
+    for (revision, word) in [(2, "b2xk"), (3, "bmV3")] {
+        let start = format!(
+            "---\n# revision {revision}: put, from database\napiVersion: v1\ndata:\nword: {word}\n"
+        );
+        assert!(documents.contains(&start), "{documents}");
+    }
+}
