@@ -13,7 +13,7 @@
 //! if its check exceeds a bound, as with a history that is too long to search.
 //!
 //! A resumed world starts with an empty checker. Earlier events are not checked again, and invariants that depend on
-//! them are unknown from then on. Results can therefore differ from those of an uninterrupted world, so they are not
+//! them are unknown from then on. Results can therefore differ from an uninterrupted world's results, so they are not
 //! part of the run and never enter its fingerprint.
 
 mod history;

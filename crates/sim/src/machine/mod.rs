@@ -247,7 +247,7 @@ impl Machine {
         self.memory.meet(machines);
     }
 
-    /// Switches all random streams, including those of the process, to another stretch.
+    /// Switches all random streams, including the process's streams, to another stretch.
     pub(crate) fn reseed(&mut self, stretch: u32) {
         self.node_stream.move_to(stretch);
         self.disk_stream.move_to(stretch);

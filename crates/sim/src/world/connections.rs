@@ -1,6 +1,6 @@
 //! Sends and delivers the segments of connections between servers, and ends connections.
 //!
-//! Servers dial, accept and close by themselves. The world adds the behavior of their operating systems: it closes the
+//! Servers open, accept and close their connections. The world adds the behavior of their operating systems: it closes the
 //! connections of a process that exits, and rejects segments for a process that is not running.
 
 use super::World;

@@ -2,7 +2,7 @@
 //! caller that drives the world collects them.
 //!
 //! Their watch streams do not use [`Watcher`](crate::client::Watcher), because an external client speaks the protocol
-//! itself and reconnects by itself.
+//! itself and handles reconnecting.
 
 use std::sync::Arc;
 

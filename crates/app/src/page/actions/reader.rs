@@ -194,7 +194,7 @@ impl Reader {
         }
     }
 
-    /// Compares the Kubernetes objects with those of a second selection.
+    /// Compares the open Kubernetes objects with the objects in other files.
     pub(crate) fn compare(&self, name: &str, files: &[PathAndFile]) {
         if let Some(Session { decoder: Some(decoder), .. }) = &*self.inner.session.borrow() {
             decoder.post(&files_message("compare", name, files, ""));
