@@ -2,12 +2,13 @@
 
 use sha2::{Digest as _, Sha256};
 
-use super::{BackendError, DIGEST_BYTES, DataFile};
+use super::{BackendError, DataFile};
 use bolt::{PIECE_BYTES, ReadError};
+use etcd::snap::DIGEST_BYTES;
 
 /// Compares the digest with the bytes before it.
 pub(super) fn check(file: &DataFile) -> Result<(), BackendError> {
-    let offset = file.len() - DIGEST_BYTES;
+    let offset = file.len() - DIGEST_BYTES as u64;
     let path = || file.path.clone();
     let unreadable = |error: ReadError| BackendError::Unreadable { path: path(), error };
     let mut hasher = Sha256::new();
@@ -17,7 +18,7 @@ pub(super) fn check(file: &DataFile) -> Result<(), BackendError> {
         hasher.update(&piece);
         at += piece.len() as u64;
     }
-    let expected = file.range(offset, DIGEST_BYTES).map_err(unreadable)?;
+    let expected = file.range(offset, DIGEST_BYTES as u64).map_err(unreadable)?;
     let found = hasher.finalize();
     if found[..] == expected[..] {
         return Ok(());

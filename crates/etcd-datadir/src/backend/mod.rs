@@ -21,9 +21,7 @@ use bolt::{File, Problem};
 use etcd::mvcc::{Bucket, DatabaseStatus, FileBackend, RestoreError, Rules, Store, Survey};
 use etcd::proto::leasepb::Lease;
 use etcd::proto::rpc::AlarmMember;
-
-/// Size of the digest at the end of a snapshot file.
-const DIGEST_BYTES: u64 = 32;
+use etcd::snap::DIGEST_BYTES;
 
 /// An open backend.
 #[derive(Debug, Clone)]
@@ -206,5 +204,6 @@ pub(super) fn check_digest(file: &DataFile) -> Result<(), BackendError> {
 
 /// The length without the digest, if the file ends with one.
 fn database_bytes(file: &DataFile) -> u64 {
-    if file.len() % 512 == DIGEST_BYTES { file.len() - DIGEST_BYTES } else { file.len() }
+    let extra = file.len() % 512;
+    if extra == DIGEST_BYTES as u64 { file.len() - extra } else { file.len() }
 }

@@ -12,10 +12,10 @@ use sha2::{Digest as _, Sha256};
 
 use crate::DataFile;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, KeyRange, Store};
+use etcd::snap::DIGEST_BYTES;
 
 /// Gardener starts a new delta after 10 MiB by default.
 const DELTA_BYTES_MAX: u64 = 256 << 20;
-const DIGEST_BYTES: usize = 32;
 const DELETE: u8 = 1;
 
 #[derive(Deserialize)]

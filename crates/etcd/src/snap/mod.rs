@@ -28,3 +28,6 @@ pub use directory::{Loaded, load_newest, release_databases, remove_orphans};
 pub use file::{SnapError, decode, encode};
 pub use name::{DatabaseName, SnapName};
 pub use save::SaveFile;
+
+/// The size of the SHA-256 digest that follows the database in the output of `etcdctl snapshot save`.
+pub const DIGEST_BYTES: usize = 32;

@@ -9,6 +9,7 @@ use etcd::request::{
     self, DeleteRangeReply, EventKind, OperationReply, PutReply, RangeReply, Reply, StatusReply,
     TxnReply,
 };
+use etcd::snap::DIGEST_BYTES;
 use prost::Message as _;
 use sim::scenario::Node;
 
@@ -22,9 +23,6 @@ use super::messages::{
 
 /// Bytes of a snapshot in one message.
 const SNAPSHOT_PIECE_BYTES: usize = 32 * 1024;
-/// Bytes of the digest that ends a snapshot.
-const DIGEST_BYTES: usize = 32;
-
 /// The client addresses to report in member lists.
 pub(crate) type Addresses = [(Node, SocketAddr)];
 

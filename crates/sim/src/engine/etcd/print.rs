@@ -7,6 +7,7 @@ use ::etcd::request::{
     OperationReply, PutReply, RangeReply, Reply, RequestError, SnapshotReply, StatusReply,
     TxnReply,
 };
+use ::etcd::snap::DIGEST_BYTES;
 use phrase::{Phrase, say};
 
 use crate::base::Node;
@@ -216,9 +217,6 @@ fn status(node: Node, reply: &StatusReply) -> String {
 
 /// The file name to print. No file is written, since the web app has no file system.
 const SNAPSHOT_NAME: &str = "snapshot.db";
-
-/// The size of the SHA-256 digest that follows the database in a snapshot.
-const DIGEST_BYTES: usize = 32;
 
 /// What `snapshot save` prints, then `snapshot status`: hash, revision, keys, size.
 fn snapshot(reply: &SnapshotReply) -> Result<String, String> {
