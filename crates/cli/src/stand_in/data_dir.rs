@@ -73,7 +73,7 @@ impl HostDirectory {
                 member.display()
             ));
         }
-        if nodes > 1 && directory.inspect().auth.is_some_and(|auth| auth.enabled) {
+        if nodes > 1 && has_auth(&directory) {
             return Err(self.failure(
                 &"authentication is enabled, so no server can join; set QUORARIUM_NODES=1",
             ));
@@ -124,6 +124,12 @@ impl HostDirectory {
     fn failure(&self, error: &dyn std::fmt::Display) -> String {
         format!("--data-dir {}: {error}", self.path.display())
     }
+}
+
+/// Whether the database has authentication enabled. If it cannot be read, the server reports that when it starts.
+fn has_auth(directory: &DataDir) -> bool {
+    let flag = directory.backend().and_then(|backend| backend.value("auth", "authEnabled"));
+    flag.is_ok_and(|flag| flag.as_deref() == Some(&[1]))
 }
 
 /// Whether a path names the database, a WAL segment or a snapshot.
