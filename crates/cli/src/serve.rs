@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::thread;
 
-use ::serve::{Cluster, Control, Endpoint, Options, RunSummary, SceneSpec};
+use ::serve::{Cluster, Control, Endpoint, Listen, Options, RunSummary, SceneSpec};
 use sim::engine::Settings;
 use sim::link::Link;
 use sim::scenario::Scenario;
@@ -109,14 +109,12 @@ pub(crate) fn run_with(
     let allowed_hosts = arguments.allowed_hosts.clone();
     let options = Options {
         scenario,
-        address,
-        port,
+        listen: Listen::Ports { address, port },
         allowed_hosts,
         clients,
         scene,
         speed,
         record,
-        stand_in: None,
     };
     let cluster = Cluster::start(&options).map_err(|error| Failure::Usage(error.to_string()))?;
     let verdicts = Verdicts::new(arguments.report.as_deref(), arguments.check_scenes)?;

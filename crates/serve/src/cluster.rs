@@ -1,6 +1,7 @@
 //! Starts and ends a served cluster.
 
 use std::future::Future;
+use std::net::IpAddr;
 
 use etcd::release::Rule;
 use sim::engine::Settings;
@@ -11,7 +12,7 @@ use crate::control::{self, Control};
 use crate::driver::{self, Driver, Recorder, RunSummary, Setup};
 use crate::http::Guard;
 use crate::net::{self, Endpoint, Listener, Ports, Reserved};
-use crate::options::{Address, Error, Options, StandIn};
+use crate::options::{Address, Error, Listen, Options, StandIn};
 use crate::signals::{self, Signal};
 
 /// A running cluster with open ports.
@@ -36,15 +37,22 @@ impl Cluster {
         let runtime = runtime.worker_threads(1).enable_io().enable_time().build()?;
         let handle = runtime.handle().clone();
         let _guard = handle.enter();
-        match &options.stand_in {
-            Some(stand_in) => Cluster::start_stand_in(runtime, options, stand_in),
-            None => Cluster::start_servers(runtime, options),
+        match &options.listen {
+            Listen::StandIn(stand_in) => Cluster::start_stand_in(runtime, options, stand_in),
+            Listen::Ports { address, port } => {
+                Cluster::start_servers(runtime, options, *address, *port)
+            }
         }
     }
 
     /// Gives each server its own port.
-    fn start_servers(runtime: Runtime, options: &Options) -> Result<Cluster, Error> {
-        let Reserved { control: listener, servers } = net::reserve_all(options)?;
+    fn start_servers(
+        runtime: Runtime,
+        options: &Options,
+        address: IpAddr,
+        port: Option<u16>,
+    ) -> Result<Cluster, Error> {
+        let Reserved { control: listener, servers } = net::reserve_all(options, address, port)?;
         let (driver, states) =
             driver::start(driver::ready_world(&options.scenario), setup(options)?);
         let endpoints: Vec<Endpoint> = servers.iter().map(|(one, _)| one.reached()).collect();
@@ -72,7 +80,7 @@ impl Cluster {
             None => driver::ready_world(&options.scenario),
         };
         let (driver, states) = driver::start(world, setup(options)?);
-        net::open_front(listeners, &states, &driver, options);
+        net::open_front(listeners, &states, &driver, options, stand_in);
         let mut cluster = Cluster::new(runtime, driver, Ports(Vec::new()));
         cluster.addresses = addresses;
         control.map(|listener| cluster.open_control_port(listener, options)).transpose()?;
@@ -142,7 +150,7 @@ fn setup(options: &Options) -> Result<Setup, Error> {
         client_names: options.clients.clone(),
         scene: options.scene.clone(),
         recorder: recorder(options)?,
-        keeps_disk: options.stand_in.is_some(),
+        keeps_disk: matches!(options.listen, Listen::StandIn(_)),
     })
 }
 

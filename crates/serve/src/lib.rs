@@ -42,5 +42,5 @@ pub use driver::{
     Verdict,
 };
 pub use net::{ETCD_PORT, Endpoint, ZOOKEEPER_PORT};
-pub use options::{Address, Error, Options, StandIn};
+pub use options::{Address, Error, Listen, Options, StandIn};
 pub use signals::Signal;

@@ -14,11 +14,8 @@ use crate::driver::{RestoreError, SceneError, SceneSpec};
 pub struct Options {
     /// The cluster and its scheduled actions.
     pub scenario: Scenario,
-    /// The address that the servers listen on.
-    pub address: IpAddr,
-    /// The first server's port. The other servers use the following ports, and 0 picks free ports. `None` selects the
-    /// defaults: 2379, 22379, 32379 and so on for etcd, or 2181 and up for ZooKeeper.
-    pub port: Option<u16>,
+    /// Where clients connect.
+    pub listen: Listen,
     /// Host names that HTTP requests may use besides `localhost` and IP addresses; `*` allows all.
     pub allowed_hosts: Vec<String>,
     /// Clients that get their own ports, so that commands can refer to them by name.
@@ -29,8 +26,21 @@ pub struct Options {
     pub speed: f64,
     /// The file to record the run in.
     pub record: Option<PathBuf>,
-    /// Set if the cluster stands in for one etcd process. `address` and `port` are then unused.
-    pub stand_in: Option<StandIn>,
+}
+
+/// Where clients connect.
+#[derive(Clone)]
+pub enum Listen {
+    /// Each server has its own port.
+    Ports {
+        /// The address that the servers listen on.
+        address: IpAddr,
+        /// The first server's port. The other servers use the following ports, and 0 picks free ports. `None` selects
+        /// the defaults: 2379, 22379, 32379 and so on for etcd, or 2181 and up for ZooKeeper.
+        port: Option<u16>,
+    },
+    /// The cluster stands in for one etcd process.
+    StandIn(Box<StandIn>),
 }
 
 /// How a cluster presents itself as one etcd process.

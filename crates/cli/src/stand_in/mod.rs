@@ -24,11 +24,10 @@ use std::cell::Cell;
 use std::ffi::OsString;
 use std::fs::File;
 use std::io::Write as _;
-use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::ExitCode;
 
-use ::serve::{Cluster, Options, RunSummary, Signal, StandIn};
+use ::serve::{Cluster, Listen, Options, RunSummary, Signal, StandIn};
 use etcd::release::Version;
 
 use crate::output::{self, print_raw};
@@ -107,7 +106,9 @@ fn serve(flags: &Flags) -> Result<(), String> {
             &[],
         );
     }
-    options.stand_in = options.stand_in.map(|stand_in| StandIn { disk, ..stand_in });
+    if let Listen::StandIn(stand_in) = &mut options.listen {
+        stand_in.disk = disk;
+    }
     let cluster = Cluster::start(&options).map_err(|error| error.to_string())?;
     // A harness may send a signal as soon as it sees the ready line.
     let signals = cluster.catch_signals().map_err(|error| error.to_string())?;
@@ -133,14 +134,12 @@ fn options(flags: &Flags, variables: &Variables) -> Result<Options, String> {
     };
     Ok(Options {
         scenario: cluster::scenario(flags, variables)?,
-        address: Ipv4Addr::LOCALHOST.into(),
-        port: None,
+        listen: Listen::StandIn(Box::new(stand_in)),
         allowed_hosts: urls::allowed_hosts(flags),
         clients: Vec::new(),
         scene: variables.scene.clone(),
         speed: 1.0,
         record: variables.recording()?,
-        stand_in: Some(stand_in),
     })
 }
 

@@ -2,7 +2,7 @@
 //! named client.
 
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use sim::engine::Settings;
 use sim::scenario::Node;
@@ -85,15 +85,19 @@ pub(crate) fn listen_for_control(port: u16) -> Result<TcpListener, Error> {
 }
 
 /// Reserves all ports of a cluster.
-pub(crate) fn reserve_all(options: &Options) -> Result<Reserved, Error> {
-    if options.port != Some(0) {
-        return reserve_from(options, options.port, reserve);
+pub(crate) fn reserve_all(
+    options: &Options,
+    address: IpAddr,
+    port: Option<u16>,
+) -> Result<Reserved, Error> {
+    if port != Some(0) {
+        return reserve_from(options, address, port, reserve);
     }
     let mut tries = 0;
     loop {
         tries += 1;
-        let free = reserve_exclusively(SocketAddr::new(options.address, 0))?.local_addr()?;
-        match reserve_from(options, Some(free.port()), reserve_exclusively) {
+        let free = reserve_exclusively(SocketAddr::new(address, 0))?.local_addr()?;
+        match reserve_from(options, address, Some(free.port()), reserve_exclusively) {
             Err(_) if tries < TRIES => {}
             reserved => return reserved,
         }
@@ -102,10 +106,11 @@ pub(crate) fn reserve_all(options: &Options) -> Result<Reserved, Error> {
 
 fn reserve_from(
     options: &Options,
+    address: IpAddr,
     port: Option<u16>,
     reserve: fn(SocketAddr) -> io::Result<TcpSocket>,
 ) -> Result<Reserved, Error> {
-    let endpoints = endpoints(options, port).ok_or(Error::TooFewPorts)?;
+    let endpoints = endpoints(options, address, port).ok_or(Error::TooFewPorts)?;
     let failed = |address| move |error| Error::Port { address, error };
     let first = endpoints[0].address;
     let control = control_port(first.port()).map_err(failed(first))?;
@@ -122,7 +127,7 @@ fn reserve_from(
 }
 
 /// Lists the endpoints, default ports first. Returns `None` if a port would exceed 65535.
-fn endpoints(options: &Options, port: Option<u16>) -> Option<Vec<Endpoint>> {
+fn endpoints(options: &Options, address: IpAddr, port: Option<u16>) -> Option<Vec<Endpoint>> {
     let servers = options.scenario.cluster.nodes as usize;
     let (first, is_spread) = match (port, &options.scenario.cluster.engine) {
         (Some(port), _) => (port, false),
@@ -135,7 +140,7 @@ fn endpoints(options: &Options, port: Option<u16>) -> Option<Vec<Endpoint>> {
         let step = if is_spread { SPREAD[server] + 10 * set } else { place };
         let port = first.checked_add(step.try_into().ok()?)?;
         let client = set.checked_sub(1).map(|named| options.clients[named].clone());
-        Some(Endpoint { client, node: Node::at(server), address: (options.address, port).into() })
+        Some(Endpoint { client, node: Node::at(server), address: (address, port).into() })
     };
     (0..servers * (1 + options.clients.len())).map(endpoint).collect()
 }

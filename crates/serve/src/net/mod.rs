@@ -22,7 +22,7 @@ use crate::client::PortContext;
 use crate::driver::{Driver, ServerState, Shared};
 use crate::http::Guard;
 use crate::limit::Limit;
-use crate::options::Options;
+use crate::options::{Options, StandIn};
 use connection::{Acceptor, Protocol};
 use front::Balancer;
 use ports::{Port, PortState};
@@ -56,8 +56,10 @@ pub(crate) fn open_front(
     states: &[watch::Receiver<ServerState>],
     driver: &Driver,
     options: &Options,
+    stand_in: &StandIn,
 ) {
-    let acceptor = acceptor(driver, options, listeners.len());
+    let mut acceptor = acceptor(driver, options, listeners.len());
+    acceptor.context.advertised = Some(Arc::new(stand_in.advertised.clone()));
     let balancer = Balancer { servers: states.into(), next: Arc::default(), acceptor };
     for listener in listeners {
         tokio::spawn(balancer.clone().run(listener));
@@ -75,7 +77,7 @@ fn acceptor(driver: &Driver, options: &Options, listeners: usize) -> Acceptor {
         guard: Guard::new(&options.allowed_hosts),
         name: None,
         addresses: Arc::default(),
-        advertised: options.stand_in.as_ref().map(|stand_in| Arc::new(stand_in.advertised.clone())),
+        advertised: None,
         context: cluster.context(),
         cluster,
     };

@@ -20,7 +20,7 @@ mod zookeeper;
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
-use serve::{Cluster, Options};
+use serve::{Cluster, Listen, Options};
 use sim::scenario::Scenario;
 
 /// Three servers on free ports, whose time runs ten times as fast.
@@ -39,14 +39,12 @@ fn start(cluster: &str, speed: f64, clients: &[&str]) -> Cluster {
     let allowed_hosts = Vec::new();
     let options = Options {
         scenario,
-        address,
-        port: Some(0),
+        listen: Listen::Ports { address, port: Some(0) },
         allowed_hosts,
         clients,
         scene: None,
         speed,
         record: None,
-        stand_in: None,
     };
     Cluster::start(&options).unwrap()
 }

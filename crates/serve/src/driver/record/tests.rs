@@ -7,7 +7,7 @@ use sim::Action;
 use sim::scenario::{ClientCall, ExternalAction, SECOND_NS};
 
 use super::*;
-use crate::{Cluster, Options};
+use crate::{Cluster, Listen, Options};
 
 /// A file that is deleted with its test.
 struct Scratch(PathBuf);
@@ -161,10 +161,8 @@ fn an_action_that_was_running_at_a_panic_is_recorded() {
 fn a_panic_of_the_simulation_thread_ends_the_recording_and_the_run() {
     let file = Scratch::new("panic");
     let cluster = Cluster::start(&Options {
-        stand_in: None,
         scenario: Scenario::parse("cluster zookeeper").unwrap(),
-        address: Ipv4Addr::LOCALHOST.into(),
-        port: Some(0),
+        listen: Listen::Ports { address: Ipv4Addr::LOCALHOST.into(), port: Some(0) },
         allowed_hosts: Vec::new(),
         clients: Vec::new(),
         scene: None,
