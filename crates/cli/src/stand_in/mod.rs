@@ -80,12 +80,26 @@ fn print(text: &str) -> Result<(), String> {
 
 /// Harnesses take the first version number that they find, so Quorarium's comes later.
 fn print_version(version: Option<Version>) -> Result<(), String> {
-    let (os, arch) = (std::env::consts::OS, std::env::consts::ARCH);
+    let (os, arch) = (go_name(std::env::consts::OS), go_name(std::env::consts::ARCH));
     print(&format!(
         "etcd Version: {}\nGit SHA: none (simulated by Quorarium {})\nGo Version: none\nGo OS/Arch: {os}/{arch}\n",
         version.unwrap_or(Version::NEWEST),
         env!("CARGO_PKG_VERSION"),
     ))
+}
+
+/// Returns Go's name for an operating system or architecture.
+fn go_name(rust_name: &str) -> &str {
+    match rust_name {
+        "macos" => "darwin",
+        "x86_64" => "amd64",
+        "x86" => "386",
+        "aarch64" => "arm64",
+        "loongarch64" => "loong64",
+        "powerpc64" if cfg!(target_endian = "little") => "ppc64le",
+        "powerpc64" => "ppc64",
+        same => same,
+    }
 }
 
 fn serve(flags: &Flags) -> Result<(), String> {

@@ -155,6 +155,9 @@ fn version_help_and_errors_have_the_form_and_exit_codes_of_etcd() {
     let folder = folder("usage");
     let (code, version) = outcome(&folder, "--version QUORARIUM_ETCD_VERSION=3.4.23");
     assert!(code == 0 && version.starts_with("etcd Version: 3.4.23\n"), "{version}");
+    if cfg!(all(target_os = "linux", target_arch = "x86_64")) {
+        assert!(version.ends_with("\nGo OS/Arch: linux/amd64\n"), "{version}");
+    }
     let (code, help) = outcome(&folder, "--help");
     assert!(code == 0 && help.contains("\n  --unsafe-no-fsync "), "{help}");
     assert_eq!(quorarium(&["etcd", "--help"]).stdout, help.as_bytes());
