@@ -13,8 +13,9 @@ mod tokens;
 
 pub use password::ClearText;
 pub use rights::Checks;
+pub(crate) use store::is_enabled;
 pub use store::{AuthStore, Changed};
-pub(crate) use tokens::Tokens;
+pub(crate) use tokens::{COMMON_NAME, Tokens};
 
 use crate::request::RequestError;
 

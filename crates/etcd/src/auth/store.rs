@@ -38,12 +38,17 @@ pub enum Changed {
     Roles,
 }
 
+/// Whether a backend has authentication enabled.
+pub(crate) fn is_enabled(backend: &impl Backend) -> bool {
+    backend.get(Bucket::Auth, ENABLED).is_some_and(|value| value[..] == [1])
+}
+
 type Change = Result<Changed, AuthError>;
 
 impl<B: Backend> AuthStore<'_, B> {
     /// Whether authentication is enabled.
     pub fn is_on(&self) -> bool {
-        self.value(Bucket::Auth, ENABLED).is_some_and(|value| value[..] == [1])
+        is_enabled(self.0.store().backend())
     }
 
     /// The auth revision, which counts changes. It is 1 after a server's first startup.

@@ -11,6 +11,9 @@ use sha2::{Digest as _, Sha256};
 /// `--auth-token-ttl`.
 const TTL_NS: u64 = 300_000_000_000;
 const LETTERS: usize = 16;
+/// The Common Name of a client certificate travels in place of a token, after this mark. gRPC metadata cannot contain
+/// the mark, so a client cannot claim a name.
+pub(crate) const COMMON_NAME: char = '\0';
 
 /// The user of each token, and when it expires.
 #[derive(Debug, Clone, Default)]
@@ -24,6 +27,9 @@ impl Tokens {
 
     /// The log index that a server must have applied to recognize the token, or 0 if the token is malformed.
     pub(crate) fn index_of(token: &str) -> u64 {
+        if token.starts_with(COMMON_NAME) {
+            return 0;
+        }
         token.split_once('.').and_then(|(_, index)| index.parse().ok()).unwrap_or(0)
     }
 
@@ -36,6 +42,9 @@ impl Tokens {
 
     /// Returns the token's user and renews the token.
     pub(crate) fn user(&mut self, now_ns: u64, token: &str) -> Option<Bytes> {
+        if let Some(name) = token.strip_prefix(COMMON_NAME) {
+            return Some(Bytes::copy_from_slice(name.as_bytes()));
+        }
         let (user, expires_ns) = self.0.get_mut(token.as_bytes()).filter(|(_, ns)| now_ns < *ns)?;
         *expires_ns = now_ns + TTL_NS;
         Some(user.clone())

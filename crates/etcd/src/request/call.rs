@@ -15,6 +15,7 @@ use super::{
     LeaseGrant, LeaseTimeToLive, MemberAdd, MemberUpdate, Operation, Put, Range, Request,
     RequestError, Txn, WatchCreate, WatchRequest,
 };
+use crate::auth::COMMON_NAME;
 use crate::proto::etcdserverpb::InternalRaftRequest;
 use crate::proto::{calls, rpc};
 use calls::watch_request::Request as OnStream;
@@ -158,6 +159,17 @@ impl Call {
             token.clone_into(&mut create.token);
         }
         Call { token: token.to_owned(), ..self }
+    }
+
+    /// Attaches the Common Name of a verified client certificate, which names the user in place of a token.
+    #[must_use]
+    pub fn certified(self, common_name: &str) -> Call {
+        self.signed(&format!("{COMMON_NAME}{common_name}"))
+    }
+
+    /// The name given to [`Call::certified`].
+    pub fn common_name(&self) -> Option<&str> {
+        self.token.strip_prefix(COMMON_NAME)
     }
 
     /// The auth token, or an empty string.

@@ -195,6 +195,11 @@ impl<'a> View<'a> {
         self.running().map_or((0, 0), Running::durable_compactions)
     }
 
+    /// Whether authentication is enabled, as of the last applied entry.
+    pub fn is_auth_enabled(self) -> bool {
+        self.store().is_some_and(|store| crate::auth::is_enabled(store.backend()))
+    }
+
     /// The leases.
     pub fn lessor(self) -> Option<&'a Lessor> {
         self.running().map(|running| running.applier.lessor())

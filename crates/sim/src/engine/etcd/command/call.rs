@@ -16,14 +16,14 @@ use crate::scenario::word::{Words, quoted};
 pub(super) const VERBS: &[Verb] = &[Verb {
     name: "call",
     group: Group::Client,
-    usage: "call METHOD MESSAGE [--hasleader] [--token=TOKEN]",
+    usage: "call METHOD MESSAGE [--hasleader] [--token=TOKEN] [--common-name=USER]",
     help: text!("replays an external client's gRPC message (base64)"),
     example: "call KV/Put CgFhEgEx",
     parse: |words, _| client(words, call),
 }];
 
 fn call(words: &mut Words) -> Result<Command, Problem> {
-    let arguments = Arguments::read(words, &["--hasleader"], &["--token"])?;
+    let arguments = Arguments::read(words, &["--hasleader"], &["--token", "--common-name"])?;
     arguments.at_most(2)?;
     let method = arguments.required(0, text!("a method such as `KV/Put`"))?;
     let message = arguments.required(1, text!("a base64 message ('' if empty)"))?;
@@ -38,7 +38,12 @@ fn call(words: &mut Words) -> Result<Command, Problem> {
     }
     let call = Call::new(&method.text, bytes.into(), arguments.has("--hasleader"));
     let token = arguments.value("--token").map_or("", |word| &word.text);
-    call.map(|call| Command::Call(call.signed(token))).map_err(|error| {
+    // As in etcd, a token takes precedence.
+    let sign = |call: Call| match arguments.value("--common-name") {
+        Some(name) if token.is_empty() => call.certified(&name.text),
+        _ => call.signed(token),
+    };
+    call.map(|call| Command::Call(sign(call))).map_err(|error| {
         message.problem(text!("problem" => "invalid message"), say!("a valid request ({error})"))
     })
 }
@@ -47,7 +52,9 @@ pub(super) fn print(call: &Call, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let message = STANDARD.encode(call.message());
     let message = if message.is_empty() { "''" } else { &message };
     write!(f, "call {} {message}", call.method())?;
-    if !call.token().is_empty() {
+    if let Some(name) = call.common_name() {
+        write!(f, " --common-name={}", quoted(name))?;
+    } else if !call.token().is_empty() {
         write!(f, " --token={}", quoted(call.token()))?;
     }
     flag(f, "--hasleader", call.requires_leader())
