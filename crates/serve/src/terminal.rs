@@ -6,6 +6,11 @@
 use std::borrow::Cow;
 use std::fmt::Display;
 use std::io::{self, Write as _};
+use std::sync::OnceLock;
+
+type WarningLog = Box<dyn Fn(&str) + Send + Sync>;
+
+static WARNING_LOG: OnceLock<WarningLog> = OnceLock::new();
 
 /// Whether a character controls a terminal or the layout of a line. A tab is harmless.
 pub fn is_control(character: char) -> bool {
@@ -47,7 +52,15 @@ pub fn log(line: impl Display) {
 
 /// Like [`log`], with the program's name before the message.
 pub fn warn(message: impl Display) {
-    log(format_args!("quorarium: {message}"));
+    match WARNING_LOG.get() {
+        Some(write) => write(&message.to_string()),
+        None => log(format_args!("quorarium: {message}")),
+    }
+}
+
+/// Passes all later warnings of this process to `write`, which must escape them. Only the first call has an effect.
+pub fn redirect_warnings(write: impl Fn(&str) + Send + Sync + 'static) {
+    let _ = WARNING_LOG.set(Box::new(write));
 }
 
 #[cfg(test)]

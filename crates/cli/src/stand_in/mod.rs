@@ -26,6 +26,7 @@ use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use ::serve::{Cluster, Listen, Options, RunSummary, Signal, StandIn};
 use etcd::release::Version;
@@ -103,7 +104,9 @@ fn go_name(rust_name: &str) -> &str {
 }
 
 fn serve(flags: &Flags) -> Result<(), String> {
-    let log = Log::open(flags)?;
+    let log = Arc::new(Log::open(flags)?);
+    let warnings = Arc::clone(&log);
+    ::serve::terminal::redirect_warnings(move |text| warnings.write(Level::Warn, text, &[]));
     for warning in flags.check()? {
         log.write(Level::Warn, &warning, &[]);
     }

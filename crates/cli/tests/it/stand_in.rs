@@ -42,7 +42,7 @@ fn command(folder: &Path, words: &str) -> Command {
 }
 
 /// Returns the exit code and the output of a command that does not start a server.
-fn outcome(folder: &Path, words: &str) -> (i32, String) {
+pub(crate) fn outcome(folder: &Path, words: &str) -> (i32, String) {
     let output = command(folder, words).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     (output.status.code().unwrap(), text)
@@ -51,7 +51,7 @@ fn outcome(folder: &Path, words: &str) -> (i32, String) {
 pub(crate) struct Etcd {
     process: Child,
     stderr: BufReader<ChildStderr>,
-    log: Vec<Value>,
+    pub(crate) log: Vec<Value>,
 }
 
 impl Etcd {
@@ -60,10 +60,14 @@ impl Etcd {
         Etcd::spawn(&mut command(folder, words))
     }
 
-    fn spawn(command: &mut Command) -> Etcd {
+    fn launch(command: &mut Command) -> Etcd {
         let mut process = command.stderr(Stdio::piped()).spawn().unwrap();
         let stderr = BufReader::new(process.stderr.take().unwrap());
-        let mut etcd = Etcd { process, stderr, log: Vec::new() };
+        Etcd { process, stderr, log: Vec::new() }
+    }
+
+    fn spawn(command: &mut Command) -> Etcd {
+        let mut etcd = Etcd::launch(command);
         while etcd.log.last().is_none_or(|line| line["msg"] != "ready to serve client requests") {
             assert!(etcd.read_line(), "it exited: {:?}", etcd.log);
         }
@@ -72,9 +76,11 @@ impl Etcd {
 
     fn read_line(&mut self) -> bool {
         let mut line = String::new();
-        self.stderr.read_line(&mut line).unwrap();
+        if self.stderr.read_line(&mut line).unwrap() == 0 {
+            return false;
+        }
         self.log.push(serde_json::from_str(&line).unwrap_or_else(|_| json!({ "msg": line })));
-        !line.is_empty()
+        true
     }
 
     /// Returns a field of the first log line with this message.
@@ -83,9 +89,13 @@ impl Etcd {
         line.unwrap_or_else(|| panic!("{:?}", self.log))[field].as_str().unwrap()
     }
 
+    /// Returns the first address that serves clients.
+    pub(crate) fn address(&self) -> &str {
+        self.logged("serving client traffic", "address")
+    }
+
     fn post(&self, path: &str, body: &Value) -> Value {
-        let address = self.logged("serving client traffic", "address");
-        post(TcpStream::connect(address).unwrap(), path, body)
+        post(TcpStream::connect(self.address()).unwrap(), path, body)
     }
 
     fn put(&self, key: &str) -> Value {
@@ -136,7 +146,7 @@ fn post(stream: impl Read + Write, path: &str, body: &Value) -> Value {
 }
 
 /// Returns `None` if the connection breaks.
-fn try_post(mut stream: impl Read + Write, path: &str, body: &Value) -> Option<Value> {
+pub(crate) fn try_post(mut stream: impl Read + Write, path: &str, body: &Value) -> Option<Value> {
     let body = body.to_string();
     let head = format!("Host: localhost\r\nConnection: close\r\nContent-Length: {}", body.len());
     write!(stream, "POST /v3/{path} HTTP/1.1\r\n{head}\r\n\r\n{body}").ok()?;
@@ -276,7 +286,7 @@ fn one_variable_runs_a_scene_and_its_report_is_written_next_to_the_recording() {
     let deadline = Instant::now() + Duration::from_secs(20);
     while !fs::read_to_string(folder.join("run.scn")).unwrap().contains(" restart n") {
         assert!(Instant::now() < deadline, "the leader was not restarted");
-        let stream = TcpStream::connect(etcd.logged("serving client traffic", "address")).unwrap();
+        let stream = TcpStream::connect(etcd.address()).unwrap();
         // A write to the stopping leader may fail.
         try_post(stream, "kv/put", &json!({ "key": "YQ==" }));
     }
@@ -302,6 +312,46 @@ fn a_scenario_file_injects_its_faults_and_the_log_also_goes_to_a_file() {
     assert!(fs::read_to_string(folder.join("etcd.log")).unwrap().contains("closed etcd server"));
     let (code, error) = outcome(&folder, &format!("{flags} QUORARIUM_NODES=5"));
     assert!(code == 1 && error.contains("conflicts with QUORARIUM_SCENARIO"), "{error}");
+}
+
+#[test]
+fn the_log_level_selects_the_lines_and_sigint_stops_the_server_cleanly() {
+    let folder = folder("level");
+    // These levels have no ready line and no address, so the test waits for a socket.
+    let socket = std::env::temp_dir().join(format!("quorarium-level-{}.sock", std::process::id()));
+    let flags = format!("{FLAGS} --listen-client-urls unix://{} --enable-v2", socket.display());
+    for (level, expected) in [("warn", &["warn"][..]), ("ERROR", &[])] {
+        let mut etcd = Etcd::launch(&mut command(&folder, &format!("{flags} --log-level {level}")));
+        let deadline = Instant::now() + Duration::from_secs(20);
+        let stream = loop {
+            match UnixStream::connect(&socket) {
+                Ok(stream) => break stream,
+                Err(error) => assert!(Instant::now() < deadline, "{error}"),
+            }
+            std::thread::sleep(Duration::from_millis(5));
+        };
+        post(stream, "kv/put", &json!({ "key": BASE64_STANDARD.encode(level) }));
+        assert_eq!(etcd.stop(Signal::INT).signal(), Some(Signal::INT.as_raw()));
+        assert_eq!(etcd.log.iter().map(|line| &line["level"]).collect::<Vec<_>>(), expected);
+    }
+    assert_eq!(Etcd::start(&folder, FLAGS).keys(), ["ERROR", "warn"]);
+    let (code, error) = outcome(&folder, &format!("{FLAGS} --log-level loud"));
+    assert!(code == 1 && error.contains("--log-level loud: expected debug"), "{error}");
+}
+
+#[test]
+fn http_requests_must_name_an_advertised_host_or_one_in_the_whitelist() {
+    let flags = "--advertise-client-urls http://etcd.test:7 --host-whitelist a.test,b.test";
+    let mut etcd = Etcd::start(&folder("hosts"), &format!("{FLAGS} {flags}"));
+    for (host, expected) in [("etcd.test:7", "200"), ("b.test", "200"), ("c.test", "403")] {
+        let mut stream = TcpStream::connect(etcd.address()).unwrap();
+        write!(stream, "GET /version HTTP/1.0\r\nHost: {host}\r\n\r\n").unwrap();
+        let response = std::io::read_to_string(stream).unwrap();
+        assert_eq!(response.split(' ').nth(1), Some(expected), "{host}");
+    }
+    etcd.stop(Signal::TERM);
+    let warning = "rejected a request for host c.test; allow it with `--host-whitelist NAME`";
+    assert_eq!(etcd.logged(warning, "level"), "warn");
 }
 
 #[test]

@@ -14,13 +14,18 @@ use hyper::{Request, Response, StatusCode};
 use crate::http::{self, Body};
 use crate::notice::{self, Kind};
 
-/// The host names allowed by `--allow-host`.
+/// The host names that the user has allowed.
 #[derive(Clone)]
-pub(crate) struct Guard(Arc<[String]>);
+pub(crate) struct Guard {
+    hosts: Arc<[String]>,
+    /// The flag that allows a host name.
+    pub(crate) flag: &'static str,
+}
 
 impl Guard {
     pub(crate) fn new(allowed_hosts: &[String]) -> Guard {
-        Guard(allowed_hosts.iter().map(|host| name_of(host).to_owned()).collect())
+        let hosts = allowed_hosts.iter().map(|host| name_of(host).to_owned()).collect();
+        Guard { hosts, flag: "--allow-host" }
     }
 
     /// Returns a 403 response if the request must be rejected.
@@ -32,11 +37,11 @@ impl Guard {
         let host = String::from_utf8_lossy(host.as_bytes());
         let name = name_of(&host);
         let is_allowed = |allowed: &String| allowed == "*" || allowed.eq_ignore_ascii_case(name);
-        if is_own(name) || self.0.iter().any(is_allowed) {
+        if is_own(name) || self.hosts.iter().any(is_allowed) {
             return Ok(());
         }
         let why =
-            format!("rejected a request for host {name:.253}; allow it with `--allow-host NAME`");
+            format!("rejected a request for host {name:.253}; allow it with `{} NAME`", self.flag);
         Err(refuse(Kind::Host, &why))
     }
 }
@@ -73,7 +78,7 @@ mod tests {
     }
 
     fn passes_with(allowed: &[&str], headers: &[(&str, &str)]) -> bool {
-        let guard = Guard(allowed.iter().map(ToString::to_string).collect());
+        let guard = Guard::new(&allowed.iter().map(ToString::to_string).collect::<Vec<_>>());
         let request = headers
             .iter()
             .fold(Request::builder(), |request, (name, value)| request.header(*name, *value));

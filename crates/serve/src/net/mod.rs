@@ -59,6 +59,7 @@ pub(crate) fn open_front(
     stand_in: &StandIn,
 ) {
     let mut acceptor = acceptor(driver, options, listeners.len());
+    acceptor.context.guard.flag = "--host-whitelist";
     acceptor.context.advertised = Some(Arc::new(stand_in.advertised.clone()));
     let balancer = Balancer { servers: states.into(), next: Arc::default(), acceptor };
     for listener in listeners {
