@@ -43,6 +43,8 @@ pub(crate) struct Client {
     pub(crate) address: Remote,
     /// The etcd auth token of the current call. Empty if the call has none.
     pub(crate) token: String,
+    /// The user that the client's certificate names, under `--client-cert-auth`.
+    pub(crate) common_name: Option<String>,
     _open: Arc<Open>,
 }
 
@@ -59,11 +61,27 @@ impl Client {
             .lock()
             .insert(number, ConnectionInfo { name: port.name.clone(), node, address });
         let open = Arc::new(Open(port.driver.clone(), number));
-        Client { number, node, port, server, address, token: String::new(), _open: open }
+        Client {
+            number,
+            node,
+            port,
+            server,
+            address,
+            token: String::new(),
+            common_name: None,
+            _open: open,
+        }
     }
 
     pub(crate) fn signed(&self, token: String) -> Client {
         Client { token, ..self.clone() }
+    }
+
+    /// Returns the client after its TLS handshake. Like etcd, the server then accepts any host name, because a browser
+    /// compares the name with the certificate.
+    pub(crate) fn over_tls(&self, common_name: Option<String>) -> Client {
+        let port = PortContext { guard: Guard::new(&["*".to_owned()]), ..self.port.clone() };
+        Client { port, common_name, ..self.clone() }
     }
 
     /// Returns whether the first bytes start a TLS handshake, and prints a warning if they do.
@@ -72,7 +90,7 @@ impl Client {
         if is_tls {
             let Client { node, address, .. } = self;
             let text = format!(
-                "the client at {address} attempted TLS with {node}; the servers do not support it, so connect without TLS"
+                "the client at {address} attempted TLS with {node}; this port does not serve it, so connect without TLS"
             );
             notice::print_limited(Kind::Tls, &text);
         }

@@ -70,7 +70,7 @@ impl Cluster {
         options: &Options,
         stand_in: &StandIn,
     ) -> Result<Cluster, Error> {
-        let bound = stand_in.listeners.iter().map(Listener::bind);
+        let bound = stand_in.listeners.iter().map(|binding| Listener::bind(&binding.address));
         let (listeners, addresses) = bound.collect::<Result<_, _>>()?;
         let control = stand_in.control_port.map(net::listen_for_control).transpose()?;
         let world = match stand_in.disk.clone() {

@@ -32,6 +32,7 @@ mod options;
 pub mod parsers;
 mod signals;
 pub mod terminal;
+mod tls;
 mod zookeeper;
 
 pub use advertised::Advertised;
@@ -42,5 +43,6 @@ pub use driver::{
     Verdict,
 };
 pub use net::{ETCD_PORT, Endpoint, ZOOKEEPER_PORT};
-pub use options::{Address, Error, Listen, Options, StandIn};
+pub use options::{Address, Binding, Error, Listen, Options, StandIn, Transport};
 pub use signals::Signal;
+pub use tls::{KeyFiles, Tls, TlsOptions};

@@ -8,6 +8,7 @@ use sim::scenario::Scenario;
 
 use crate::advertised::Advertised;
 use crate::driver::{RestoreError, SceneError, SceneSpec};
+use crate::tls::Tls;
 
 /// The configuration of a served cluster.
 #[derive(Clone)]
@@ -47,7 +48,7 @@ pub enum Listen {
 #[derive(Clone)]
 pub struct StandIn {
     /// The sockets to listen on. Each one leads to all servers.
-    pub listeners: Vec<Address>,
+    pub listeners: Vec<Binding>,
     /// The control port on loopback, if there is one. 0 picks a free port.
     pub control_port: Option<u16>,
     /// What member lists show.
@@ -56,6 +57,26 @@ pub struct StandIn {
     pub disk: Option<disk::Disk>,
     /// Whether to remove the other members of that directory, as `--force-new-cluster` does.
     pub forces_new_cluster: bool,
+}
+
+/// One listening socket of a stand-in.
+#[derive(Clone)]
+pub struct Binding {
+    /// Where the socket listens.
+    pub address: Address,
+    /// Whether its connections use TLS.
+    pub transport: Transport,
+}
+
+/// Whether the connections of a socket use TLS.
+#[derive(Clone)]
+pub enum Transport {
+    /// No connection does.
+    Plain,
+    /// Every connection does.
+    Tls(Tls),
+    /// The client chooses, because the address has a URL of each kind.
+    Both(Tls),
 }
 
 /// The address of a listening socket.

@@ -270,12 +270,12 @@ pub(super) mod tests {
     fn a_refused_flag_is_accepted_with_its_default_value() {
         let check = |line| parse(line).unwrap().check();
         assert_eq!(
-            check("--cert-file= --auto-tls=0 --grpc-keepalive-min-time 5000ms --max-wals 9"),
+            check("--wal-dir= --enable-pprof=0 --grpc-keepalive-min-time 5000ms --max-wals 9"),
             Ok(Vec::new())
         );
         assert_eq!(
-            check("-cert-file a.pem"),
-            Err("--cert-file is refused: TLS is not supported".to_owned())
+            check("-wal-dir a"),
+            Err("--wal-dir is refused: the stand-in does not have this feature".to_owned())
         );
         assert!(
             check("ETCD_MAX_TXN_OPS=1024").unwrap_err().starts_with("--max-txn-ops is refused")

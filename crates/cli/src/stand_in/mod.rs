@@ -8,7 +8,7 @@
 //! | `table` | etcd's flags, and what each does here |
 //! | `flags` | parses the command line and the `ETCD_…` variables |
 //! | `variables` | the `QUORARIUM_…` variables |
-//! | `urls`, `cluster` | turn the flags into listeners and into a simulated cluster |
+//! | `urls`, `tls`, `cluster` | turn the flags into listeners and into a simulated cluster |
 //! | `data_dir` | reads the data directory at startup and writes it at a clean stop |
 //! | `log` | etcd's JSON log lines |
 
@@ -17,6 +17,7 @@ mod data_dir;
 mod flags;
 mod log;
 mod table;
+mod tls;
 mod urls;
 mod variables;
 
@@ -28,8 +29,10 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use ::serve::{Cluster, Listen, Options, RunSummary, Signal, StandIn};
+use ::serve::{Cluster, Listen, Options, RunSummary, Signal, StandIn, Transport};
+use disk::Disk;
 use etcd::release::Version;
+use sim::scenario::Scenario;
 
 use crate::output::{self, print_raw};
 use data_dir::HostDirectory;
@@ -111,10 +114,12 @@ fn serve(flags: &Flags) -> Result<(), String> {
         log.write(Level::Warn, &warning, &[]);
     }
     let variables = Variables::read()?;
-    let mut options = options(flags, &variables)?;
+    let scenario = cluster::scenario(flags, &variables)?;
     let directory = HostDirectory::open(&flags.data_dir())?;
-    let disk = directory.read(options.scenario.cluster.nodes)?;
-    if disk.is_none() {
+    let disk = directory.read(scenario.cluster.nodes)?;
+    let is_new = disk.is_none();
+    let mut options = options(flags, &variables, scenario, disk)?;
+    if is_new {
         urls::check_new_cluster(flags)?;
     } else if options.record.take().is_some() {
         log.write(
@@ -122,9 +127,6 @@ fn serve(flags: &Flags) -> Result<(), String> {
             "not recording: a run that starts from existing data cannot be replayed",
             &[],
         );
-    }
-    if let Listen::StandIn(stand_in) = &mut options.listen {
-        stand_in.disk = disk;
     }
     let cluster = Cluster::start(&options).map_err(|error| error.to_string())?;
     // A harness may send a signal as soon as it sees the ready line.
@@ -141,16 +143,21 @@ fn serve(flags: &Flags) -> Result<(), String> {
     signal.get().map_or(Ok(()), die_by)
 }
 
-fn options(flags: &Flags, variables: &Variables) -> Result<Options, String> {
+fn options(
+    flags: &Flags,
+    variables: &Variables,
+    scenario: Scenario,
+    disk: Option<Disk>,
+) -> Result<Options, String> {
     let stand_in = StandIn {
-        listeners: urls::listeners(flags)?,
+        listeners: urls::listeners(flags, tls::configure(flags)?.as_ref())?,
         control_port: variables.control_port,
         advertised: urls::advertised(flags),
-        disk: None,
+        disk,
         forces_new_cluster: flags.is_true("force-new-cluster"),
     };
     Ok(Options {
-        scenario: cluster::scenario(flags, variables)?,
+        scenario,
         listen: Listen::StandIn(Box::new(stand_in)),
         allowed_hosts: urls::allowed_hosts(flags),
         clients: Vec::new(),
@@ -171,12 +178,16 @@ fn announce(log: &Log, cluster: &Cluster, options: &Options) {
             &[("address", format!("127.0.0.1:{port}"))],
         );
     }
-    for address in cluster.addresses() {
-        log.write(
-            Level::Info,
-            "serving client traffic insecurely",
-            &[("address", address.to_string())],
-        );
+    if let Listen::StandIn(stand_in) = &options.listen {
+        for (address, binding) in cluster.addresses().iter().zip(&stand_in.listeners) {
+            let fields = [("address", address.to_string())];
+            if !matches!(binding.transport, Transport::Tls(_)) {
+                log.write(Level::Info, "serving client traffic insecurely", &fields);
+            }
+            if !matches!(binding.transport, Transport::Plain) {
+                log.write(Level::Info, "serving client traffic securely", &fields);
+            }
+        }
     }
     log.write(Level::Info, "ready to serve client requests", &[]);
 }

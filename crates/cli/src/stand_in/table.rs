@@ -47,7 +47,9 @@ const GROUPS: &[(Effect, &str)] = &[
          backend-batch-interval:d=0 auto-compaction-mode=periodic auto-compaction-retention=0 compaction-batch-limit*:n=0
          initial-corrupt-check*:b=false corrupt-check-time*:d=0 watch-progress-notify-interval*:d=0
          enable-lease-checkpoint*:b=false unsafe-no-fsync:b=false log-level=info log-outputs=default
-         compact-hash-check-enabled*:b=false compact-hash-check-time*:d=1m",
+         compact-hash-check-enabled*:b=false compact-hash-check-time*:d=1m cert-file key-file trusted-ca-file
+         client-cert-auth:b=false client-crl-file client-cert-allowed-hostname auto-tls:b=false
+         self-signed-cert-validity:n=1 cipher-suites tls-min-version=TLS1.2 tls-max-version",
     ),
     (
         Effect::None,
@@ -56,21 +58,17 @@ const GROUPS: &[(Effect, &str)] = &[
          enable-grpc-gateway:b=true grpc-keepalive-interval:d=2h grpc-keepalive-timeout:d=20s socket-reuse-port:b=false
          socket-reuse-address:b=false raft-read-timeout:d=5s raft-write-timeout:d=5s discovery-fallback=proxy
          enable-v2:b=false v2-deprecation bcrypt-cost:n=10 metrics=basic logger=zap log-format=json debug:b=false
-         log-package-levels enable-log-rotation:b=false log-rotation-config-json self-signed-cert-validity:n=1
-         cipher-suites tls-min-version tls-max-version enable-lease-checkpoint-persist*:b=false
+         log-package-levels enable-log-rotation:b=false log-rotation-config-json
+         enable-lease-checkpoint-persist*:b=false
          compaction-sleep-interval*:d=10ms downgrade-check-time*:d=5s memory-mlock*:b=false warning-apply-duration*:d=100ms
          warning-unary-request-duration*:d=300ms txn-mode-write-with-shared-buffer*:b=true
          bootstrap-defrag-threshold-megabytes*:n=0 wait-cluster-ready-timeout*:d=5s
          distributed-tracing-address* distributed-tracing-service-name* distributed-tracing-instance-id*
          distributed-tracing-sampling-rate*:n=0 proxy-failure-wait:n proxy-refresh-interval:n proxy-dial-timeout:n
-         proxy-write-timeout:n proxy-read-timeout:n peer-skip-client-san-verification*:b=false",
-    ),
-    (
-        Effect::Refused("TLS is not supported"),
-        "cert-file key-file client-cert-auth:b=false client-cert-file client-key-file client-crl-file
-         client-cert-allowed-hostname trusted-ca-file auto-tls:b=false peer-cert-file peer-key-file
-         peer-client-cert-auth:b=false peer-trusted-ca-file peer-cert-allowed-cn peer-cert-allowed-hostname
-         peer-auto-tls:b=false peer-client-cert-file peer-client-key-file peer-crl-file",
+         proxy-write-timeout:n proxy-read-timeout:n peer-skip-client-san-verification*:b=false client-cert-file
+         client-key-file peer-cert-file peer-key-file peer-client-cert-auth:b=false peer-trusted-ca-file
+         peer-cert-allowed-cn peer-cert-allowed-hostname peer-auto-tls:b=false peer-client-cert-file peer-client-key-file
+         peer-crl-file",
     ),
     (
         Effect::Refused("several processes cannot form one cluster; set QUORARIUM_NODES instead"),

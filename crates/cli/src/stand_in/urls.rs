@@ -2,9 +2,12 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use ::serve::{Address, Advertised};
+use ::serve::{Address, Advertised, Binding, Tls, Transport};
 
 use super::flags::Flags;
+
+/// The flags with the URLs to listen on.
+const LISTEN: [&str; 2] = ["listen-client-urls", "listen-client-http-urls"];
 
 /// A URL in one of etcd's flags.
 pub(super) struct Url<'a> {
@@ -37,24 +40,28 @@ impl<'a> Url<'a> {
         Some((host.trim_start_matches('[').trim_end_matches(']'), port.parse().ok()?))
     }
 
-    fn listener(&self) -> Result<Address, String> {
+    fn has_tls(&self) -> bool {
+        matches!(self.scheme, "https" | "unixs")
+    }
+
+    fn address(&self) -> Result<Address, String> {
         let Url { scheme, rest } = self;
-        match (*scheme, self.host_and_port()) {
-            ("unix", _) => Ok(Address::Unix(rest.into())),
-            ("http", Some(("localhost", port))) => {
-                Ok(Address::Tcp((Ipv4Addr::LOCALHOST, port).into()))
-            }
-            ("http", Some((host, port))) => match host.parse::<IpAddr>() {
-                Ok(ip) => Ok(Address::Tcp((ip, port).into())),
-                Err(_) => Err(format!("expected IP in URL for binding ({scheme}://{rest})")),
-            },
-            _ => Err(format!("{scheme}://{rest} is refused: TLS is not supported")),
+        let ip = |host: &str| match host {
+            "localhost" => Some(Ipv4Addr::LOCALHOST.into()),
+            host => host.parse::<IpAddr>().ok(),
+        };
+        if scheme.starts_with("unix") {
+            return Ok(Address::Unix(rest.into()));
         }
+        let address = self.host_and_port().and_then(|(host, port)| Some((ip(host)?, port).into()));
+        address
+            .map(Address::Tcp)
+            .ok_or_else(|| format!("expected IP in URL for binding ({scheme}://{rest})"))
     }
 }
 
 /// Returns the sockets for clients. The peer URLs need none, because the servers share one process.
-pub(super) fn listeners(flags: &Flags) -> Result<Vec<Address>, String> {
+pub(super) fn listeners(flags: &Flags, tls: Option<&Tls>) -> Result<Vec<Binding>, String> {
     if flags.given("listen-client-urls").is_some() && flags.given("advertise-client-urls").is_none()
     {
         return Err(
@@ -62,17 +69,46 @@ pub(super) fn listeners(flags: &Flags) -> Result<Vec<Address>, String> {
                 .to_owned(),
         );
     }
-    let mut listeners = Vec::new();
-    for name in ["listen-client-urls", "listen-client-http-urls"] {
+    let mut listeners: Vec<Binding> = Vec::new();
+    for name in LISTEN {
         for url in flags.list(name) {
-            let listener =
-                Url::parse(&url)?.listener().map_err(|error| format!("--{name}: {error}"))?;
-            if !listeners.contains(&listener) {
-                listeners.push(listener);
+            let url = Url::parse(&url)?;
+            let address = url.address().map_err(|error| format!("--{name}: {error}"))?;
+            let transport =
+                tls.filter(|_| url.has_tls()).cloned().map_or(Transport::Plain, Transport::Tls);
+            match listeners.iter_mut().find(|other| other.address == address) {
+                Some(other) => other.transport = combined(other.transport.clone(), transport),
+                None => listeners.push(Binding { address, transport }),
             }
         }
     }
     Ok(listeners)
+}
+
+/// Returns the transport of an address that has two URLs.
+fn combined(first: Transport, second: Transport) -> Transport {
+    match (first, second) {
+        (Transport::Plain, Transport::Tls(tls)) | (Transport::Tls(tls), Transport::Plain) => {
+            Transport::Both(tls)
+        }
+        (first, _) => first,
+    }
+}
+
+/// Returns the first URL to listen on that needs TLS.
+pub(super) fn first_with_tls(flags: &Flags) -> Option<String> {
+    let mut urls = LISTEN.iter().flat_map(|name| flags.list(name));
+    urls.find(|url| Url::parse(url).is_ok_and(|url| url.has_tls()))
+}
+
+/// Returns the hosts in the URLs to listen on.
+pub(super) fn listening_hosts(flags: &Flags) -> Vec<String> {
+    LISTEN.iter().flat_map(|name| hosts(flags, name)).collect()
+}
+
+fn hosts(flags: &Flags, name: &str) -> Vec<String> {
+    let host = |url: &String| Some(Url::parse(url).ok()?.host_and_port()?.0.to_owned());
+    flags.list(name).iter().filter_map(host).collect()
 }
 
 pub(super) fn advertised(flags: &Flags) -> Advertised {
@@ -85,9 +121,7 @@ pub(super) fn advertised(flags: &Flags) -> Advertised {
 
 /// Returns the host names that HTTP requests may use: the advertised names, and those in `--host-whitelist`.
 pub(super) fn allowed_hosts(flags: &Flags) -> Vec<String> {
-    let urls = flags.list("advertise-client-urls");
-    let host = |url: &String| Some(Url::parse(url).ok()?.host_and_port()?.0.to_owned());
-    urls.iter().filter_map(host).chain(flags.list("host-whitelist")).collect()
+    [hosts(flags, "advertise-client-urls"), flags.list("host-whitelist")].concat()
 }
 
 /// Checks the flags that etcd reads only when it has no data directory yet.
@@ -116,7 +150,7 @@ mod tests {
         let flags =
             parse(&format!("--listen-client-urls {urls} --advertise-client-urls http://a:1"))
                 .unwrap();
-        Ok(listeners(&flags)?.iter().map(ToString::to_string).collect())
+        Ok(listeners(&flags, None)?.iter().map(|one| one.address.to_string()).collect())
     }
 
     #[test]
@@ -125,9 +159,11 @@ mod tests {
             "http://localhost:7,http://127.0.0.1:7,http://[::1]:0,unix:///tmp/a.sock,unix://localhost:1",
         );
         assert_eq!(all.unwrap(), ["127.0.0.1:7", "[::1]:0", "/tmp/a.sock", "localhost:1"]);
-        assert_eq!(listeners(&parse("").unwrap()).unwrap()[0].to_string(), "127.0.0.1:2379");
+        assert_eq!(
+            listeners(&parse("").unwrap(), None).unwrap()[0].address.to_string(),
+            "127.0.0.1:2379"
+        );
         assert!(listening("http://example.test:7").unwrap_err().contains("expected IP in URL"));
-        assert!(listening("https://127.0.0.1:7").unwrap_err().ends_with("TLS is not supported"));
     }
 
     #[test]

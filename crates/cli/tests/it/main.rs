@@ -36,6 +36,8 @@ mod serve_failures;
 #[cfg(unix)]
 mod stand_in;
 #[cfg(unix)]
+mod stand_in_tls;
+#[cfg(unix)]
 mod unix;
 mod verify;
 mod zookeeper;

@@ -173,7 +173,7 @@ fn version_help_and_errors_have_the_form_and_exit_codes_of_etcd() {
     assert_eq!(quorarium(&["etcd", "--help"]).stdout, help.as_bytes());
     for (words, expected, message) in [
         ("--bogus", 2, "flag provided but not defined: -bogus"),
-        ("-cert-file a.pem", 1, "--cert-file is refused: TLS is not supported"),
+        ("-wal-dir a", 1, "--wal-dir is refused: "),
         ("--name a ETCD_NAME=b", 1, "conflicting environment variable ETCD_NAME"),
         ("QUORARIUM_NODES=0", 1, "QUORARIUM_NODES: "),
         ("QUORARIUM_SCENE=nonsense", 1, "QUORARIUM_SCENE=nonsense: "),

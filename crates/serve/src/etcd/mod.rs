@@ -4,6 +4,7 @@
 //! encoded as a gRPC message. The simulated servers have no lock or election service. This module builds both from key
 //! requests, as real etcd does.
 
+mod credentials;
 mod election;
 pub(crate) mod gateway;
 pub(crate) mod grpc;
@@ -248,7 +249,8 @@ async fn request(
     timeout_ns: Option<u64>,
     call: Call,
 ) -> Result<Result<Reply, ClientError>, RunEnded> {
-    let command = readable::command(call.signed(&client.token), client.port.context).into();
+    let call = credentials::sign(client, call).await;
+    let command = readable::command(call, client.port.context).into();
     let ended = client.port.driver.request(client.number, client.node, timeout_ns, command).await?;
     Ok(match &ended.answer.body {
         AnswerBody::Etcd(reply) => Ok(reply.clone()),

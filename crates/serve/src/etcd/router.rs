@@ -17,7 +17,7 @@ use crate::etcd::gateway;
 use crate::etcd::grpc;
 use crate::etcd::http2::authority::{FIELDS_BYTES_MAX, Lenient};
 use crate::etcd::http2::pings::Enforced;
-use crate::etcd::{health, metrics};
+use crate::etcd::{credentials, health, metrics};
 use crate::http::{self, Body};
 use crate::notice::{self, Kind};
 
@@ -60,6 +60,15 @@ fn signed(client: &Arc<Client>, request: &Request<Incoming>) -> Arc<Client> {
     }
 }
 
+/// A certificate names a user only in gRPC calls.
+fn without_certificate(client: &Arc<Client>) -> Arc<Client> {
+    let mut client = Arc::clone(client);
+    if client.common_name.is_some() {
+        Arc::make_mut(&mut client).common_name = None;
+    }
+    client
+}
+
 async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Body> {
     let kind = request.headers().get(CONTENT_TYPE);
     let is_grpc = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"));
@@ -70,7 +79,12 @@ async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Bo
     if let Err(refusal) = client.port.guard.check(&request) {
         return refusal;
     }
-    if gateway::path_in(request.uri().path()).is_some() {
+    let is_gateway = gateway::path_in(request.uri().path()).is_some();
+    if is_gateway && let Some(refusal) = credentials::gateway_refusal(client).await {
+        return refusal;
+    }
+    let client = &without_certificate(client);
+    if is_gateway {
         return gateway::answer(client, request).await;
     }
     let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());

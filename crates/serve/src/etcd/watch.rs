@@ -5,7 +5,7 @@ use sim::engine::ClientError;
 use sim::engine::etcd::Command;
 use tokio::sync::mpsc;
 
-use super::{Context, refused_on_stream, response, status};
+use super::{Context, credentials, refused_on_stream, response, status};
 use crate::client::Client;
 use crate::driver::StreamEvent;
 use crate::etcd::grpc::{Code, Messages, Sender, Status};
@@ -26,9 +26,10 @@ impl<'a> Stream<'a> {
         Stream { client, number, events: client.port.driver.open_stream(number, UNREAD_MAX) }
     }
 
-    pub(super) fn send(&self, call: Call) {
-        let Client { port, node, token, .. } = self.client;
-        port.driver.send_on_stream(self.number, *node, Command::Call(call.signed(token)).into());
+    pub(super) async fn send(&self, call: Call) {
+        let Client { port, node, .. } = self.client;
+        let call = credentials::sign(self.client, call).await;
+        port.driver.send_on_stream(self.number, *node, Command::Call(call).into());
     }
 }
 
@@ -51,7 +52,7 @@ pub(super) async fn serve(
         tokio::select! {
             message = messages.next(), if speaks => match message? {
                 Some(message) => match Call::new("Watch/Watch", message, context.requires_leader) {
-                    Ok(call) => stream.send(call),
+                    Ok(call) => stream.send(call).await,
                     Err(CallError::Empty) => {}
                     Err(error) => return Err(refused_on_stream(error)),
                 },

@@ -3,7 +3,7 @@
 //! Any web page can make a browser send requests to a local port. With DNS rebinding, the page can also read the
 //! responses. The guard therefore rejects a request that has a page's `Origin` or `Sec-Fetch-Site` header. It also
 //! rejects a `Host` other than `localhost`, an IP address or a name from `--allow-host`. gRPC needs no guard, because
-//! browsers do not use HTTP/2 without TLS.
+//! browsers do not use HTTP/2 without TLS. With TLS, they first send a preflight request, which the guard rejects.
 
 use std::net::IpAddr;
 use std::sync::Arc;

@@ -4,7 +4,6 @@
 //! response. Data sent in the meantime arrives afterwards, as it would over TCP.
 
 use std::ops::{Deref, DerefMut};
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -15,16 +14,18 @@ use socket2::SockRef;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
+use super::handshake;
 use crate::client::{Client, PortContext, unless_abandoned};
 use crate::driver::{ListenerState, Remote, ServerState, Shared};
 use crate::limit::Limit;
 use crate::notice::{self, Kind};
+use crate::options::Transport;
 use crate::zookeeper::Traffic;
 
 /// The wire protocol of the ports.
 #[derive(Clone)]
 pub(crate) enum Protocol {
-    Etcd,
+    Etcd(Transport),
     Zookeeper(Shared<Traffic>),
 }
 
@@ -71,7 +72,7 @@ struct Route {
 }
 
 /// A socket that sends a TCP reset on drop if `resets` is set.
-struct Socket {
+pub(super) struct Socket {
     stream: TcpStream,
     resets: Arc<AtomicBool>,
 }
@@ -107,12 +108,11 @@ async fn run(client: Client, protocol: Protocol, stream: TcpStream) {
     let resets = Arc::new(AtomicBool::new(false));
     let mut socket = Socket { stream, resets: Arc::clone(&resets) };
     let talk = async move {
-        if let Protocol::Zookeeper(traffic) = &protocol {
-            return crate::zookeeper::serve(&client, traffic, &mut socket).await;
-        }
-        let mut first = [0; 2];
-        if socket.peek(&mut first).await.is_ok() && !client.attempts_tls(&first) {
-            crate::etcd::router::serve(&client, Pin::new(socket)).await;
+        match &protocol {
+            Protocol::Etcd(transport) => handshake::serve(&client, transport, socket).await,
+            Protocol::Zookeeper(traffic) => {
+                crate::zookeeper::serve(&client, traffic, &mut socket).await;
+            }
         }
     };
     route.carry(boot, &resets, talk).await;

@@ -3,6 +3,7 @@
 mod addresses;
 mod connection;
 mod front;
+mod handshake;
 mod ports;
 #[cfg(unix)]
 mod unix;
@@ -22,7 +23,7 @@ use crate::client::PortContext;
 use crate::driver::{Driver, ServerState, Shared};
 use crate::http::Guard;
 use crate::limit::Limit;
-use crate::options::{Options, StandIn};
+use crate::options::{Options, StandIn, Transport};
 use connection::{Acceptor, Protocol};
 use front::Balancer;
 use ports::{Port, PortState};
@@ -62,15 +63,17 @@ pub(crate) fn open_front(
     acceptor.context.guard.flag = "--host-whitelist";
     acceptor.context.advertised = Some(Arc::new(stand_in.advertised.clone()));
     let balancer = Balancer { servers: states.into(), next: Arc::default(), acceptor };
-    for listener in listeners {
-        tokio::spawn(balancer.clone().run(listener));
+    for (listener, binding) in listeners.into_iter().zip(&stand_in.listeners) {
+        let mut balancer = balancer.clone();
+        balancer.acceptor.protocol = Protocol::Etcd(binding.transport.clone());
+        tokio::spawn(balancer.run(listener));
     }
 }
 
 fn acceptor(driver: &Driver, options: &Options, listeners: usize) -> Acceptor {
     let cluster = Arc::new(options.scenario.cluster.clone());
     let protocol = match cluster.engine {
-        Settings::Etcd(_) => Protocol::Etcd,
+        Settings::Etcd(_) => Protocol::Etcd(Transport::Plain),
         Settings::Zookeeper(_) => Protocol::Zookeeper(Shared::default()),
     };
     let context = PortContext {

@@ -10,7 +10,7 @@ const LAYERS: &[&[&str]] = &[
     &["net"],
     &["etcd", "zookeeper"],
     &["client", "options"],
-    &["driver", "http"],
+    &["driver", "http", "tls"],
     &["advertised", "limit", "memory", "notice", "signals"],
     &["terminal"],
 ];

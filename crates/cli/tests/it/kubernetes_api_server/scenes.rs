@@ -5,6 +5,7 @@ use rustix::process::Signal;
 use super::cluster::{Cluster, has_programs};
 use crate::real::ours;
 use crate::stand_in::{self, Etcd};
+use crate::stand_in_tls::{self, CLIENT_CERT_AUTH, HTTPS};
 
 #[test]
 #[ignore = "long tier: needs kube-apiserver"]
@@ -40,7 +41,7 @@ fn the_api_server_runs_on_the_stand_in_with_the_flags_of_envtest() {
     let folder = stand_in::folder("envtest");
     let variables = "QUORARIUM_NODES=3 QUORARIUM_CONTROL=0 QUORARIUM_RECORD=runs/";
     let etcd = Etcd::start(&folder, &format!("{} {variables}", stand_in::FLAGS));
-    let endpoint = format!("http://{}", etcd.logged("serving client traffic", "address"));
+    let endpoint = format!("http://{}", etcd.address());
     let mut cluster = Cluster::on(folder.clone(), etcd, &[endpoint], &[]);
     for scene in ["leader-change", "stall"] {
         cluster.etcd.inject(&format!("scene {scene}"));
@@ -56,4 +57,25 @@ fn the_api_server_runs_on_the_stand_in_with_the_flags_of_envtest() {
     cluster.etcd.assert_replays(&folder);
     let namespaces = ours(&["objects", &cluster.path("data"), "namespaces", "-o", "json"]);
     assert!(namespaces.to_string().contains("after-stall"), "{namespaces}");
+}
+
+#[test]
+#[ignore = "long tier: needs kube-apiserver"]
+fn the_api_server_reaches_the_stand_in_with_a_client_certificate() {
+    if !has_programs() {
+        return;
+    }
+    let folder = stand_in_tls::folder("kubernetes");
+    let variables = "QUORARIUM_NODES=3 QUORARIUM_CONTROL=0 QUORARIUM_RECORD=runs/";
+    let etcd = Etcd::start(&folder, &format!("{HTTPS} {CLIENT_CERT_AUTH} {variables}"));
+    let endpoint = format!("https://{}", etcd.address());
+    let options = ["--etcd-cafile=ca.pem", "--etcd-certfile=root.pem", "--etcd-keyfile=root.key"];
+    let mut cluster = Cluster::on(folder.clone(), etcd, &[endpoint], &options);
+    cluster.etcd.inject("scene leader-change");
+    let report = cluster.etcd.inject("report");
+    assert!(report.trim_end().ends_with("verdict: handled"), "{report}");
+    cluster.kubectl("create namespace after", "");
+    assert!(cluster.kubectl("get namespaces", "").contains("after"));
+    cluster.etcd.stop(Signal::TERM);
+    cluster.etcd.assert_replays(&folder);
 }
