@@ -178,7 +178,7 @@ async fn follow(client: &Client, name: &Bytes, sender: &Sender) -> Result<(), St
     send_command(sender, header, leader).await?;
     let start_revision = header.revision + 1;
     let create = WatchCreateRequest { key, start_revision, ..WatchCreateRequest::default() };
-    let mut watch = Watch::begin(client, create).await;
+    let mut watch = Watch::begin(client, create);
     loop {
         let (header, events) = watch.events().await?;
         for event in events {
@@ -201,7 +201,7 @@ async fn next_leader(
     let start_revision = revision + 1;
     let create =
         WatchCreateRequest { key, range_end, start_revision, ..WatchCreateRequest::default() };
-    let mut watch = Watch::begin(client, create).await;
+    let mut watch = Watch::begin(client, create);
     loop {
         let (header, events) = watch.events().await?;
         if let Some(event) = events.into_iter().find(|event| event.kind == EventKind::Put) {

@@ -172,17 +172,17 @@ async fn gone(client: &Client, key: Bytes, revision: i64) -> Result<(), Status> 
     let filters = vec![WatchFilter::Noput.into()];
     let start_revision = revision + 1;
     let create = WatchCreateRequest { key, start_revision, filters, ..Default::default() };
-    Watch::begin(client, create).await.events().await.map(|_| ())
+    Watch::begin(client, create).events().await.map(|_| ())
 }
 
 /// An internal watch stream, closed on drop.
 pub(super) struct Watch<'a>(Stream<'a>);
 
 impl<'a> Watch<'a> {
-    pub(super) async fn begin(client: &'a Client, create: WatchCreateRequest) -> Watch<'a> {
+    pub(super) fn begin(client: &'a Client, create: WatchCreateRequest) -> Watch<'a> {
         let request = Some(watch_request::Request::Create(create));
         let stream = Stream::open(client);
-        stream.send(internal_call("Watch/Watch", encoded(&WatchRequest { request }))).await;
+        stream.send(internal_call("Watch/Watch", encoded(&WatchRequest { request })));
         Watch(stream)
     }
 

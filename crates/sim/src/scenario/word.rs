@@ -39,7 +39,7 @@ fn raw_word<'a>(input: &mut Input<'a>) -> Result<&'a str, ErrMode<ContextError>>
         single,
         double,
         preceded('\\', any).void(),
-        none_of([' ', '\t', '\'', '"', '\\']).void(),
+        take_till(1.., [' ', '\t', '\'', '"', '\\']).void(),
     ));
     repeat::<_, _, (), _, _>(1.., piece).take().parse_next(input)
 }
@@ -111,7 +111,11 @@ impl Words {
             if !input.is_empty() && !input.starts_with([' ', '\t']) {
                 return Err(unclosed());
             }
-            let text = shlex::split(raw).ok_or_else(unclosed)?.concat();
+            let text = if is_plain(raw) {
+                raw.to_owned()
+            } else {
+                shlex::split(raw).ok_or_else(unclosed)?.concat()
+            };
             words.push_back(Word { text, column });
         }
         Ok(Words { words, end_column: columns.at(line.len()) })
@@ -239,12 +243,15 @@ pub(crate) fn shorten(text: &str) -> String {
     short
 }
 
+/// Whether a word stands for itself, without quotes.
+fn is_plain(word: &str) -> bool {
+    let is_special = |byte| matches!(byte, b' ' | b'\t' | b'\n' | b'\'' | b'"' | b'\\');
+    !word.is_empty() && !word.starts_with('#') && !word.bytes().any(is_special)
+}
+
 /// Quotes a word only if the parser would need the quotes.
 pub(crate) fn quoted(word: &str) -> String {
-    let plain = !word.is_empty()
-        && !word.contains(['\'', '"', '\\'])
-        && shlex::split(word).is_some_and(|words| words == [word]);
-    if plain {
+    if is_plain(word) {
         return word.to_owned();
     }
     shlex::try_quote(word).map_or_else(|_| "''".to_owned(), std::borrow::Cow::into_owned)
