@@ -4,13 +4,14 @@
 //! The stores of the servers that applied the entry show which keys were deleted. The checks use the process's own
 //! clock, including any skew or jump.
 
+use bytes::Bytes;
 use etcd::mvcc::{Backend, KeyRange, RangeOptions, Store};
 use etcd::request::{LeaseKeepAliveReply, LeaseTimeToLiveReply, Reply, Request};
 use etcd::server::{ServerEvent as EtcdEvent, View};
 use ordered::{Map, SharedMap, SharedSet};
 use phrase::say;
 
-use super::facts::model::Checkpoints;
+use super::facts::model::{Checkpoints, Model};
 use super::facts::replay::{IndexedEffect, Replayed};
 use super::facts::shadow::{Shadow, view};
 use super::facts::{Facts, StepChanges};
@@ -88,7 +89,10 @@ impl Check for Leases {
         for replayed in &changes.replayed {
             self.replayed(replayed, checkpoints, results);
         }
-        self.applied(shadow, step, results);
+        self.applied(shadow, step, &facts.replay.model, results);
+        if changes.forgotten.is_some() {
+            self.forget(facts.shadows.unseen, facts.replay.model.leases());
+        }
     }
 
     fn asked(&mut self, facts: &Facts, asked: &RequestSent<'_>) {
@@ -176,6 +180,27 @@ impl Leases {
         }
     }
 
+    /// Drops the entries up to `last`, and the leases that they revoked.
+    fn forget(&mut self, last: u64, open: &SharedSet<i64>) {
+        for (index, _) in self.granted.clone().range(..last + 1) {
+            self.granted.remove(index);
+        }
+        for (index, _) in self.ended.clone().range(..last + 1) {
+            self.ended.remove(index);
+        }
+        for (lease, index) in self.ended_at.clone().iter() {
+            if *index > last {
+                continue;
+            }
+            self.ended_at.remove(lease);
+            if !open.contains(lease) {
+                self.ttls.remove(lease);
+                self.kept.remove(lease);
+                self.clocks.values_mut().for_each(|clock| _ = clock.started_ns.remove(lease));
+            }
+        }
+    }
+
     /// Checks L1 and L2 for a committed entry.
     fn replayed(
         &mut self,
@@ -256,7 +281,13 @@ impl Leases {
 
     /// Checks L3 for the entries that a server applied, and records when its leases started. A lease granted by an
     /// earlier leader starts when this server became leader, even if it applies the grant later.
-    fn applied(&mut self, shadow: &Shadow, step: &Step<'_>, results: &mut CheckResults) {
+    fn applied(
+        &mut self,
+        shadow: &Shadow,
+        step: &Step<'_>,
+        model: &Model,
+        results: &mut CheckResults,
+    ) {
         for event in step.events() {
             let EtcdEvent::Applied { index, revision, .. } = event else { continue };
             if shadow.log.term(*index) == shadow.now.term
@@ -269,7 +300,7 @@ impl Leases {
             if let Some(ended) = ended.filter(|ended| ended.revision == *revision)
                 && let Some(store) = view(step.machine).and_then(View::store)
             {
-                keys_are_gone(step.node, store, *index, ended, results);
+                keys_are_gone(step.node, store, model, *index, ended, results);
             }
         }
     }
@@ -342,16 +373,23 @@ impl Leases {
 fn keys_are_gone<B: Backend>(
     node: Node,
     store: &Store<B>,
+    model: &Model,
     index: u64,
     ended: End,
     results: &mut CheckResults,
 ) {
     let End { lease, revision } = ended;
     let options = RangeOptions { revision, ..RangeOptions::default() };
-    let Ok(result) = store.range(&KeyRange::all(), options) else { return };
-    let left = result.kvs.iter().find(|kv| kv.lease == lease);
+    if revision < store.compact_revision() {
+        return;
+    }
+    let is_left = |key: &&Bytes| {
+        let found = store.range(&KeyRange::One((*key).clone()), options);
+        found.is_ok_and(|found| found.kvs.iter().any(|kv| kv.lease == lease))
+    };
+    let left = model.changed(revision..=revision).map(|(_, key)| key).find(is_left);
     results.check(Invariant::L3, left.is_none(), &[node], index, || {
-        let key = left.map_or_else(Default::default, |kv| String::from_utf8_lossy(kv.key));
+        let key = left.map_or_else(Default::default, |key| String::from_utf8_lossy(key));
         say!("{node} revoked lease {lease:x} at revision {revision}, but {key} is still attached")
     });
 }

@@ -90,6 +90,8 @@ pub(crate) struct Model {
     changes: SharedSet<(i64, Bytes)>,
     /// The leases that currently exist.
     leases: SharedSet<i64>,
+    /// The current keys of each lease.
+    attached: SharedSet<(i64, Bytes)>,
     checkpoints: SharedMap<i64, Checkpoints>,
     /// Members with an active CORRUPT alarm. Writes are rejected while there is one.
     pub(crate) corrupt: Set<u64>,
@@ -106,6 +108,7 @@ impl Model {
             forgotten: -1,
             changes: SharedSet::new(),
             leases: SharedSet::new(),
+            attached: SharedSet::new(),
             checkpoints: SharedMap::new(),
             corrupt: Set::new(),
             lost: None,
@@ -249,7 +252,14 @@ impl Model {
     fn set(&mut self, key: Bytes, at: i64, value: Option<KeyValue>) {
         self.last_written = at;
         self.changes.insert((at, key.clone()));
-        let history = self.keys.get_or_default(key);
+        let lease = |value: Option<&KeyValue>| value.map(|kv| kv.lease).filter(|lease| *lease != 0);
+        let history = self.keys.get_or_default(key.clone());
+        if let Some(lease) = lease(history.back().and_then(|last| last.value.as_ref())) {
+            self.attached.remove(&(lease, key.clone()));
+        }
+        if let Some(lease) = lease(value.as_ref()) {
+            self.attached.insert((lease, key));
+        }
         let is_repeated = history.back().is_some_and(|last| last.at == at);
         if is_repeated {
             history.pop_back();
@@ -278,8 +288,8 @@ impl Model {
     }
 
     fn delete_lease(&mut self, lease: i64, at: i64) {
-        let hangs = |kv: &&KeyValue| kv.lease == lease;
-        let keys: Vec<Bytes> = self.all(i64::MAX).filter(hangs).map(|kv| kv.key.clone()).collect();
+        let own = self.attached.range((lease, Bytes::new())..).take_while(|(id, _)| *id == lease);
+        let keys: Vec<Bytes> = own.map(|(_, key)| key.clone()).collect();
         for key in keys {
             self.set(key, at, None);
         }
