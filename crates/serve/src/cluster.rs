@@ -15,6 +15,9 @@ use crate::net::{self, Endpoint, Listener, Ports, Reserved};
 use crate::options::{Address, Error, Listen, Options, StandIn};
 use crate::signals::{self, Signal};
 
+/// A server keeps five old WAL segments, and its disk is in memory. With etcd's 64 MB, they would take 320 MB.
+const SEGMENT_BYTES: u64 = 8_000_000;
+
 /// A running cluster with open ports.
 pub struct Cluster {
     runtime: Runtime,
@@ -159,10 +162,12 @@ fn recorder(options: &Options) -> Result<Recorder, Error> {
         .map_err(|error| Error::Record { path: options.record.clone().unwrap_or_default(), error })
 }
 
-/// Enables real etcd behavior that scenarios disable by default. The recording includes these settings.
+/// Enables real etcd behavior that scenarios disable by default, and limits the WAL. The recording includes these
+/// settings.
 fn as_real(mut options: Options) -> Options {
     if let Settings::Etcd(settings) = &mut options.scenario.cluster.engine {
         settings.has_auth = true;
+        settings.segment_bytes.get_or_insert(SEGMENT_BYTES);
         if settings.version.has(Rule::TRUSTS_TICKING_LEADER) {
             settings.confirms_leases.get_or_insert(false);
         }

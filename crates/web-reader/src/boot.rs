@@ -20,8 +20,6 @@ use web_protocol::Booted;
 use web_protocol::reader::{Bootable, ReaderReply};
 use web_store::{Address, Backlog, Changes, Head, Source, file};
 
-/// Length of a new segment in real servers, and in simulated ones by default.
-const SEGMENT_BYTES: u64 = 64_000_000;
 /// Lengths that simulated servers accept.
 const SEGMENT_RANGE: std::ops::RangeInclusive<u64> = 4_096..=1 << 30;
 
@@ -211,7 +209,7 @@ fn cluster(members: &[Member]) -> String {
     };
     let line = format!("cluster etcd nodes={} seed=1 version={}", members.len(), release(members));
     match members.iter().find_map(newest) {
-        Some(bytes) if bytes != SEGMENT_BYTES => format!("{line} segment={bytes}B"),
+        Some(bytes) if bytes != etcd::wal::SEGMENT_BYTES => format!("{line} segment={bytes}B"),
         Some(_) | None => line,
     }
 }

@@ -104,8 +104,6 @@ const TICK_NS: u64 = 100_000_000;
 /// etcd's default `--backend-batch-interval`.
 const BATCH_INTERVAL_NS: u64 = 100_000_000;
 const COMPACTION_BATCH: usize = 1000;
-/// Size of a segment in real servers.
-const SEGMENT_BYTES: u64 = 64_000_000;
 /// etcd's `DefaultSnapshotCatchUpEntries`.
 const CATCH_UP_ENTRIES: u64 = 5_000;
 
@@ -133,7 +131,7 @@ impl ServerConfig {
             heartbeat_ticks: 1,
             tick_ns: TICK_NS,
             pre_vote: false,
-            segment_bytes: SEGMENT_BYTES,
+            segment_bytes: crate::wal::SEGMENT_BYTES,
             snapshot_count: Version::DEFAULT.snapshot_count(),
             catch_up_entries: CATCH_UP_ENTRIES,
             max_wals: 5,

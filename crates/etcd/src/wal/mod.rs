@@ -36,7 +36,7 @@ mod replay;
 mod replayed_log;
 mod segment;
 
-pub use append::{SaveId, Wal, WalOptions};
+pub use append::{SEGMENT_BYTES, SaveId, Wal, WalOptions};
 pub use decoder::{Decoder, Position, Record, RecordKind};
 pub(crate) use directory::valid_snapshots_on;
 pub use encoder::Encoder;

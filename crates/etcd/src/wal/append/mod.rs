@@ -49,6 +49,9 @@ use super::{
     replay_noting, select,
 };
 
+/// The size of a segment in real servers.
+pub const SEGMENT_BYTES: u64 = 64_000_000;
+
 /// WAL configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WalOptions {
@@ -62,7 +65,7 @@ pub struct WalOptions {
 
 impl Default for WalOptions {
     fn default() -> WalOptions {
-        WalOptions { segment_bytes: 64_000_000, skips_overwrites: false, bugs: Bugs::default() }
+        WalOptions { segment_bytes: SEGMENT_BYTES, skips_overwrites: false, bugs: Bugs::default() }
     }
 }
 

@@ -31,7 +31,7 @@ fn flags(spec: &ClusterSpec, config: ServerConfig) -> ServerConfig {
         auth: super::settings::AUTH.filter(|_| own.has_auth),
         election_ticks: spec.election_ticks,
         tick_ns: spec.tick_ns,
-        segment_bytes: own.segment_bytes,
+        segment_bytes: own.segment_bytes.unwrap_or(::etcd::wal::SEGMENT_BYTES),
         snapshot_count: own.snapshot_count,
         catch_up_entries: own.catch_up_entries,
         data_dir: DATA_DIR.to_owned(),

@@ -67,8 +67,8 @@ impl fmt::Display for PreVote {
 pub struct Settings {
     /// Whether servers run a pre-vote before they campaign.
     pub pre_vote: PreVote,
-    /// The size at which a WAL segment is cut.
-    pub segment_bytes: u64,
+    /// The size at which a WAL segment is cut; etcd's 64 MB if it is not set.
+    pub segment_bytes: Option<u64>,
     /// The etcd release whose behavior the servers follow.
     pub version: Version,
     /// Applied entries between two snapshots (`--snapshot-count`). The default depends on the version.
@@ -107,7 +107,7 @@ impl Default for Settings {
     fn default() -> Self {
         Settings {
             pre_vote: PreVote::Always,
-            segment_bytes: 64_000_000,
+            segment_bytes: None,
             version: Version::default(),
             snapshot_count: Version::DEFAULT.snapshot_count(),
             catch_up_entries: 5_000,
@@ -225,7 +225,7 @@ impl Flags for Settings {
                 self.lease_checkpoint_ns = Some(value.time_from(INTERVAL_NS_MIN)?);
             }
             // A segment is at least one page. 4,000 bytes (`4KB`) are rounded up to a page.
-            "segment" => self.segment_bytes = value.size_in(4_000, 1 << 30)?.max(4_096),
+            "segment" => self.segment_bytes = Some(value.size_in(4_000, 1 << 30)?.max(4_096)),
             _ => return Ok(false),
         }
         Ok(true)
@@ -237,7 +237,7 @@ impl Flags for Settings {
             Some(self.snapshot_count).filter(|count| *count != self.version.snapshot_count());
         vec![
             ("pre-vote", self.pre_vote.to_string()),
-            ("segment", print_size(self.segment_bytes)),
+            ("segment", self.segment_bytes.map(print_size).unwrap_or_default()),
             ("version", self.version.to_string()),
             ("snapshot-count", count.map(|count| count.to_string()).unwrap_or_default()),
             ("catch-up", self.catch_up_entries.to_string()),
