@@ -142,8 +142,8 @@ impl Cluster {
                 _ = over => {}
                 () = self.control.driver.end_requested() => {}
             }
-            self.control.driver.end().await.ok()
-        })
+        });
+        self.control.driver.end().ok()
     }
 }
 

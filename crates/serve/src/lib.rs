@@ -8,7 +8,7 @@
 //! net                one listener per server, which follows the state of the simulated machine
 //! etcd, zookeeper    the protocols: wire messages to requests, and replies to wire messages
 //! client             one connection, as the protocols see it
-//! driver             the simulation thread, the recording and the scenes; virtual time follows real time
+//! driver             the simulation, the recording and the scenes; virtual time follows real time
 //! ```
 //!
 //! The simulator itself has no sockets, threads or clocks. Every client request becomes an action in the scenario

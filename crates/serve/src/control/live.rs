@@ -12,8 +12,8 @@ const ACTIONS_MAX: usize = 2_000;
 impl Control {
     /// Returns the actions after the first `known` as a scenario. The batch is complete up to the time of its `end`
     /// line.
-    pub(super) async fn actions_since(&self, known: usize) -> Result<String, &'static str> {
-        let batch = self.driver.inspect(move |world| batch(world, known)).await;
+    pub(super) fn actions_since(&self, known: usize) -> Result<String, &'static str> {
+        let batch = self.driver.inspect(|world| batch(world, known));
         Ok(batch.map_err(|_| "the run has ended")??.to_string())
     }
 }

@@ -61,7 +61,7 @@ impl Control {
         let Some(known) = read_text(request).await.and_then(|body| body.parse().ok()) else {
             return (StatusCode::BAD_REQUEST, "invalid body: expected a number".to_owned());
         };
-        match self.actions_since(known).await {
+        match self.actions_since(known) {
             Ok(batch) => (StatusCode::OK, batch),
             Err(reason) => (StatusCode::CONFLICT, reason.to_owned()),
         }

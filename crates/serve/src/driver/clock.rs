@@ -26,9 +26,10 @@ impl Clock {
         self.since_ns + nanoseconds(self.since.elapsed().mul_f64(self.speed))
     }
 
-    /// Returns the real time left until the virtual time `at_ns`.
-    pub(crate) fn until(&self, at_ns: u64) -> Duration {
-        Duration::from_nanos(at_ns.saturating_sub(self.now_ns())).div_f64(self.speed)
+    /// Returns the instant of the virtual time `at_ns`, or the instant after `longest` if that is earlier.
+    pub(crate) fn instant(&self, at_ns: u64, longest: Duration) -> Instant {
+        let at_ns = at_ns.min(self.now_ns() + nanoseconds(longest.mul_f64(self.speed)));
+        self.since + Duration::from_nanos(at_ns.saturating_sub(self.since_ns)).div_f64(self.speed)
     }
 
     /// Sets the clock back to `reached_ns` if the simulation lags too far. Otherwise a slow host would expire leases

@@ -1,43 +1,26 @@
-//! The interface from the network tasks to the simulation thread.
+//! The interface from the network tasks to the simulation.
 //!
-//! Each [`DriverMessage`] goes through one shared channel. A message that needs a response carries its own response
-//! channel.
+//! Every call briefly locks the simulation. The caller must not borrow a [`ServerState`] or hold another lock meanwhile.
 
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, mpsc as channel};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use sim::client::{ClientCuts, ClientId, Ended};
+use sim::client::{ClientCuts, ClientId, Ended, Outcome};
 use sim::console::Answer;
 use sim::engine::{ClientError, Command, WatchAnswer};
 use sim::scenario::{ClientCall, ExternalAction, Node};
 use sim::{Scenario, World};
-use tokio::sync::{Notify, mpsc, oneshot, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 
 use super::clock::virtual_ns;
 use super::command::ControlCommand;
 use super::connections::Connections;
+use super::runner::{RunEnded, Runner};
 use super::scene::SceneReport;
-
-pub(crate) enum DriverMessage {
-    /// A client sends a request.
-    Request { call: ExternalAction, ticket: u64, answer: oneshot::Sender<Arc<Ended>> },
-    /// The client cancels a request.
-    Cancel { ticket: u64 },
-    /// The client opens a stream.
-    OpenStream { client: u32, events: mpsc::Sender<StreamEvent> },
-    /// The client sends a message on its stream.
-    StreamMessage(ExternalAction),
-    /// The client's connection or stream has closed.
-    Close { client: u32 },
-    /// The user runs a command.
-    Execute { command: ControlCommand, answer: oneshot::Sender<Answer> },
-    /// Runs a read-only function on the world.
-    Inspect(Box<dyn FnOnce(&World) + Send>),
-    /// Ends the run.
-    End(oneshot::Sender<RunSummary>),
-}
+use super::server_state::ServerState;
+use super::simulation::{Setup, Simulation};
 
 /// A message that the server sends on a stream.
 #[derive(Debug)]
@@ -64,42 +47,32 @@ pub struct RunSummary {
     pub report: Option<SceneReport>,
 }
 
-/// A handle to the simulation thread.
+/// A handle to the simulation.
 #[derive(Clone)]
 pub(crate) struct Driver {
-    messages: channel::Sender<DriverMessage>,
+    runner: Arc<Runner>,
     clients: Arc<AtomicU32>,
-    tickets: Arc<AtomicU64>,
-    /// Notified when the user enters `end` or the simulation thread exits.
-    pub(crate) end_requested: Arc<Notify>,
     speed: f64,
     pub(crate) cuts: watch::Receiver<ClientCuts>,
     pub(crate) connections: Connections,
 }
 
-/// The simulation thread has exited.
-#[derive(Debug, thiserror::Error)]
-#[error("the run has ended")]
-pub(crate) struct RunEnded;
+/// Runs a world whose servers are up in real time. Returns a handle to it and each server's state.
+pub(crate) fn start(world: World, setup: Setup) -> (Driver, Vec<watch::Receiver<ServerState>>) {
+    let speed = setup.speed;
+    let simulation = Simulation::new(world, setup);
+    let states = simulation.states.iter().map(watch::Sender::subscribe).collect();
+    let driver = Driver {
+        clients: Arc::new(AtomicU32::new(1)),
+        speed,
+        cuts: simulation.cuts.subscribe(),
+        connections: simulation.connections.clone(),
+        runner: Runner::start(simulation),
+    };
+    (driver, states)
+}
 
 impl Driver {
-    pub(crate) fn new(
-        messages: channel::Sender<DriverMessage>,
-        speed: f64,
-        cuts: watch::Receiver<ClientCuts>,
-    ) -> Driver {
-        let (clients, tickets) = (Arc::new(AtomicU32::new(1)), Arc::default());
-        Driver {
-            messages,
-            clients,
-            tickets,
-            end_requested: Arc::default(),
-            speed,
-            cuts,
-            connections: Connections::default(),
-        }
-    }
-
     /// Allocates a client number for a connection or watch stream.
     pub(crate) fn new_client(&self) -> u32 {
         self.clients.fetch_add(1, Ordering::Relaxed) % ClientId::NUMBERS_MAX
@@ -118,18 +91,19 @@ impl Driver {
         timeout_ns: Option<u64>,
         command: Command,
     ) -> Result<Arc<Ended>, RunEnded> {
-        let ticket = self.tickets.fetch_add(1, Ordering::Relaxed);
         // Client timeouts are in real time.
         let timeout_ns = timeout_ns.map(|ns| virtual_ns(ns, self.speed));
         let call = ExternalAction { client, does: ClientCall::Ask { on, timeout_ns, command } };
         let (answer, ended) = oneshot::channel();
-        self.messages
-            .send(DriverMessage::Request { call, ticket, answer })
-            .map_err(|_| RunEnded)?;
-        let mut guard = CancelOnDrop { ticket, messages: Some(&self.messages) };
-        let ended = ended.await.map_err(|_| RunEnded);
-        guard.messages = None;
-        ended
+        let action = self.runner.run(|simulation| simulation.request(call, answer))?;
+        let mut guard = CancelOnDrop { action, driver: Some(self) };
+        let ended = ended.await.map_err(|_| RunEnded)?;
+        guard.driver = None;
+        if ended.outcome != Outcome::Acknowledged {
+            // If the request has just ended its server, the connection must close before the error is sent.
+            tokio::task::yield_now().await;
+        }
+        Ok(ended)
     }
 
     /// Opens a stream for `client`. The stream is closed if more than `unread_max` messages are unread.
@@ -139,66 +113,63 @@ impl Driver {
         unread_max: usize,
     ) -> mpsc::Receiver<StreamEvent> {
         let (events, receiver) = mpsc::channel(unread_max);
-        self.send(DriverMessage::OpenStream { client, events });
+        self.unless_ended(|simulation| simulation.open_stream(client, events));
         receiver
     }
 
     /// Sends a message on the client's stream.
     pub(crate) fn send_on_stream(&self, client: u32, on: Node, command: Command) {
         let does = ClientCall::Ask { on, timeout_ns: None, command };
-        self.send(DriverMessage::StreamMessage(ExternalAction { client, does }));
+        self.unless_ended(|simulation| simulation.send_on_stream(ExternalAction { client, does }));
     }
 
     /// Closes a client's connection or stream.
     pub(crate) fn close(&self, client: u32) {
-        self.send(DriverMessage::Close { client });
+        self.unless_ended(|simulation| simulation.close(client));
     }
 
     /// Runs a command and waits for its result.
     pub(crate) async fn execute(&self, command: ControlCommand) -> Result<Answer, RunEnded> {
+        let is_end = matches!(command, ControlCommand::End);
         let (answer, received) = oneshot::channel();
-        self.messages.send(DriverMessage::Execute { command, answer }).map_err(|_| RunEnded)?;
+        self.runner.run(|simulation| simulation.execute(command, answer))?;
+        if is_end {
+            self.runner.end_requested.notify_one();
+        }
         received.await.map_err(|_| RunEnded)
     }
 
     /// Runs a read-only function on the current world.
-    pub(crate) async fn inspect<T: Send + 'static>(
-        &self,
-        inspect: impl FnOnce(&World) -> T + Send + 'static,
-    ) -> Result<T, RunEnded> {
-        let (result, received) = oneshot::channel();
-        self.send(DriverMessage::Inspect(Box::new(|world| drop(result.send(inspect(world))))));
-        received.await.map_err(|_| RunEnded)
+    pub(crate) fn inspect<T>(&self, inspect: impl FnOnce(&World) -> T) -> Result<T, RunEnded> {
+        self.runner.run(|simulation| inspect(&simulation.world))
     }
 
-    /// Waits until the user enters `end` or the simulation thread exits.
+    /// Waits until the user enters `end` or the simulation panics.
     pub(crate) async fn end_requested(&self) {
-        self.end_requested.notified().await;
+        self.runner.end_requested.notified().await;
     }
 
     /// Ends the run.
-    pub(crate) async fn end(&self) -> Result<RunSummary, RunEnded> {
-        let (end, ended) = oneshot::channel();
-        self.messages.send(DriverMessage::End(end)).map_err(|_| RunEnded)?;
-        ended.await.map_err(|_| RunEnded)
+    pub(crate) fn end(&self) -> Result<RunSummary, RunEnded> {
+        self.runner.end(Simulation::end)
     }
 
-    /// Sends a request. A send error only means that the run has ended, so it is ignored.
-    fn send(&self, send: DriverMessage) {
-        let _ = self.messages.send(send);
+    /// Runs work that no longer matters once the run has ended.
+    fn unless_ended(&self, work: impl FnOnce(&mut Simulation)) {
+        let _ = self.runner.run(work);
     }
 }
 
 /// Cancels a pending request on drop.
 struct CancelOnDrop<'a> {
-    ticket: u64,
-    messages: Option<&'a channel::Sender<DriverMessage>>,
+    action: u64,
+    driver: Option<&'a Driver>,
 }
 
 impl Drop for CancelOnDrop<'_> {
     fn drop(&mut self) {
-        if let Some(messages) = self.messages {
-            let _ = messages.send(DriverMessage::Cancel { ticket: self.ticket });
+        if let Some(driver) = self.driver {
+            driver.unless_ended(|simulation| simulation.cancel(self.action));
         }
     }
 }

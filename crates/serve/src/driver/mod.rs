@@ -1,7 +1,7 @@
-//! Runs the simulation in real time, on a thread of its own. This layer has no sockets.
+//! Runs the simulation in real time. This layer has no sockets.
 //!
-//! [`start`] returns a [`Driver`], through which the network tasks send requests and commands. The thread records every
-//! action, runs the scene, and publishes each server's [`ServerState`].
+//! [`start`] returns a [`Driver`], through which the network tasks send requests and commands. The simulation records
+//! every action, runs the scene, and publishes each server's [`ServerState`].
 
 mod clock;
 mod command;
@@ -11,20 +11,22 @@ mod exits;
 mod handle;
 mod pending;
 mod record;
+mod runner;
 mod scene;
 mod server_state;
+mod simulation;
 mod startup;
-mod thread;
 
 pub(crate) use command::ControlCommand;
 pub(crate) use connections::{ConnectionInfo, Remote, Shared};
 pub use data_dir::RestoreError;
 pub(crate) use data_dir::restored_world;
 pub use handle::RunSummary;
-pub(crate) use handle::{Driver, RunEnded, StreamEvent};
+pub(crate) use handle::{Driver, StreamEvent, start};
 pub(crate) use pending::refused;
 pub(crate) use record::{Recorder, readable};
+pub(crate) use runner::RunEnded;
 pub use scene::{SCENES, Scene, SceneError, SceneReport, SceneResult, SceneSpec, Verdict};
 pub(crate) use server_state::{ListenerState, ServerState};
+pub(crate) use simulation::Setup;
 pub(crate) use startup::ready_world;
-pub(crate) use thread::{Setup, start};

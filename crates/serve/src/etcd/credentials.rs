@@ -10,9 +10,9 @@ use crate::client::Client;
 use crate::http::{self, Body};
 
 /// Attaches the client's credentials to a call.
-pub(super) async fn sign(client: &Client, call: Call) -> Call {
+pub(super) fn sign(client: &Client, call: Call) -> Call {
     if client.token.is_empty()
-        && let Some(user) = certified_user(client).await
+        && let Some(user) = certified_user(client)
     {
         return call.certified(user);
     }
@@ -20,19 +20,19 @@ pub(super) async fn sign(client: &Client, call: Call) -> Call {
 }
 
 /// etcd's gateway cannot pass a certificate on, so it rejects a request whose certificate would name a user.
-pub(super) async fn gateway_refusal(client: &Client) -> Option<Response<Body>> {
-    certified_user(client).await?;
+pub(super) fn gateway_refusal(client: &Client) -> Option<Response<Body>> {
+    certified_user(client)?;
     let text = "CommonName of client sending a request against gateway will be ignored and not used as expected\n";
     Some(http::text(StatusCode::BAD_REQUEST, text))
 }
 
 /// Returns `None` while authentication is disabled, so that the recording is the same as without TLS. The client's own
 /// server may be behind, so any server counts.
-async fn certified_user(client: &Client) -> Option<&str> {
+fn certified_user(client: &Client) -> Option<&str> {
     let user = client.common_name.as_deref()?;
     let is_enabled = |world: &World| {
         let mut servers = world.machines().iter().filter_map(|machine| machine.server());
         servers.any(|server| server.etcd().server().view().is_auth_enabled())
     };
-    client.port.driver.inspect(is_enabled).await.ok()?.then_some(user)
+    client.port.driver.inspect(is_enabled).ok()?.then_some(user)
 }

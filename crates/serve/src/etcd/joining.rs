@@ -8,12 +8,11 @@ use crate::client::Client;
 use crate::terminal::warn;
 
 /// Prints the next step, if this is the reply to `MemberAdd`.
-pub(super) async fn announce(client: &Client, reply: &Reply) {
+pub(super) fn announce(client: &Client, reply: &Reply) {
     let Reply::MemberChange(change) = reply else { return };
     let Some(added) = &change.member else { return };
     let names: Vec<String> = change.members.iter().map(|member| member.name.clone()).collect();
-    let urls = added.peer_urls.clone();
-    if let Ok(step) = client.port.driver.inspect(move |world| next_step(world, &names, &urls)).await
+    if let Ok(step) = client.port.driver.inspect(|world| next_step(world, &names, &added.peer_urls))
     {
         warn(format_args!("a client added member {:x}; {step}", added.id));
     }

@@ -198,7 +198,7 @@ async fn unary(
                 // For raft a promotion adds a voter, but its response has only the list of members.
                 change.member = None;
             }
-            joining::announce(client, &reply).await;
+            joining::announce(client, &reply);
             if let Some(advertised) = &client.port.advertised {
                 advertised.apply(&mut reply);
             }
@@ -249,7 +249,7 @@ async fn request(
     timeout_ns: Option<u64>,
     call: Call,
 ) -> Result<Result<Reply, ClientError>, RunEnded> {
-    let call = credentials::sign(client, call).await;
+    let call = credentials::sign(client, call);
     let command = readable::command(call, client.port.context).into();
     let ended = client.port.driver.request(client.number, client.node, timeout_ns, command).await?;
     Ok(match &ended.answer.body {
@@ -267,19 +267,19 @@ async fn own_status(client: &Client) -> Result<StatusReply, Status> {
         Ok(Reply::Status(status)) => Ok(status),
         Ok(reply) => Err(queue::unexpected(&reply)),
         // Newer releases need a user for this call, but their HTTP handlers read the status directly.
-        Err(ClientError::Etcd(RequestError::Auth(_))) => current_status(client).await,
+        Err(ClientError::Etcd(RequestError::Auth(_))) => current_status(client),
         Err(error) => Err(error.into()),
     }
 }
 
 /// Reads the status of the client's server without sending it a request.
-async fn current_status(client: &Client) -> Result<StatusReply, Status> {
+fn current_status(client: &Client) -> Result<StatusReply, Status> {
     let node = client.node;
     let read = move |world: &sim::World| match world.machine(node).server()? {
         engine::Server::Etcd(own) => own.server().view().status_reply(),
         engine::Server::Zookeeper(_) => None,
     };
-    client.port.driver.inspect(read).await?.ok_or_else(|| RequestError::Stopped.into())
+    client.port.driver.inspect(read)?.ok_or_else(|| RequestError::Stopped.into())
 }
 
 fn settings(client: &Client) -> &Settings {

@@ -78,7 +78,7 @@ pub(super) async fn response(client: &Client, call: &Call, reply: Reply) -> Resu
             encoded(&AuthStatusResponse { header, enabled, auth_revision })
         }
         Reply::Alarm(reply) if has(client, Rule::ALARMS_HAVE_HEADER) => {
-            let header = Some(current_status(client).await?.header.into());
+            let header = Some(current_status(client)?.header.into());
             encoded(&AlarmResponse { header, ..response::alarms(reply) })
         }
         Reply::Status(reply) if reports_storage => encoded(&StatusResponse {

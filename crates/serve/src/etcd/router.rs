@@ -80,7 +80,7 @@ async fn answer(client: &Arc<Client>, request: Request<Incoming>) -> Response<Bo
         return refusal;
     }
     let is_gateway = gateway::path_in(request.uri().path()).is_some();
-    if is_gateway && let Some(refusal) = credentials::gateway_refusal(client).await {
+    if is_gateway && let Some(refusal) = credentials::gateway_refusal(client) {
         return refusal;
     }
     let client = &without_certificate(client);

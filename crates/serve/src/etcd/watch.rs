@@ -26,9 +26,9 @@ impl<'a> Stream<'a> {
         Stream { client, number, events: client.port.driver.open_stream(number, UNREAD_MAX) }
     }
 
-    pub(super) async fn send(&self, call: Call) {
+    pub(super) fn send(&self, call: Call) {
         let Client { port, node, .. } = self.client;
-        let call = credentials::sign(self.client, call).await;
+        let call = credentials::sign(self.client, call);
         port.driver.send_on_stream(self.number, *node, Command::Call(call).into());
     }
 }
@@ -52,7 +52,7 @@ pub(super) async fn serve(
         tokio::select! {
             message = messages.next(), if speaks => match message? {
                 Some(message) => match Call::new("Watch/Watch", message, context.requires_leader) {
-                    Ok(call) => stream.send(call).await,
+                    Ok(call) => stream.send(call),
                     Err(CallError::Empty) => {}
                     Err(error) => return Err(refused_on_stream(error)),
                 },

@@ -34,11 +34,7 @@ struct Server<'a> {
 }
 
 /// Returns the response, or `None` if the bytes are not a known four-letter word.
-pub(super) async fn answer(
-    word: [u8; 4],
-    client: &Client,
-    traffic: &Shared<Traffic>,
-) -> Option<String> {
+pub(super) fn answer(word: [u8; 4], client: &Client, traffic: &Shared<Traffic>) -> Option<String> {
     let text: fn(&mut Server<'_>) -> String = match &word {
         b"ruok" => return Some("imok".to_owned()),
         b"isro" => |_| "rw".to_owned(),
@@ -62,9 +58,9 @@ pub(super) async fn answer(
     };
     let (node, driver) = (client.node, &client.port.driver);
     let port = client.port.addresses[node.index()].1.port();
-    let (traffic, mut connections) = (traffic.clone(), driver.connections.lock().clone());
+    let mut connections = driver.connections.lock().clone();
     connections.retain(|_, connection| connection.node == node);
-    let text = driver.inspect(move |world| {
+    let text = driver.inspect(|world| {
         let view = world.machine(node).server()?.zookeeper().server().view();
         let now_ns = world.machine(node).clock_ns(world.now_ns());
         let mut server = Server {
@@ -78,7 +74,7 @@ pub(super) async fn answer(
         (view.phase() == Phase::Serving).then(|| text(&mut server))
     });
     let otherwise = if word == *b"isro" { "null".to_owned() } else { format!("{NOT_SERVING}\n") };
-    Some(text.await.ok().flatten().unwrap_or(otherwise))
+    Some(text.ok().flatten().unwrap_or(otherwise))
 }
 
 impl Server<'_> {

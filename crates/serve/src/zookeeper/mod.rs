@@ -68,7 +68,7 @@ impl Connection<'_> {
             return Ok(());
         }
         if let Some(text) =
-            four_letter_words::answer(length.to_be_bytes(), self.client, self.traffic).await
+            four_letter_words::answer(length.to_be_bytes(), self.client, self.traffic)
         {
             return timeout(WRITE, stream.write_all(text.as_bytes())).await?;
         }

@@ -158,7 +158,7 @@ fn an_action_that_was_running_at_a_panic_is_recorded() {
 }
 
 #[test]
-fn a_panic_of_the_simulation_thread_ends_the_recording_and_the_run() {
+fn a_panic_of_the_simulation_ends_the_recording_and_the_run() {
     let file = Scratch::new("panic");
     let cluster = Cluster::start(&Options {
         scenario: Scenario::parse("cluster zookeeper").unwrap(),
@@ -172,7 +172,7 @@ fn a_panic_of_the_simulation_thread_ends_the_recording_and_the_run() {
     .unwrap();
     assert!(cluster.control().execute("pause n1").unwrap().ok);
     let control = cluster.control();
-    let looked = control.runtime.block_on(control.driver.inspect::<()>(|_| panic!("on purpose")));
+    let looked = control.driver.inspect::<()>(|_| panic!("on purpose"));
     assert!(looked.is_err());
     assert!(cluster.run_until(std::future::pending::<()>()).is_none());
     assert_eq!(file.commands(), ["pause n1", "end"]);

@@ -53,7 +53,7 @@ impl Run {
         Run { server, ..Run::on(name, Some(3)) }
     }
 
-    /// Runs one event, as the simulation thread does. Returns the result of a command that has finished.
+    /// Runs one event, as the driver does. Returns the result of a command that has finished.
     fn step(&mut self, until_ns: u64) -> Option<Answer> {
         let due_ns = self.scenes.due_ns(self.world.now_ns()).unwrap_or(u64::MAX).min(until_ns);
         if self.world.next_event_ns().is_some_and(|next_ns| next_ns <= due_ns) {

@@ -1,0 +1,268 @@
+//! Runs a world in real time, and connects it to the network tasks.
+//!
+//! Each request becomes an action at the virtual time when it arrives. State changes and responses go to the tasks
+//! through channels, so no method here waits for a task.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use sim::client::{ClientCuts, Ended};
+use sim::console::Answer;
+use sim::scenario::{ClientCall, ExternalAction};
+use sim::world::Delivery;
+use sim::{Action, Performed, World};
+use tokio::sync::{mpsc, oneshot, watch};
+
+use super::clock::Clock;
+use super::command::{ControlCommand, HELP};
+use super::connections::Connections;
+use super::data_dir::stopped_disk;
+use super::exits::Exits;
+use super::handle::{RunSummary, StreamEvent};
+use super::pending::{Pending, done, refused, unknown_client};
+use super::record::Recorder;
+use super::scene::{SceneSpec, Scenes};
+use super::server_state::ServerState;
+
+/// Maximum real time spent on events before checking for new requests.
+const TURN: Duration = Duration::from_millis(20);
+
+/// What the simulation needs besides its world.
+pub(crate) struct Setup {
+    /// The ratio of virtual time to real time.
+    pub(crate) speed: f64,
+    /// The names of the clients that have their own ports.
+    pub(crate) client_names: Vec<String>,
+    pub(crate) scene: Option<SceneSpec>,
+    pub(crate) recorder: Recorder,
+    /// Whether the summary gets a disk with the final data directory.
+    pub(crate) keeps_disk: bool,
+}
+
+/// The result of [`Simulation::advance`].
+pub(super) struct Advanced {
+    has_run: bool,
+    /// Whether the turn ended before all due events had run.
+    pub(super) lags: bool,
+}
+
+/// A running world and its clients.
+pub(super) struct Simulation {
+    pub(super) world: World,
+    clock: Clock,
+    pub(super) states: Vec<watch::Sender<ServerState>>,
+    exits: Exits,
+    pub(super) cuts: watch::Sender<ClientCuts>,
+    /// The names of the clients that have their own ports.
+    names: Vec<String>,
+    pub(super) connections: Connections,
+    /// Pending requests, by action number.
+    waiting: BTreeMap<u64, oneshot::Sender<Arc<Ended>>>,
+    streams: BTreeMap<u32, mpsc::Sender<StreamEvent>>,
+    /// The clients that have sent a request and are still connected.
+    clients: BTreeSet<u32>,
+    commands: Vec<(Pending, oneshot::Sender<Answer>)>,
+    recorder: Recorder,
+    keeps_disk: bool,
+    scenes: Scenes,
+}
+
+impl Simulation {
+    /// Takes a world whose servers are up.
+    pub(super) fn new(mut world: World, setup: Setup) -> Simulation {
+        world.keep_deliveries();
+        // Nothing displays the records, and they would keep large requests in memory.
+        world.forget_trace();
+        let state = |machine| watch::Sender::new(ServerState::of(machine));
+        Simulation {
+            clock: Clock::new(world.now_ns(), setup.speed),
+            states: world.machines().iter().map(state).collect(),
+            exits: Exits::new(&world),
+            cuts: watch::Sender::new(world.clients().cuts().clone()),
+            scenes: Scenes::new(setup.scene, world.now_ns()),
+            world,
+            names: setup.client_names,
+            connections: Connections::default(),
+            waiting: BTreeMap::new(),
+            streams: BTreeMap::new(),
+            clients: BTreeSet::new(),
+            commands: Vec::new(),
+            recorder: setup.recorder,
+            keeps_disk: setup.keeps_disk,
+        }
+    }
+
+    /// Returns when the next event or step of a scene is due, at the latest after `longest`.
+    pub(super) fn due_at(&self, longest: Duration) -> Instant {
+        let scene_ns = self.scenes.due_ns(self.world.now_ns());
+        let due_ns = self.world.next_event_ns().into_iter().chain(scene_ns).min();
+        self.clock.instant(due_ns.unwrap_or(u64::MAX), longest)
+    }
+
+    /// Runs the events that are due, for one turn at most.
+    pub(super) fn advance(&mut self) -> Advanced {
+        let (now_ns, first) = (self.clock.now_ns(), self.world.event());
+        let (begun, mut lags) = (Instant::now(), false);
+        while !lags && self.world.next_event_ns().is_some_and(|next_ns| next_ns <= now_ns) {
+            self.world.step();
+            lags = begun.elapsed() > TURN;
+        }
+        if lags {
+            self.clock.wait_for(self.world.now_ns());
+        }
+        self.world.wait_until(now_ns);
+        Advanced { has_run: self.world.event() > first, lags }
+    }
+
+    /// Runs the events that are due, and publishes their results.
+    pub(super) fn catch_up(&mut self) {
+        if self.advance().has_run {
+            self.publish();
+        }
+    }
+
+    /// Sends state changes and responses to the network tasks.
+    pub(super) fn publish(&mut self) {
+        let mut deliveries = self.world.take_deliveries();
+        self.scenes.filter(&mut deliveries, &self.world);
+        for (answer, caller) in self.scenes.advance(&mut self.world) {
+            self.commands.push((Pending::Done(answer), caller));
+        }
+        // Record each request before its response is sent.
+        self.recorder.write(&mut self.world);
+        // Update the ports first, so a client of an unreachable server gets silence instead of an error.
+        for (state, machine) in self.states.iter().zip(self.world.machines()) {
+            let now = ServerState::of(machine);
+            state.send_if_modified(|seen| std::mem::replace(seen, now) != now);
+        }
+        self.exits.report(&self.world);
+        let cuts = self.world.clients().cuts();
+        if *self.cuts.borrow() != *cuts {
+            self.cuts.send_replace(cuts.clone());
+        }
+        for delivery in deliveries {
+            self.deliver(delivery);
+        }
+        for at in (0..self.commands.len()).rev() {
+            if let Some(answer) = self.commands[at].0.answer(&self.world) {
+                let (_, caller) = self.commands.remove(at);
+                let _ = caller.send(answer);
+            }
+        }
+    }
+
+    fn deliver(&mut self, delivery: Delivery) {
+        match delivery {
+            Delivery::Answer(ended) => {
+                if let Some(waiting) = self.waiting.remove(&ended.operation.action) {
+                    let _ = waiting.send(ended);
+                }
+            }
+            Delivery::Watch(client, answer) => {
+                self.send_to_client(client, StreamEvent::Response(answer));
+            }
+            Delivery::StreamEnd(client, why) => {
+                self.send_to_client(client, StreamEvent::End(why));
+                self.streams.remove(&client);
+            }
+        }
+    }
+
+    fn send_to_client(&mut self, client: u32, event: StreamEvent) {
+        let Some(stream) = self.streams.get(&client) else { return };
+        if stream.try_send(event).is_err() {
+            self.streams.remove(&client);
+            self.perform(ExternalAction { client, does: ClientCall::Close });
+        }
+    }
+
+    /// Runs a client action immediately.
+    fn perform(&mut self, call: ExternalAction) -> Performed {
+        if call.does != ClientCall::Close {
+            self.clients.insert(call.client);
+        }
+        self.scenes.observe_request(&call, &self.world);
+        let performed = self.world.perform(Action::External(call));
+        self.world.run_until(performed.at_ns);
+        performed
+    }
+
+    /// Sends a client's request, and returns the number of its action.
+    pub(super) fn request(
+        &mut self,
+        call: ExternalAction,
+        answer: oneshot::Sender<Arc<Ended>>,
+    ) -> u64 {
+        let Performed { action, .. } = self.perform(call);
+        self.waiting.insert(action, answer);
+        action
+    }
+
+    /// Cancels a request, unless it has ended.
+    pub(super) fn cancel(&mut self, action: u64) {
+        self.waiting.remove(&action);
+        let found = self.world.clients().all_pending().find(|one| one.action == action);
+        let found = found.and_then(|one| Some((one.client.external()?, one.request)));
+        if let Some((client, request)) = found {
+            self.perform(ExternalAction { client, does: ClientCall::Cancel(request) });
+        }
+    }
+
+    pub(super) fn open_stream(&mut self, client: u32, events: mpsc::Sender<StreamEvent>) {
+        self.streams.insert(client, events);
+    }
+
+    /// Sends a client's message on its stream, unless the stream has ended.
+    pub(super) fn send_on_stream(&mut self, call: ExternalAction) {
+        if self.streams.contains_key(&call.client) {
+            self.perform(call);
+        }
+    }
+
+    /// Closes a client's connection or stream.
+    pub(super) fn close(&mut self, client: u32) {
+        self.streams.remove(&client);
+        if self.clients.remove(&client) {
+            self.perform(ExternalAction { client, does: ClientCall::Close });
+        }
+    }
+
+    /// Starts a command. `answer` gets its result.
+    pub(super) fn execute(&mut self, command: ControlCommand, answer: oneshot::Sender<Answer>) {
+        let pending = match command {
+            ControlCommand::Scene(command) => return self.scenes.execute(command, answer),
+            ControlCommand::Invalid(error) => Pending::Done(refused(&error)),
+            ControlCommand::End => Pending::Done(done("end".to_owned())),
+            ControlCommand::Clients => Pending::Done(done(self.connections.list())),
+            ControlCommand::Help => {
+                let scenario = Pending::start("help", &mut self.world).answer(&self.world);
+                Pending::Done(done(format!("{}\n{HELP}", scenario.unwrap_or_default().output)))
+            }
+            ControlCommand::Scenario(line) => {
+                match unknown_client(&line, &self.world, &self.names, &self.connections) {
+                    Some(reason) => Pending::Done(refused(&reason)),
+                    None => Pending::start(&line, &mut self.world),
+                }
+            }
+        };
+        self.commands.push((pending, answer));
+    }
+
+    /// Ends the run the way `quorarium run` does, so that the replay has the same fingerprint.
+    pub(super) fn end(&mut self) -> RunSummary {
+        self.advance();
+        self.publish();
+        let report = self.scenes.report(self.world.now_ns());
+        self.world.settle();
+        let disk = self.keeps_disk.then(|| stopped_disk(&self.world)).flatten();
+        let scenario = self.recorder.end(&mut self.world);
+        let (event, fingerprint) = (self.world.event(), self.world.fingerprint());
+        RunSummary { scenario, recording: self.recorder.path(), event, fingerprint, report, disk }
+    }
+
+    /// Ends the recording after a panic.
+    pub(super) fn end_at_panic(&mut self) {
+        self.recorder.end_at_panic(&mut self.world);
+    }
+}
