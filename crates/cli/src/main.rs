@@ -23,6 +23,7 @@ mod inspect;
 mod lab;
 mod link;
 mod log;
+mod long_file;
 mod man;
 mod manifest;
 mod node_disk;

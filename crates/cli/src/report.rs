@@ -11,6 +11,7 @@ use sim::scenario::{Question, Remark, Scenario};
 use sim::transcript::{Entry, EntryKind, Transcript, remarks};
 use sim::{World, console};
 
+use crate::run::Summary;
 use crate::{violation, watches};
 
 /// The result of a run.
@@ -21,6 +22,9 @@ pub(crate) struct Report {
     virtual_ns: u64,
     answers: Vec<Answer>,
     watches: Vec<watches::Row>,
+    /// Replaces the responses to external clients in `answers` and `watches`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    summary: Option<Summary>,
     exits: Vec<Exit>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<FirstWarning>,
@@ -108,10 +112,12 @@ impl Report {
         world: &World,
         scenario: &Scenario,
         transcript: &Transcript,
+        summary: Option<Summary>,
         until_ns: u64,
     ) -> Report {
         let operations = world.operations_at_end();
         let found = world.checks().results().violations();
+        let whole = world.remembers_all().then_some(scenario);
         let entries = || transcript.entries().iter();
         Report {
             fingerprint: format!("{:016x}", world.fingerprint()),
@@ -119,11 +125,12 @@ impl Report {
             virtual_ns: world.now_ns(),
             answers: entries().filter_map(Answer::of).collect(),
             watches: entries().filter_map(response).collect(),
+            summary,
             exits: entries().filter_map(Exit::of).collect(),
             warnings: entries().filter_map(FirstWarning::of).collect(),
             remarks: remarks(scenario, world, until_ns).filter_map(RemarkRow::of).collect(),
             expects: world.judgements().iter().map(Expect::of).collect(),
-            violations: found.iter().map(|one| violation::Row::of(one, scenario)).collect(),
+            violations: found.iter().map(|one| violation::Row::of(one, whole)).collect(),
             unannounced: found.iter().any(|one| !world.announces(one.invariant)),
             ops: Ops {
                 acknowledged: operations.acknowledged,

@@ -193,20 +193,14 @@ fn finish(end: RunSummary) -> Result<(), Failure> {
         output.line(link)?;
     }
     output.finish()?;
-    match (link, recording) {
-        (Some(Ok(_)), _) => {}
-        (Some(Err(error)), Some(path)) => {
-            warn(format_args!(
-                "{}; the run is recorded in {}",
-                link::why_none(&error),
-                path.display()
-            ));
-        }
-        (Some(Err(error)), None) => warn(format_args!(
-            "{}; there is no complete recording either (see --record)",
-            link::why_none(&error)
-        )),
-        (None, _) => warn("cannot create a link: the run exceeds the scenario limits"),
+    let why = match link {
+        Some(Ok(_)) => return Ok(()),
+        Some(Err(error)) => link::why_none(&error),
+        None => "cannot create a link: the run exceeds the scenario limits".to_owned(),
+    };
+    match recording {
+        Some(path) => warn(format_args!("{why}; the run is recorded in {}", path.display())),
+        None => warn(format_args!("{why}; there is no complete recording either (see --record)")),
     }
     Ok(())
 }

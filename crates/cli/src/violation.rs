@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sim::check::{DiskRange, INVARIANTS, Invariant, Loss, Violation};
-use sim::link::Link;
+use sim::link::{Link, LinkError};
 use sim::scenario::{Scenario, print_time};
 
 use crate::failure::Failure;
@@ -89,10 +89,12 @@ impl Record {
 }
 
 impl Row {
-    /// Builds the row for a violation. `scenario` must have the seed of the run.
-    pub(crate) fn of(violation: &Violation, scenario: &Scenario) -> Row {
+    /// Builds the row for a violation. `scenario` must have the seed of the run, and is `None` for a long recording.
+    pub(crate) fn of(violation: &Violation, scenario: Option<&Scenario>) -> Row {
         let event_number = violation.event.saturating_sub(1);
-        let link = Link::new(scenario.clone(), event_number, None, String::new()).encode();
+        let link = scenario.ok_or(LinkError::TooLarge).and_then(|scenario| {
+            Link::new(scenario.clone(), event_number, None, String::new()).encode()
+        });
         let without_link = link.as_ref().err().map(ToString::to_string);
         Row {
             check: violation.invariant.id().to_owned(),

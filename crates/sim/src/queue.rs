@@ -84,6 +84,23 @@ impl Queue {
         key
     }
 
+    /// Reserves a sequence number for each possible line of a scenario, and returns the number before the first.
+    pub(crate) fn reserve_lines(&mut self) -> u64 {
+        let sequence = &mut self.sequences[usize::from(ACTION)];
+        std::mem::replace(sequence, *sequence + u64::from(u32::MAX))
+    }
+
+    /// Schedules a scenario's line as if that had happened at [`reserve_lines`](Self::reserve_lines).
+    pub(crate) fn push_line(&mut self, reserved: u64, at_ns: u64, scheduled: Scheduled) -> Key {
+        let key = Key { at_ns, class: ACTION, sequence: reserved + u64::from(scheduled.line) };
+        self.due.insert(key, Due::Action(Box::new(scheduled)));
+        key
+    }
+
+    pub(crate) fn contains(&self, key: Key) -> bool {
+        self.due.contains_key(&key)
+    }
+
     pub(crate) fn pop(&mut self) -> Option<(u64, Due)> {
         self.due.pop_first().map(|(key, due)| (key.at_ns, due))
     }

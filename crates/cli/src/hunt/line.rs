@@ -42,7 +42,7 @@ pub(super) struct FinishedRun {
 impl Line {
     /// Builds the line for a run. `scenario` must reproduce that run.
     pub(super) fn of(run: &Run, scenario: &Scenario) -> Line {
-        let rows = run.violations.iter().map(|one| violation::Row::of(one, scenario));
+        let rows = run.violations.iter().map(|one| violation::Row::of(one, Some(scenario)));
         let unmet = run.unmet.iter().map(|one| format!("{}: {}", one.expectation, one.detail));
         Line::Finished(FinishedRun {
             seed: run.seed,

@@ -14,8 +14,8 @@
 //! command without a time runs at the time of the previous line. An `expect` without a time is evaluated at the end of
 //! the run, which is the `end` line or 5 s after the last timed line.
 //!
-//! Parsing is pure and bounded ([`TEXT_BYTES_MAX`], [`LINES_MAX`]). An error reports the line, the column, what was
-//! expected and similar known words. Printing is canonical: parsing and printing a printed scenario gives the same
+//! Parsing is pure and bounded ([`TEXT_BYTES_MAX`], [`LINES_MAX`]); [`LongReader`] reads longer recordings. An error
+//! reports the line, the column, what was expected and similar known words. Printing is canonical: parsing and printing a printed scenario gives the same
 //! text. Each group of verbs has its own file, and [`verbs`] lists them all.
 
 pub(crate) mod arguments;
@@ -29,6 +29,7 @@ mod expect;
 mod external;
 mod fault_names;
 mod given;
+mod long;
 pub(crate) mod node;
 mod pattern;
 mod quantity;
@@ -59,6 +60,7 @@ pub use expect::{Expectation, Expected, Received};
 pub use external::{ClientCall, ExternalAction};
 pub use fault_names::FaultNames;
 pub use given::{GIVEN_ENTRIES_MAX, GivenLog};
+pub use long::{LongReader, RECORDING_LINES_MAX};
 pub use node::{Context, Target};
 pub use pattern::{KeyPattern, VALUE_BYTES_MAX};
 pub use remark::{Question, Remark, is_translation};
@@ -157,12 +159,11 @@ impl Scenario {
         let mut reader = Reader::default();
         for (index, line) in lines.enumerate() {
             let number = u32::try_from(index + 1).unwrap_or(u32::MAX);
-            if let Err(problem) = reader.line(number, line) {
-                let typed = typed::as_typed(line).filter(|_| is_pasted);
-                if typed.is_none_or(|typed| reader.line(number, &typed).is_err()) {
-                    return Err(problem.at_line(number));
-                }
+            if index == LINES_MAX {
+                let expected = say!("expected" => "at most {LINES_MAX}");
+                return Err(Problem::new(1, text!("too many lines"), expected).at_line(number));
             }
+            reader.pasted_line(number, line, is_pasted)?;
         }
         reader.finish()
     }
@@ -209,20 +210,21 @@ struct Reader {
     cluster: Option<ClusterSpec>,
     lines: Vec<Line>,
     last_ns: u64,
+    has_statements: bool,
     ended: bool,
     number: u32,
 }
 
 impl Reader {
-    fn line(&mut self, number: u32, text: &str) -> Result<(), Problem> {
+    /// Parses a line. If it was pasted and does not parse, tries it again with ASCII quotes and spaces.
+    fn pasted_line(&mut self, number: u32, text: &str, is_pasted: bool) -> Result<(), ParseError> {
         self.number = number;
-        if number as usize > LINES_MAX {
-            return Err(Problem::new(
-                1,
-                text!("too many lines"),
-                say!("expected" => "at most {LINES_MAX}"),
-            ));
-        }
+        let Err(problem) = self.line(text) else { return Ok(()) };
+        let typed = typed::as_typed(text).filter(|_| is_pasted);
+        typed.and_then(|typed| self.line(&typed).ok()).ok_or_else(|| problem.at_line(number))
+    }
+
+    fn line(&mut self, text: &str) -> Result<(), Problem> {
         if let Some(comment) = text.trim_start().strip_prefix('#') {
             self.comment(comment.trim());
             return Ok(());
@@ -238,10 +240,9 @@ impl Reader {
         if words.is_empty() {
             return Ok(());
         }
-        let is_comment = |line: &Line| matches!(line.statement, Statement::Comment(_));
         let statement = match &mut self.cluster {
             None => return self.cluster(&mut words),
-            Some(cluster) if words.peek() == Some("log") && self.lines.iter().all(is_comment) => {
+            Some(cluster) if words.peek() == Some("log") && !self.has_statements => {
                 return cluster.parse_log(&mut words);
             }
             Some(cluster) => {
@@ -249,7 +250,8 @@ impl Reader {
                 self.statement(&mut words, context)?
             }
         };
-        self.lines.push(Line { number, statement });
+        self.has_statements = true;
+        self.lines.push(Line { number: self.number, statement });
         Ok(())
     }
 

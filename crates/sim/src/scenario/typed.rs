@@ -11,7 +11,7 @@ use super::error::ParseError;
 use super::verb::OF_SCENARIO;
 use super::{Action, Context, Scenario, parse_command};
 
-const MARK: char = '\u{feff}';
+pub(super) const MARK: char = '\u{feff}';
 
 /// Decodes a UTF-8 or UTF-16 file. The error suggests which encoding the file may have instead.
 pub fn decode_text(bytes: &[u8]) -> Result<String, Phrase> {

@@ -244,6 +244,14 @@ impl Trace {
         self.notable.clear();
     }
 
+    /// Discards the latest records, but stores later ones.
+    pub(crate) fn forget_records(&mut self) {
+        self.chunks.truncate(1);
+        if let Some(chunk) = self.chunks.front_mut() {
+            Arc::make_mut(chunk).clear();
+        }
+    }
+
     /// Stores only notable records from now on, and marks until they are collected.
     pub(crate) fn keep_marks(&mut self) {
         self.keeps = Keeps::Marks;

@@ -90,11 +90,16 @@ impl Transcript {
 
     /// Records the world's last event.
     pub fn take(&mut self, world: &World) {
+        self.take_without_deliveries(world);
+        self.take_deliveries(world);
+    }
+
+    /// Records the world's last event, except for responses to external clients.
+    pub fn take_without_deliveries(&mut self, world: &World) {
         for record in world.trace().of_event(world.event()) {
             self.take_record(world, record);
         }
         self.take_answers(world);
-        self.take_deliveries(world);
     }
 
     /// Records the responses and watch events delivered to external clients.

@@ -18,6 +18,7 @@ mod faults;
 mod find;
 mod isolation;
 mod liveness;
+mod long;
 mod machines;
 mod messages;
 mod narration;

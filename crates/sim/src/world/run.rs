@@ -50,6 +50,15 @@ impl World {
         until_ns: u64,
         observe: &mut dyn FnMut(&World),
     ) {
+        self.run_to_end(scenario, until_ns, &mut |world| observe(world));
+    }
+
+    pub(super) fn run_to_end(
+        &mut self,
+        scenario: &Scenario,
+        until_ns: u64,
+        observe: &mut dyn FnMut(&mut World),
+    ) {
         while self.next_event_ns().is_some_and(|next_ns| next_ns <= until_ns) {
             self.step();
             observe(self);
@@ -276,8 +285,8 @@ impl World {
     /// Discards the recorded actions, for runs that have too many to fit in a scenario.
     pub fn forget_recorded(&mut self) {
         self.forgotten += self.recorded.len() as u64;
-        self.recorded.clear();
-        self.given.clear();
+        self.recorded = Vec::new();
+        self.given = Vec::new();
     }
 
     /// Whether all actions of the run are known. A link requires them.

@@ -3,13 +3,15 @@
 //! The file can be replayed no matter how the run ends:
 //!
 //! - An action is written before its response is sent, and [`file`] makes each line atomic.
-//! - A line is written only if the scenario parser accepts it and the final lines still fit within the limits.
-//!   Otherwise the recording ends just before that action, and the cluster continues. A write error has the same
-//!   effect.
+//! - A line is written only if the scenario parser accepts it and the final lines still fit within
+//!   [`RECORDING_LINES_MAX`]. Otherwise the recording ends just before that action, and the cluster continues. A write
+//!   error has the same effect.
 //! - A scenario without an `end` line stops [`AFTERMATH_NS`] after its last action. When the run passes that time, the
 //!   file gets a provisional `end` line, so the replay of a killed run still includes every late response.
 //!
 //! When the run ends normally, the file gets an `end` line and the final expectations of the original scenario.
+//!
+//! The link and the web app need the actions in memory. The world keeps them only while they fit into a [`Scenario`].
 
 mod file;
 pub(crate) mod readable;
@@ -21,8 +23,8 @@ use std::path::{Path, PathBuf};
 
 use sim::World;
 use sim::scenario::{
-    AFTERMATH_NS, Context, LINE_BYTES_MAX, LINES_MAX, Line, Scenario, Statement, TEXT_BYTES_MAX,
-    TIME_MAX_NS, parse_command,
+    AFTERMATH_NS, Context, LINE_BYTES_MAX, LINES_MAX, Line, RECORDING_LINES_MAX, Scenario,
+    Statement, TEXT_BYTES_MAX, TIME_MAX_NS, parse_command,
 };
 
 use crate::terminal::warn;
@@ -31,13 +33,15 @@ use file::RecordFile;
 /// Bytes reserved for the `end` line.
 const END_BYTES: usize = 64;
 
-/// Why a scenario cannot hold more of the run.
+/// Why a recording cannot hold more of the run.
 #[derive(Debug, thiserror::Error)]
 enum Limit {
-    #[error("a scenario is limited to {LINES_MAX} lines")]
+    #[error("a scenario is limited to {LINES_MAX} lines and {TEXT_BYTES_MAX} bytes")]
+    Scenario,
+    #[error("it exceeds {LINES_MAX} lines or {TEXT_BYTES_MAX} bytes, and is not being recorded")]
+    Unrecorded,
+    #[error("a recording is limited to {RECORDING_LINES_MAX} lines")]
     Lines,
-    #[error("a scenario is limited to {TEXT_BYTES_MAX} bytes")]
-    Bytes,
     #[error("a scenario line is limited to {LINE_BYTES_MAX} bytes")]
     LineBytes,
     #[error("a scenario is limited to 720h")]
@@ -46,12 +50,11 @@ enum Limit {
     Syntax(String),
 }
 
-/// Writes the recording. Without a file, it only tracks whether the run fits the scenario limits, which the link and
-/// the web app need.
+/// Writes the recording, and tracks whether the run still fits into a scenario.
 pub(crate) struct Recorder {
     /// `None` also after the recording has ended early.
     file: Option<RecordFile>,
-    /// Number of actions recorded so far.
+    /// How many of the actions in the world's memory are recorded.
     taken: usize,
     /// Size of the scenario so far, including the lines that its end needs.
     lines: usize,
@@ -60,6 +63,7 @@ pub(crate) struct Recorder {
     last_ns: u64,
     /// Time at which a replay of the file would stop.
     stops_ns: u64,
+    /// Whether the world still has all actions.
     fits: bool,
     is_ended: bool,
 }
@@ -80,7 +84,9 @@ impl Recorder {
             is_ended: false,
         };
         if let Some(path) = path {
-            recorder.check_size().map_err(io::Error::other)?;
+            if !recorder.is_short() {
+                return Err(io::Error::other(Limit::Scenario));
+            }
             recorder.file = Some(RecordFile::create(path, &head)?);
         }
         Ok(recorder)
@@ -93,19 +99,19 @@ impl Recorder {
 
     /// Records the actions that have run since the last call.
     pub(crate) fn write(&mut self, world: &mut World) {
-        if self.fits
+        if (self.fits || self.file.is_some())
             && let Err((at_ns, limit)) = self.take_all(world)
         {
-            self.fits = false;
-            if self.file.is_some() {
-                self.end_before(at_ns, &limit);
-            } else {
+            if self.file.is_none() {
                 warn(format_args!("the run can no longer be replayed: {limit}"));
             }
+            self.end_before(at_ns, &limit);
+            self.fits = false;
         }
+        self.fits &= self.is_short();
         if !self.fits {
-            // Memory must not grow with a run that is too long to be recorded.
             world.forget_recorded();
+            self.taken = 0;
         }
     }
 
@@ -133,7 +139,12 @@ impl Recorder {
         let text = text(line);
         self.lines += 1;
         self.bytes += text.len();
-        self.check_size().map_err(|limit| (at_ns, limit))?;
+        if self.file.is_none() && self.fits && !self.is_short() {
+            return Err((at_ns, Limit::Unrecorded));
+        }
+        if self.lines > RECORDING_LINES_MAX as usize {
+            return Err((at_ns, Limit::Lines));
+        }
         if text.len() > LINE_BYTES_MAX {
             return Err((at_ns, Limit::LineBytes));
         }
@@ -152,11 +163,9 @@ impl Recorder {
         Ok(())
     }
 
-    fn check_size(&self) -> Result<(), Limit> {
-        if self.lines > LINES_MAX {
-            return Err(Limit::Lines);
-        }
-        if self.bytes > TEXT_BYTES_MAX { Err(Limit::Bytes) } else { Ok(()) }
+    /// Whether the run is within the limits of a [`Scenario`].
+    fn is_short(&self) -> bool {
+        self.lines <= LINES_MAX && self.bytes <= TEXT_BYTES_MAX
     }
 
     /// A write error ends the recording before `at_ns`.

@@ -1,0 +1,160 @@
+//! `quorarium run FILE.scn`: runs one scenario and checks its expectations and invariants.
+
+mod summary;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use sim::scenario::{Scenario, Statement, parse_time};
+use sim::transcript::Transcript;
+use sim::{Action, World, seed_search};
+
+pub(crate) use self::summary::Summary;
+use crate::failure::Failure;
+use crate::long_file::LongFile;
+use crate::output::Output;
+use crate::report::Report;
+use crate::scenario_file::{check_not_input, read_scenario};
+use crate::trace::{Form, TraceFile};
+use crate::{bugs, node_disk, violation};
+
+/// With more actions of external clients, the text has a summary of their responses.
+const LISTED_MAX: usize = 1_000;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Arguments {
+    /// Scenario file.
+    #[arg(value_name = "FILE.scn")]
+    file: PathBuf,
+    /// Override the scenario's seed.
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// Inject a bug listed by `quorarium bugs` (repeatable).
+    #[arg(long, value_name = "ID")]
+    bug: Vec<String>,
+    /// Stop at this virtual time, such as 10s.
+    #[arg(long, value_name = "T")]
+    until: Option<String>,
+    /// Write every event to this file.
+    #[arg(long, value_name = "OUT")]
+    trace: Option<PathBuf>,
+    /// Trace file format.
+    #[arg(long, value_name = "FORM", value_enum, default_value_t, requires = "trace")]
+    trace_form: Form,
+    #[command(flatten)]
+    node: node_disk::NodeDisk,
+    /// List every response to an external client, even in a long recording.
+    #[arg(long)]
+    all: bool,
+    /// Print JSON.
+    #[arg(long)]
+    json: bool,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
+    let long = LongFile::open(&arguments.file)?;
+    let mut scenario = match &long {
+        Some(long) => long.outline.clone(),
+        None => read_scenario(&arguments.file)?,
+    };
+    check_not_input(arguments.trace.as_deref(), &arguments.file)?;
+    if let Some(seed) = arguments.seed {
+        scenario.cluster.seed = seed;
+    }
+    scenario = seed_search::with_bugs(&scenario, &bugs::parse(&arguments.bug)?);
+    let until_ns = arguments.until_ns(&scenario)?;
+    let exported = arguments.node.exported(&scenario)?;
+    let is_summarized =
+        long.is_some() || !arguments.json && external_actions(&scenario) > LISTED_MAX;
+    let mut observer = Observer {
+        transcript: Transcript::default(),
+        summary: (is_summarized && !arguments.all).then(Summary::default),
+        trace: arguments.trace_file(&scenario)?,
+    };
+    let world = simulate(&scenario, long.as_ref(), until_ns, &mut observer)?;
+    let Observer { transcript, summary, trace } = observer;
+    trace.map(TraceFile::finish).transpose().map_err(|error| arguments.trace_failure(error))?;
+    if let Some(exported) = exported {
+        arguments.node.write(&world, exported)?;
+    }
+    let summary_lines = summary.as_ref().map(Summary::lines).unwrap_or_default();
+    let report = Report::of(&world, &scenario, &transcript, summary, until_ns);
+    let mut output = Output::new();
+    if arguments.json {
+        output.json(&report)?;
+    } else {
+        output.line(&arguments.file.display().to_string())?;
+        let details = report.violations().iter().flat_map(violation::Row::lines);
+        let lines = transcript.lines(&scenario, &world, until_ns);
+        for line in lines.into_iter().chain(summary_lines).chain(details) {
+            output.line(&line)?;
+        }
+    }
+    output.finish()?;
+    Ok(if report.is_well() { ExitCode::SUCCESS } else { ExitCode::from(1) })
+}
+
+impl Arguments {
+    fn until_ns(&self, scenario: &Scenario) -> Result<u64, Failure> {
+        let Some(text) = &self.until else { return Ok(scenario.ends_ns()) };
+        let usage =
+            || Failure::Usage(format!("--until {text}: expected a time such as 10s, at most 720h"));
+        parse_time(text).ok_or_else(usage)
+    }
+
+    fn trace_file(&self, scenario: &Scenario) -> Result<Option<TraceFile>, Failure> {
+        let create = |path| TraceFile::create(path, self.trace_form, scenario.cluster.nodes);
+        self.trace.as_deref().map(create).transpose().map_err(|error| self.trace_failure(error))
+    }
+
+    fn trace_failure(&self, error: std::io::Error) -> Failure {
+        Failure::Write { path: self.trace.clone().unwrap_or_default(), error }
+    }
+}
+
+fn external_actions(scenario: &Scenario) -> usize {
+    let lines = scenario.lines.iter();
+    lines.filter(|line| matches!(line.statement, Statement::At(_, Action::External(_)))).count()
+}
+
+/// Collects the output, event by event.
+struct Observer {
+    transcript: Transcript,
+    /// Takes the responses to external clients instead of the transcript.
+    summary: Option<Summary>,
+    trace: Option<TraceFile>,
+}
+
+impl Observer {
+    fn take(&mut self, world: &World) {
+        match &mut self.summary {
+            Some(summary) => {
+                self.transcript.take_without_deliveries(world);
+                world.deliveries().iter().for_each(|one| summary.count(one, world.now_ns()));
+            }
+            None => self.transcript.take(world),
+        }
+        if let Some(trace) = &mut self.trace {
+            world.trace().of_event(world.event()).into_iter().for_each(|one| trace.write(one));
+        }
+    }
+}
+
+/// Runs a scenario. For a long file, `scenario` is its outline.
+fn simulate(
+    scenario: &Scenario,
+    long: Option<&LongFile>,
+    until_ns: u64,
+    observer: &mut Observer,
+) -> Result<World, Failure> {
+    let mut world = World::of_scenario(scenario);
+    let Some(long) = long else {
+        world.run_scenario(scenario, until_ns, &mut |world| observer.take(world));
+        return Ok(world);
+    };
+    let mut failure = None;
+    let mut actions =
+        long.actions()?.map_while(|line| line.map_err(|error| failure = Some(error)).ok());
+    world.run_long(scenario, &mut actions, until_ns, &mut |world| observer.take(world));
+    failure.map_or(Ok(world), Err)
+}
