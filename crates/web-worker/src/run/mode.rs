@@ -38,8 +38,8 @@ pub(super) struct Goal {
     /// The request that is answered on arrival.
     pub(super) id: Option<RequestId>,
     pub(super) moment: Wanted,
-    /// The seek ends early once the run has more markers than this.
-    pub(super) marks: usize,
+    /// The seek ends early at a marker after this event. The number of markers would not do, since it has a limit.
+    pub(super) marked_after: u64,
     /// Whether a story question ends the seek early.
     pub(super) is_asked: bool,
     /// The seek ends early once this server's loop leaves this step.
@@ -51,7 +51,7 @@ pub(super) struct Goal {
 impl Goal {
     /// A goal that nothing ends early.
     pub(super) fn at(moment: Wanted) -> Goal {
-        Goal { id: None, moment, marks: usize::MAX, is_asked: false, turn: None, then: None }
+        Goal { id: None, moment, marked_after: u64::MAX, is_asked: false, turn: None, then: None }
     }
 }
 

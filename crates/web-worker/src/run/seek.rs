@@ -45,10 +45,9 @@ impl Run {
             let event = next.event;
             return self.travel(None, event);
         }
-        let marks = marks.len();
         self.timeline.look_at_newest();
         let moment = Wanted::Time(self.world().now_ns() + QUIET_NS);
-        self.set_out(Goal { marks, is_asked: true, ..Goal::at(moment) });
+        self.set_out(Goal { marked_after: event, is_asked: true, ..Goal::at(moment) });
     }
 
     /// Pauses and advances until an iteration of a server's loop begins or ends.
@@ -64,7 +63,12 @@ impl Run {
 
     pub(super) fn is_ahead(&self, goal: &Goal) -> bool {
         goal.moment.is_ahead_of(self.shown())
-            && self.timeline.branch().marks().len() <= goal.marks
+            && self
+                .timeline
+                .branch()
+                .marks()
+                .last()
+                .is_none_or(|mark| mark.event <= goal.marked_after)
             && goal.turn.is_none_or(|(node, turns)| self.turns(node) == turns)
     }
 

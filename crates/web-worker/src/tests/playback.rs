@@ -263,6 +263,17 @@ fn whoever_asks_for_the_next_thing_that_happens_does_not_wait_for_it() {
 }
 
 #[test]
+fn the_next_marker_is_found_when_the_timeline_has_dropped_old_markers() {
+    let mut tab = Tab::fresh(&format!("{SCENARIO}{}2s heal\n", "1s heal\n".repeat(2_100)));
+    tab.command(Command::SeekTime { at_ns: 1_500_000_000 });
+    tab.play(20);
+    assert!(tab.session.run().marks().len() < 2_100);
+    tab.command(Command::NextMark);
+    tab.play(20);
+    assert_eq!(tab.session.run().shown().now_ns(), 2_000_000_000);
+}
+
+#[test]
 fn a_line_that_makes_no_sense_names_the_place() {
     let mut tab = Tab::fresh(SCENARIO);
     let id = tab.console("put greeting hello --frobnicate");
