@@ -112,6 +112,9 @@ async function secrets({ page }) {
 async function storedBytes({ page }) {
   const characters = async () => (await page.locator(".hex .chars").allTextContents()).join("");
   await openSample(page);
+  await tab(page, "Records");
+  await page.locator(".empty").first().waitFor();
+  same(await page.locator("p.secrets").count(), 0, "masking bars above no records");
   await tab(page, "Keys");
   await page.locator(".reading-bar input").first().fill("/registry/secrets/payments/card");
   await page.keyboard.press("Enter");
