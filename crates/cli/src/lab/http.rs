@@ -1,4 +1,4 @@
-//! The HTTP server of `lab`. It serves the web app's files and, with `--clients`, the requests that follow and control the cluster.
+//! The HTTP server of `lab`. It serves the web app's files to anyone, and its [`Content`] only to the web app.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -31,11 +31,19 @@ pub(super) struct Server {
     runtime: Runtime,
 }
 
+/// What the web app shows. It requests this with POST, because browsers then always send the `Origin` header.
+pub(super) enum Content {
+    /// The text of a scenario file.
+    Scenario(Bytes),
+    /// The cluster of `--clients`, which the web app follows and controls.
+    Cluster(Control),
+}
+
 /// State shared by all connections.
 struct Lab {
     address: String,
     site: Site,
-    cluster: Option<Control>,
+    content: Option<Content>,
 }
 
 impl Server {
@@ -52,8 +60,8 @@ impl Server {
     }
 
     /// Serves until the process ends.
-    pub(super) fn run(self, site: Site, cluster: Option<Control>) {
-        let lab = Arc::new(Lab { address: self.address, site, cluster });
+    pub(super) fn run(self, site: Site, content: Option<Content>) {
+        let lab = Arc::new(Lab { address: self.address, site, content });
         self.runtime.block_on(async {
             loop {
                 let Ok((stream, _)) = self.listener.accept().await else {
@@ -74,10 +82,13 @@ impl Server {
 
 impl Lab {
     async fn answer(self: Arc<Lab>, request: Request<Incoming>) -> Answer {
-        match (request.method(), &self.cluster) {
+        let origin = self.address.trim_end_matches('/');
+        match (request.method(), &self.content) {
             (&Method::GET | &Method::HEAD, _) => self.file(&request),
-            (&Method::POST, Some(cluster)) => {
-                let origin = self.address.trim_end_matches('/');
+            (&Method::POST, Some(Content::Scenario(scenario))) => {
+                send_scenario(scenario, origin, &request)
+            }
+            (&Method::POST, Some(Content::Cluster(cluster))) => {
                 let (status, body) = cluster.respond_to_web_app(origin, request).await;
                 text(status.as_u16()).body(body.into())
             }
@@ -105,12 +116,24 @@ impl Lab {
         if let Some(policy) = self.site.policy() {
             response = response.header(header::CONTENT_SECURITY_POLICY, policy);
         }
-        if self.cluster.is_some() {
+        if matches!(self.content, Some(Content::Cluster(_))) {
             // Prevent clickjacking: a page that framed the web app could trick the user into controlling the cluster.
             response = response.header(header::X_FRAME_OPTIONS, "DENY");
         }
         response.body(file.bytes.to_vec().into())
     }
+}
+
+/// A recording has every value that the clients wrote. Checking the origin keeps other sites from reading it, also if
+/// their host name resolves to 127.0.0.1.
+fn send_scenario(scenario: &Bytes, origin: &str, request: &Request<Incoming>) -> Answer {
+    if request.uri().path() != "/file" {
+        return text(404).body("Not Found".into());
+    }
+    if request.headers().get(header::ORIGIN).is_none_or(|sender| sender != origin) {
+        return text(403).body(format!("only the web app at {origin} may read this file").into());
+    }
+    text(200).body(scenario.clone().into())
 }
 
 /// Whether the request is for `localhost`. The browser would keep separate saved clusters for that origin.

@@ -2,6 +2,8 @@
 //!
 //! Browsers store saved clusters per origin. The default port is therefore fixed, and `localhost` redirects to
 //! 127.0.0.1.
+//!
+//! With a scenario file, the printed URL ends in `#file`, and the web app then requests the scenario with `POST /file`.
 
 mod http;
 mod site;
@@ -10,17 +12,22 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Parser as _;
+use sim::scenario::{Scenario, print_time};
 
 use crate::failure::Failure;
 use crate::output::{Output, warn};
+use crate::scenario_file::read_scenario;
 use crate::usage;
-use http::Server;
+use http::{Content, Server};
 use site::Site;
 
 const PORT: u16 = 8379;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
+    /// Scenario to open in the web app, such as a recording that is too large for a link.
+    #[arg(value_name = "FILE.scn", conflicts_with_all = ["clients", "serve"])]
+    file: Option<PathBuf>,
     /// Port to listen on. The browser stores saved clusters separately for each port.
     #[arg(long, value_name = "N", default_value_t = PORT)]
     port: u16,
@@ -39,12 +46,14 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
+    let scenario = arguments.file.as_deref().map(read_scenario).transpose()?;
     let site = arguments.site.as_deref().map_or_else(Site::built_in, Site::read)?;
     let server = Server::listen(arguments.port)?;
     let address = server.address.clone();
     if !arguments.clients {
-        announce(arguments, &address)?;
-        server.run(site, None);
+        let fragment = if scenario.is_some() { "#file" } else { "" };
+        announce(arguments, &format!("{address}{fragment}"), scenario.as_ref())?;
+        server.run(site, scenario.map(|scenario| Content::Scenario(scenario.to_string().into())));
         return Ok(ExitCode::SUCCESS);
     }
     let words =
@@ -54,15 +63,26 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         Err(error) => return usage::report(&error, Some("serve")),
     };
     crate::serve::run_with(&serve, |cluster| {
-        announce(arguments, &format!("{address}?live=1"))?;
-        std::thread::spawn(move || server.run(site, Some(cluster)));
+        announce(arguments, &format!("{address}?live=1"), None)?;
+        std::thread::spawn(move || server.run(site, Some(Content::Cluster(cluster))));
         Ok(())
     })
 }
 
-fn announce(arguments: &Arguments, address: &str) -> Result<(), Failure> {
+fn announce(
+    arguments: &Arguments,
+    address: &str,
+    scenario: Option<&Scenario>,
+) -> Result<(), Failure> {
     let mut output = Output::new();
     output.line(&format!("Quorarium {} is running at {address}", env!("CARGO_PKG_VERSION")))?;
+    if let Some(scenario) = scenario {
+        // The timeline shows only the part that has run.
+        let end = print_time(scenario.ends_ns());
+        output.line(&format!(
+            "The scenario ends at {end}. To go to a time, search for it in the Events drawer."
+        ))?;
+    }
     output.line("Press Ctrl+C to stop. Saved clusters stay in your browser.")?;
     output.finish()?;
     if arguments.open

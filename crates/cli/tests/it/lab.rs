@@ -12,10 +12,16 @@ const PAGE: &str = "<meta http-equiv=\"Content-Security-Policy\" content=\"scrip
 struct Lab {
     process: Child,
     address: String,
+    /// The printed URL, after the address and its slash.
+    rest: String,
 }
 
 impl Lab {
     fn start(name: &str) -> Lab {
+        Lab::start_with(name, &[])
+    }
+
+    fn start_with(name: &str, arguments: &[&str]) -> Lab {
         let site = scratch(name).join("site.tar");
         let mut archive = tar::Builder::new(std::fs::File::create(&site).unwrap());
         let mut header = tar::Header::new_gnu();
@@ -26,18 +32,24 @@ impl Lab {
         let mut process = Command::new(env!("CARGO_BIN_EXE_quorarium"))
             .args(["lab", "--port", "0", "--site"])
             .arg(site)
+            .args(arguments)
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
         let mut first = String::new();
         BufReader::new(process.stdout.take().unwrap()).read_line(&mut first).unwrap();
-        let address = first.trim().rsplit_once("http://").unwrap().1.trim_end_matches('/');
-        Lab { process, address: address.to_owned() }
+        let (address, rest) =
+            first.trim().rsplit_once("http://").unwrap().1.split_once('/').unwrap();
+        Lab { process, address: address.to_owned(), rest: rest.to_owned() }
     }
 
     fn ask(&self, request: &str, host: &str) -> String {
+        self.ask_with(request, &format!("Host: {host}"))
+    }
+
+    fn ask_with(&self, request: &str, headers: &str) -> String {
         let mut stream = TcpStream::connect(&self.address).unwrap();
-        write!(stream, "{request} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").unwrap();
+        write!(stream, "{request} HTTP/1.1\r\n{headers}\r\nConnection: close\r\n\r\n").unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).unwrap();
         answer
@@ -70,6 +82,44 @@ fn localhost_is_sent_to_the_one_address_where_the_session_is() {
     let answer = lab.ask("GET /?a=b", &format!("localhost:{port}"));
     assert!(answer.starts_with("HTTP/1.1 307 "), "{answer}");
     assert!(answer.contains(&format!("Location: http://{}/?a=b\r\n", lab.address)), "{answer}");
+}
+
+#[test]
+fn a_scenario_file_is_served_only_to_the_web_app() {
+    let file = scratch("lab-file-scenario").join("run.scn");
+    std::fs::write(&file, "cluster etcd\r\n1s put password hunter2\r\n").unwrap();
+    let lab = Lab::start_with("lab-file", &[file.to_str().unwrap()]);
+    assert_eq!(lab.rest, "#file");
+    let from =
+        |host: &str| lab.ask_with("POST /file", &format!("Host: {host}\r\nOrigin: http://{host}"));
+    let answer = from(&lab.address);
+    assert!(answer.starts_with("HTTP/1.1 200 "), "{answer}");
+    assert!(answer.ends_with(" put password hunter2\n"), "{answer}");
+    for (answer, status) in [
+        (from("other.example"), 403),
+        (lab.ask("POST /file", &lab.address), 403),
+        (lab.ask("GET /file", &lab.address), 404),
+    ] {
+        assert!(answer.starts_with(&format!("HTTP/1.1 {status} ")), "{answer}");
+        assert!(!answer.contains("hunter2"), "{answer}");
+    }
+}
+
+#[test]
+fn a_scenario_file_is_checked_before_the_server_starts() {
+    let file = scratch("lab-file-wrong").join("wrong.scn");
+    std::fs::write(&file, "cluster etcd\n1s crsh n1\n").unwrap();
+    let file = file.to_str().unwrap();
+    let (refused, run) = (quorarium(&["lab", file]), quorarium(&["run", file]));
+    let said = String::from_utf8(refused.stderr).unwrap();
+    assert!(said.contains("wrong.scn") && said.contains("crsh"), "{said}");
+    assert_eq!((refused.status.code(), said.as_bytes()), (Some(2), &run.stderr[..]));
+    assert!(refused.stdout.is_empty());
+
+    let refused = quorarium(&["lab", file, "--clients"]);
+    let said = String::from_utf8(refused.stderr).unwrap();
+    assert_eq!(refused.status.code(), Some(2), "{said}");
+    assert!(said.contains("cannot be used with") && said.contains("--clients"), "{said}");
 }
 
 #[test]

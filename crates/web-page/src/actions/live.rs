@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use phrase::{Phrase, Say as _};
+use phrase::{Phrase, Say as _, Text};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{RequestInit, Response};
@@ -37,7 +37,7 @@ pub(crate) fn start(actions: &Actions) {
 /// Polls until the user opens another run.
 async fn follow(actions: &Actions) -> Result<(), Phrase> {
     let refused = |refusal: Refusal| refusal.say();
-    let (mut piece, mut begins) = (post("live", "0").await?, true);
+    let (mut piece, mut begins) = (post("live", "0", words::NO_LAB).await?, true);
     // Lines without a timestamp configure the cluster.
     let text = piece
         .split_inclusive('\n')
@@ -52,17 +52,18 @@ async fn follow(actions: &Actions) -> Result<(), Phrase> {
             spawn_local(async move {
                 actions.send(Command::Forwarded(
                     id,
-                    post("do", &line).await.map_err(Phrase::into_english),
+                    post("do", &line, words::NO_LAB).await.map_err(Phrase::into_english),
                 ));
             });
         }
         yew::platform::time::sleep(EVERY).await;
-        (piece, begins) = (post("live", &known.to_string()).await?, false);
+        (piece, begins) = (post("live", &known.to_string(), words::NO_LAB).await?, false);
     }
     Ok(())
 }
 
-async fn post(path: &str, body: &str) -> Result<String, Phrase> {
+/// Sends a request to `quorarium lab`. `no_answer` is the error if another server responds, or none.
+pub(super) async fn post(path: &str, body: &str, no_answer: Text) -> Result<String, Phrase> {
     let request = RequestInit::new();
     request.set_method("POST");
     request.set_body(&body.into());
@@ -74,6 +75,6 @@ async fn post(path: &str, body: &str) -> Result<String, Phrase> {
     match answer.await {
         Ok((200, Some(text))) => Ok(text),
         Ok((400 | 403 | 409, Some(why))) => Err(why.into()),
-        Ok(_) | Err(_) => Err(words::NO_LAB.into()),
+        Ok(_) | Err(_) => Err(no_answer.into()),
     }
 }

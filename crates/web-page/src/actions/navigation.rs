@@ -17,13 +17,14 @@ use crate::words;
 use web_protocol::FIRST_VISIT;
 use web_protocol::{Command, Speed};
 
-use super::{Actions, browser, scenarios, site, story, time};
+use super::{Actions, browser, live, scenarios, site, story, time};
 
-/// Returns the first command for the worker. Welcome and a story open a run in memory, and leave saved clusters closed.
+/// Returns the first command for the worker. Welcome, a story and a file open a run in memory, and leave saved
+/// clusters closed.
 pub(crate) fn hello(address: &Address, is_embedded: bool) -> Option<Command> {
     match address {
         Address::Link(link) => Some(Command::Hello { link: Some(link.clone()) }),
-        Address::Story { .. } => None,
+        Address::Story { .. } | Address::File => None,
         Address::Welcome if !is_embedded => None,
         Address::Bare
         | Address::Welcome
@@ -75,7 +76,7 @@ fn write(wanted: Option<&Address>, is_redirect: bool) {
 /// Shows what an address leads to.
 pub(crate) fn open(actions: &Actions, address: Address) {
     let page = actions.page();
-    let is_run = matches!(address, Address::Story { .. } | Address::Link(_));
+    let is_run = matches!(address, Address::Story { .. } | Address::File | Address::Link(_));
     if page.is_embedded && !is_run {
         return;
     }
@@ -91,6 +92,7 @@ pub(crate) fn open(actions: &Actions, address: Address) {
         Address::Story { name, step } => open_story(actions, name, step),
         Address::Directory => actions.reader().dispatch(ReadingEvent::Choose),
         Address::Sample(folder) => site::open_sample(actions, folder),
+        Address::File => open_file(actions),
         Address::Link(text) => drop(actions.ask(|id| Command::Load { id, text })),
     }
 }
@@ -144,6 +146,26 @@ fn open_welcome(actions: &Actions) {
             Err(why) => actions.dispatch(PageEvent::Refused(why)),
         }
         actions.dispatch(PageEvent::Loaded(Origin::Demo));
+    });
+}
+
+fn open_file(actions: &Actions) {
+    leave_welcome(actions);
+    actions.dispatch(PageEvent::Loading(Origin::File, 0));
+    let actions = actions.clone();
+    spawn_local(async move {
+        let loaded = match live::post("file", "", words::NO_FILE).await {
+            Ok(text) => load(&actions, &Origin::File, text).await,
+            Err(why) => Err(why),
+        };
+        if let Err(why) = loaded {
+            actions.dispatch(PageEvent::Go(Layout::Workbench));
+            actions.dispatch(PageEvent::Refused(why));
+            if actions.page().scene.is_none() {
+                actions.ask(|id| Command::Return { id });
+            }
+        }
+        actions.dispatch(PageEvent::Loaded(Origin::File));
     });
 }
 

@@ -22,6 +22,8 @@ pub(crate) enum Address {
     Directory,
     /// A sample directory, by the name of its folder.
     Sample(String),
+    /// The scenario file that `quorarium lab FILE.scn` serves.
+    File,
     /// A shared run, with its `#`. The worker reports a link that it cannot decode.
     Link(String),
 }
@@ -39,6 +41,7 @@ impl Address {
             ("welcome", "") => Address::Welcome,
             ("workbench", "") => Address::Workbench,
             ("directory", "") => Address::Directory,
+            ("file", "") => Address::File,
             ("stories", rest) => Address::Gallery { shows_all: rest == "all" },
             ("sample", folder) if is_name(folder) => Address::Sample(folder.to_owned()),
             (name, step) if is_name(name) && is_name(step) => {
@@ -52,7 +55,10 @@ impl Address {
     pub(crate) fn is_left_for(&self, next: &Address) -> bool {
         match (self, next) {
             (Address::Story { name, .. }, Address::Story { name: other, .. }) => name != other,
-            (Address::Link(_) | Address::Workbench, Address::Bare | Address::Workbench)
+            (
+                Address::File | Address::Link(_) | Address::Workbench,
+                Address::Bare | Address::Workbench,
+            )
             | (Address::Welcome, Address::Bare)
             | (Address::Sample(_), Address::Directory) => false,
             _ => self != next,
@@ -72,6 +78,7 @@ impl fmt::Display for Address {
             Address::Story { name, step: Some(step) } => write!(f, "#{name}/{step}"),
             Address::Directory => f.write_str("#directory"),
             Address::Sample(folder) => write!(f, "#sample/{folder}"),
+            Address::File => f.write_str("#file"),
             Address::Link(hash) => f.write_str(hash),
         }
     }
@@ -93,6 +100,7 @@ mod tests {
             "#figure-8/3",
             "#directory",
             "#sample/x-y",
+            "#file",
             "#s1=A/b_c",
         ] {
             assert_eq!(Address::parse(hash).to_string(), hash);

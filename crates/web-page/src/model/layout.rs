@@ -50,6 +50,8 @@ pub(crate) enum Origin {
     User,
     /// The link in the address.
     Link,
+    /// The scenario file that `quorarium lab` serves.
+    File,
     /// Welcome runs the user's first saved cluster.
     FirstVisit,
     /// Welcome runs a cluster in memory.
@@ -83,6 +85,7 @@ impl Page {
             _ if self.reading.covers() => Address::Directory,
             (&Layout::Gallery { shows_all }, _) => Address::Gallery { shows_all },
             (_, Origin::Link) => return None,
+            (_, Origin::File) => Address::File,
             (Layout::Story, Origin::Story(name)) => Address::Story {
                 name: name.clone(),
                 step: Some(self.story.step).filter(|step| *step > 0),
@@ -97,8 +100,9 @@ impl Page {
     /// Shows a layout with the run that is open.
     pub(super) fn go(&mut self, layout: Layout) {
         let navigation = &mut self.navigation;
-        let keeps_link = navigation.origin == Origin::Link && navigation.layout == Layout::Story;
-        if layout == Layout::Workbench && !keeps_link {
+        let keeps_address = matches!(navigation.origin, Origin::Link | Origin::File)
+            && navigation.layout == Layout::Story;
+        if layout == Layout::Workbench && !keeps_address {
             navigation.origin = Origin::User;
         }
         (navigation.layout, navigation.is_loading, navigation.may_be_story) =
@@ -108,7 +112,12 @@ impl Page {
 
     /// Shows the layout of a run that the worker is asked to open.
     pub(super) fn load(&mut self, origin: Origin, step: u32) {
-        self.go(if origin == Origin::Demo { Layout::Welcome } else { Layout::Story });
+        self.go(match origin {
+            Origin::Demo => Layout::Welcome,
+            Origin::Story(_) => Layout::Story,
+            Origin::User | Origin::Link | Origin::File | Origin::FirstVisit => Layout::Workbench,
+        });
+        self.navigation.may_be_story = origin == Origin::File;
         (self.navigation.origin, self.navigation.is_loading) = (origin, true);
         self.navigation.loads += 1;
         self.story = Story { step, ..Story::default() };

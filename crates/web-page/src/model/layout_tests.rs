@@ -48,6 +48,19 @@ fn link(screen: &str) -> Opening {
 }
 
 #[test]
+fn the_file_of_lab_keeps_its_address_until_another_run_opens() {
+    let loading = visit("#file").after(PageEvent::Loading(Origin::File, 0));
+    let file = opened(loading, Opening::Scenario).after(PageEvent::Loaded(Origin::File));
+    assert_eq!(place(&file), (Layout::Workbench, Some("#file".into())));
+    let story = at_step(file.clone(), 0);
+    assert_eq!(place(&story), (Layout::Story, Some("#file".into())));
+    assert_eq!(place(&story.after(PageEvent::Go(Layout::Workbench))), place(&file));
+    for other in [Opening::Scenario, Opening::Recovered(Recovery::default())] {
+        assert_eq!(place(&opened(file.clone(), other)), (Layout::Workbench, Some(String::new())));
+    }
+}
+
+#[test]
 fn only_a_first_visit_without_an_address_or_a_script_opens_welcome() {
     let first = opened(visit(""), Opening::Fresh);
     assert_eq!(place(&first), (Layout::Welcome, Some(String::new())));

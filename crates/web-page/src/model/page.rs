@@ -293,7 +293,7 @@ pub(crate) enum PageEvent {
     RefusalRead,
     /// Another layout shows the open run.
     Go(Layout),
-    /// The worker is asked to open the run of Welcome, or a story at a step.
+    /// The worker is asked to open the run of Welcome, the file of `lab`, or a story at a step.
     Loading(Origin, u32),
     /// That run has opened, or will not.
     Loaded(Origin),

@@ -6,6 +6,9 @@ use crate::model::scenarios::Scenario;
 
 pub(crate) const NO_WORKER: Text = text!("the engine did not start");
 pub(crate) const SCENARIOS_WAIT: Text = text!("Loading the stories…");
+pub(crate) const NO_FILE: Text = text!(
+    "The scenario file could not be loaded. Run quorarium lab FILE.scn, and open the URL that it prints."
+);
 
 pub(crate) const MENDED: Text = text!("Run without the bug");
 const FIXED_SAYS: Text = text!("The same events without the bug: what a correct cluster does.");
