@@ -265,7 +265,7 @@ fn whoever_asks_for_the_next_thing_that_happens_does_not_wait_for_it() {
 #[test]
 fn the_next_marker_is_found_when_the_timeline_has_dropped_old_markers() {
     let mut tab = Tab::fresh(&format!("{SCENARIO}{}2s heal\n", "1s heal\n".repeat(2_100)));
-    tab.command(Command::SeekTime { at_ns: 1_500_000_000 });
+    tab.ask(|id| Command::Find { id, text: "1.5s".to_owned() });
     tab.play(20);
     assert!(tab.session.run().marks().len() < 2_100);
     tab.command(Command::NextMark);
