@@ -110,6 +110,10 @@ impl Link {
     /// Encodes the link. Fails if the result would be too large to open.
     pub fn encode(&self) -> Result<String, LinkError> {
         let scenario = self.scenario.to_string();
+        // Parsing a long recording takes seconds.
+        if scenario.len() > INFLATED_BYTES_MAX {
+            return Err(LinkError::TooLarge);
+        }
         Scenario::parse(&scenario)?;
         let content = Version1 {
             version: 1,

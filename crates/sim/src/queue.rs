@@ -17,7 +17,7 @@ use crate::scenario::Action;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Due {
     /// An action from the user or the scenario.
-    Action(Box<Scheduled>),
+    Action(Arc<Scheduled>),
     /// A server starts.
     Boot { node: Node, start: Start },
     /// A server's clock ticks.

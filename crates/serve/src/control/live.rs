@@ -26,9 +26,11 @@ fn batch(world: &World, known: usize) -> Result<Scenario, &'static str> {
     let time = |line: &sim::scenario::Line| {
         if let Statement::At(at_ns, _) = line.statement { Some(at_ns) } else { None }
     };
-    let until_ns = new.get(ACTIONS_MAX).and_then(time).unwrap_or(world.now_ns());
+    let until_ns = new.get(ACTIONS_MAX).and_then(|line| time(line)).unwrap_or(world.now_ns());
     let mut scenario = Scenario::new(world.spec().clone());
-    scenario.lines.extend(new.iter().take_while(|line| time(line) <= Some(until_ns)).cloned());
+    scenario.lines.extend(
+        new.iter().map(AsRef::as_ref).take_while(|line| time(line) <= Some(until_ns)).cloned(),
+    );
     scenario.lines.push(sim::scenario::Line { number: 0, statement: Statement::End(until_ns) });
     Ok(scenario)
 }

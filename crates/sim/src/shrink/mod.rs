@@ -196,7 +196,7 @@ fn recorded(scenario: &Scenario, invariant: Option<Invariant>) -> Option<(Invari
     cluster.members = Count::of(world.founders());
     cluster.engine.flags_mut().choose(cluster.seed);
     let heading = vec![format!("{}: {}", broken.id(), broken.info().says)];
-    let mut lines = world.recorded_lines().to_vec();
+    let mut lines: Vec<_> = world.recorded_lines().iter().map(|line| (**line).clone()).collect();
     lines.retain(
         |line| matches!(&line.statement, Statement::At(_, action) if does_something(action)),
     );

@@ -21,7 +21,7 @@ const MOMENTS_MIN: u64 = 12;
 /// The budget for the disks of all checkpoints. They usually share most pages, but not for a large database with
 /// scattered writes.
 const DISK_BYTES_MAX: u64 = 1 << 30;
-/// The maximum number of marks. The oldest are dropped first.
+/// The maximum number of marks. Plain actions are dropped first, since each external request is one.
 const MARKS_MAX: usize = 2_000;
 
 /// The checkpoints and marks of one run.
@@ -89,8 +89,11 @@ impl History {
                 _ => self.marks.insert(place, Arc::new(mark)),
             }
         }
-        let surplus = self.marks.len().saturating_sub(MARKS_MAX);
-        self.marks.drain(..surplus);
+        while self.marks.len() > MARKS_MAX {
+            let older = &self.marks[..MARKS_MAX / 2];
+            self.marks
+                .remove(older.iter().position(|mark| mark.kind == MarkKind::Act).unwrap_or(0));
+        }
     }
 
     /// Adds a checkpoint unless there is one nearby.

@@ -21,7 +21,7 @@ pub use find::Wanted;
 pub use history::{History, MOMENTS_MAX};
 
 pub use crate::base::MarkKind;
-use crate::scenario::{Scenario, Statement};
+use crate::scenario::Scenario;
 pub use crate::trace::Mark;
 use crate::world::World;
 
@@ -305,8 +305,7 @@ impl Branch {
 
     /// Returns the number of actions, including scheduled actions.
     pub fn actions(&self) -> usize {
-        let lines = self.newest.recorded().lines;
-        lines.iter().filter(|line| matches!(line.statement, Statement::At(..))).count()
+        self.newest.action_count()
     }
 
     /// Returns the branch's marks, oldest first.

@@ -1,5 +1,7 @@
 //! Executes the actions of a user or scenario.
 
+use std::sync::Arc;
+
 use super::{RequestOptions, World};
 use crate::base::{ClientId, Node};
 use crate::engine::{Command, PATIENCE_NS, Subscription};
@@ -16,7 +18,7 @@ impl World {
             return;
         }
         let statement = Statement::At(self.now_ns, action.clone());
-        self.recorded.push(Line { number: line, statement });
+        self.recorded.push(Arc::new(Line { number: line, statement }));
         self.record(TraceEvent::Acted(Box::new(action.clone())));
         match action {
             Action::Client(ClientAction { on, command }) => {
@@ -89,7 +91,7 @@ impl World {
     fn plan(&mut self, plan: Chaos, line: u32) {
         let action = Action::Fault(plan.drawn().into());
         let statement = Statement::At(self.now_ns, action.clone());
-        self.recorded.push(Line { number: line, statement });
+        self.recorded.push(Arc::new(Line { number: line, statement }));
         self.record(TraceEvent::Acted(Box::new(action)));
         self.fault(plan.into());
     }

@@ -80,8 +80,8 @@ pub struct World {
     keeps_deliveries: bool,
     /// The actions performed from outside, in order.
     given: Vec<GivenAction>,
-    /// The actions that have run. Actions from before a resume are only counted.
-    recorded: Vec<Line>,
+    /// The actions that have run. Actions from before a resume are only counted. Checkpoints share the lines.
+    recorded: Vec<Arc<Line>>,
     forgotten: u64,
     /// The heading comments of the initial scenario.
     heading: Arc<[String]>,
@@ -204,7 +204,7 @@ impl World {
         assert!(at_ns >= self.now_ns, "the past does not change");
         let id = self.next_action;
         self.next_action += 1;
-        self.queue.push(at_ns, Due::Action(Box::new(Scheduled { id, line, action })));
+        self.queue.push(at_ns, Due::Action(Arc::new(Scheduled { id, line, action })));
         id
     }
 
@@ -229,7 +229,7 @@ impl World {
         self.forget_deliveries();
         self.checks.begin_event(self.event, at_ns);
         match due {
-            Due::Action(scheduled) => self.act(*scheduled),
+            Due::Action(scheduled) => self.act(Arc::unwrap_or_clone(scheduled)),
             Due::Boot { node, start } => self.boot(node, start),
             Due::Tick(node) => self.tick(node),
             Due::Timers(node) => self.check_timers(node),

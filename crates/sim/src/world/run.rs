@@ -266,7 +266,7 @@ impl World {
     // ---- the run as a scenario ----
 
     /// Actions that have run since the world began or was resumed.
-    pub fn recorded_lines(&self) -> &[Line] {
+    pub fn recorded_lines(&self) -> &[Arc<Line>] {
         &self.recorded
     }
 
@@ -275,9 +275,15 @@ impl World {
         self.forgotten + self.recorded.len() as u64
     }
 
+    /// Returns the number of actions in [`World::recorded`], without copying them.
+    pub(crate) fn action_count(&self) -> usize {
+        self.recorded.len() + self.queue.actions().count()
+    }
+
     /// Restores the actions from before a resume, so that the run can be shared.
-    pub fn remember(&mut self, mut lines: Vec<Line>) {
+    pub fn remember(&mut self, lines: Vec<Line>) {
         self.forgotten = self.forgotten.saturating_sub(lines.len() as u64);
+        let mut lines: Vec<_> = lines.into_iter().map(Arc::new).collect();
         lines.append(&mut self.recorded);
         self.recorded = lines;
     }
@@ -337,7 +343,12 @@ impl World {
             number: scheduled.line,
             statement: Statement::At(at_ns, scheduled.action.clone()),
         });
-        let lines = self.recorded.iter().cloned().chain(waiting).chain(self.tail.iter().cloned());
+        let lines = self
+            .recorded
+            .iter()
+            .map(|line| Line::clone(line))
+            .chain(waiting)
+            .chain(self.tail.iter().cloned());
         let (heading, cluster) = (self.heading.to_vec(), (*self.spec).clone());
         Scenario { heading, cluster, lines: self.narration.merged_with(lines) }
     }

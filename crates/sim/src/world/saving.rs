@@ -50,7 +50,7 @@ impl World {
         head.fits_disks(disks.len())?;
         let mut queue = Queue::default();
         for (at_ns, scheduled) in head.waiting {
-            queue.push(at_ns, Due::Action(Box::new(scheduled)));
+            queue.push(at_ns, Due::Action(Arc::new(scheduled)));
         }
         let Outline { spec, event, now_ns, fingerprint, recorded, next_action, .. } = head.outline;
         let machines = head.machines.iter().zip(disks).enumerate();

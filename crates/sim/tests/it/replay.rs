@@ -263,7 +263,7 @@ fn what_watches_received_before_a_reload_is_no_part_of_the_run() {
 fn a_resumed_world_can_be_shared_once_it_remembers() {
     let (lived, mut resumed) = reload_both_ways(BUSY, 1_500);
     assert!(!resumed.remembers_all());
-    resumed.remember(lived.recorded_lines().to_vec());
+    resumed.remember(lived.recorded_lines().iter().map(|line| (**line).clone()).collect());
     assert!(resumed.remembers_all());
     assert_eq!(resumed.recorded().to_string(), lived.recorded().to_string());
 }

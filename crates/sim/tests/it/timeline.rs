@@ -105,7 +105,8 @@ fn a_resumed_run_reaches_back_to_its_beginning() {
     while first.event() < 5_000 {
         first.step().unwrap();
     }
-    let (head, lines) = (lived.head(), lived.recorded_lines().to_vec());
+    let (head, lines) =
+        (lived.head(), lived.recorded_lines().iter().map(|line| (**line).clone()).collect());
     let disks = lived.machines().iter().map(|machine| machine.disk.clone()).collect();
     let mut world = World::resume(head, disks).unwrap();
     world.remember(lines);
