@@ -24,6 +24,8 @@ pub(crate) struct ServerState {
     pub(crate) has_power: bool,
     /// Whether an etcd server knows a leader.
     pub(crate) has_leader: bool,
+    /// Whether an etcd server takes no new connections or calls, because a scene is about to stop it.
+    pub(crate) is_draining: bool,
 }
 
 impl ServerState {
@@ -33,6 +35,7 @@ impl ServerState {
         boot: u32::MAX,
         has_power: false,
         has_leader: false,
+        is_draining: false,
     };
 
     pub(crate) fn of(machine: &Machine) -> ServerState {
@@ -49,7 +52,11 @@ impl ServerState {
             machine.server(),
             Some(Server::Etcd(own)) if own.server().view().leader() != 0
         );
-        ServerState { listener, boot, has_power, has_leader }
+        ServerState { listener, boot, has_power, has_leader, is_draining: false }
+    }
+
+    pub(crate) fn refuses_connections(self) -> bool {
+        self.listener == ListenerState::Closed || self.is_draining
     }
 }
 

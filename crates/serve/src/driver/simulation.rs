@@ -133,7 +133,8 @@ impl Simulation {
         self.recorder.write(&mut self.world);
         // Update the ports first, so a client of an unreachable server gets silence instead of an error.
         for (state, machine) in self.states.iter().zip(self.world.machines()) {
-            let now = ServerState::of(machine);
+            let is_draining = self.scenes.draining() == Some(machine.node());
+            let now = ServerState { is_draining, ..ServerState::of(machine) };
             state.send_if_modified(|seen| std::mem::replace(seen, now) != now);
         }
         self.exits.report(&self.world);

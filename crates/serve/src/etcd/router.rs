@@ -46,8 +46,14 @@ pub(crate) async fn serve(
         let client = signed(client, &request);
         async move { Ok::<_, Infallible>(answer(&client, request).await) }
     });
+    let connection = builder.serve_connection(TokioIo::new(Lenient::new(stream)), service);
+    let (mut connection, mut server) = (std::pin::pin!(connection), client.server.clone());
     // The client sees any connection error itself.
-    let _ = builder.serve_connection(TokioIo::new(Lenient::new(stream)), service).await;
+    tokio::select! {
+        _ = &mut connection => return,
+        Ok(_) = server.wait_for(|server| server.is_draining) => connection.as_mut().graceful_shutdown(),
+    }
+    let _ = connection.await;
 }
 
 /// Returns the client with the request's auth token attached.

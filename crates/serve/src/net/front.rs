@@ -96,7 +96,7 @@ impl Balancer {
         };
         let in_turn = (first..first + count).map(|index| index % count);
         let listening =
-            in_turn.filter(|index| self.servers[*index].borrow().listener != ListenerState::Closed);
+            in_turn.filter(|index| !self.servers[*index].borrow().refuses_connections());
         let chosen = listening.min_by_key(rank)?;
         self.next.store(chosen + 1, Ordering::Relaxed);
         Some(chosen)

@@ -6,6 +6,7 @@
 //! | starting, waiting for a majority, or paused | accepts connections and responds only once it is serving |
 //! | ZooKeeper without a leader | closes open connections, and closes new ones after their first frame |
 //! | powered off | does not respond; resets the old connections when power returns |
+//! | draining | finishes open requests, and refuses new connections |
 //! | killed or stopped | closes open connections and refuses new ones |
 //!
 //! Another program may take the port while the server is down. The port then prints a warning and retries until it can
@@ -21,7 +22,7 @@ use tokio::sync::watch;
 
 use super::addresses::reserve;
 use super::connection::Acceptor;
-use crate::driver::{ListenerState, Remote, ServerState};
+use crate::driver::{Remote, ServerState};
 use crate::notice::{self, Kind};
 use crate::terminal::warn;
 
@@ -76,7 +77,7 @@ impl Port {
         let mut reserved = Some(reserved);
         loop {
             let state = *self.server.borrow_and_update();
-            if state.listener == ListenerState::Closed {
+            if state.refuses_connections() {
                 let kept = || reserved.take().or_else(|| reserve(self.address).ok());
                 reserved = KEEPS_PORTS.then(kept).flatten();
                 self.applied.send_replace(PortState { state, failure: None });
@@ -110,7 +111,7 @@ impl Port {
         }
         loop {
             let state = *self.server.borrow_and_update();
-            if state.listener == ListenerState::Closed {
+            if state.refuses_connections() {
                 return Ok(());
             }
             self.applied.send_replace(PortState { state, failure: None });

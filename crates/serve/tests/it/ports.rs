@@ -98,3 +98,25 @@ fn the_hand_takes_lines_of_programs_and_none_of_web_pages() {
     assert!(read(&mut hand).unwrap().starts_with("HTTP/1.1 403"), "refused");
     assert!(is_answered(&mut connected(server(&cluster, 1))), "nothing happened");
 }
+
+#[test]
+fn a_leader_change_closes_the_port_and_sends_goaway_before_the_leader_stops() {
+    const GOAWAY: u8 = 7;
+    let cluster = crate::cluster_at(0.05);
+    let mut streams = [1, 2, 3].map(|number| connected(server(&cluster, number)));
+    let next_frame = |stream: &mut TcpStream| {
+        let mut head = [0; 9];
+        stream.read_exact(&mut head).unwrap();
+        stream.read_exact(&mut vec![0; usize::from(head[2])]).unwrap();
+        head[3]
+    };
+    for stream in &mut streams {
+        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0").unwrap();
+        next_frame(stream);
+    }
+    enter(&cluster, "scene leader-change");
+    let refuses = |number: &usize| TcpStream::connect(server(&cluster, *number)).is_err();
+    let leader = (1..=3).cycle().take(3_000).find(refuses).expect("a port closes");
+    assert!((0..10).any(|_| next_frame(&mut streams[leader - 1]) == GOAWAY));
+}

@@ -1,7 +1,7 @@
 //! Runs one scene: waits for its delay and its trigger, starts its steps, and observes the client.
 
 use sim::World;
-use sim::scenario::SECOND_NS;
+use sim::scenario::{Node, SECOND_NS};
 
 use super::action::{ActionKind, ClientAction};
 use super::holdings::Holdings;
@@ -73,6 +73,10 @@ impl SceneRun {
 
     fn reaction_ends_ns(&self) -> Option<u64> {
         self.finished_ns.filter(|_| self.is_stopped).map(|at_ns| at_ns + REACTION_NS)
+    }
+
+    pub(super) fn draining(&self) -> Option<Node> {
+        self.steps.draining
     }
 
     /// Returns the next time at which the scene acts without an event.

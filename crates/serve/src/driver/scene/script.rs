@@ -301,7 +301,8 @@ fn last_change(path: String, watching: Watching) -> Step {
     }))
 }
 
-/// Restarts the leader as a rolling update does. An etcd leader transfers its leadership before it exits.
+/// Restarts the leader as a rolling update does. An etcd leader finishes its open requests and transfers its
+/// leadership before it exits.
 pub(super) fn leader_change(world: &World, for_ns: u64) -> Option<Vec<Step>> {
     let is_able = |node: Node| world.is_running(node) && world.reaches_majority(node);
     let leader = world.leader().filter(|leader| is_able(*leader))?;
@@ -311,13 +312,16 @@ pub(super) fn leader_change(world: &World, for_ns: u64) -> Option<Vec<Step>> {
         let machine = world.machine(leader);
         !machine.is_up() || machine.boots() > boots
     };
-    Some(vec![
+    let drain = servers::etcd(world, leader).map(|_| [Step::Drain(Some(leader)), SETTLE]);
+    let restart = [
         execute(format!("stop {leader}")),
         Step::Until(Box::new(has_exited)),
+        Step::Drain(None),
         Step::Wait(for_ns),
         execute(format!("restart {leader}")),
         SETTLE,
-    ])
+    ];
+    Some(drain.into_iter().flatten().chain(restart).collect())
 }
 
 /// Pauses all servers. The stall then reaches the client wherever it is connected, and like a defragmentation, it causes

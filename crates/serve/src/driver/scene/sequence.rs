@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use sim::World;
 use sim::console::Answer;
-use sim::scenario::{ClientCall, ExternalAction};
+use sim::scenario::{ClientCall, ExternalAction, Node};
 use sim::world::Delivery;
 use tokio::sync::oneshot::Sender;
 
@@ -46,6 +46,11 @@ impl Scenes {
     /// Returns the next time at which [`Scenes::advance`] must be called.
     pub(crate) fn due_ns(&self, now_ns: u64) -> Option<u64> {
         self.current.as_ref()?.due_ns(now_ns)
+    }
+
+    /// Returns the server that must finish its open requests and take no new requests.
+    pub(crate) fn draining(&self) -> Option<Node> {
+        self.current.as_ref()?.draining()
     }
 
     /// Observes what a client sends.

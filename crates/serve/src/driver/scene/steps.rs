@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use sim::World;
-use sim::scenario::SECOND_NS;
+use sim::scenario::{Node, SECOND_NS};
 
 use super::holdings::Holdings;
 use super::report::Mark;
@@ -27,6 +27,8 @@ pub(super) enum Step {
     Defer(String),
     /// Runs the deferred commands.
     Repair,
+    /// Makes an etcd server send its clients elsewhere, or ends that. This changes only the ports, so it is not recorded.
+    Drain(Option<Node>),
     Wait(u64),
     Until(Query<bool>),
     /// If the condition is false, the scene waits for a new trigger.
@@ -67,6 +69,7 @@ pub(super) struct Steps {
     pending: Option<(String, Pending)>,
     tries: u32,
     pub(super) resumes_ns: u64,
+    pub(super) draining: Option<Node>,
     pub(super) mark: Option<Mark>,
     pub(super) changed_key: Vec<u8>,
 }
@@ -113,6 +116,7 @@ impl Steps {
                     self.queue.push_front(execute(line));
                 }
             }
+            Step::Drain(node) => self.draining = *node,
             Step::Until(is_so) => return Ok(is_so(world)),
             Step::Wait(ns) => {
                 self.resumes_ns = world.now_ns() + ns;

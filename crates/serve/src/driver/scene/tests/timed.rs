@@ -25,6 +25,17 @@ fn a_client_handles_a_leader_change_if_it_watches_again() {
 }
 
 #[test]
+fn an_etcd_leader_drains_before_it_stops() {
+    let mut run = at_leader("etcd nodes=3");
+    let leader = Some(Node(run.server));
+    run.enter("scene leader-change").unwrap();
+    run.wait(SECOND_NS / 10);
+    assert_eq!((run.scenes.draining(), run.world.leader()), (leader, leader));
+    run.wait(SECOND_NS / 2);
+    assert_eq!((run.scenes.draining(), run.world.up().count()), (None, 2));
+}
+
+#[test]
 fn a_zookeeper_client_handles_a_leader_change_if_it_connects_again() {
     let mut run = at_leader("zookeeper nodes=3");
     run.connect().enter("scene leader-change").unwrap();
