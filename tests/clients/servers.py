@@ -38,7 +38,7 @@ def running(engine, command, settings):
         with subprocess.Popen(command, cwd=folder, **quiet) as server:
             try:
                 wait_for(server, address)
-                yield
+                yield server
             finally:
                 server.kill()
 

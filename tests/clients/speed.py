@@ -1,7 +1,8 @@
-"""Benchmarks real etcd and `quorarium serve` with the same client, load.go.
+"""Benchmarks real etcd and `quorarium serve` with the same client.
 
-usage: python3 tests/clients/speed.py QUORARIUM
+usage: python3 tests/clients/speed.py QUORARIUM [--memory]
 
+load.go measures speed. With --memory, soak.go measures memory under steady load, on Linux.
 Needs Debian's golang-go and golang-etcd-server-dev.
 """
 
@@ -12,10 +13,11 @@ from pathlib import Path
 
 import servers
 
-if len(sys.argv) != 2:
+if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--memory"]):
     sys.exit(__doc__)
+client = Path(__file__).with_name("soak.go" if sys.argv[2:] else "load.go")
 go = {**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode"}
 for name, server in [("etcd", servers.real("etcd")), ("quorarium", servers.simulated("etcd", sys.argv[1]))]:
     print(name, flush=True)
-    with server:
-        subprocess.check_call(["go", "run", Path(__file__).with_name("load.go")], env=go)
+    with server as process:
+        subprocess.check_call(["go", "run", client, str(process.pid)], env=go)

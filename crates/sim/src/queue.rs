@@ -93,7 +93,7 @@ impl Queue {
     /// Schedules a scenario's line as if that had happened at [`reserve_lines`](Self::reserve_lines).
     pub(crate) fn push_line(&mut self, reserved: u64, at_ns: u64, scheduled: Scheduled) -> Key {
         let key = Key { at_ns, class: ACTION, sequence: reserved + u64::from(scheduled.line) };
-        self.due.insert(key, Due::Action(Box::new(scheduled)));
+        self.due.insert(key, Due::Action(Arc::new(scheduled)));
         key
     }
 

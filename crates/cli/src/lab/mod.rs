@@ -5,6 +5,7 @@
 //!
 //! With a scenario file, the printed URL ends in `#file`, and the web app then requests the scenario with `POST /file`.
 
+mod file;
 mod http;
 mod site;
 
@@ -16,7 +17,6 @@ use sim::scenario::{Scenario, print_time};
 
 use crate::failure::Failure;
 use crate::output::{Output, warn};
-use crate::scenario_file::read_scenario;
 use crate::usage;
 use http::{Content, Server};
 use site::Site;
@@ -46,7 +46,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
-    let scenario = arguments.file.as_deref().map(read_scenario).transpose()?;
+    let scenario = arguments.file.as_deref().map(file::read).transpose()?;
     let site = arguments.site.as_deref().map_or_else(Site::built_in, Site::read)?;
     let server = Server::listen(arguments.port)?;
     let address = server.address.clone();

@@ -16,6 +16,7 @@ mod kubernetes;
 #[cfg(target_os = "linux")]
 mod kubernetes_api_server;
 mod lab;
+mod long_recordings;
 mod memory;
 #[cfg(target_os = "linux")]
 mod patroni;

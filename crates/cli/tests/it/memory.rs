@@ -1,6 +1,8 @@
 //! Tests the CLI's resident memory, as reported by Linux.
 #![cfg(target_os = "linux")]
 
+use std::io::{BufWriter, Write as _};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 use std::{fs, thread};
@@ -45,4 +47,40 @@ fn verify_and_export_take_less_memory_than_the_log_has_bytes() {
         assert!(kib < BOUND_KIB, "{} takes {kib} KiB", arguments[0]);
     }
     fs::remove_dir_all(folder).unwrap();
+}
+
+/// Writes a recording with one request per millisecond. Clients come and go, and no key or lease is used twice.
+fn write_steady_load(path: &Path, requests: u64) {
+    let mut file = BufWriter::new(fs::File::create(path).unwrap());
+    writeln!(file, "cluster etcd nodes=1 version=3.6.14 latency=0s sync=0s segment=1MB").unwrap();
+    for round in 1..=requests / 5 {
+        let compact = format!("compact {}", 3 * round);
+        let commands = [
+            format!("lease grant 60 --id {round:x}"),
+            format!("put held/{round} 1 --lease {round:x}"),
+            format!("put shared/{} {round:0100}", round % 100),
+            format!("lease revoke {round:x}"),
+            if round % 1_000 == 0 { compact } else { format!("get held/{round}") },
+        ];
+        for (at_ms, command) in (1_000 + 5 * round..).zip(commands) {
+            writeln!(file, "{at_ms}ms client {round} on n1 {command}").unwrap();
+        }
+        writeln!(file, "{}ms client {} close", 1_004 + 5 * round, round - 1).unwrap();
+    }
+    file.flush().unwrap();
+}
+
+#[test]
+#[ignore = "long tier: replays 1,400,000 requests"]
+fn memory_levels_off_in_a_run_of_a_million_requests() {
+    let path = scratch("steady-load").join("run.scn");
+    let [shorter_kib, longer_kib] = [400_000, 1_000_000].map(|requests| {
+        write_steady_load(&path, requests);
+        let (text, kib) = measured(&["run", path.to_str().unwrap()]);
+        assert!(text.contains(&format!("{requests} acknowledged, 0 failed")), "{text}");
+        assert!(!text.contains("violated"), "{text}");
+        kib
+    });
+    assert!(longer_kib < shorter_kib + shorter_kib / 5, "{shorter_kib} KiB, then {longer_kib} KiB");
+    fs::remove_file(path).unwrap();
 }

@@ -84,8 +84,8 @@ fn a_write_error_ends_the_recording_after_a_whole_line_and_the_cluster_continues
 
 #[test]
 #[ignore = "long tier: writes and replays 16 MiB twice"]
-fn a_recording_that_reaches_the_size_limit_replays() {
-    // The recording keeps the comment, which leaves room for two writes.
+fn a_recording_that_passes_the_size_limit_of_a_scenario_replays_whole() {
+    // The recording keeps the comment, so the third write passes the limit.
     let (comment, value) = ("c".repeat(TEXT_BYTES_MAX - 3_000), "v".repeat(1_000));
     for (cluster, put) in [("etcd nodes=1", "put /k"), ("zookeeper", "create /k")] {
         let folder = scratch("record-limit");
@@ -94,23 +94,23 @@ fn a_recording_that_reaches_the_size_limit_replays() {
         for number in 0..4 {
             running.enter(&format!("{put}{number} {value}"));
         }
-        let error = running.end(Signal::TERM).error;
-        assert!(
-            error.contains("limited to 16777216 bytes") && error.contains("cannot create a link"),
-            "{error}"
-        );
-        assert_eq!(acknowledged(&folder), 2, "{cluster}");
+        let ended = running.end(Signal::TERM);
+        assert!(ended.error.contains("cannot create a link"), "{}", ended.error);
+        assert!(ended.error.contains("is recorded in run.scn"), "{}", ended.error);
+        let replayed = replay(&folder);
+        assert_eq!(replayed["ops"]["acknowledged"], 4, "{cluster}");
+        assert!(ended.output.contains(replayed["fingerprint"].as_str().unwrap()));
     }
 }
 
 #[test]
-fn a_recording_that_an_earlier_release_left_over_the_limit_replays_with_a_note() {
-    let lines = format!("cluster etcd\n{}2s put a 1\n3s put b 2\n3s end\n", "#\n".repeat(99_997));
-    let output = quorarium(&["run", &write(&scratch("record-released"), "run.scn", &lines)]);
-    let (text, note) =
-        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+fn a_recording_that_an_earlier_release_left_over_the_limit_still_works() {
+    let lines = format!("cluster etcd\n{}2s put a 1\n3s put b 2\n4s end\n", "\n".repeat(99_997));
+    let file = write(&scratch("record-released"), "run.scn", &lines);
+    assert_eq!(ours(&["run", &file, "--json"])["ops"]["acknowledged"], 2);
+    let output = quorarium(&["link", &file]);
+    let note = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && note.contains("skipped the last action"), "{note}");
-    assert!(text.contains("put a 1") && !text.contains("put b 2"), "{text}");
 }
 
 #[test]

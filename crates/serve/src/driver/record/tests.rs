@@ -60,8 +60,8 @@ fn fingerprint(scenario: &Scenario) -> u64 {
 #[test]
 fn a_recording_at_the_line_limit_replays_the_run_up_to_the_first_missing_action() {
     let file = Scratch::new("lines");
-    let heading = "#\n".repeat(LINES_MAX - 4);
-    let (mut world, mut recorder) = start(&file, &format!("{heading}cluster etcd nodes=1"));
+    let (mut world, mut recorder) = start(&file, "cluster etcd nodes=1");
+    recorder.lines = RECORDING_LINES_MAX as usize - 2;
     enter(&mut world, "put a 1");
     enter(&mut world, "put b 2");
     world.run_until(3 * SECOND_NS);
@@ -74,19 +74,25 @@ fn a_recording_at_the_line_limit_replays_the_run_up_to_the_first_missing_action(
 }
 
 #[test]
-fn the_size_limit_leaves_room_for_the_final_expectations() {
-    let file = Scratch::new("bytes");
-    let expectation = format!("expect value k {}", "v".repeat(500));
-    let (mut world, mut recorder) = start(&file, &format!("cluster zookeeper\n{expectation}"));
-    let reserved = recorder.bytes - usize::try_from(file.0.metadata().unwrap().len()).unwrap();
-    assert!(reserved > expectation.len() + "2591999.999999999s end\n".len(), "{reserved}");
-    recorder.bytes = TEXT_BYTES_MAX - 50;
-    enter(&mut world, "create /a");
-    enter(&mut world, &format!("create /b {}", "v".repeat(20)));
-    recorder.write(&mut world);
-    enter(&mut world, "create /c");
-    assert_eq!(recorder.end(&mut world), None);
-    assert_eq!(file.commands(), ["create /a", "end"]);
+fn beyond_the_scenario_limits_the_file_continues_and_the_world_forgets() {
+    for (name, lines, bytes) in [("many", LINES_MAX - 1, 0), ("large", 0, TEXT_BYTES_MAX - 50)] {
+        let file = Scratch::new(name);
+        let (mut world, mut recorder) = start(&file, "cluster zookeeper\nexpect value /c 3");
+        (recorder.lines, recorder.bytes) = (lines, bytes);
+        enter(&mut world, "create /a 1");
+        recorder.write(&mut world);
+        assert!(world.remembers_all(), "{name}");
+        for line in ["create /b 2222222222222222222222", "create /c 3"] {
+            enter(&mut world, line);
+            recorder.write(&mut world);
+            assert!(world.recorded_lines().is_empty(), "{name}");
+        }
+        world.run_until(3 * SECOND_NS);
+        assert_eq!(recorder.end(&mut world), None);
+        assert_eq!(recorder.path(), Some(file.0.clone()));
+        assert_eq!(file.commands()[2..], ["create /c 3", "end", "value /c 3"]);
+        assert_eq!(fingerprint(&file.read()), world.fingerprint());
+    }
 }
 
 #[test]
