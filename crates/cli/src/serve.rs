@@ -199,7 +199,10 @@ fn finish(end: RunSummary) -> Result<(), Failure> {
         None => "cannot create a link: the run exceeds the scenario limits".to_owned(),
     };
     match recording {
-        Some(path) => warn(format_args!("{why}; the run is recorded in {}, which `quorarium lab` opens", path.display())),
+        Some(path) => warn(format_args!(
+            "{why}; the run is recorded in {}, which `quorarium lab` opens",
+            path.display()
+        )),
         None => warn(format_args!("{why}; there is no complete recording either (see --record)")),
     }
     Ok(())

@@ -67,7 +67,10 @@ mod tests {
     fn part_of(command: &str) -> Scenario {
         let outline = Scenario::parse(&format!("cluster etcd\n0s {command}\n720h end")).unwrap();
         let Statement::At(_, action) = &outline.lines[0].statement else { panic!("an action") };
-        let line = |second| Line { number: 0, statement: Statement::At(second * SECOND_NS, action.clone()) };
+        let line = |second| Line {
+            number: 0,
+            statement: Statement::At(second * SECOND_NS, action.clone()),
+        };
         first_part(&outline, (0..).map(line).map(Ok)).unwrap()
     }
 

@@ -1,5 +1,6 @@
 //! Counts the responses to external clients, for a recording that has too many to list.
 
+use phrase::Phrase;
 use serde::Serialize;
 use sim::base::RequestKind;
 use sim::client::{Ended, Outcome};
@@ -60,14 +61,14 @@ impl Summary {
         self.count_request(ended.operation.command.kind());
         // Formatting a large response takes long.
         let failed = (ended.outcome != Outcome::Acknowledged).then(|| console::answer_of(ended))?;
-        failed.error.map(|error| error.into_english())
+        failed.error.map(Phrase::into_english)
     }
 
     /// Returns the error, if a request on the stream failed or the stream has ended.
     fn count_on_stream(&mut self, answer: &WatchAnswer) -> Option<String> {
         self.watch_events += answer.events().len() as u64;
         let Some((kind, has_succeeded)) = answer.ended_operation() else {
-            return answer.end_reason().map(|reason| reason.into_english());
+            return answer.end_reason().map(Phrase::into_english);
         };
         self.count_request(kind);
         if has_succeeded { None } else { answer.print().err() }

@@ -70,14 +70,18 @@ fn the_json_of_a_long_file_counts_responses_and_errors() {
         report["summary"],
         json!({"writes": 1, "reads": 3, "others": 1, "watch_events": 0, "errors": null, "more_errors": 0})
     );
-    assert_eq!((&errors[0]["client"], &errors[0]["times"], &errors[1]), (&json!(2), &json!(2), &Value::Null));
+    assert_eq!(
+        (&errors[0]["client"], &errors[0]["times"], &errors[1]),
+        (&json!(2), &json!(2), &Value::Null)
+    );
     assert!(errors[0]["error"].as_str().unwrap().contains("future revision"), "{errors}");
     assert_eq!(report["answers"].as_array().unwrap().len(), 1, "only the console's command");
 }
 
 #[test]
 fn the_text_summarizes_more_than_a_thousand_requests() {
-    let mut lines = "cluster etcd nodes=1\n1s client 1 on n1 call Watch/Watch CgMKAWE=\n".to_owned();
+    let mut lines =
+        "cluster etcd nodes=1\n1s client 1 on n1 call Watch/Watch CgMKAWE=\n".to_owned();
     for number in 0..1_000 {
         writeln!(lines, "{}ms client 2 on n1 put a {number}", 2_000 + number).unwrap();
     }
@@ -102,7 +106,8 @@ fn a_damaged_long_file_is_refused_with_the_line() {
         (b"#\n#\n".to_vec(), "too many lines that are not commands".to_owned()),
         (vec![0; TEXT_BYTES_MAX + 1], format!("line {line} has more than")),
     ] {
-        let error = refusal(&quorarium(&["run", &write("long-damaged", [&start[..], &rest].concat())]));
+        let error =
+            refusal(&quorarium(&["run", &write("long-damaged", [&start[..], &rest].concat())]));
         assert!(error.contains(&expected), "{error}");
     }
 }

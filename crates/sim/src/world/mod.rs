@@ -78,8 +78,8 @@ pub struct World {
     /// Deliveries to external clients, from the last event or since they were last collected.
     deliveries: Vec<Delivery>,
     keeps_deliveries: bool,
-    /// The actions performed from outside, in order.
-    given: Vec<GivenAction>,
+    /// The actions performed from outside, in order. Only a timeline needs them.
+    given: Option<Vec<GivenAction>>,
     /// The actions that have run. Actions from before a resume are only counted. Checkpoints share the lines.
     recorded: Vec<Arc<Line>>,
     forgotten: u64,
@@ -152,7 +152,7 @@ impl World {
             next_action: 1,
             deliveries: Vec::new(),
             keeps_deliveries: false,
-            given: Vec::new(),
+            given: None,
             recorded: Vec::new(),
             forgotten: 0,
             heading: [].into(),
@@ -192,8 +192,10 @@ impl World {
 
     fn give(&mut self, given: GivenAction) -> Performed {
         let at_ns = given.at_ns;
-        let action = self.schedule(at_ns, given.action.clone(), 0);
-        self.given.push(given);
+        if let Some(all) = &mut self.given {
+            all.push(given.clone());
+        }
+        let action = self.schedule(at_ns, given.action, 0);
         // The scenario's narration may no longer apply.
         self.narration = Narration::default();
         Performed { at_ns, action }
@@ -264,7 +266,7 @@ impl World {
 
     /// Replays the next event as it happened in `later`, a later state of the same run.
     pub(crate) fn step_again(&mut self, later: &World) -> Option<u64> {
-        while let Some(given) = later.given.get(self.given.len())
+        while let Some(given) = later.given().get(self.given().len())
             && given.event == self.event
         {
             self.give(given.clone());

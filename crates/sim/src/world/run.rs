@@ -156,7 +156,7 @@ impl World {
     pub(crate) fn begin_timeline(&mut self) {
         self.trace.keep_marks();
         self.machines.iter_mut().for_each(Machine::keep_starts);
-        self.given.clear();
+        self.given = Some(Vec::new());
     }
 
     /// Collects the marks since the last call.
@@ -166,7 +166,7 @@ impl World {
 
     /// Returns the actions performed from outside.
     pub(crate) fn given(&self) -> &[GivenAction] {
-        &self.given
+        self.given.as_deref().unwrap_or_default()
     }
 
     /// Returns the names of the injected bugs.
@@ -292,7 +292,6 @@ impl World {
     pub fn forget_recorded(&mut self) {
         self.forgotten += self.recorded.len() as u64;
         self.recorded = Vec::new();
-        self.given = Vec::new();
     }
 
     /// Whether all actions of the run are known. A link requires them.

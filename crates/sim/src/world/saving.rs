@@ -86,7 +86,7 @@ impl World {
             next_action,
             deliveries: Vec::new(),
             keeps_deliveries: false,
-            given: Vec::new(),
+            given: None,
             recorded: Vec::new(),
             forgotten: recorded,
             heading: [].into(),

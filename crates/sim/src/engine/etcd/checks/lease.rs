@@ -182,13 +182,13 @@ impl Leases {
 
     /// Drops the entries up to `last`, and the leases that they revoked.
     fn forget(&mut self, last: u64, open: &SharedSet<i64>) {
-        for (index, _) in self.granted.clone().range(..last + 1) {
+        for (index, _) in self.granted.clone().range(..=last) {
             self.granted.remove(index);
         }
-        for (index, _) in self.ended.clone().range(..last + 1) {
+        for (index, _) in self.ended.clone().range(..=last) {
             self.ended.remove(index);
         }
-        for (lease, index) in self.ended_at.clone().iter() {
+        for (lease, index) in &self.ended_at.clone() {
             if *index > last {
                 continue;
             }
@@ -300,7 +300,8 @@ impl Leases {
             if let Some(ended) = ended.filter(|ended| ended.revision == *revision)
                 && let Some(store) = view(step.machine).and_then(View::store)
             {
-                keys_are_gone(step.node, store, model, *index, ended, results);
+                let keys = model.changed(*revision..=*revision).map(|(_, key)| key);
+                keys_are_gone(step.node, store, keys, *index, ended, results);
             }
         }
     }
@@ -369,11 +370,11 @@ impl Leases {
     }
 }
 
-/// Checks L3: a revoked lease has no keys left.
-fn keys_are_gone<B: Backend>(
+/// Checks L3: none of the `keys` that a revoked lease had is left.
+fn keys_are_gone<'a, B: Backend>(
     node: Node,
     store: &Store<B>,
-    model: &Model,
+    mut keys: impl Iterator<Item = &'a Bytes>,
     index: u64,
     ended: End,
     results: &mut CheckResults,
@@ -387,7 +388,7 @@ fn keys_are_gone<B: Backend>(
         let found = store.range(&KeyRange::One((*key).clone()), options);
         found.is_ok_and(|found| found.kvs.iter().any(|kv| kv.lease == lease))
     };
-    let left = model.changed(revision..=revision).map(|(_, key)| key).find(is_left);
+    let left = keys.find(is_left);
     results.check(Invariant::L3, left.is_none(), &[node], index, || {
         let key = left.map_or_else(Default::default, |key| String::from_utf8_lossy(key));
         say!("{node} revoked lease {lease:x} at revision {revision}, but {key} is still attached")
@@ -569,7 +570,7 @@ mod tests {
             shadow.now.term = 4;
             shadow.log.push(&raft::Entry { term: granted_in, index: 1, ..Default::default() });
             leases.granted.insert(1, 7);
-            leases.applied(shadow, &step, &mut CheckResults::new());
+            leases.applied(shadow, &step, &Model::new(), &mut CheckResults::new());
             leases.clocks.get_or_default(LEADER).started_ns.contains_key(&7)
         };
         assert!(starts_anew(4), "its own grant");
@@ -587,7 +588,8 @@ mod tests {
         let revision = txn.end().revision;
         let broken = |lease| {
             let mut results = CheckResults::new();
-            keys_are_gone(LEADER, &store, 9, End { lease, revision }, &mut results);
+            let keys = [key("kept"), key("left")];
+            keys_are_gone(LEADER, &store, keys.iter(), 9, End { lease, revision }, &mut results);
             results.violations().iter().map(|one| one.invariant).collect::<Vec<_>>()
         };
         assert_eq!(broken(7), [Invariant::L3], "a key hangs on it");
