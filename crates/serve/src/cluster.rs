@@ -6,12 +6,11 @@ use std::net::IpAddr;
 use etcd::release::Rule;
 use sim::engine::Settings;
 use tokio::net::TcpListener;
-use tokio::runtime::Runtime;
 
 use crate::control::{self, Control};
 use crate::driver::{self, Driver, Recorder, RunSummary, Setup};
 use crate::http::Guard;
-use crate::net::{self, Endpoint, Listener, Ports, Reserved};
+use crate::net::{self, Endpoint, Listener, NetworkThread, Ports, Reserved};
 use crate::options::{Address, Error, Listen, Options, StandIn};
 use crate::signals::{self, Signal};
 
@@ -20,7 +19,7 @@ const SEGMENT_BYTES: u64 = 8_000_000;
 
 /// A running cluster with open ports.
 pub struct Cluster {
-    runtime: Runtime,
+    network: NetworkThread,
     control: Control,
     endpoints: Vec<Endpoint>,
     addresses: Vec<Address>,
@@ -36,21 +35,20 @@ impl Cluster {
         }
         let options = &mut as_real(options.clone());
         crate::zookeeper::set_defaults(&mut options.scenario);
-        let mut runtime = tokio::runtime::Builder::new_multi_thread();
-        let runtime = runtime.worker_threads(1).enable_io().enable_time().build()?;
-        let handle = runtime.handle().clone();
+        let network = NetworkThread::start()?;
+        let handle = network.runtime.clone();
         let _guard = handle.enter();
         match &options.listen {
-            Listen::StandIn(stand_in) => Cluster::start_stand_in(runtime, options, stand_in),
+            Listen::StandIn(stand_in) => Cluster::start_stand_in(network, options, stand_in),
             Listen::Ports { address, port } => {
-                Cluster::start_servers(runtime, options, *address, *port)
+                Cluster::start_servers(network, options, *address, *port)
             }
         }
     }
 
     /// Gives each server its own port.
     fn start_servers(
-        runtime: Runtime,
+        network: NetworkThread,
         options: &Options,
         address: IpAddr,
         port: Option<u16>,
@@ -60,8 +58,8 @@ impl Cluster {
             driver::start(driver::ready_world(&options.scenario), setup(options)?);
         let endpoints: Vec<Endpoint> = servers.iter().map(|(one, _)| one.reached()).collect();
         let ports = net::open(servers, &endpoints, &states, &driver, options);
-        runtime.block_on(ports.settle());
-        let mut cluster = Cluster::new(runtime, driver, ports);
+        network.runtime.block_on(ports.settle());
+        let mut cluster = Cluster::new(network, driver, ports);
         cluster.endpoints = endpoints;
         cluster.open_control_port(listener, options)?;
         Ok(cluster)
@@ -69,7 +67,7 @@ impl Cluster {
 
     /// Puts all servers behind the listeners of a stand-in.
     fn start_stand_in(
-        runtime: Runtime,
+        network: NetworkThread,
         options: &Options,
         stand_in: &StandIn,
     ) -> Result<Cluster, Error> {
@@ -84,16 +82,16 @@ impl Cluster {
         };
         let (driver, states) = driver::start(world, setup(options)?);
         net::open_front(listeners, &states, &driver, options, stand_in);
-        let mut cluster = Cluster::new(runtime, driver, Ports(Vec::new()));
+        let mut cluster = Cluster::new(network, driver, Ports(Vec::new()));
         cluster.addresses = addresses;
         control.map(|listener| cluster.open_control_port(listener, options)).transpose()?;
         Ok(cluster)
     }
 
-    fn new(runtime: Runtime, driver: Driver, ports: Ports) -> Cluster {
-        let control = Control { driver, ports, runtime: runtime.handle().clone() };
+    fn new(network: NetworkThread, driver: Driver, ports: Ports) -> Cluster {
+        let control = Control { driver, ports, runtime: network.runtime.clone() };
         Cluster {
-            runtime,
+            network,
             control,
             endpoints: Vec::new(),
             addresses: Vec::new(),
@@ -104,7 +102,7 @@ impl Cluster {
     fn open_control_port(&mut self, listener: TcpListener, options: &Options) -> Result<(), Error> {
         self.control_port = Some(listener.local_addr()?.port());
         let guard = Guard::new(&options.allowed_hosts);
-        self.runtime.spawn(control::listen(listener, self.control(), guard));
+        self.network.runtime.spawn(control::listen(listener, self.control(), guard));
         Ok(())
     }
 
@@ -130,14 +128,14 @@ impl Cluster {
 
     /// Catches Ctrl+C, TERM and HUP from now on. Returns a future for [`Cluster::run_until`] that waits for one of them.
     pub fn catch_signals(&self) -> Result<impl Future<Output = Signal> + use<>, Error> {
-        let _guard = self.runtime.enter();
+        let _guard = self.network.runtime.enter();
         Ok(signals::catch()?)
     }
 
     /// Runs until `over` completes or the user enters `end`, then ends the run. Returns `None` if the simulation
     /// panicked. The panic has already been reported on standard error.
     pub fn run_until(self, over: impl Future) -> Option<RunSummary> {
-        self.runtime.block_on(async {
+        self.network.runtime.block_on(async {
             tokio::select! {
                 _ = over => {}
                 () = self.control.driver.end_requested() => {}

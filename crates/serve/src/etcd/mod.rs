@@ -202,7 +202,7 @@ async fn unary(
             if let Some(advertised) = &client.port.advertised {
                 advertised.apply(&mut reply);
             }
-            releases::response(client, &call, reply).await
+            releases::response(client, &call, reply)
         }
         _ if context.lacks_leader(client) => Err(Status::from(RequestError::NoLeader)),
         Unary::Lock(method) => context.in_time(method.answer(client, message)).await,

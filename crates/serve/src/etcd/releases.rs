@@ -68,7 +68,7 @@ fn has_known_orders(txn: &rpc::TxnRequest) -> bool {
 }
 
 /// Encodes the response to a call, with the fields that the release has.
-pub(super) async fn response(client: &Client, call: &Call, reply: Reply) -> Result<Bytes, Status> {
+pub(super) fn response(client: &Client, call: &Call, reply: Reply) -> Result<Bytes, Status> {
     let reports_storage = has(client, Rule::REPORTS_STORAGE);
     Ok(match reply {
         Reply::Auth { header, items } if call.method() == AUTH_STATUS => {

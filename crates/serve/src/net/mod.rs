@@ -5,6 +5,7 @@ mod connection;
 mod front;
 mod handshake;
 mod ports;
+mod thread;
 #[cfg(unix)]
 mod unix;
 
@@ -18,6 +19,7 @@ pub use addresses::{ETCD_PORT, Endpoint, ZOOKEEPER_PORT};
 pub(crate) use addresses::{Reserved, control_port, listen_for_control, reserve_all};
 pub(crate) use front::Listener;
 pub(crate) use ports::{Ports, RETRY};
+pub(crate) use thread::NetworkThread;
 
 use crate::client::PortContext;
 use crate::driver::{Driver, ServerState, Shared};
