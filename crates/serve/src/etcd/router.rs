@@ -16,6 +16,7 @@ use crate::client::Client;
 use crate::etcd::gateway;
 use crate::etcd::grpc;
 use crate::etcd::http2::authority::{FIELDS_BYTES_MAX, Lenient};
+use crate::etcd::http2::deferred::Deferred;
 use crate::etcd::http2::pings::Enforced;
 use crate::etcd::{credentials, health, metrics};
 use crate::http::{self, Body};
@@ -46,7 +47,8 @@ pub(crate) async fn serve(
         let client = signed(client, &request);
         async move { Ok::<_, Infallible>(answer(&client, request).await) }
     });
-    let connection = builder.serve_connection(TokioIo::new(Lenient::new(stream)), service);
+    let connection =
+        builder.serve_connection(TokioIo::new(Deferred::new(Lenient::new(stream))), service);
     let (mut connection, mut server) = (std::pin::pin!(connection), client.server.clone());
     // The client sees any connection error itself.
     tokio::select! {

@@ -12,9 +12,11 @@
 //! ```
 //!
 //! Other frames, and connections that are not HTTP/2, pass through unchanged. The rewritten fields do not use HPACK's
-//! dynamic table, so only this filter has to track the client's table.
+//! dynamic table, so only this filter has to track the client's table. A client keeps its authority, so if the first
+//! request has a valid one, the whole connection passes through.
 
 use std::io;
+use std::mem::MaybeUninit;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
@@ -51,6 +53,11 @@ impl<S> Lenient<S> {
     pub(crate) fn new(stream: S) -> Lenient<S> {
         Lenient { stream, filter: Filter::default() }
     }
+
+    /// Returns the number of HTTP/2 requests so far.
+    pub(super) fn requests(&self) -> u64 {
+        self.filter.requests
+    }
 }
 
 impl<S: AsyncRead + Unpin> AsyncRead for Lenient<S> {
@@ -60,8 +67,8 @@ impl<S: AsyncRead + Unpin> AsyncRead for Lenient<S> {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         while self.filter.passed.is_empty() {
-            let mut read = [0; READ_BYTES];
-            let mut read = ReadBuf::new(&mut read);
+            let mut read = [MaybeUninit::uninit(); READ_BYTES];
+            let mut read = ReadBuf::uninit(&mut read);
             ready!(Pin::new(&mut self.stream).poll_read(context, &mut read))?;
             if read.filled().is_empty() {
                 // Pass on the partial frame, so the library detects the broken connection.
@@ -113,6 +120,9 @@ pub(crate) struct Filter {
     decoder: Decoder<'static>,
     /// The flags and fields of a HEADERS frame that still needs CONTINUATION frames.
     begun: Option<(u8, BytesMut)>,
+    requests: u64,
+    /// False once the first request has shown that the client needs no rewriting.
+    rewrites: bool,
 }
 
 impl Default for Filter {
@@ -120,7 +130,15 @@ impl Default for Filter {
         let mut decoder = Decoder::new();
         decoder.set_max_allowed_table_size(TABLE_BYTES_MAX);
         let (waiting, passed) = (BytesMut::new(), BytesMut::new());
-        Filter { state: ParseState::Preface, waiting, passed, decoder, begun: None }
+        Filter {
+            state: ParseState::Preface,
+            waiting,
+            passed,
+            decoder,
+            begun: None,
+            requests: 0,
+            rewrites: true,
+        }
     }
 }
 
@@ -177,7 +195,8 @@ impl Filter {
         };
         let bytes = u32::from_be_bytes([0, a, b, c]) as usize;
         let has_fields = kind == HEADERS || kind == CONTINUATION && self.begun.is_some();
-        if !has_fields || bytes > FRAME_BYTES_MAX {
+        if !has_fields || !self.rewrites || bytes > FRAME_BYTES_MAX {
+            self.requests += u64::from(kind == HEADERS);
             self.state = ParseState::Payload(FRAME_HEAD_BYTES + bytes);
             return Ok(true);
         }
@@ -197,20 +216,24 @@ impl Filter {
             self.begun = Some((first_flags, fields));
             return Ok(true);
         }
-        let fields = self.rewritten(&fields)?;
+        self.requests += 1;
+        let (rewritten, is_changed) = self.rewritten(&fields)?;
+        self.rewrites = is_changed || self.requests > 1;
+        let fields = if self.rewrites { rewritten } else { fields.freeze() };
         self.write(&head[5..], first_flags & END_STREAM, fields);
         Ok(true)
     }
 
-    /// Encodes the header fields again, replacing an invalid authority.
-    fn rewritten(&mut self, fields: &[u8]) -> io::Result<Bytes> {
-        let mut written = BytesMut::new();
+    /// Encodes the header fields again, replacing an invalid authority. Also returns whether there was one.
+    fn rewritten(&mut self, fields: &[u8]) -> io::Result<(Bytes, bool)> {
+        let (mut written, mut is_changed) = (BytesMut::new(), false);
         let fields =
             without_huffman(fields).ok_or_else(|| io::Error::other("malformed header fields"))?;
         let decoded = self.decoder.decode_with_cb(&fields, |name, value| {
             if written.len() <= FIELDS_BYTES_MAX {
-                let is_authority = *name == *b":authority";
-                let value = if is_authority { authority(&value) } else { &value };
+                let is_invalid = *name == *b":authority" && Authority::try_from(&*value).is_err();
+                let value = if is_invalid { &b"localhost"[..] } else { &value };
+                is_changed |= is_invalid;
                 // A literal that is not indexed, with a new name.
                 written.put_u8(0);
                 put_text(&mut written, &name);
@@ -221,7 +244,7 @@ impl Filter {
         if written.len() > FIELDS_BYTES_MAX {
             return Err(io::Error::other("too many header fields"));
         }
-        Ok(written.freeze())
+        Ok((written.freeze(), is_changed))
     }
 
     /// Writes the fields as a HEADERS frame plus any CONTINUATION frames.
@@ -250,11 +273,6 @@ fn without_padding(flags: u8, mut payload: Bytes) -> io::Result<Bytes> {
     let before = if flags & PRIORITY == 0 { 0 } else { 5 };
     let end = payload.len().checked_sub(padding.into()).filter(|end| *end >= before);
     Ok(payload.slice(before..end.ok_or_else(short)?))
-}
-
-/// Returns the authority if it is valid, otherwise `localhost`.
-fn authority(value: &[u8]) -> &[u8] {
-    if Authority::try_from(value).is_ok() { value } else { b"localhost" }
 }
 
 #[cfg(test)]
@@ -296,15 +314,14 @@ mod tests {
         let of = |authority: &str| frame(HEADERS, END_HEADERS, &fields(authority));
         // The second request refers to the authority by its table index.
         let again = frame(HEADERS, END_HEADERS | END_STREAM, &[0x83, 0xbe]);
-        for (sent, wanted) in [("http://a:1", &b"localhost"[..]), ("a:1", b"a:1")] {
-            let connection = [PREFACE, &of(sent), &data, &again].concat();
-            let fields = expected(wanted);
-            let first = frame(HEADERS, END_HEADERS, &fields);
-            let second = frame(HEADERS, END_HEADERS | END_STREAM, &fields);
-            for piece in [1, 7, connection.len()] {
-                let wanted = [PREFACE, &first, &data, &second].concat();
-                assert_eq!(passed(&connection, piece), wanted, "{sent} in pieces of {piece}");
-            }
+        let connection = |authority| [PREFACE, &of(authority), &data, &again].concat();
+        let fields = expected(b"localhost");
+        let first = frame(HEADERS, END_HEADERS, &fields);
+        let second = frame(HEADERS, END_HEADERS | END_STREAM, &fields);
+        for piece in [1, 7, 1000] {
+            let wanted = [PREFACE, &first, &data, &second].concat();
+            assert_eq!(passed(&connection("http://a:1"), piece), wanted, "pieces of {piece}");
+            assert_eq!(passed(&connection("a:1"), piece), connection("a:1"), "pieces of {piece}");
         }
     }
 
