@@ -3,6 +3,7 @@
 //! These types are plain data. The `etcd` crate maps them to etcd's `raftpb` messages. This module only computes the
 //! `raftpb` size of an entry, because size limits are based on it.
 
+use std::collections::BinaryHeap;
 use std::fmt;
 
 use bytes::Bytes;
@@ -227,12 +228,15 @@ impl ConfState {
     }
 
     fn sorted(&self) -> Self {
-        let mut sorted = self.clone();
-        sorted.voters.sort_unstable();
-        sorted.learners.sort_unstable();
-        sorted.voters_outgoing.sort_unstable();
-        sorted.learners_next.sort_unstable();
-        sorted
+        // `sort_unstable` would add 4 KiB of code to a WebAssembly build.
+        let sorted = |ids: &[NodeId]| BinaryHeap::from(ids.to_vec()).into_sorted_vec();
+        Self {
+            voters: sorted(&self.voters),
+            learners: sorted(&self.learners),
+            voters_outgoing: sorted(&self.voters_outgoing),
+            learners_next: sorted(&self.learners_next),
+            auto_leave: self.auto_leave,
+        }
     }
 }
 
