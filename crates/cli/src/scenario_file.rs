@@ -18,7 +18,8 @@ pub(crate) fn read_scenario(path: &Path) -> Result<Scenario, Failure> {
         File::open(path)?.take(limit as u64 + 1).read_to_end(&mut bytes)?;
         if bytes.len() > limit {
             return Err(io::Error::other(format!(
-                "a scenario is limited to {TEXT_BYTES_MAX} bytes"
+                "a scenario is limited to {TEXT_BYTES_MAX} bytes; only `run` and `lab` read a longer recording, from a \
+                 regular UTF-8 file"
             )));
         }
         decode_text(&bytes).map_err(|why| io::Error::other(why.into_english()))

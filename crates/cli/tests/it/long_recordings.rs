@@ -9,9 +9,9 @@ use sim::scenario::{LINES_MAX, TEXT_BYTES_MAX};
 use crate::directories::{quorarium, refusal, scratch};
 use crate::real::ours;
 
-/// Actions at equal times, a fault that ends by itself at the time of a later line, and both kinds of expectation.
+/// Actions at equal times, a plan that schedules more actions, a note, and both kinds of expectation.
 const ACTIONS: &str = "\
-1s chaos for 2s
+1s chaos for=2s
 1s load put rate=20/s
 1s client 1 on n1 put a 1
 client 2 on n2 put a 2
@@ -99,7 +99,7 @@ fn a_damaged_long_file_is_refused_with_the_line() {
     let start = padded("1s put a 1\n2s put a 2\n").into_bytes();
     let line = LINES_MAX + 3;
     for (rest, expected) in [
-        (b"3s crsh n1\n".to_vec(), format!("run.scn:{line}:4")),
+        (b"3s crsh n1\n".to_vec(), format!("line {line}, column 4")),
         (b"1s put a 3\n".to_vec(), "out-of-order time".to_owned()),
         (b"log n1 1\n".to_vec(), "misplaced `log` line".to_owned()),
         (b"3s put a \xe4\n".to_vec(), format!("line {line} is not valid UTF-8")),

@@ -15,8 +15,8 @@
 //! the run, which is the `end` line or 5 s after the last timed line.
 //!
 //! Parsing is pure and bounded ([`TEXT_BYTES_MAX`], [`LINES_MAX`]); [`LongReader`] reads longer recordings. An error
-//! reports the line, the column, what was expected and similar known words. Printing is canonical: parsing and printing a printed scenario gives the same
-//! text. Each group of verbs has its own file, and [`verbs`] lists them all.
+//! reports the line, the column, what was expected and similar known words. Printing is canonical: parsing and
+//! printing a printed scenario gives the same text. Each group of verbs has its own file, and [`verbs`] lists them all.
 
 pub(crate) mod arguments;
 pub(crate) mod as_line;
