@@ -195,6 +195,11 @@ impl<'a> View<'a> {
         self.running().map_or((0, 0), Running::durable_compactions)
     }
 
+    /// Whether a graceful shutdown has begun.
+    pub fn is_stopping(self) -> bool {
+        self.running().is_some_and(|running| running.stopping.is_some())
+    }
+
     /// Whether authentication is enabled, as of the last applied entry.
     pub fn is_auth_enabled(self) -> bool {
         self.store().is_some_and(|store| crate::auth::is_enabled(store.backend()))

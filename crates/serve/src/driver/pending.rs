@@ -2,6 +2,7 @@
 
 use sim::client::ClientSelector;
 use sim::console::{self, Answer, Entered};
+use sim::engine::Server;
 use sim::fault::Fault;
 use sim::machine::Machine;
 use sim::scenario::{Action, SECOND_NS, Statement, read_command};
@@ -13,6 +14,8 @@ use super::server_state::is_serving;
 
 /// Virtual time to wait for restarted servers to serve. The limit is needed because they may never reach a majority.
 const START_NS: u64 = 10 * SECOND_NS;
+/// Virtual time to wait for stopped servers to exit. The limit is needed because a disk may hang.
+const STOP_NS: u64 = 10 * SECOND_NS;
 /// Extra ticks to wait, because ZooKeeper followers wait `syncLimit` ticks for a crashed leader.
 const START_TICKS: u64 = 20;
 
@@ -27,6 +30,11 @@ pub(crate) enum Pending {
         until_ns: u64,
         /// Each machine's boot count before the command.
         boots: Vec<u32>,
+    },
+    /// The command waits for servers to exit.
+    Stopping {
+        answer: Answer,
+        until_ns: u64,
     },
 }
 
@@ -47,6 +55,11 @@ impl Pending {
                 let start_ns = START_NS + START_TICKS * world.spec().tick_ns;
                 Pending::Starting { answer, until_ns: performed.at_ns + start_ns, boots }
             }
+            Entered::Acted(performed, answer)
+                if matches!(last_fault(world), Some(Fault::Stop(_))) =>
+            {
+                Pending::Stopping { answer, until_ns: performed.at_ns + STOP_NS }
+            }
             Entered::Acted(_, answer) | Entered::Answered(answer) => Pending::Done(answer),
         }
     }
@@ -55,6 +68,9 @@ impl Pending {
         match self {
             Pending::Done(answer) => Some(answer.clone()),
             Pending::Requested(performed) => console::answer(world, *performed),
+            Pending::Stopping { answer, until_ns } => {
+                (world.now_ns() >= *until_ns || !any_is_stopping(world)).then(|| answer.clone())
+            }
             Pending::Starting { answer, until_ns, boots } => {
                 let is_over = world.now_ns() >= *until_ns;
                 // Startup is a separate event, right after the command.
@@ -75,10 +91,22 @@ fn failed_start(world: &World, boots: &[u32]) -> Option<Answer> {
     (!exits.is_empty()).then(|| refused(&exits.join("\n")))
 }
 
+/// Returns the last action, if it is a fault.
+fn last_fault(world: &World) -> Option<&Fault> {
+    let last = &world.recorded_lines().last()?.statement;
+    if let Statement::At(_, Action::Fault(fault)) = last { Some(fault) } else { None }
+}
+
+/// Whether an etcd server that is not paused is still shutting down.
+fn any_is_stopping(world: &World) -> bool {
+    world.up().filter(|node| world.is_running(*node)).any(|node| {
+        matches!(world.machine(node).server(), Some(Server::Etcd(own)) if own.server().view().is_stopping())
+    })
+}
+
 /// Whether the last action starts or resumes servers.
 fn starts_servers(world: &World) -> bool {
-    let last = world.recorded_lines().last().map(|line| &line.statement);
-    let Some(Statement::At(_, Action::Fault(fault))) = last else { return false };
+    let Some(fault) = last_fault(world) else { return false };
     matches!(
         fault,
         Fault::Restart(_)
@@ -128,4 +156,23 @@ pub(crate) fn done(output: String) -> Answer {
 /// Builds the result of a failed command.
 pub(crate) fn refused(error: &str) -> Answer {
     Answer { error: Some(error.into()), ..Answer::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim::Scenario;
+
+    use super::*;
+    use crate::driver::ready_world;
+
+    #[test]
+    fn stop_finishes_when_the_leader_has_handed_over_and_exited() {
+        let mut world = ready_world(&Scenario::parse("cluster etcd nodes=3").unwrap());
+        let (leader, pending) =
+            (world.leader().unwrap(), Pending::start("stop leader", &mut world));
+        assert!(pending.answer(&world).is_none());
+        world.run_while(world.now_ns() + SECOND_NS, |world| pending.answer(world).is_none());
+        assert!(pending.answer(&world).unwrap().ok);
+        assert!(!world.machine(leader).is_up() && world.leader().is_some());
+    }
 }
