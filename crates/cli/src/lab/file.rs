@@ -3,15 +3,12 @@
 
 use std::path::Path;
 
-use sim::scenario::{LINES_MAX, Line, Scenario, Statement, TEXT_BYTES_MAX};
+use sim::scenario::{END_BYTES, LINES_MAX, Line, Scenario, Statement, TEXT_BYTES_MAX};
 
 use crate::failure::Failure;
 use crate::long_file::LongFile;
 use crate::output::warn;
 use crate::scenario_file::read_scenario;
-
-/// Bytes reserved for the `end` line.
-const END_BYTES: usize = 64;
 
 pub(super) fn read(path: &Path) -> Result<Scenario, Failure> {
     let part = if let Some(long) = LongFile::open(path)? {

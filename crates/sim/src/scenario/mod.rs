@@ -78,6 +78,8 @@ pub const TEXT_BYTES_MAX: usize = 16 << 20;
 pub const LINE_BYTES_MAX: usize = 3 << 20;
 /// The maximum number of lines in a scenario.
 pub const LINES_MAX: usize = 100_000;
+/// An upper bound for the size of a printed `end` line.
+pub const END_BYTES: usize = 64;
 /// How long a run continues after its last timed line.
 pub const AFTERMATH_NS: u64 = 5 * SECOND_NS;
 

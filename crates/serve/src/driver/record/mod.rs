@@ -23,15 +23,12 @@ use std::path::{Path, PathBuf};
 
 use sim::World;
 use sim::scenario::{
-    AFTERMATH_NS, Context, LINE_BYTES_MAX, LINES_MAX, Line, RECORDING_LINES_MAX, Scenario,
-    Statement, TEXT_BYTES_MAX, TIME_MAX_NS, parse_command,
+    AFTERMATH_NS, Context, END_BYTES, LINE_BYTES_MAX, LINES_MAX, Line, RECORDING_LINES_MAX,
+    Scenario, Statement, TEXT_BYTES_MAX, TIME_MAX_NS, parse_command,
 };
 
 use crate::terminal::warn;
 use file::RecordFile;
-
-/// Bytes reserved for the `end` line.
-const END_BYTES: usize = 64;
 
 /// Why a recording cannot hold more of the run.
 #[derive(Debug, thiserror::Error)]
