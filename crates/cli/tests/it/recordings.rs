@@ -105,9 +105,11 @@ fn a_recording_that_passes_the_size_limit_of_a_scenario_replays_whole() {
 
 #[test]
 fn a_recording_that_an_earlier_release_left_over_the_limit_still_works() {
-    let lines = format!("cluster etcd\n{}2s put a 1\n3s put b 2\n4s end\n", "\n".repeat(99_997));
+    let lines = format!("cluster etcd\n{}2s put a 1\n3s put b 2\n3s end\n", "#\n".repeat(99_997));
     let file = write(&scratch("record-released"), "run.scn", &lines);
-    assert_eq!(ours(&["run", &file, "--json"])["ops"]["acknowledged"], 2);
+    // The run ends at the time of the last action, which therefore gets no response.
+    let ops = ours(&["run", &file, "--json"])["ops"].take();
+    assert_eq!(ops, serde_json::json!({ "acknowledged": 1, "failed": 0, "unknown": 1 }));
     let output = quorarium(&["link", &file]);
     let note = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && note.contains("skipped the last action"), "{note}");

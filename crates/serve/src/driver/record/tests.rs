@@ -74,6 +74,15 @@ fn a_recording_at_the_line_limit_replays_the_run_up_to_the_first_missing_action(
 }
 
 #[test]
+fn the_size_limit_leaves_room_for_the_final_expectations() {
+    let file = Scratch::new("bytes");
+    let expectation = format!("expect value k {}", "v".repeat(500));
+    let (_, recorder) = start(&file, &format!("cluster zookeeper\n{expectation}"));
+    let reserved = recorder.bytes - usize::try_from(file.0.metadata().unwrap().len()).unwrap();
+    assert!(reserved > expectation.len() + "2591999.999999999s end\n".len(), "{reserved}");
+}
+
+#[test]
 fn beyond_the_scenario_limits_the_file_continues_and_the_world_forgets() {
     for (name, lines, bytes) in [("many", LINES_MAX - 1, 0), ("large", 0, TEXT_BYTES_MAX - 50)] {
         let file = Scratch::new(name);
