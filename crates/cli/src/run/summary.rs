@@ -9,7 +9,7 @@ use sim::engine::WatchAnswer;
 use sim::scenario::{MILLISECOND_NS, print_time};
 use sim::world::Delivery;
 
-/// The number of different errors that are listed. An error may contain a key, so there can be many.
+/// The number of different errors that are listed. An error may contain a revision, so there can be many.
 const ERRORS_MAX: usize = 20;
 
 /// The `summary` of the JSON report.

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::fs;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Value, json};
 use sim::scenario::{LINES_MAX, TEXT_BYTES_MAX};
 
@@ -76,6 +77,41 @@ fn the_json_of_a_long_file_counts_responses_and_errors() {
     );
     assert!(errors[0]["error"].as_str().unwrap().contains("future revision"), "{errors}");
     assert_eq!(report["answers"].as_array().unwrap().len(), 1, "only the console's command");
+}
+
+#[test]
+fn a_zookeeper_summary_counts_requests_and_their_errors() {
+    // A new session with a timeout of 10 s and a password of 16 bytes.
+    let connect = [&[0; 14][..], &[0x27, 0x10], &[0; 11], &[16], &[0; 17]].concat();
+    let mut actions =
+        format!("1s client 1 on n1 call connect {}\n", BASE64_STANDARD.encode(connect));
+    for xid in 1..=25 {
+        // `getData` for the missing nodes `/a` to `/y`.
+        let frame =
+            BASE64_STANDARD.encode([0, 0, 0, xid, 0, 0, 0, 4, 0, 0, 0, 2, b'/', b'`' + xid, 0]);
+        writeln!(actions, "2s client 1 on n1 call getData {frame}").unwrap();
+    }
+    let file = write("long-zookeeper", padded(&actions).replacen("etcd", "zookeeper", 1));
+    let summary = ours(&["run", &file, "--json"])["summary"].take();
+    let first = &summary["errors"][0];
+    assert_eq!([&summary["reads"], &first["times"]], [25, 25]);
+    assert_eq!(first["error"], "KeeperErrorCode = NoNode");
+}
+
+#[test]
+fn a_summary_lists_twenty_different_errors_and_counts_the_rest() {
+    let mut actions = String::new();
+    for revision in 2..27 {
+        writeln!(actions, "{revision}s put a 1\n{revision}.1s compact {revision}").unwrap();
+        // A watch on `a` from revision 1.
+        writeln!(actions, "{revision}.2s client {revision} on n1 call Watch/Watch CgUKAWEYAQ==")
+            .unwrap();
+    }
+    let summary =
+        ours(&["run", &write("long-errors", padded(&actions)), "--json"])["summary"].take();
+    assert_eq!(summary["errors"].as_array().unwrap().len(), 20, "{summary}");
+    assert_eq!(summary["errors"][19]["error"], "compacted up to revision 21");
+    assert_eq!(summary["more_errors"], 5);
 }
 
 #[test]

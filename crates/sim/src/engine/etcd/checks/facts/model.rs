@@ -462,4 +462,18 @@ mod tests {
         assert_eq!((apply(alarm(AlarmAction::Deactivate)), apply(put)), (1, 2));
         assert_eq!(model.lost(), None, "it knows alarms");
     }
+
+    #[test]
+    fn a_revoked_lease_deletes_the_keys_that_it_has_now_and_lists_them_as_changed() {
+        let mut model = Model::new();
+        let puts = [("a", 7), ("b", 7), ("moved", 7), ("moved", 8), ("freed", 7), ("freed", 0)];
+        for (key, lease) in puts {
+            let put = PutRequest { key: key.into(), lease, ..PutRequest::default() };
+            model.write(|model, at| model.put(&put, at, &mut ResponseDigest::nothing()));
+        }
+        model.write(|model, at| model.delete_lease(7, at));
+        let at = model.revision();
+        assert_eq!(model.changed(at..=at).map(|(_, key)| key).collect::<Vec<_>>(), ["a", "b"]);
+        assert_eq!(model.all(at).map(|kv| &kv.key).collect::<Vec<_>>(), ["freed", "moved"]);
+    }
 }
