@@ -40,7 +40,7 @@ pub enum Listen {
         /// the defaults: 2379, 22379, 32379 and so on for etcd, or 2181 and up for ZooKeeper.
         port: Option<u16>,
     },
-    /// The cluster stands in for one etcd process.
+    /// The cluster replaces one etcd process.
     StandIn(Box<StandIn>),
 }
 
