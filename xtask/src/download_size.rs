@@ -1,6 +1,7 @@
 //! Checks the download size of a built site.
 //!
-//! Sizes are measured after gzip compression, as a web server would send the files. See docs/reference/performance.md.
+//! Sizes are measured after gzip compression, as a web server would send the files. The limits guard against accidents,
+//! such as a dependency that ends up in the wrong program. See docs/reference/performance.md.
 
 use crate::Failure;
 use flate2::Compression;
@@ -12,10 +13,10 @@ use std::path::Path;
 const KB: u64 = 1_000;
 
 /// The limit for page, worker, scripts, styles and document together, in KB.
-const FIRST_VISIT: u64 = 1_300;
+const FIRST_VISIT: u64 = 2_000;
 
-/// The programs that load on demand, with their limits in KB.
-const ON_DEMAND: [(&str, u64); 3] = [("zookeeper", 1070), ("reader", 650), ("decoder", 500)];
+/// The limit for each program that loads on demand, in KB.
+const ON_DEMAND: u64 = 1_000;
 
 /// Prints the sizes of the built site in `folder`, and fails if one is above its limit.
 pub(crate) fn check(folder: &str) -> Result<(), Failure> {
@@ -29,10 +30,13 @@ pub(crate) fn check(folder: &str) -> Result<(), Failure> {
     for (part, bytes) in [("page", page), ("worker", worker), ("other files", rest)] {
         println!("{part}: {} KB compressed", bytes.div_ceil(KB));
     }
-    let mut limited = vec![("first visit", page + worker + rest, FIRST_VISIT)];
-    for (program, limit) in ON_DEMAND {
-        limited.push((program, size_of(program)?, limit));
-    }
+    let limited = [
+        ("first visit", page + worker + rest, FIRST_VISIT),
+        // The worker with ZooKeeper replaces the other one, so it shares the limit of a first visit.
+        ("visit with ZooKeeper", page + size_of("zookeeper")? + rest, FIRST_VISIT),
+        ("reader", size_of("reader")?, ON_DEMAND),
+        ("decoder", size_of("decoder")?, ON_DEMAND),
+    ];
     let mut over = Vec::new();
     for (what, bytes, limit) in limited {
         println!("{what}: {} KB compressed, limit {limit} KB", bytes.div_ceil(KB));
@@ -114,19 +118,27 @@ mod tests {
 
     #[test]
     fn page_worker_and_styles_share_the_limit_of_a_first_visit() {
-        let mut files = site(1_280_000).to_vec();
+        let mut files = site(1_980_000).to_vec();
         assert_eq!(verdict("full", &files), Ok(()));
         files.push(("styles.css", 12_000));
         let failure = verdict("heavy", &files).unwrap_err();
-        assert!(failure.starts_with("first visit is above 1300 KB: "), "{failure}");
+        assert!(failure.starts_with("first visit is above 2000 KB: "), "{failure}");
+    }
+
+    #[test]
+    fn download_limit_of_a_first_visit_also_holds_with_zookeeper() {
+        let mut files = site(1_000_000);
+        files[2].1 = 1_001_000;
+        let failure = verdict("zookeeper", &files).unwrap_err();
+        assert!(failure.starts_with("visit with ZooKeeper is above 2000 KB: "), "{failure}");
     }
 
     #[test]
     fn a_program_that_loads_on_demand_has_its_own_limit() {
         let mut files = site(9_000);
-        files[3].1 = 651_000;
+        files[3].1 = 1_001_000;
         let failure = verdict("reader", &files).unwrap_err();
-        assert!(failure.starts_with("reader is above 650 KB: "), "{failure}");
+        assert!(failure.starts_with("reader is above 1000 KB: "), "{failure}");
     }
 
     #[test]

@@ -3,7 +3,6 @@
 //! These types are plain data. The `etcd` crate maps them to etcd's `raftpb` messages. This module only computes the
 //! `raftpb` size of an entry, because size limits are based on it.
 
-use std::collections::BinaryHeap;
 use std::fmt;
 
 use bytes::Bytes;
@@ -228,8 +227,11 @@ impl ConfState {
     }
 
     fn sorted(&self) -> Self {
-        // `sort_unstable` would add 4 KiB of code to a WebAssembly build.
-        let sorted = |ids: &[NodeId]| BinaryHeap::from(ids.to_vec()).into_sorted_vec();
+        let sorted = |ids: &[NodeId]| {
+            let mut ids = ids.to_vec();
+            ids.sort_unstable();
+            ids
+        };
         Self {
             voters: sorted(&self.voters),
             learners: sorted(&self.learners),

@@ -16,51 +16,7 @@ pub(super) fn value(text: &[u8]) -> Result<Value, DecodeError> {
 /// Parses JSON that is embedded in a value at a nesting depth.
 pub(super) fn within(text: &[u8], budget: &mut Budget, depth: usize) -> Result<Value, DecodeError> {
     measure(text, budget, depth)?;
-    let value = serde_json::from_slice(text).map_err(|error| invalid(&error))?;
-    Ok(if has_float(&value) { with_exact_floats(text).unwrap_or(value) } else { value })
-}
-
-fn has_float(value: &Value) -> bool {
-    let items = value.as_array().into_iter().flatten();
-    let fields = value.as_object().into_iter().flat_map(|fields| fields.values());
-    value.is_f64() || items.chain(fields).any(has_float)
-}
-
-/// Parses valid JSON again, with each float replaced by its position in a list that the standard library has parsed.
-///
-/// `serde_json` may change the last digit of a float. Its feature against that would enlarge every worker of the web app.
-fn with_exact_floats(text: &[u8]) -> Option<Value> {
-    let (mut numbered, mut floats, mut rest) = (Vec::new(), Vec::new(), text);
-    while let Some(first) = rest.first() {
-        let is_number = matches!(first, b'-' | b'0'..=b'9');
-        let length = match first {
-            b'"' => rest.len() - after_string(&rest[1..]).len(),
-            _ if is_number => rest.iter().take_while(|it| b"0123456789+-.eE".contains(it)).count(),
-            _ => 1,
-        };
-        let token = rest.split_off(..length)?;
-        if is_number && serde_json::from_slice::<Value>(token).ok()?.is_f64() {
-            numbered.extend_from_slice(format!("{}.0", floats.len()).as_bytes());
-            floats.push(str::from_utf8(token).ok()?.parse::<f64>().ok()?);
-        } else {
-            numbered.extend_from_slice(token);
-        }
-    }
-    let mut value = serde_json::from_slice(&numbered).ok()?;
-    restore_floats(&mut value, &floats);
-    Some(value)
-}
-
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "positions in a list")]
-fn restore_floats(value: &mut Value, floats: &[f64]) {
-    match value {
-        Value::Array(items) => items.iter_mut().for_each(|item| restore_floats(item, floats)),
-        Value::Object(fields) => fields.values_mut().for_each(|it| restore_floats(it, floats)),
-        Value::Number(number) if number.is_f64() => {
-            *value = floats[number.as_f64().unwrap_or_default() as usize].into();
-        }
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
-    }
+    serde_json::from_slice(text).map_err(|error| invalid(&error))
 }
 
 /// The fields that every object has. The parser skips all others.
