@@ -92,6 +92,6 @@ mod tests {
     fn floats_keep_their_last_digit_and_nothing_else_changes() {
         let text = br#"{"z":[2.638344616030823e-256,7,-0.5,true],"1.5":"a\" 2.5","a":1E+2}"#;
         let expected = json!({ "z": [2.638_344_616_030_823e-256, 7, -0.5, true], "1.5": "a\" 2.5", "a": 100.0 });
-        assert_eq!(super::with_exact_floats(text), Some(expected));
+        assert_eq!(super::value(text).unwrap(), expected);
     }
 }
