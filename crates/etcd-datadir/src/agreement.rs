@@ -6,7 +6,7 @@
 
 use files::report::{Verdict, Verification};
 
-use super::{DataDir, History, Release, StateError};
+use crate::{DataDir, History, Release, StateError};
 
 /// What a set of members has in common.
 #[derive(Debug, Clone)]

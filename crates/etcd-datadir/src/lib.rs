@@ -5,42 +5,15 @@
 //! every field ([`DataDir::pieces`]). The source files are never modified, and damaged files can still be inspected.
 
 mod agreement;
-mod alignment;
-mod backend;
-mod compacted;
-mod compaction_marks;
-mod detached_log;
-mod error;
-mod etcd_2;
 mod export;
 mod fields;
-mod flipped_bits;
-mod history;
-mod ignored;
 mod inspect;
-mod kind;
-mod listing;
-mod log;
-mod members;
-mod overview;
-mod recovered_store;
+mod matching;
+mod read;
 mod repair;
-mod replaced_keys;
-mod replay;
-mod request;
-mod restored_revisions;
-mod salvage;
-mod snap;
-mod space;
 mod state;
-mod summary;
 mod to_disk;
-mod two_histories;
-mod unloaded;
-mod users;
 mod verify;
-mod whole_history;
-mod writes;
 
 use std::sync::OnceLock;
 
@@ -48,8 +21,6 @@ use disk::{Disk, EntryKind};
 use phrase::Phrase;
 
 pub use agreement::{Agreement, Conflict, ConflictKind, MemberReport};
-pub use backend::{BackendError, BackendFile};
-pub use error::DataDirError;
 pub use export::{Edited, Edits, Export, ExportAs, ExportError, Exported};
 pub use fields::{FieldsError, PageKind, PageRole, PieceIndex, Pieces};
 use files::Content;
@@ -58,25 +29,30 @@ pub use files::report::{
     DamageAt, DamageKind, Field, Follows, Lost, LostKind, Piece, Quorum, Served, Uncommitted,
     Verdict, Verification,
 };
-pub use history::{History, KeyDifference, LiveKey, LiveKeys, Origin, Stored, Version};
-pub use kind::{Kind, is_backup, is_database, may_be_database};
-pub use listing::Listing;
-pub use log::{Damage, LogRecord, records_behind};
-pub use repair::{RepairError, Repaired};
-pub use request::{Request, RequestValue};
-pub use space::{LeaseSpace, NameSpace, Space};
-pub use state::{State, StateError};
-pub use summary::{
-    AlarmSummary, AuthSummary, BackendSummary, End, FileDamage, FileSummary, HardStateSummary,
+pub use inspect::space::{LeaseSpace, NameSpace, Space};
+pub use inspect::summary::{
+    AlarmSummary, AuthSummary, BackendSummary, FileDamage, FileSummary, HardStateSummary,
     Inspection, LeaseSummary, MemberSummary, NotRead, PermissionSummary, RaftRole, RoleSummary,
     SnapshotId, SnapshotSummary, UserSummary, WalSummary,
 };
+pub use read::backend::{BackendError, BackendFile};
+pub use read::error::DataDirError;
+pub use read::kind::{Kind, is_backup, is_database, may_be_database};
+pub use read::log::{Damage, LogRecord, records_behind};
+pub use read::request::{Request, RequestValue};
+pub use repair::{RepairError, Repaired};
+pub use state::history::{History, KeyDifference, LiveKey, LiveKeys, Origin, Stored, Version};
+pub use state::listing::Listing;
+pub use state::{State, StateError};
 
+pub use read::release::{Release, UnknownRelease};
+pub use read::wal::End;
 pub use to_disk::disk_with;
-pub use verify::{Release, UnknownRelease};
 
-use self::kind::DetectedInput;
-use self::two_histories::ChosenHistory;
+use self::matching::two_histories::{self, ChosenHistory};
+use self::read::kind::{self, DetectedInput};
+use self::read::{detached_log, ignored, log, v2_keys, whole_history};
+use self::state::{compacted, listing};
 use bolt::PageStore;
 use etcd::request::{Range, ResponseHeader};
 use etcd::wal::{RecordKind, Segment, SegmentName};
@@ -228,7 +204,7 @@ impl DataDir {
 
     /// The sorted paths of the v2 keys. They are not part of [`DataDir::state`].
     pub fn v2_keys(&self) -> Vec<String> {
-        verify::api_2::keys(self).iter().cloned().collect()
+        v2_keys::keys(self).iter().cloned().collect()
     }
 
     /// A summary of the whole directory.

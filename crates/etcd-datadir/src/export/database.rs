@@ -8,7 +8,7 @@ use prost::Message as _;
 
 use super::{ExportError, Identity};
 use crate::State;
-use crate::backend::contents::REVISIONS_OF_META;
+use crate::read::backend::contents::REVISIONS_OF_META;
 use bolt::{Build, BuildError, PageStore};
 use etcd::membership::{conf_state_json, join_context};
 use etcd::mvcc::store::SCHEDULED_COMPACT_REVISION;

@@ -6,7 +6,7 @@
 use phrase::{Phrase, say};
 
 use super::{Export, ExportError, Exported, deltas};
-use crate::ignored::last_of;
+use crate::read::ignored::last_of;
 use crate::{DataDir, DataFile, Kind, State};
 use bolt::PageStore;
 use etcd::mvcc::{FileBackend, KeyRange, Store};

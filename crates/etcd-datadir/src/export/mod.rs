@@ -31,15 +31,15 @@ use prost::Message as _;
 use sha2::{Digest as _, Sha256};
 
 use self::read_back::Expected;
-use super::backend::contents::REVISION_END;
-use super::inspect::Contents;
-use super::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
-use super::listing::Pages;
-use super::two_histories::ChosenHistory;
-use super::verify::{alarm_warning, is_harmful};
-use super::{
+use crate::matching::two_histories::ChosenHistory;
+use crate::read::backend::contents::REVISION_END;
+use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
+use crate::read::wal::Contents;
+use crate::read::{ignored, members};
+use crate::state::listing::Pages;
+use crate::verify::{alarm_warning, is_harmful};
+use crate::{
     BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, LostKind, State, StateError,
-    ignored, members,
 };
 use bolt::{BuildError, PIECE_BYTES, PageStore, Paged};
 use etcd::membership::{self, Cluster, Member, join_context, promote_context};

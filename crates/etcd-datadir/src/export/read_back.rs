@@ -9,7 +9,7 @@ use files::checksum::crc32c_append;
 use phrase::{Phrase, Say as _, Text, text};
 
 use super::{ExportAs, ExportError, Identity, Written};
-use crate::alignment::main_of;
+use crate::read::rows::main_of;
 use crate::{DataDir, DataFile, State};
 use etcd::mvcc::{Bucket, KeyRange, Revision};
 

@@ -10,8 +10,8 @@ use files::checksum::crc32c;
 use files::report::{Field, Piece};
 use phrase::{Say, say};
 
-use super::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
-use super::{BackendError, BackendFile, DataDir, DataFile, Kind, LogRecord};
+use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
+use crate::{BackendError, BackendFile, DataDir, DataFile, Kind, LogRecord};
 use etcd::proto::layout::{Messages, SNAP_FILE, wire_field};
 use etcd::wal::{RecordLimit, Segment, frame_within, record_fields};
 
@@ -116,7 +116,7 @@ impl PieceIndex {
     pub(super) fn of(directory: &DataDir, path: &str) -> Result<PieceIndex, FieldsError> {
         let file = directory.files().iter().find(|file| file.path == path);
         let file = file.ok_or_else(|| FieldsError::Missing(path.into()))?;
-        if super::snap::name(file).is_some() {
+        if crate::read::snap::name(file).is_some() {
             return Ok(PieceIndex(PieceSource::Snap(file.clone())));
         }
         let name = path.strip_prefix(SNAP_DIRECTORY).unwrap_or(path);
@@ -191,7 +191,7 @@ fn snap(file: &DataFile) -> Piece {
         length: file.len(),
         kind: "snap".to_owned(),
         summary: say!("entries up to {index}"),
-        damage: super::snap::read(file).err().map(|error| error.reason().into()),
+        damage: crate::read::snap::read(file).err().map(|error| error.reason().into()),
         fields,
         ..Piece::default()
     }

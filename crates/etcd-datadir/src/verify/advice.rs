@@ -4,10 +4,12 @@ use files::report::{Advice, DamageKind, Verdict, Verification};
 use phrase::{Phrase, Text, say, text};
 
 use super::boot::{Boot, Note, boot};
-use super::{Release, Rule, api_2, release_of};
-use crate::inspect::{Contents, cluster_versions, log_outline};
-use crate::whole_history::{OlderLog, older_log};
-use crate::{DataDir, Kind, etcd_2, members};
+use super::{Release, Rule, api_2};
+use crate::read::release::release_of;
+use crate::read::wal::{Contents, cluster_versions, log_outline};
+use crate::read::whole_history::{OlderLog, older_log};
+use crate::read::{etcd_2, members};
+use crate::{DataDir, Kind};
 use etcd::membership::Cluster;
 
 /// The cause of a failed startup, if more is known than the server's message says.

@@ -8,25 +8,25 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use files::report::{DamageAt, DamageKind};
-use phrase::{Phrase, Say, Text, say, text};
+use phrase::{Phrase, Text, say, text};
 use prost::Message as _;
 
-use super::buckets;
 use super::compaction::Compaction;
-use super::divergence::{Divergence, RowMatch};
 use super::mapped::Pair;
 use super::pages::Contents;
-use super::revisions::excerpt;
-use super::{FatalExit, Release};
-use crate::alignment::{join_unloaded, main_of};
-use crate::inspect::unloaded_log;
-use crate::replay::Witness;
-use crate::request::v3_request;
-use crate::state::until;
-use crate::two_histories::ChosenHistory;
-use crate::unloaded::Unloaded;
-use crate::whole_history::OlderLog;
-use crate::{BackendFile, DataDir, State, whole_history};
+use super::{FatalExit, Release, buckets};
+use crate::matching::two_histories::ChosenHistory;
+use crate::read::request::v3_request;
+use crate::read::rows::{excerpt, main_of};
+use crate::read::unloaded::Unloaded;
+use crate::read::wal::unloaded_log;
+use crate::read::wal::until;
+use crate::read::whole_history;
+use crate::read::whole_history::OlderLog;
+use crate::state::alignment::join_unloaded;
+use crate::state::divergence::{Divergence, RowMatch};
+use crate::state::made_next_to;
+use crate::{BackendFile, DataDir, State};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
 use etcd::proto::mvccpb::KeyValue;
 
@@ -411,26 +411,6 @@ fn not_covered(last: i64, parted: Option<i64>, next: Option<&State>) -> Option<P
         ),
     };
     Some(say!("{differ}, as after --force-new-cluster or a WAL truncation"))
-}
-
-/// Replays a WAL from an empty store, with the remaining database as the witness.
-pub(crate) fn made(
-    log: &[raft::Entry],
-    rules: Rules,
-    witness: &Witness<'_>,
-) -> Result<State, Phrase> {
-    made_next_to(FileBackend::default(), log.iter().cloned(), rules, witness)
-}
-
-/// Like `made`, but starts from `empty`, which may share values with another backend. See [`FileBackend::emptied`].
-fn made_next_to(
-    empty: FileBackend,
-    log: impl Iterator<Item = raft::Entry>,
-    rules: Rules,
-    witness: &Witness<'_>,
-) -> Result<State, Phrase> {
-    let store = Store::restore(empty, rules).map_err(|error| error.say())?;
-    State::witnessed_compacting(store, log, witness).map_err(|error| error.say())
 }
 
 /// A revision-by-revision comparison.

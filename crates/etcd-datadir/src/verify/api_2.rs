@@ -6,11 +6,10 @@ use ordered::SharedSet;
 use phrase::{Phrase, Text, say, text};
 
 use super::{Release, Rule};
-use crate::inspect::log_outline;
-use crate::request::v2_request;
-use crate::{DataDir, etcd_2, members};
+use crate::DataDir;
+use crate::read::etcd_2;
+use crate::read::v2_keys::{keys, may_have_keys};
 use etcd::membership::Cluster;
-use etcd::v2store::{KEYS_PREFIX, Node};
 
 /// For etcd 2 directories.
 const OF_ETCD_2: Text = text!(
@@ -40,11 +39,6 @@ pub(super) fn warning(directory: &DataDir, release: Release, cluster: &Cluster) 
         "found v2 keys ({keys}): etcd serves them only with --enable-v2, and 3.6 refuses to start with them. \
          Remove them before you upgrade to 3.6"
     ))
-}
-
-/// Whether the snapshot has v2 keys, or the WAL after it has requests for them.
-pub(crate) fn may_have_keys(cluster: &Cluster) -> bool {
-    cluster.v2().has_keys() || cluster.v2().not_applied() > 0
 }
 
 /// Whether a release has dropped support for v2 keys.
@@ -83,47 +77,6 @@ pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
         ),
     };
     Advice { cause, remedy }
-}
-
-/// The paths of all v2 keys: the newest snapshot with the WAL's changes applied.
-pub(crate) fn keys(directory: &DataDir) -> SharedSet<String> {
-    let cluster = members::newest(directory).unwrap_or_default();
-    let mut keys = SharedSet::new();
-    if let Some(top) = cluster.v2().get(KEYS_PREFIX) {
-        top.children().for_each(|(_, node)| add(node, &mut keys));
-    }
-    for request in log_outline(directory).iter().filter_map(v2_request) {
-        let path = String::from_utf8_lossy(&request.path);
-        let Some(path) = path.strip_prefix(KEYS_PREFIX).filter(|path| path.starts_with('/')) else {
-            continue;
-        };
-        match &request.method[..] {
-            b"PUT" | b"POST" => _ = keys.insert(path.to_owned()),
-            b"DELETE" => remove(path, &mut keys),
-            _ => {}
-        }
-    }
-    keys
-}
-
-/// Adds the keys at and below a node.
-fn add(node: &Node, keys: &mut SharedSet<String>) {
-    let mut children = node.children().peekable();
-    if children.peek().is_none() {
-        keys.insert(node.path().trim_start_matches(KEYS_PREFIX).to_owned());
-    }
-    children.for_each(|(_, child)| add(child, keys));
-}
-
-/// Removes a key, or a directory with all keys below it.
-fn remove(path: &str, keys: &mut SharedSet<String>) {
-    keys.remove(path);
-    let directory = format!("{path}/");
-    let below = keys.range(directory.clone()..).take_while(|key| key.starts_with(&directory));
-    let below: Vec<String> = below.cloned().collect();
-    for key in below {
-        keys.remove(&key);
-    }
 }
 
 /// Lists the top-level directories of the keys, such as `/app, /jobs`.

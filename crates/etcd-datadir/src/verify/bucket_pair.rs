@@ -5,7 +5,7 @@ use files::report::DamageKind;
 use phrase::{Phrase, say};
 use prost::Message as _;
 
-use super::revisions::excerpt;
+use crate::read::rows::excerpt;
 use etcd::hex::hex;
 use etcd::membership::Cluster;
 use etcd::proto::leasepb::Lease;

@@ -11,12 +11,11 @@ use prost::Message as _;
 
 use super::FatalExit;
 use super::bucket_pair::InvalidRow;
-use super::divergence::is_a_bit_away;
 use super::mapped::Pair;
 use super::pages::Contents;
-use super::revisions::excerpt;
 use crate::State;
-use crate::request::v3_request;
+use crate::read::request::v3_request;
+use crate::read::rows::{excerpt, is_a_bit_away};
 use etcd::membership::Cluster;
 use etcd::mvcc::Bucket;
 use etcd::proto::authpb::{Role, User};

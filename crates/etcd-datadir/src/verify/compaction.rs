@@ -5,8 +5,8 @@ use phrase::{Phrase, say};
 
 use super::FatalExit;
 use super::pages::Contents;
-use crate::backend::contents::REVISION_END;
-use crate::request::v3_request;
+use crate::read::backend::contents::REVISION_END;
+use crate::read::request::v3_request;
 use etcd::mvcc::Revision;
 use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 

@@ -7,8 +7,9 @@ use phrase::{Phrase, Text, say, text};
 use prost::Message as _;
 
 use super::log_damage::Scan;
-use crate::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
-use crate::{DataDir, DataFile, etcd_2, members, snap};
+use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
+use crate::read::{etcd_2, members, snap};
+use crate::{DataDir, DataFile};
 use etcd::proto::walpb;
 use etcd::snap::{DatabaseName, SnapName};
 use etcd::wal::{Decoder, Record, RecordKind, Segment, SegmentName, ids};

@@ -8,11 +8,12 @@ use super::against_log::CoveredRange;
 use super::boot::Boot;
 use super::log_damage::{IntactRecord, Scan};
 use super::mapped::Pair;
-use super::revisions::excerpt;
-use crate::inspect::entries_after;
-use crate::kind::WAL_DIRECTORY;
-use crate::request::request_of;
-use crate::{DataDir, snap};
+use crate::DataDir;
+use crate::read::kind::WAL_DIRECTORY;
+use crate::read::request::request_of;
+use crate::read::rows::excerpt;
+use crate::read::snap;
+use crate::read::wal::entries_after;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 use etcd::proto::raftpb::EntryType;
 

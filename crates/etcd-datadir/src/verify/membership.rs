@@ -8,9 +8,9 @@ use phrase::{Phrase, Text, say, text};
 use super::backend::Opened;
 use super::{FatalExit, Release, Rule, api_2};
 use crate::DataDir;
-use crate::inspect::Contents;
-use crate::members::{self, Members};
-use crate::request::{changed_member, sets_cluster};
+use crate::read::members::{self, Members};
+use crate::read::request::{changed_member, sets_cluster};
+use crate::read::wal::Contents;
 use etcd::membership::{Cluster, Member, promote_context};
 
 /// For clusters that have not reached 3.6 yet.

@@ -16,7 +16,6 @@ mod boot;
 mod bucket_pair;
 mod buckets;
 mod compaction;
-mod divergence;
 mod files;
 mod grammar;
 mod log_damage;
@@ -25,7 +24,6 @@ mod mapped;
 mod membership;
 mod pages;
 mod reading;
-mod release;
 mod replaced;
 mod revisions;
 mod walk;
@@ -33,23 +31,22 @@ mod walk;
 use advice::Cause;
 use phrase::{Phrase, say, text};
 
-use super::kind::SNAP_DIRECTORY;
-use super::request::v2_request;
-use super::whole_history::mix_warning;
-use super::{
-    DamageAt, DamageKind, DataDir, Kind, Served, State, Verification, ignored, two_histories,
-};
+use crate::matching::two_histories;
+use crate::read::ignored;
+use crate::read::kind::SNAP_DIRECTORY;
+use crate::read::request::v2_request;
+use crate::read::whole_history::mix_warning;
+use crate::{DamageAt, DamageKind, DataDir, Kind, Served, State, Verification};
 
+use crate::read::release::{Release, newest_among};
 pub(super) use advice::is_harmful;
-pub(super) use against_log::{CoveredRange, made};
+pub(super) use against_log::CoveredRange;
 pub(super) use bucket_pair::InvalidRow;
-pub(super) use divergence::{Divergence, RowMatch, is_a_bit_away, last_covered};
-pub(super) use etcd::release::Rule;
+use etcd::release::Rule;
 pub(super) use files::{is_cut_short, is_stray};
-pub(super) use log_damage::{Flip, Scan, resync, resync_budget, scan};
+pub(super) use log_damage::{Flip, Scan, scan};
 use pages::PageCheck;
-pub use release::{Release, UnknownRelease};
-pub(super) use revisions::{alarm_warning, excerpt};
+pub(super) use revisions::alarm_warning;
 
 /// The fatal error with which a server exits.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -110,7 +107,7 @@ pub(super) fn verify(
     release: Option<Release>,
     is_patch_known: bool,
 ) -> Verification {
-    let versions = super::inspect::versions(directory);
+    let versions = crate::read::wal::versions(directory);
     let release = release.unwrap_or_else(|| newest_among(&versions));
     let loses_replaced_keys = !is_patch_known || release.has(Rule::LOSES_REPLACED_KEYS);
     let mut found = match directory.kind() {
@@ -244,14 +241,4 @@ fn name_death(exit: &FatalExit, damage: &mut Vec<DamageAt>) {
         let record = text!("where etcd exits");
         damage.push(DamageAt::new(file, (offset, 0), DamageKind::Fatal, record, &exit.reason));
     }
-}
-
-/// The release that wrote a directory, judging by its cluster version.
-pub(super) fn release_of(directory: &DataDir) -> Release {
-    newest_among(&super::inspect::versions(directory))
-}
-
-fn newest_among(versions: &[String]) -> Release {
-    let known = versions.iter().filter_map(|version| Release::of_cluster_version(version));
-    known.max().unwrap_or(Release::DEFAULT)
 }

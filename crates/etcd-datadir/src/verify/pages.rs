@@ -8,7 +8,7 @@ use super::backend::Opened;
 use super::mapped::{MappedFile, Pair};
 use super::walk::{Tree, Visit};
 use super::{FatalExit, Release, advice, replaced, revisions};
-use crate::backend::check_digest;
+use crate::read::backend::check_digest;
 use crate::{DataDir, DataFile, Kind};
 use bolt::{Check, Fault, File, OpenError, Problem};
 

@@ -4,8 +4,8 @@
 //! together with the truncation that they imply (etcd issue 22442), and a missing snapshot marker is not an error.
 //! Source: `wal/wal.go` and `wal/repair.go` of 3.4.23 and 3.5.12, `etcdserver/storage.go`.
 
-use crate::request::v3_request;
-use crate::unloaded::{Unloaded, is_write};
+use crate::read::request::v3_request;
+use crate::read::unloaded::{Unloaded, is_write};
 use etcd::proto::strict::{self, Shape};
 use etcd::proto::{raftpb, walpb};
 use etcd::wal::{

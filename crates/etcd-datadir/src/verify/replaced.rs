@@ -3,8 +3,8 @@
 use files::report::{Advice, DamageAt, DamageKind, Lost, LostKind, Verdict, Verification};
 use phrase::{Phrase, say, text};
 
-use super::revisions::excerpt;
-use crate::replaced_keys::{self, Losses, LostPuts, Replacement};
+use crate::read::rows::{excerpt, scheduled};
+use crate::state::replaced_keys::{self, Losses, LostPuts, Replacement};
 use crate::{DataDir, State};
 use etcd::mvcc::{Compaction, FileBackend, Revision};
 
@@ -25,7 +25,7 @@ pub(super) fn check(
     let store = started.map(State::store);
     let compactions = store.into_iter().flat_map(etcd::mvcc::Store::compactions);
     let mut due: Vec<i64> = compactions.map(Compaction::revision).collect();
-    due.push(replaced_keys::scheduled(&backend));
+    due.push(scheduled(&backend));
     let mut at_risk = replaced_keys::at_risk(store.map_or(&backend, |store| store.backend()), from);
     let doomed: Vec<Lost> = at_risk
         .extract_if(.., |one| is_affected && due.contains(&one.revision))

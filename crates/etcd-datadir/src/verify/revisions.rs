@@ -15,8 +15,8 @@ use super::bucket_pair::InvalidRow;
 use super::compaction::Compaction;
 use super::mapped::Pair;
 use super::pages::{Contents, unreadable};
-use crate::backend::contents::{REVISION_END, REVISIONS_OF_META};
-use etcd::hex::hex;
+use crate::read::backend::contents::{REVISION_END, REVISIONS_OF_META};
+use crate::read::rows::excerpt;
 use etcd::mvcc::Revision;
 use etcd::mvcc::revision::StoredRevision;
 use etcd::proto::mvccpb::KeyValue;
@@ -307,14 +307,4 @@ fn follows(before: &Newest, kv: &KeyValue) -> Option<Phrase> {
             before.main
         )
     })
-}
-
-/// Formats bytes for display, as text if they are printable and otherwise as hex.
-pub(crate) fn excerpt(bytes: &[u8]) -> String {
-    let shown = &bytes[..bytes.len().min(48)];
-    let more = if shown.len() < bytes.len() { "…" } else { "" };
-    if !shown.is_empty() && shown.iter().all(|byte| byte.is_ascii_graphic() || *byte == b' ') {
-        return format!("{}{more}", String::from_utf8_lossy(shown));
-    }
-    format!("0x{}{more}", hex(shown))
 }

@@ -30,6 +30,7 @@ mod hostile_verify;
 #[path = "../../../etcd/src/server/tests/lab.rs"]
 #[allow(dead_code, reason = "the test cluster of the `etcd` crate, whose tests use the rest")]
 mod lab;
+mod layers;
 mod machine;
 mod paged;
 mod read_back;

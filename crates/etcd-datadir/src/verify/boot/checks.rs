@@ -2,9 +2,9 @@
 
 use super::own_id;
 use crate::DataDir;
-use crate::kind::WAL_DIRECTORY;
-use crate::members::Members;
-use crate::request::{sets_cluster, v2_request};
+use crate::read::kind::WAL_DIRECTORY;
+use crate::read::members::Members;
+use crate::read::request::{sets_cluster, v2_request};
 use crate::verify::advice::Cause;
 use crate::verify::backend::Opened;
 use crate::verify::reading::Read;

@@ -1,6 +1,6 @@
 //! Formats WAL errors as each etcd release logs them.
 
-use crate::kind::WAL_DIRECTORY;
+use crate::read::kind::WAL_DIRECTORY;
 use crate::verify::advice::Cause;
 use crate::verify::reading::Stop;
 use crate::verify::{FatalExit, Release, Rule};

@@ -2,9 +2,6 @@
 //! valid sequence of records.
 
 mod label;
-mod resync;
-
-pub(crate) use resync::{resync, resync_budget};
 
 use bytes::Bytes;
 use files::checksum::crc32c_append;
@@ -13,16 +10,16 @@ use phrase::{Phrase, say, text};
 use prost::Message as _;
 
 use self::label::{RecordLabel, describe, head};
-use self::resync::{Candidate, candidate};
 use super::bit::flipped_bit;
 use super::grammar::Grammar;
-use crate::kind::WAL_DIRECTORY;
-use crate::unloaded::entry_at;
+use crate::read::kind::WAL_DIRECTORY;
+use crate::read::resync::{Candidate, candidate, is_rest_zero, length_of, resync, resync_budget};
+use crate::read::unloaded::entry_at;
 use etcd::proto::strict;
 use etcd::proto::{raftpb, walpb};
 use etcd::wal::{
-    FRAME_HEADER_BYTES, Frame, Position, RECORD_BYTES_MAX, RecordKind, RecordLimit, Segment,
-    flipped_padding, frame_after, frames_but_for_a_bit,
+    FRAME_HEADER_BYTES, Frame, Position, RECORD_BYTES_MAX, RecordKind, Segment, flipped_padding,
+    frame_after, frames_but_for_a_bit,
 };
 
 /// An intact record.
@@ -482,12 +479,6 @@ fn flipped_in_checksum(frame: &Frame, end: u64, apart: u32) -> Option<WrongByte>
     (is_usual && apart.is_power_of_two()).then_some((at, Some((first % 7) as u8)))
 }
 
-const LIMIT: RecordLimit = RecordLimit::TenMebibytes;
-
-fn is_rest_zero(segment: &Segment, from: u64) -> bool {
-    from >= segment.used()
-}
-
 fn leading_zeros(segment: &Segment, from: u64) -> u64 {
     const PIECE: usize = 4096;
     let (mut at, end) = (from, segment.used().max(from));
@@ -501,13 +492,6 @@ fn leading_zeros(segment: &Segment, from: u64) -> u64 {
         }
     }
     at - from
-}
-
-fn length_of(header: &[u8]) -> u64 {
-    let mut bytes = [0; 8];
-    let given = header.len().min(7);
-    bytes[..given].copy_from_slice(&header[..given]);
-    u64::from_le_bytes(bytes)
 }
 
 /// Finds the first run of sectors in which a record is all zeros.

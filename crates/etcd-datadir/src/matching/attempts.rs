@@ -1,0 +1,254 @@
+//! The log entries that may have created a revision, reduced to what the inference needs.
+//!
+//! Values are kept only for the keys that the caller wants. Other values are kept as digests.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+
+use crate::read::request::v3_request;
+use crate::read::rows::digest;
+use crate::read::writes::{self, Writes};
+use etcd::mvcc::KeyRange;
+use etcd::proto::etcdserverpb::InternalRaftRequest;
+use etcd::proto::rpc::compare::TargetUnion;
+use etcd::proto::rpc::{CompareResult, CompareTarget, RequestOp, TxnRequest, request_op};
+
+/// The attempts of a log, in order. Keys are numbered in the order in which they first appear.
+#[derive(Debug, Default)]
+pub(crate) struct Log {
+    pub(crate) attempts: Vec<Attempt>,
+    ids: BTreeMap<Bytes, usize>,
+    /// By key id. `None` for a key that the caller does not want.
+    wanted: Vec<Option<Bytes>>,
+    /// The leases that were granted within the log. All puts with such a lease are in the log too.
+    granted: BTreeSet<i64>,
+}
+
+/// A request that creates one revision if it takes effect.
+#[derive(Debug)]
+pub(crate) struct Attempt {
+    pub(crate) index: u64,
+    pub(crate) writes: Vec<Write>,
+    /// The key and revision of `mod_revision(key) == revision`, if that comparison alone decides about the writes.
+    pub(crate) guard: Option<(usize, i64)>,
+    pub(crate) outcome: Outcome,
+    /// Deletions whose keys the request does not name.
+    indirect: Vec<Indirect>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Undecided,
+    Rejected,
+    /// It created this revision.
+    Applied(i64),
+}
+
+#[derive(Debug)]
+pub(crate) struct Write {
+    pub(crate) key: usize,
+    /// The digest of a put's value. `None` for a deletion.
+    pub(crate) digest: Option<u128>,
+    /// The value of a put, if the key is wanted.
+    pub(crate) value: Option<Bytes>,
+    /// Whether this write happened if the attempt created a revision.
+    pub(crate) is_certain: bool,
+    lease: i64,
+}
+
+#[derive(Debug)]
+enum Indirect {
+    Range(KeyRange),
+    Lease(i64),
+}
+
+/// What is known about a key while the attempts are walked in order.
+#[derive(Debug, Clone, Default)]
+struct Presence {
+    /// The lease of every put that may be the current version.
+    leases: Vec<i64>,
+    /// Whether `leases` describes exactly one put that certainly is the current version.
+    is_certain: bool,
+}
+
+impl Outcome {
+    pub(crate) fn revision(self) -> Option<i64> {
+        if let Outcome::Applied(revision) = self { Some(revision) } else { None }
+    }
+}
+
+impl Log {
+    pub(crate) fn read(
+        entries: impl Iterator<Item = raft::Entry>,
+        is_wanted: &dyn Fn(&[u8]) -> bool,
+    ) -> Log {
+        let mut log = Log::default();
+        for entry in entries {
+            if let Some(request) = v3_request(&entry) {
+                log.add(entry.index, *request, is_wanted);
+            }
+        }
+        log
+    }
+
+    pub(crate) fn key_id(&self, key: &[u8]) -> Option<usize> {
+        self.ids.get(key).copied()
+    }
+
+    pub(crate) fn key_count(&self) -> usize {
+        self.wanted.len()
+    }
+
+    pub(crate) fn wanted_key(&self, id: usize) -> Option<&Bytes> {
+        self.wanted[id].as_ref()
+    }
+
+    fn intern(&mut self, key: &[u8], is_wanted: &dyn Fn(&[u8]) -> bool) -> usize {
+        self.key_id(key).unwrap_or_else(|| {
+            let key = Bytes::copy_from_slice(key);
+            self.wanted.push(is_wanted(&key).then(|| key.clone()));
+            self.ids.insert(key, self.wanted.len() - 1);
+            self.wanted.len() - 1
+        })
+    }
+
+    fn add(&mut self, index: u64, request: InternalRaftRequest, is_wanted: &dyn Fn(&[u8]) -> bool) {
+        self.granted.extend(request.lease_grant.as_ref().map(|grant| grant.id));
+        let revoked = request.lease_revoke.as_ref().map(|revoke| Indirect::Lease(revoke.id));
+        let guard = request.txn.as_ref().and_then(guard);
+        let guard = guard.map(|(key, revision)| (self.intern(key, is_wanted), revision));
+        let (indirect, outcome) = (revoked.into_iter().collect(), Outcome::Undecided);
+        let mut attempt = Attempt { index, writes: Vec::new(), guard, outcome, indirect };
+        let requested = Writes::of(request);
+        let has_one_path = requested.paths().filter(|path| !path.is_empty()).count() == 1;
+        for write in requested.all() {
+            let is_only_write = requested.all().len() == 1;
+            match write {
+                writes::Write::Put(put) => {
+                    let key = self.intern(&put.key, is_wanted);
+                    let value =
+                        self.wanted[key].as_ref().map(|_| Bytes::copy_from_slice(&put.value));
+                    // With `ignore_value`, the request does not have the value.
+                    let is_certain = has_one_path && !put.ignore_value;
+                    let digest = Some(digest(&put.value));
+                    attempt.writes.push(Write { key, digest, value, is_certain, lease: put.lease });
+                }
+                writes::Write::Delete(KeyRange::One(key), _) => {
+                    attempt
+                        .writes
+                        .push(Write::deletion(self.intern(key, is_wanted), is_only_write));
+                }
+                writes::Write::Delete(range, _) => {
+                    attempt.indirect.push(Indirect::Range(range.clone()));
+                }
+            }
+        }
+        if !attempt.writes.is_empty() || !attempt.indirect.is_empty() {
+            self.attempts.push(attempt);
+        }
+    }
+
+    /// Rejects each attempt that compares a key with an older revision than an earlier attempt did.
+    ///
+    /// If two attempts compare with one revision, the second fails too, unless the server may have refused the
+    /// first for another reason: an alarm, a permission (`may_refuse`) or an expired lease.
+    pub(crate) fn reject_failed_comparisons(&mut self, may_refuse: bool) {
+        // For each key, the lowest revision with which a comparison can still succeed.
+        let mut lowest = vec![0; self.key_count()];
+        for attempt in &mut self.attempts {
+            let Some((key, revision)) = attempt.guard.filter(|(_, revision)| *revision > 0) else {
+                continue;
+            };
+            if revision < lowest[key] {
+                attempt.outcome = Outcome::Rejected;
+                continue;
+            }
+            let changes_key = attempt.writes.iter().any(|write| write.key == key)
+                && attempt.writes.iter().all(|write| write.lease == 0);
+            lowest[key] = revision.saturating_add((changes_key && !may_refuse).into());
+        }
+    }
+
+    /// Turns range deletions and lease revocations into deletions of the keys that the log has put. A revocation that
+    /// cannot have deleted any key is rejected.
+    pub(crate) fn add_indirect_deletions(&mut self) {
+        let mut keys = vec![Presence::default(); self.key_count()];
+        let mut attached: BTreeMap<i64, BTreeSet<usize>> = BTreeMap::new();
+        for attempt in
+            self.attempts.iter_mut().filter(|attempt| attempt.outcome != Outcome::Rejected)
+        {
+            let is_only_operation = attempt.writes.is_empty() && attempt.indirect.len() == 1;
+            for indirect in std::mem::take(&mut attempt.indirect) {
+                let deleted: Vec<usize> = match &indirect {
+                    Indirect::Range(range) => in_range(&self.ids, range)
+                        .filter(|id| !keys[*id].leases.is_empty())
+                        .collect(),
+                    Indirect::Lease(lease) => {
+                        let once_attached = attached.get(lease).into_iter().flatten().copied();
+                        once_attached.filter(|id| keys[*id].leases.contains(lease)).collect()
+                    }
+                };
+                if matches!(indirect, Indirect::Lease(lease) if deleted.is_empty() && self.granted.contains(&lease))
+                {
+                    attempt.outcome = Outcome::Rejected;
+                }
+                let deletion =
+                    |id: usize| Write::deletion(id, is_only_operation && keys[id].is_certain);
+                attempt.writes.extend(deleted.into_iter().map(deletion));
+            }
+            for write in &attempt.writes {
+                keys[write.key].follow(write, attempt.outcome);
+                attached
+                    .entry(write.lease)
+                    .or_default()
+                    .extend((write.lease != 0).then_some(write.key));
+            }
+        }
+    }
+}
+
+impl Write {
+    fn deletion(key: usize, is_certain: bool) -> Write {
+        Write { key, digest: None, value: None, is_certain, lease: 0 }
+    }
+}
+
+impl Presence {
+    fn follow(&mut self, write: &Write, outcome: Outcome) {
+        let has_happened = write.is_certain && outcome.revision().is_some();
+        if has_happened {
+            self.leases.clear();
+        }
+        if write.digest.is_some() && self.leases.last() != Some(&write.lease) {
+            self.leases.push(write.lease);
+        }
+        self.is_certain = has_happened;
+    }
+}
+
+fn in_range<'a>(
+    ids: &'a BTreeMap<Bytes, usize>,
+    range: &'a KeyRange,
+) -> impl Iterator<Item = usize> + 'a {
+    let (KeyRange::One(first) | KeyRange::From(first) | KeyRange::Until(first, _)) = range;
+    ids.range(first.clone()..).take_while(|(key, _)| range.contains(key)).map(|(_, id)| *id)
+}
+
+/// Returns the key and revision if a transaction writes only when `mod_revision(key) == revision`.
+fn guard(txn: &TxnRequest) -> Option<(&Bytes, i64)> {
+    let [compare] = &txn.compare[..] else { return None };
+    let only_reads = |operation: &RequestOp| {
+        matches!(operation.request, None | Some(request_op::Request::RequestRange(_)))
+    };
+    let is_guard = compare.target() == CompareTarget::Mod
+        && compare.result() == CompareResult::Equal
+        && compare.range_end.is_empty()
+        && txn.failure.iter().all(only_reads);
+    let revision = if let Some(TargetUnion::ModRevision(revision)) = compare.target_union {
+        revision
+    } else {
+        0
+    };
+    is_guard.then_some((&compare.key, revision))
+}

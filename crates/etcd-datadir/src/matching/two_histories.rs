@@ -1,0 +1,125 @@
+//! Detects a database next to a WAL that did not produce it, as when a restored `db` is copied into a live directory.
+//!
+//! A server applies the WAL entries after the consistent index to that database. The result is a store that never
+//! existed: deleted keys reappear and writes happen twice. The commands use only one history and report the other.
+//!
+//! The test here is cheap enough for every command: an entry up to the consistent index must have written the
+//! database's newest revision. `verify` and `repair` also compare all revisions.
+
+use phrase::{Phrase, Text, text};
+
+use crate::DataDir;
+use crate::read::request::v3_request;
+use crate::read::rows::{Newest, is_a_bit_away, scheduled};
+use crate::read::unloaded::is_write;
+use crate::read::wal::unloaded_log;
+use crate::read::wal::until;
+use crate::read::whole_history::{self, OlderLog};
+use crate::read::writes::{Writes, may_have_refused};
+use etcd::mvcc::FileBackend;
+use etcd::proto::mvccpb::KeyValue;
+use etcd::proto::rpc::PutRequest;
+
+/// If a purged WAL has this many conditional puts, assume that some of them took effect.
+const CONDITIONAL_PUTS: usize = 64;
+
+/// Which of two histories is used.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ChosenHistory {
+    /// The WAL, because it covers its store's full history.
+    Log,
+    /// The database, because the WAL is incomplete.
+    Database,
+    /// Both, as a server does. The files do not show whether they have the same history.
+    Both,
+}
+
+impl ChosenHistory {
+    /// Describes the history that is not used, and how to read it.
+    pub(crate) fn other(self) -> Text {
+        match self {
+            ChosenHistory::Log => text!(
+                "the database and the WAL have different histories, as after a restore next to the old WAL. Only \
+                 the WAL is used, because it is complete. To read the database instead, add member/snap/db to the \
+                 path"
+            ),
+            ChosenHistory::Database => text!(
+                "the WAL and the database have different histories. Only the database is used, because the WAL is \
+                 incomplete. To read the WAL's keys, put its original database back; `quorarium log` prints its \
+                 entries"
+            ),
+            ChosenHistory::Both => text!(
+                "the database has none of the WAL's writes and may not belong to this WAL. The WAL is applied to \
+                 it, which is correct if etcd was killed just after these writes. If the database is a backup that \
+                 was copied here, add member/snap/db to the path to read only the database"
+            ),
+        }
+    }
+}
+
+/// Selects a history if the WAL did not, or may not have, produced the database.
+pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
+    let file = directory.backend().ok().filter(|_| !directory.segments().is_empty())?;
+    let (log, unloaded) = unloaded_log(directory);
+    let first = log.first()?.index;
+    let chosen = whole_history::check(directory, Some(first))
+        .map_or(ChosenHistory::Database, |()| ChosenHistory::Log);
+    if whole_history::older_log(directory) == Some(OlderLog::ToBeApplied) {
+        return Some(chosen);
+    }
+    let index = file.consistent_index().ok()?;
+    let (applied, later) = log.split_at(until(&log, index).len());
+    // A complete WAL may also have been truncated and continued. Only a comparison of all revisions shows that.
+    let is_decisive = chosen == ChosenHistory::Database && log.last()?.index >= index;
+    if !is_decisive && !unloaded.load_each(later).any(|entry| is_write(&entry)) {
+        return None;
+    }
+    let (newest, backend) = (Newest::of(&file)?, FileBackend::new(file.file().clone()).ok()?);
+    let (mut count, mut certain, mut conditional) = (0, 0, 0);
+    for writes in unloaded.load_each(applied).rev().filter_map(|entry| with_puts(&entry)) {
+        if writes.puts().any(|put| newest.may_come_from(put, count == 0)) {
+            return None;
+        }
+        count += 1;
+        certain += usize::from(writes.has_plain_puts() && !writes.is_conditional());
+        conditional += usize::from(writes.has_plain_puts() && writes.is_conditional());
+    }
+    let is_foreign = if chosen == ChosenHistory::Log {
+        true
+    } else if count == 0 {
+        let has_writes = |entries| unloaded.load_each(entries).any(|entry| is_write(&entry));
+        return (has_writes(later) && !has_writes(applied)).then_some(ChosenHistory::Both);
+    } else {
+        // The WAL's last put must be the last row, unless a deletion followed or the put was rejected.
+        (certain > 0 || (first > 1 && conditional >= CONDITIONAL_PUTS))
+            && !newest.is_tombstone
+            && newest.revision > scheduled(&backend)
+            && !may_have_refused(&backend, applied)
+    };
+    // `etcdctl migrate` writes revisions that have no entry.
+    (is_foreign && !unloaded.has_failed() && directory.v2_keys().is_empty()).then_some(chosen)
+}
+
+/// A warning if the database and the WAL are used together but may have different histories.
+pub(crate) fn doubt(directory: &DataDir) -> Option<Phrase> {
+    (directory.chosen_history() == Some(ChosenHistory::Both))
+        .then(|| ChosenHistory::Both.other().into())
+}
+
+fn with_puts(entry: &raft::Entry) -> Option<Writes> {
+    Some(Writes::of(*v3_request(entry)?)).filter(|writes| writes.puts().next().is_some())
+}
+
+impl Newest {
+    /// Whether a put may have written this row, or the key that it deletes. Pages have no checksums, so one flipped bit
+    /// is tolerated. For the last put, any value of the same length is tolerated.
+    fn may_come_from(&self, put: &PutRequest, is_last: bool) -> bool {
+        let KeyValue { key, value, .. } = &self.kv;
+        let is_any_value = self.is_tombstone || put.ignore_value;
+        if put.key != key {
+            return is_a_bit_away(&put.key, key)
+                && (self.is_tombstone || (is_last && put.value == value));
+        }
+        is_any_value || put.value == value || (is_last && put.value.len() == value.len())
+    }
+}

@@ -1,0 +1,68 @@
+//! Reads, compares and names the rows of a database's `key` bucket.
+
+use prost::Message as _;
+
+use crate::BackendFile;
+use etcd::hex::hex;
+use etcd::mvcc::store::SCHEDULED_COMPACT_REVISION;
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+use etcd::proto::mvccpb::KeyValue;
+
+/// The main part of a revision's key.
+pub(crate) fn main_of(key: &[u8]) -> i64 {
+    Revision::from_bytes(key).map_or(0, |stored| stored.revision.main)
+}
+
+/// The revision of the last scheduled compaction, or 0.
+pub(crate) fn scheduled(backend: &FileBackend) -> i64 {
+    mark(backend, SCHEDULED_COMPACT_REVISION)
+}
+
+pub(crate) fn mark(backend: &FileBackend, name: &[u8]) -> i64 {
+    backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value))
+}
+
+/// The last row of a database.
+pub(crate) struct Newest {
+    pub(crate) revision: i64,
+    pub(crate) is_tombstone: bool,
+    pub(crate) kv: KeyValue,
+}
+
+/// The revision of a database's last row.
+pub(crate) fn newest_revision(file: &BackendFile) -> Option<i64> {
+    Newest::of(file).map(|newest| newest.revision)
+}
+
+impl Newest {
+    /// Returns `None` if there is no row or the last row is damaged.
+    pub(crate) fn of(file: &BackendFile) -> Option<Newest> {
+        let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok()??;
+        let item = bucket.cursor().last().ok()??;
+        let (at, kv) =
+            (Revision::from_bytes(&item.key)?, KeyValue::decode(item.value.clone()).ok()?);
+        // `--bump-revision` leaves an empty row.
+        let is_whole = at.tombstone || item.value.is_empty() || kv.mod_revision == at.revision.main;
+        is_whole.then_some(Newest { revision: at.revision.main, is_tombstone: at.tombstone, kv })
+    }
+}
+
+pub(crate) fn is_a_bit_away(one: &[u8], other: &[u8]) -> bool {
+    let bits = |(one, other): (&u8, &u8)| (one ^ other).count_ones();
+    one.len() == other.len() && one.iter().zip(other).map(bits).sum::<u32>() == 1
+}
+
+/// Identifies a value without keeping it.
+pub(crate) fn digest(value: &[u8]) -> u128 {
+    xxhash_rust::xxh3::xxh3_128(value)
+}
+
+/// Formats bytes for display, as text if they are printable and otherwise as hex.
+pub(crate) fn excerpt(bytes: &[u8]) -> String {
+    let shown = &bytes[..bytes.len().min(48)];
+    let more = if shown.len() < bytes.len() { "…" } else { "" };
+    if !shown.is_empty() && shown.iter().all(|byte| byte.is_ascii_graphic() || *byte == b' ') {
+        return format!("{}{more}", String::from_utf8_lossy(shown));
+    }
+    format!("0x{}{more}", hex(shown))
+}

@@ -1,0 +1,41 @@
+//! Reconciles the scheduled and finished compaction markers when they contradict each other.
+//!
+//! In a valid store, a compaction is scheduled before it finishes, and never beyond the last revision.
+
+use bytes::Bytes;
+
+use crate::read::backend::contents::REVISIONS_OF_META;
+use crate::read::rows::main_of;
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
+
+/// Returns the backend with both markers set to the revision that was actually compacted.
+pub(super) fn agreed(store: &Store<FileBackend>) -> FileBackend {
+    let mut backend = store.backend().clone();
+    let [began, completed] = REVISIONS_OF_META
+        .map(|name| backend.get(Bucket::Meta, name).map_or(0, |value| main_of(&value)));
+    // A scheduled compaction has removed nothing yet. Trust the finished marker unless all its revisions still exist.
+    let is_all_there = || {
+        let revisions = revisions(&backend);
+        let end = revisions.last().map_or(0, |last| completed.min(*last));
+        let between = revisions.iter().filter(|revision| (began + 1..=end).contains(revision));
+        i64::try_from(between.count()) == Ok(end - began)
+    };
+    let right = if began < completed && is_all_there() { began } else { completed };
+    for name in REVISIONS_OF_META {
+        if right == 0 {
+            backend.delete(Bucket::Meta, name);
+        } else {
+            let value = Bytes::copy_from_slice(&Revision::new(right, 0).to_bytes());
+            backend.put(Bucket::Meta, name, value);
+        }
+    }
+    backend
+}
+
+/// The distinct main revisions of a backend, ascending.
+fn revisions(backend: &FileBackend) -> Vec<i64> {
+    let mut revisions = Vec::new();
+    backend.each(Bucket::Key, &mut |key, _| revisions.push(main_of(key)));
+    revisions.dedup();
+    revisions
+}

@@ -1,0 +1,205 @@
+//! Corrects a damaged database from the WAL.
+//!
+//! If the database is kept, the WAL restores the revisions that it covers, either from the first revision or from where
+//! its entries align with the store ([`crate::alignment`]). The WAL never replaces intact revisions that contradict it.
+//! A WAL whose applied entries were later removed, by `--force-new-cluster` or a truncation, has a different history.
+
+use std::ops::RangeInclusive;
+
+use phrase::say;
+use prost::Message as _;
+
+use super::{Base, OF_REVISIONS, Sources, is_of_compaction, is_of_index};
+use crate::read::wal::until;
+use crate::repair::compaction_marks;
+use crate::repair::restored_revisions::{Correction, correct};
+use crate::state::alignment::join;
+use crate::state::divergence::last_covered;
+use crate::state::loss::Loss;
+use crate::state::replaced_keys::{self, LostPuts};
+use crate::verify::InvalidRow;
+use crate::{DamageAt, DamageKind, State, export, state};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Store};
+
+impl Sources<'_> {
+    /// Keeps the database, with corrections from the WAL.
+    pub(super) fn as_it_is(&self, store: Store<FileBackend>) -> Base {
+        let applied = store.consistent_index();
+        let mut base = Base::new(store, applied);
+        if self.damage.iter().any(is_of_compaction) {
+            base.replace(compaction_marks::agreed(&base.store));
+            let revision = base.store.compact_revision().max(0);
+            base.done.push(say!("{}: marked as compacted up to revision {revision}", self.path));
+        }
+        let (mut base, covered) = self.beside(base, Vec::new());
+        let is_corrected = |damage: &&DamageAt| {
+            let is_covered = |at: i64| covered.iter().any(|revisions| revisions.contains(&at));
+            is_of_index(damage)
+                || is_of_compaction(damage)
+                || (OF_REVISIONS.contains(&damage.kind) && damage.revision.is_some_and(is_covered))
+        };
+        let unreadable = leave_out_unreadable(&mut base, self.log.is_ok());
+        // The `key` bucket opened, so any ordering damage is in another bucket.
+        let others = [
+            DamageKind::Auth,
+            DamageKind::Lease,
+            DamageKind::Role,
+            DamageKind::User,
+            DamageKind::Element,
+            DamageKind::KeyOrder,
+        ];
+        if self.damage.iter().any(|damage| others.contains(&damage.kind)) {
+            self.add_what_the_log_has(&mut base);
+        }
+        base.discarded.extend(self.damage.iter().filter(|damage| !is_corrected(damage)).map(
+            |damage| {
+                let is_it = |out: &InvalidRow| {
+                    out.kind == damage.kind && Some(&out.key) == damage.key.as_ref()
+                };
+                let is_out = unreadable.iter().any(is_it);
+                let what = self.message(damage);
+                if is_out { say!("{what} (left out)") } else { say!("{what} (kept unchanged)") }
+            },
+        ));
+        base
+    }
+
+    /// Puts back the keys that a compaction has lost.
+    pub(super) fn restore_replaced_keys(&self, base: &mut Base) {
+        let mut backend = base.store.backend().clone();
+        let losses = replaced_keys::lost(self.directory, &backend, base.applied);
+        base.not_checked.extend(losses.warning());
+        for LostPuts { index, rows, is_revision_assumed } in losses.certain {
+            base.done.push(say!(
+                "{}: restored {} keys lost in a compaction, from WAL entry {index}",
+                self.path,
+                rows.len()
+            ));
+            base.not_checked.extend(is_revision_assumed.then(|| {
+                say!("the revision of the keys in entry {index}: assumed to be that of the next compaction")
+            }));
+            for (revision, kv) in rows {
+                backend.put(Bucket::Key, &revision.to_bytes(), kv.encode_to_vec().into());
+            }
+            base.replace(backend.clone());
+        }
+    }
+
+    /// Corrects the revisions wherever the store and the WAL share a history, and records what is still `gone`. Also
+    /// returns the revision ranges that the WAL covers.
+    pub(super) fn beside(
+        &self,
+        mut base: Base,
+        mut gone: Vec<Loss>,
+    ) -> (Base, Vec<RangeInclusive<i64>>) {
+        let (mut covered, are_pages_lost) = (Vec::new(), !gone.is_empty());
+        let entries = self.entries.range(..=base.applied).map(|(_, entry)| entry.clone());
+        let entries: Vec<raft::Entry> = entries.collect();
+        for run in entries.chunk_by(|one, next| one.index + 1 == next.index) {
+            let is_all = run.last().is_some_and(|last| last.index >= base.applied);
+            let mut rest = run;
+            let mut next = self.replayed(&base.store, &gone, rest);
+            while let Some(made) = next.take() {
+                let last = last_covered(&made, &base.store, is_all, are_pages_lost);
+                let last = if is_all { last } else { last.min(made.store().revision()) };
+                let Some(right) = correct(&base.store, &made, last, are_pages_lost) else {
+                    break;
+                };
+                if right.first == 0 {
+                    let beyond = |loss: Loss| loss.beyond(last, last == i64::MAX);
+                    gone = gone.into_iter().filter_map(beyond).collect();
+                }
+                base = self.right(base, right);
+                covered.push(made.begins_after() + 1..=last);
+                if last < i64::MAX {
+                    let (term, _) = made.term_of(last + 1);
+                    rest = &rest[rest.partition_point(|entry| entry.term < term)..];
+                    let is_behind = |next: &State| {
+                        next.begins_after() >= last && next.begins_after() > made.begins_after()
+                    };
+                    next = self.replayed(&base.store, &gone, rest).filter(is_behind);
+                }
+            }
+        }
+        (base.without(gone), covered)
+    }
+
+    /// Replays gap-free entries, either from the beginning or from where they align with the store.
+    fn replayed(
+        &self,
+        store: &Store<FileBackend>,
+        gone: &[Loss],
+        entries: &[raft::Entry],
+    ) -> Option<State> {
+        let is_first = self.log.is_ok() && entries.first().is_some_and(|first| first.index == 1);
+        let made = if is_first {
+            let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
+            state::made(entries, self.rules, &witness).ok()
+        } else {
+            join(store, gone, entries, self.rules)
+        };
+        made.map(|made| made.compacted_as(store))
+    }
+
+    /// Replaces the store with the corrected store and records the changes.
+    fn right(&self, base: Base, Correction { store, changed, kept, .. }: Correction) -> Base {
+        let (path, count) = (&self.path, changed.len());
+        let mut base = Base { store, ..base };
+        base.done.extend(changed.iter().min().map(|first| {
+            say!(
+                "{path}: restored {count} damaged or missing revisions from the WAL, starting at revision {first}"
+            )
+        }));
+        base.discarded.extend(kept.iter().map(|revision| {
+            say!("{path}: revision {revision}: the WAL has a different value (kept unchanged)")
+        }));
+        base
+    }
+
+    /// Adds missing leases, users and roles from a complete WAL. In a damaged backend, they were more likely lost than
+    /// deleted.
+    pub(super) fn add_what_the_log_has(&self, base: &mut Base) {
+        let mut backend = base.store.backend().clone();
+        let witness = |key: &[u8]| backend.get(Bucket::Key, key);
+        let known = self.known();
+        let made = state::made(until(&known, base.applied), self.rules, &witness);
+        let Some(made) = made.ok().filter(|_| self.log.is_ok()) else { return };
+        let others = [Bucket::Auth, Bucket::AuthRoles, Bucket::Lease];
+        let others = others.map(|bucket| (bucket, made.store().backend().bucket(bucket)));
+        let users = (Bucket::AuthUsers, export::users(&made).into_iter().collect());
+        let mut count = 0;
+        for (bucket, rows) in others.into_iter().chain([users]) {
+            for (key, value) in rows {
+                if backend.get(bucket, &key).is_none() {
+                    backend.put(bucket, &key, value);
+                    count += 1;
+                }
+            }
+        }
+        if count > 0 {
+            base.done
+                .push(say!("{}: restored {count} leases, users and roles from the WAL", self.path));
+            base.replace(backend);
+        }
+    }
+}
+
+/// Removes and returns the users, roles, leases and alarms that would stop a server at startup. With `has_others`,
+/// replacements are available, so rows whose value does not match their key are removed too.
+pub(super) fn leave_out_unreadable(base: &mut Base, has_others: bool) -> Vec<InvalidRow> {
+    let mut backend = base.store.backend().clone();
+    let mut left_out = Vec::new();
+    for bucket in [Bucket::AuthUsers, Bucket::AuthRoles, Bucket::Lease, Bucket::Alarm] {
+        for (key, value) in backend.bucket(bucket) {
+            let invalid = InvalidRow::of(bucket.name(), &key, &value);
+            if let Some(invalid) = invalid.filter(|invalid| has_others || invalid.is_unreadable) {
+                backend.delete(bucket, &key);
+                left_out.push(invalid);
+            }
+        }
+    }
+    if !left_out.is_empty() {
+        base.replace(backend);
+    }
+    left_out
+}

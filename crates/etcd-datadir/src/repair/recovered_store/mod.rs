@@ -1,0 +1,470 @@
+//! Selects the store that a repair starts from, which is the first of [`SOURCES`] that applies.
+
+mod corrections;
+
+use std::ops::RangeInclusive;
+
+use ordered::Map;
+use phrase::{Phrase, Say, say};
+
+use self::corrections::leave_out_unreadable;
+use super::RepairError;
+use super::salvage::{salvage, scan_leaves};
+use crate::matching::two_histories::ChosenHistory;
+use crate::read::kind::SNAP_DIRECTORY;
+use crate::read::wal::until;
+use crate::read::whole_history;
+use crate::state::alignment::join;
+use crate::state::divergence::last_covered;
+use crate::state::loss::Loss;
+use crate::{
+    BackendError, BackendFile, DamageAt, DamageKind, DataDir, DataFile, Release, State, state,
+    verify,
+};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
+
+/// The path of a member's backend.
+const DB: &str = "member/snap/db";
+
+/// The kinds of damage that revisions from the WAL can correct.
+const OF_REVISIONS: [DamageKind; 3] =
+    [DamageKind::Value, DamageKind::Revision, DamageKind::MissingRevision];
+
+/// The starting point of a repair.
+#[derive(Debug)]
+pub(super) struct Base {
+    pub(super) store: Store<FileBackend>,
+    /// The index of the last entry applied to the store.
+    pub(super) applied: u64,
+    /// The remains of the original database, which show how the entries after `applied` took effect.
+    pub(super) witness: Option<FileBackend>,
+    /// What was done.
+    pub(super) done: Vec<Phrase>,
+    /// What could not be kept.
+    pub(super) discarded: Vec<Phrase>,
+    /// What may be damaged and cannot be checked.
+    pub(super) not_checked: Vec<Phrase>,
+    /// Whether the database has a different history and was discarded.
+    pub(super) is_database_foreign: bool,
+}
+
+impl Base {
+    fn new(store: Store<FileBackend>, applied: u64) -> Base {
+        let (done, discarded, not_checked) = (Vec::new(), Vec::new(), Vec::new());
+        Base {
+            store,
+            applied,
+            witness: None,
+            done,
+            discarded,
+            not_checked,
+            is_database_foreign: false,
+        }
+    }
+
+    /// Replaces the backend. The new backend must form a valid store.
+    fn replace(&mut self, backend: FileBackend) {
+        let applied = self.store.consistent_index();
+        self.store =
+            Store::restore(backend, self.store.rules()).expect("its revisions are as before");
+        self.store.set_consistent_index(applied);
+    }
+
+    /// Records `lost` as discarded.
+    fn without(mut self, lost: impl IntoIterator<Item = Loss>) -> Base {
+        self.discarded.extend(lost.into_iter().map(|loss| loss.say()));
+        self
+    }
+}
+
+/// Where a repaired store can come from.
+#[derive(Debug, Clone, Copy)]
+enum Source {
+    /// The WAL is complete and only the database's revisions are damaged. Revisions come from the WAL, and everything
+    /// else from the database.
+    RevisionsOfLog,
+    /// The WAL is complete, and the database has other damage or a different history. Everything comes from the WAL.
+    CompleteLog,
+    /// The database opens. It is kept, with corrections from the WAL.
+    OpenedStore,
+    /// The database does not open. Its readable pages are kept, with corrections from the WAL.
+    ReadablePages,
+    /// The database is missing or its tree is unreadable. The WAL is used if nothing contradicts it.
+    UncontradictedLog,
+    /// The WAL cannot help. Revisions are salvaged from all leaf pages.
+    LeafPages,
+}
+
+/// The sources in order of preference.
+const SOURCES: [Source; 6] = [
+    Source::RevisionsOfLog,
+    Source::CompleteLog,
+    Source::OpenedStore,
+    Source::ReadablePages,
+    Source::UncontradictedLog,
+    Source::LeafPages,
+];
+
+/// What is known about a directory's database and WAL.
+struct Sources<'a> {
+    directory: &'a DataDir,
+    /// The raft log.
+    entries: &'a Map<u64, raft::Entry>,
+    rules: Rules,
+    path: String,
+    backend: Result<BackendFile, BackendError>,
+    /// Damage in the database.
+    damage: Vec<DamageAt>,
+    /// What could not be checked in the database.
+    not_checked: Vec<Phrase>,
+    /// The store, if the database opens and has a consistent index.
+    store: Option<Store<FileBackend>>,
+    /// The last entry before the first gap, if the WAL covers the full history. Otherwise the reason why it does not.
+    log: Result<u64, Phrase>,
+    /// The state replayed from a complete WAL, if the database is damaged.
+    complete: Option<State>,
+}
+
+/// Finds the best store in a directory for `release`. Returns `None` if the WAL is incomplete and has a different
+/// history than the database, in which case none of its entries may be used.
+pub(super) fn base(
+    directory: &DataDir,
+    entries: &Map<u64, raft::Entry>,
+    release: Release,
+) -> Result<Option<Base>, RepairError> {
+    let sources = Sources::of(directory, entries, release);
+    if sources.is_of_other_store() && sources.log.is_err() {
+        return Ok(None);
+    }
+    let found = SOURCES.into_iter().find_map(|source| sources.base(source));
+    let mut base = found.ok_or_else(|| sources.nothing_left())?;
+    if sources.path != DB {
+        base.done.insert(0, say!("used {} as the database", sources.path));
+    }
+    if sources.is_of_other_store() {
+        base.is_database_foreign = true;
+        base.discarded.insert(0, ChosenHistory::Log.other().into());
+    } else {
+        sources.restore_replaced_keys(&mut base);
+    }
+    Ok(Some(base))
+}
+
+impl<'a> Sources<'a> {
+    fn of(
+        directory: &'a DataDir,
+        entries: &'a Map<u64, raft::Entry>,
+        release: Release,
+    ) -> Sources<'a> {
+        let (path, rules) = (newest_backend(directory), release.rules());
+        let mut not_checked = Vec::new();
+        let (mut damage, mut covered) =
+            verify::backend_damage(directory, &path, release, &mut not_checked);
+        let backend = BackendFile::at(directory, &path);
+        let store = backend.as_ref().ok().and_then(|backend| backend.store(rules).ok());
+        let mut store = store.filter(has_consistent_index);
+        // One valid meta page is enough.
+        if store.is_some() {
+            damage.retain(|damage| damage.kind != DamageKind::MetaPage);
+        }
+        let log = last_from_the_first(directory, entries);
+        // The comparison with the WAL is meaningless if a bucket was renamed.
+        let is_renamed = damage.iter().any(|damage| damage.kind == DamageKind::Bucket);
+        if is_renamed {
+            covered.clear();
+        }
+        // If the database could not be compared, prefer a complete WAL.
+        if is_renamed || (!damage.is_empty() && covered.is_empty() && log.is_ok()) {
+            store = None;
+        }
+        // The database may have applied more entries than its consistent index says.
+        if let (Some(store), Some(covered)) = (&mut store, covered.last())
+            && damage.iter().any(is_of_index)
+        {
+            store.set_consistent_index(covered.made.applied_index());
+        }
+        let complete = covered.into_iter().find(|covered| covered.is_all() && !damage.is_empty());
+        let complete = complete.map(|covered| covered.made);
+        Sources {
+            directory,
+            entries,
+            rules,
+            path,
+            backend,
+            damage,
+            not_checked,
+            store,
+            log,
+            complete,
+        }
+    }
+}
+
+impl Sources<'_> {
+    /// Returns the store from `source`, or `None` if that source does not apply.
+    fn base(&self, source: Source) -> Option<Base> {
+        match source {
+            Source::RevisionsOfLog => self.revisions_of_log(self.complete.as_ref()?),
+            Source::CompleteLog => {
+                let last = *self.log.as_ref().ok()?;
+                (self.is_of_other_store() || self.complete.is_some()).then(|| self.rebuilt(last))
+            }
+            Source::OpenedStore => {
+                let base = self.as_it_is(self.store.clone()?);
+                Some(Base { not_checked: self.not_checked.clone(), ..base })
+            }
+            Source::ReadablePages => self.salvaged(),
+            Source::UncontradictedLog => self.uncontradicted_log(),
+            Source::LeafPages => self.scan_leaves(),
+        }
+    }
+
+    /// Whether the database has a different history than the WAL.
+    fn is_of_other_store(&self) -> bool {
+        self.damage.iter().any(|damage| damage.kind == DamageKind::OtherStore)
+    }
+
+    /// Combines the revisions in `made` with the database's other buckets. Returns `None` if those are damaged too.
+    fn revisions_of_log(&self, made: &State) -> Option<Base> {
+        let is_of_keys = |damage: &DamageAt| {
+            OF_REVISIONS.contains(&damage.kind) || is_of_compaction(damage) || is_of_index(damage)
+        };
+        if !self.damage.iter().all(is_of_keys) {
+            return None;
+        }
+        let (left, _) = salvage(self.backend.as_ref().ok()?, self.rules).ok()?;
+        let mut backend = made.store().backend().clone();
+        for bucket in Bucket::ALL.into_iter().filter(|it| !matches!(it, Bucket::Key | Bucket::Meta))
+        {
+            for (key, _) in backend.bucket(bucket) {
+                backend.delete(bucket, &key);
+            }
+            for (key, value) in left.backend().bucket(bucket) {
+                backend.put(bucket, &key, value);
+            }
+        }
+        let applied = made.applied_index();
+        let done = vec![say!("{}: restored all revisions from the WAL", self.path)];
+        let mut store = Store::restore(backend, self.rules).ok()?;
+        store.set_consistent_index(applied);
+        Some(Base { done, ..Base::new(store, applied) })
+    }
+
+    /// Salvages the readable pages and restores the rest from the WAL. Returns `None` if more than revisions is damaged
+    /// and the WAL is complete.
+    fn salvaged(&self) -> Option<Base> {
+        let file = self.backend.as_ref().ok()?;
+        let (mut store, gone) = salvage(file, self.rules).ok()?;
+        let mut not_checked = None;
+        if !has_consistent_index(&store) {
+            if self.log.is_ok() {
+                return None;
+            }
+            not_checked = Some(self.assume_applied(&mut store, &gone));
+        }
+        let applied = store.consistent_index();
+        let is_other = |damage: &DamageAt| {
+            matches!(
+                damage.kind,
+                DamageKind::Meta
+                    | DamageKind::ConsistentIndex
+                    | DamageKind::CompactRevision
+                    | DamageKind::Member
+                    | DamageKind::Lease
+                    | DamageKind::User
+                    | DamageKind::Role
+                    | DamageKind::Bucket
+            )
+        };
+        let are_revisions = !gone.is_empty()
+            && gone.iter().all(Loss::is_of_revisions)
+            && !self.damage.iter().any(is_other);
+        // A complete WAL also rebuilds members, users and leases.
+        if !are_revisions && self.log_reaches(applied) && self.last_common(Some(&store)) == i64::MAX
+        {
+            return None;
+        }
+        let done = vec![say!("{}: salvaged all readable data", self.path)];
+        let (mut base, covered) = self.beside(Base { done, ..Base::new(store, applied) }, gone);
+        base.not_checked.extend(not_checked);
+        base.not_checked.extend(beyond(&covered, base.store.revision()));
+        let unreadable = leave_out_unreadable(&mut base, self.log.is_ok()).into_iter();
+        base.discarded.extend(
+            unreadable.map(|invalid| say!("{}: {}: unreadable", self.path, invalid.record)),
+        );
+        if !are_revisions {
+            self.add_what_the_log_has(&mut base);
+        }
+        Some(base)
+    }
+
+    /// The last revision on which the WAL and the backend's remaining pages agree. It is `i64::MAX` if they have the
+    /// same history, and 0 if the WAL does not start at the beginning.
+    fn last_common(&self, left: Option<&Store<FileBackend>>) -> i64 {
+        let Ok(last) = self.log else { return 0 };
+        let file = self.backend.as_ref().ok();
+        let scan_leaves =
+            file.and_then(|file| scan_leaves(file, self.rules)).map(|(store, _)| store);
+        let Some(store) = scan_leaves.as_ref().or(left) else { return i64::MAX };
+        let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
+        let known = self.known();
+        let common = |applied: u64| {
+            let made = state::made(until(&known, applied), self.rules, &witness);
+            made.map_or(0, |made| last_covered(&made, store, applied <= last, true))
+        };
+        // The consistent index may be damaged too.
+        let named = file.and_then(|file| file.consistent_index().ok()).map(common);
+        named
+            .filter(|common| *common == i64::MAX)
+            .unwrap_or_else(|| common(last).max(named.unwrap_or(0)))
+    }
+
+    /// Uses the WAL if the remains of the database do not contradict it. For a restored store whose database is
+    /// missing, this recovers only the writes since the restore.
+    fn uncontradicted_log(&self) -> Option<Base> {
+        let is_missing = self.directory.files().iter().all(|file| file.path != self.path);
+        match &self.log {
+            Ok(last) => (self.last_common(None) == i64::MAX).then(|| self.rebuilt(*last)),
+            Err(reason) => {
+                let last = consecutive(self.entries, 0).last().filter(|_| is_missing)?;
+                let before = say!("data from before the first WAL entry: {reason}");
+                Some(Base { discarded: vec![before], ..self.rebuilt(last.index) })
+            }
+        }
+    }
+
+    /// Returns an empty store for replaying the WAL up to entry `last`. A database with a different history is not used
+    /// as a witness.
+    fn rebuilt(&self, last: u64) -> Base {
+        let done = vec![say!("rebuilt {} from {last} WAL entries", self.path)];
+        let file = self.backend.as_ref().ok().filter(|_| !self.is_of_other_store());
+        let left = file.and_then(|file| salvage(file, self.rules).ok());
+        let witness = left.map(|(store, _)| store.backend().clone());
+        Base { witness, done, ..Base::new(empty(self.rules), 0) }
+    }
+
+    /// Salvages revisions from all leaf pages of a backend whose root is lost.
+    fn scan_leaves(&self) -> Option<Base> {
+        let (mut store, lost) = scan_leaves(self.backend.as_ref().ok()?, self.rules)?;
+        let not_checked = vec![self.assume_applied(&mut store, &lost)];
+        let applied = store.consistent_index();
+        let discarded = lost.iter().map(Loss::say).collect();
+        let mut base = Base { discarded, not_checked, ..Base::new(store, applied) };
+        self.add_what_the_log_has(&mut base);
+        Some(base)
+    }
+
+    /// Estimates a lost consistent index and returns a note on the assumption. The estimate is the entry that wrote the
+    /// last revision, or else the last entry of the WAL.
+    fn assume_applied(&self, store: &mut Store<FileBackend>, lost: &[Loss]) -> Phrase {
+        let known = self.known();
+        let joined = join(store, lost, &known, self.rules);
+        let made_last = joined.and_then(|joined| joined.entry_of(store.revision()));
+        let all = self.entries.keys().next_back().copied().unwrap_or(0);
+        store.set_consistent_index(made_last.unwrap_or(all));
+        match made_last {
+            Some(index) => say!(
+                "the consistent index: it was lost. Entry {index} wrote the last revision and is used instead"
+            ),
+            None => say!(
+                "the consistent index: it was lost, and the last entry, {all}, is used instead. Any writes that \
+                 the database had not applied yet are missing"
+            ),
+        }
+    }
+
+    fn nothing_left(&self) -> RepairError {
+        let missing = || say!("{} is missing", self.path);
+        let backend = self.damage.first().map_or_else(missing, |damage| self.message(damage));
+        let log = match &self.log {
+            Ok(last) => say!("it ends at entry {last} and has a different history"),
+            Err(reason) => reason.clone(),
+        };
+        RepairError::NothingLeft { backend, log }
+    }
+
+    fn message(&self, damage: &DamageAt) -> Phrase {
+        say!("{}: {}: {}", self.path, damage.record, damage.detail)
+    }
+
+    /// The WAL entries up to the first gap.
+    fn known(&self) -> Vec<raft::Entry> {
+        let first = self.entries.keys().next().map_or(0, |first| first - 1);
+        consecutive(self.entries, first).cloned().collect()
+    }
+
+    /// Whether the WAL covers the full history up to `index`.
+    fn log_reaches(&self, index: u64) -> bool {
+        self.log.as_ref().is_ok_and(|last| *last >= index)
+    }
+}
+
+/// Describes the revisions up to `last` that are outside the ranges `covered`, and so could not be checked.
+fn beyond(covered: &[RangeInclusive<i64>], last: i64) -> Option<Phrase> {
+    let is_all = |one: &RangeInclusive<i64>| *one.start() <= 2 && *one.end() >= last;
+    if covered.iter().any(is_all) {
+        return None;
+    }
+    let range =
+        |one: &RangeInclusive<i64>| say!("range" => "{} to {}", one.start(), last.min(*one.end()));
+    Some(if covered.is_empty() {
+        say!("all revisions: the WAL does not cover them")
+    } else {
+        say!(
+            "all revisions except {}: the WAL does not cover them",
+            Phrase::list(covered.iter().map(range))
+        )
+    })
+}
+
+/// Whether the damage is a wrong consistent index.
+fn is_of_index(damage: &DamageAt) -> bool {
+    damage.kind == DamageKind::ConsistentIndex
+}
+
+/// Whether the damage is in the compaction markers.
+fn is_of_compaction(damage: &DamageAt) -> bool {
+    damage.kind == DamageKind::CompactRevision
+}
+
+/// The entries that follow an index without a gap.
+pub(super) fn consecutive(
+    entries: &Map<u64, raft::Entry>,
+    from: u64,
+) -> impl Iterator<Item = &raft::Entry> {
+    let following = entries.range(from.saturating_add(1)..).map(|(_, entry)| entry);
+    let expected = from.saturating_add(1)..;
+    following.zip(expected).take_while(|(entry, index)| entry.index == *index).map(|pair| pair.0)
+}
+
+/// The last entry before the first gap, if the WAL covers the full history. Otherwise the reason why it does not.
+fn last_from_the_first(
+    directory: &DataDir,
+    entries: &Map<u64, raft::Entry>,
+) -> Result<u64, Phrase> {
+    whole_history::check(directory, entries.keys().next().copied())?;
+    consecutive(entries, 0).last().map(|last| last.index).ok_or_else(|| say!("entry 1 is missing"))
+}
+
+/// The database with the highest consistent index: `db`, or a received `.snap.db` that was not installed.
+fn newest_backend(directory: &DataDir) -> String {
+    let is_database = |file: &&DataFile| {
+        let name = file.path.strip_prefix(SNAP_DIRECTORY);
+        name.is_some_and(|name| name == "db" || name.ends_with(".snap.db"))
+    };
+    let index = |file: &DataFile| {
+        let index = BackendFile::at(directory, &file.path).and_then(|file| file.consistent_index());
+        Some((index.ok()?, file.path == DB, file.path.clone()))
+    };
+    let found = directory.files().iter().filter(is_database).filter_map(index).max();
+    found.map_or_else(|| DB.to_owned(), |(_, _, path)| path)
+}
+
+/// Whether a store is empty or has a consistent index. Otherwise the WAL would be applied to it twice.
+fn has_consistent_index(store: &Store<FileBackend>) -> bool {
+    store.consistent_index() > 0 || store.revision() <= 1
+}
+
+fn empty(rules: Rules) -> Store<FileBackend> {
+    Store::restore(FileBackend::default(), rules).expect("nothing to restore")
+}

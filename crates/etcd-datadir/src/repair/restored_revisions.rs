@@ -1,0 +1,97 @@
+//! Corrects a backend's revisions from the WAL that wrote them.
+//!
+//! A damaged revision gets the WAL's value, a missing revision is restored, and a revision that no entry wrote is
+//! removed. An intact revision with a different value is kept and reported, because the WAL may be the side with a
+//! different history.
+
+use std::ops::ControlFlow;
+
+use bytes::Bytes;
+
+use crate::State;
+use crate::read::rows::main_of;
+use crate::state::divergence::{Divergence, RowMatch};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
+
+/// A corrected store and its changes.
+pub(super) struct Correction {
+    pub(super) store: Store<FileBackend>,
+    /// The revisions that were corrected, in no particular order.
+    pub(super) changed: Vec<i64>,
+    /// The revisions that were kept although the WAL has a different value.
+    pub(super) kept: Vec<i64>,
+    /// The first revision that was compared. Earlier revisions may have been compacted.
+    pub(super) first: i64,
+}
+
+/// Corrects a store from the replayed state `made`, up to the `last` revision that they share. Returns `None` if the
+/// result is not a valid store.
+///
+/// If pages are lost, all uncompacted revisions are restored. Otherwise only revisions that the store certainly had are
+/// restored, because a truncated WAL can produce revisions that the store never had.
+pub(super) fn correct(
+    store: &Store<FileBackend>,
+    made: &State,
+    last: i64,
+    are_pages_lost: bool,
+) -> Option<Correction> {
+    let (there, log) = (store.backend(), made.store());
+    let compact = log.compact_revision().max(store.compact_revision());
+    let is_compacted_alike = log.compact_revision() == store.compact_revision() && compact <= last;
+    // Compacted revisions may remain until the compaction finishes.
+    let is_complete = store.compactions().next().is_none();
+    let is_exact = is_compacted_alike && (are_pages_lost || is_complete);
+    let first = if is_exact { 0 } else { compact + 1 };
+    // Whether the last tombstone remains depends on the release that compacted.
+    let is_left = |key: &[u8]| {
+        let is_deletion = Revision::from_bytes(key).is_some_and(|stored| stored.tombstone);
+        is_deletion && main_of(key) <= compact && !are_pages_lost
+    };
+    let (mut backend, mut changed, mut kept) = (there.clone(), Vec::new(), Vec::new());
+    let mut divergence = Divergence::new(made, (!are_pages_lost).then_some(compact));
+    there.each(Bucket::Key, &mut |key, value| {
+        let revision = main_of(key);
+        if revision > last {
+            return;
+        }
+        let right = log.backend().get(Bucket::Key, key);
+        if right.is_none() && (revision < first || is_left(key)) {
+            return;
+        }
+        match (divergence.take(key, value, right.as_ref()), right) {
+            (RowMatch::Same, _) => {}
+            (RowMatch::Another, Some(_)) => kept.push(revision),
+            (RowMatch::Damaged, Some(right)) => {
+                backend.put(Bucket::Key, key, right);
+                changed.push(revision);
+            }
+            (RowMatch::Another | RowMatch::Damaged, None) => {
+                backend.delete(Bucket::Key, key);
+                changed.push(revision);
+            }
+        }
+    });
+    log.backend().each(Bucket::Key, &mut |key, value| {
+        let revision = main_of(key);
+        let is_covered = (first..=last).contains(&revision);
+        let is_lost = are_pages_lost || divergence.is_applied(revision, has(there, revision));
+        if is_covered && is_lost && !is_left(key) && there.get(Bucket::Key, key).is_none() {
+            backend.put(Bucket::Key, key, Bytes::copy_from_slice(value));
+            changed.push(revision);
+        }
+    });
+    let mut right = Store::restore(backend, store.rules()).ok()?;
+    right.set_consistent_index(store.consistent_index());
+    Some(Correction { store: right, changed, kept, first })
+}
+
+/// Whether the backend has any row of a revision.
+fn has(backend: &FileBackend, revision: i64) -> bool {
+    let mut found = false;
+    let [from, to] = [revision, revision + 1].map(|main| Revision::new(main, 0).to_bytes());
+    backend.scan(Bucket::Key, &from, Some(&to), &mut |_, _| {
+        found = true;
+        ControlFlow::Break(())
+    });
+    found
+}

@@ -1,0 +1,228 @@
+//! Salvages the readable contents of a damaged backend into memory, and lists what was lost.
+
+use std::ops::RangeInclusive;
+
+use bytes::Bytes;
+use phrase::{Phrase, say};
+use prost::Message as _;
+
+use crate::read::backend::check_pair;
+use crate::read::rows::{is_a_bit_away, main_of};
+use crate::state::loss::{Loss, LostData};
+use crate::{BackendError, BackendFile};
+use bolt::{self, Problem, Salvaged};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
+use etcd::proto::mvccpb::KeyValue;
+
+/// Maximum number of losses to list for each bucket.
+const SHOWN: usize = 100;
+
+/// Builds a store from the readable data and returns it with the losses. Fails if the root bucket or the consistent
+/// index is unreadable.
+pub(super) fn salvage(
+    file: &BackendFile,
+    rules: Rules,
+) -> Result<(Store<FileBackend>, Vec<Loss>), BackendError> {
+    // Without the consistent index, the next WAL entry to apply is unknown.
+    file.consistent_index()?;
+    let (mut backend, mut lost) = (FileBackend::default(), Vec::new());
+    for bucket in Bucket::ALL {
+        let found = named(&file.file().root(), bucket.name().as_bytes());
+        let Some(found) = found.map_err(|problem| file.damage(problem))? else {
+            // A server creates all buckets at startup.
+            lost.push((LostData::Keys(bucket), say!("the bucket is missing")));
+            continue;
+        };
+        let mut losses = Losses { bucket, before: 0, open: Vec::new(), held: Vec::new(), more: 0 };
+        found.salvage(&mut |next| match next {
+            Salvaged::Lost(problem) => {
+                losses.note(say!("page {}: {}", problem.page, problem.fault));
+            }
+            Salvaged::Pair(key, value) => {
+                let value = Bytes::copy_from_slice(value);
+                match check_pair(bucket, key, &value) {
+                    Ok(()) => {
+                        losses.end_at(Some(key));
+                        backend.put(bucket, key, value);
+                    }
+                    Err(detail) => {
+                        let kept =
+                            with_possible_version(key, &value).filter(|_| bucket == Bucket::Key);
+                        losses.note(if kept.is_some() {
+                            say!("{detail}; kept with a lower version")
+                        } else {
+                            detail
+                        });
+                        if let Some(value) = kept {
+                            backend.put(bucket, key, value);
+                        }
+                    }
+                }
+            }
+        });
+        losses.end_at(None);
+        lost.append(&mut losses.held);
+        lost.extend(
+            (losses.more > 0).then(|| (LostData::More(losses.more, bucket), Phrase::new())),
+        );
+    }
+    regain(file, &mut backend, &mut lost);
+    lost.extend(impossible(&mut backend).into_iter().map(|revision| {
+        (LostData::PartOfRevision(revision), say!("it puts and deletes the same key"))
+    }));
+    let path = || file.path().to_owned();
+    let store = Store::restore(backend, rules);
+    let store = store.map_err(|error| BackendError::Restore { path: path(), error })?;
+    let placed = |(held, wrong)| Loss { path: path(), held, wrong };
+    Ok((store, lost.into_iter().map(placed).collect()))
+}
+
+/// Finds a bucket by name, or by a name that differs in one bit.
+fn named<'a>(root: &bolt::Bucket<'a>, name: &[u8]) -> Result<Option<bolt::Bucket<'a>>, Problem> {
+    let found = root.bucket(name);
+    if let Ok(Some(_)) = found {
+        return found;
+    }
+    let mut cursor = root.cursor();
+    while let Ok(Some(item)) = cursor.next() {
+        if item.is_bucket && is_a_bit_away(&item.key, name) {
+            return cursor.bucket();
+        }
+    }
+    found
+}
+
+/// Builds a store from the revisions in all leaf pages, for a file whose tree is lost. Revisions never change, so
+/// copies in free pages are valid too. Returns `None` if there are no revisions.
+pub(super) fn scan_leaves(
+    file: &BackendFile,
+    rules: Rules,
+) -> Option<(Store<FileBackend>, Vec<Loss>)> {
+    let mut backend = FileBackend::default();
+    file.file().each_strewn(&mut |key, value| {
+        if revision_of(key, value).is_some() {
+            backend.put(Bucket::Key, key, Bytes::copy_from_slice(value));
+        }
+    });
+    impossible(&mut backend);
+    let store = Store::restore(backend, rules).ok().filter(|store| !store.index().is_empty())?;
+    let loss = Loss { path: file.path().to_owned(), held: LostData::Tree, wrong: Phrase::new() };
+    Some((store, vec![loss]))
+}
+
+/// Removes tombstones that have the same revision as a put. A tombstone's value does not contain its revision, so a
+/// flipped bit in its key can move it anywhere.
+fn impossible(backend: &mut FileBackend) -> Vec<i64> {
+    let (mut found, mut before) = (Vec::new(), Vec::new());
+    backend.each(Bucket::Key, &mut |key, _| {
+        let is_moved = !before.is_empty() && key.starts_with(&before);
+        found.extend(is_moved.then(|| key.to_vec()));
+        before.clear();
+        before.extend_from_slice(key);
+    });
+    for key in &found {
+        backend.delete(Bucket::Key, key);
+    }
+    found.iter().map(|key| main_of(key)).collect()
+}
+
+/// Returns the revision of a row that passes all validity checks.
+fn revision_of(key: &[u8], value: &[u8]) -> Option<i64> {
+    let stored = Revision::from_bytes(key)?;
+    let main = stored.revision.main;
+    let names_itself =
+        |kv: KeyValue| !kv.key.is_empty() && (stored.tombstone || kv.mod_revision == main);
+    let is_sound = check_pair(Bucket::Key, key, &Bytes::copy_from_slice(value)).is_ok();
+    (is_sound && KeyValue::decode(value).is_ok_and(names_itself)).then_some(main)
+}
+
+/// Returns the revision in a row's value if the row's key differs from it in one bit.
+fn revision_but_for_a_bit(key: &[u8], value: &[u8]) -> Option<i64> {
+    let stored = Revision::from_bytes(key).filter(|stored| !stored.tombstone)?;
+    let kv = KeyValue::decode(value).ok().filter(|kv| !kv.key.is_empty())?;
+    let is_near = (kv.mod_revision ^ stored.revision.main).count_ones() == 1;
+    is_near.then_some(kv.mod_revision)
+}
+
+/// Clears the highest bit of an impossible version, if that makes the row valid.
+fn with_possible_version(key: &[u8], value: &Bytes) -> Option<Bytes> {
+    let kv = KeyValue::decode(value.clone()).ok()?;
+    let version = kv.version & !(1 << kv.version.checked_ilog2()?);
+    let value = KeyValue { version: version.max(1), ..kv }.encode_to_vec().into();
+    check_pair(Bucket::Key, key, &value).is_ok().then_some(value)
+}
+
+/// Replaces the main revision in a row's key.
+fn renamed(key: &[u8], main: i64) -> Vec<u8> {
+    [&main.to_be_bytes()[..], &key[8..]].concat()
+}
+
+/// Recovers revisions under a damaged branch by scanning all leaf pages. Free pages cannot be told apart and hold old
+/// data, so compacted revisions may reappear.
+fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(LostData, Phrase)]) {
+    let ranges: Vec<Option<RangeInclusive<i64>>> =
+        lost.iter().map(|(held, _)| held.revisions()).collect();
+    if ranges.iter().all(Option::is_none) {
+        return;
+    }
+    let mut found = vec![0_u64; lost.len()];
+    file.file().each_strewn(&mut |key, value| {
+        // A row that is already in the backend was not moved.
+        let is_moved = || backend.get(Bucket::Key, key).is_none();
+        let moved = || revision_but_for_a_bit(key, value).filter(|_| is_moved());
+        let named = revision_of(key, value).or_else(moved);
+        let Some(main) = named else { return };
+        let holds = |range: &Option<RangeInclusive<i64>>| {
+            range.as_ref().is_some_and(|range| range.contains(&main))
+        };
+        let Some(place) = ranges.iter().position(holds) else { return };
+        let key = renamed(key, main);
+        if backend.get(Bucket::Key, &key).is_none() {
+            backend.put(Bucket::Key, &key, Bytes::copy_from_slice(value));
+            found[place] += 1;
+        }
+    });
+    for ((_, wrong), count) in lost.iter_mut().zip(found).filter(|(_, count)| *count > 0) {
+        *wrong = say!(
+            "{wrong}; salvaged {count} revisions from other pages. Others may be missing, and deleted and \
+             compacted keys may reappear"
+        );
+    }
+}
+
+/// The losses of a bucket. In the `key` bucket, the neighboring revisions bound each loss.
+struct Losses {
+    bucket: Bucket,
+    /// The last revision that was read.
+    before: i64,
+    /// The damage found since that revision.
+    open: Vec<Phrase>,
+    held: Vec<(LostData, Phrase)>,
+    /// The number of losses that are not listed.
+    more: u64,
+}
+
+impl Losses {
+    fn note(&mut self, wrong: Phrase) {
+        if self.held.len() + self.open.len() < SHOWN {
+            self.open.push(wrong);
+        } else {
+            self.more += 1;
+        }
+    }
+
+    /// Closes the open losses at the next readable key, or at the end of the bucket.
+    fn end_at(&mut self, key: Option<&[u8]>) {
+        let revision = key.and_then(Revision::from_bytes).map(|stored| stored.revision.main);
+        let (from, to) = (self.before + 1, revision.map(|next| next - 1));
+        for wrong in self.open.drain(..) {
+            let held = match (self.bucket, to) {
+                (Bucket::Key, Some(to)) if to < from => LostData::PartOfRevision(self.before),
+                (Bucket::Key, to) => LostData::Revisions(from, to),
+                _ => LostData::Keys(self.bucket),
+            };
+            self.held.push((held, wrong));
+        }
+        self.before = revision.unwrap_or(self.before);
+    }
+}

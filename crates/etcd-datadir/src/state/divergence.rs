@@ -1,0 +1,218 @@
+//! Finds where the histories of a store and its WAL diverge, and tells divergence from damage.
+//!
+//! Histories diverge when a WAL is truncated and the server continues. The server then starts a new term and treats its
+//! first entries as already applied, so the store can hold valid revisions that differ from the replay, even by a
+//! single bit.
+//!
+//! One differing value of the same length could be damage or a different put, but a second one indicates divergence. In
+//! the first term, and in any term that the store has certainly applied, every difference is damage.
+
+use bytes::Bytes;
+use prost::Message as _;
+
+use crate::State;
+use crate::read::rows::{is_a_bit_away, main_of};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
+use etcd::proto::mvccpb::KeyValue;
+
+/// How a stored revision compares with the replay.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RowMatch {
+    Same,
+    Damaged,
+    /// The row is valid but different, so the WAL may have a different history.
+    Another,
+}
+
+/// After this many matching revisions in a term, the store has certainly applied that term, and differences in it are
+/// damage.
+const SURE: usize = 4;
+
+/// Compares a store's revisions, in order, with the replay.
+pub(crate) struct Divergence<'a> {
+    made: &'a State,
+    /// The last matching revision.
+    agreed: i64,
+    /// The number of matching revisions in the term of `agreed`.
+    agreed_in_term: usize,
+    /// The first revision that could be either damage or a different put.
+    doubtful: Option<i64>,
+    /// The first revision that is a different put, or the second doubtful revision.
+    first: Option<i64>,
+    /// The last revision seen, or the compact revision. `None` if revisions may be missing.
+    before: Option<i64>,
+    /// Whether a put was seen that neither damage nor a truncated WAL explains.
+    has_foreign_put: bool,
+    /// The number of consecutive differing puts, up to the last revision seen.
+    differing: usize,
+}
+
+impl<'a> Divergence<'a> {
+    /// Pass the compact revision only if no page is lost, so that the revisions after it are consecutive.
+    pub(crate) fn new(made: &'a State, compact: Option<i64>) -> Divergence<'a> {
+        // The first revision is 2.
+        let before = compact.map(|compact| compact.max(1));
+        Divergence {
+            made,
+            agreed: 0,
+            agreed_in_term: 0,
+            doubtful: None,
+            first: None,
+            before,
+            has_foreign_put: false,
+            differing: 0,
+        }
+    }
+
+    /// Compares the next revision with its replayed value.
+    pub(crate) fn take(&mut self, key: &[u8], value: &[u8], made: Option<&Bytes>) -> RowMatch {
+        let revision = main_of(key);
+        let is_whole = is_whole(key, value) && !self.is_stray(key);
+        if is_whole {
+            self.before = self.before.map(|before| before.max(revision));
+        }
+        if made.is_some_and(|made| made == value || self.is_of_older_key(value, made)) {
+            let is_new_term = self.made.term_of(revision).1 >= self.agreed;
+            self.agreed_in_term = if is_new_term { 1 } else { self.agreed_in_term + 1 };
+            self.agreed = revision;
+            return RowMatch::Same;
+        }
+        let is_flipped = made.is_some_and(|made| is_a_bit_away(value, made));
+        let enough = if is_flipped { 1 } else { SURE };
+        // One history may be a prefix of the other.
+        let is_covered = revision <= self.made.store().revision();
+        if !is_whole || (is_covered && self.has_agreed(revision, enough)) {
+            return RowMatch::Damaged;
+        }
+        let is_doubtful = is_flipped || made.is_some_and(|made| has_another_value(value, made));
+        if is_doubtful && self.doubtful.is_none() {
+            self.doubtful = Some(revision);
+        } else {
+            self.first.get_or_insert(revision);
+        }
+        RowMatch::Another
+    }
+
+    /// Checks the next revision for signs of a restored database that was copied here. Call it before
+    /// [`Divergence::take`]. `is_all` means that the WAL has all applied entries.
+    pub(crate) fn detect_other_store(
+        &mut self,
+        key: &[u8],
+        value: &[u8],
+        made: Option<&Bytes>,
+        is_all: bool,
+    ) {
+        if made.is_some_and(|made| made == value) {
+            self.differing = 0;
+            return;
+        }
+        let revision = main_of(key);
+        let is_beyond = is_all && revision > self.made.store().revision();
+        let is_put = Revision::from_bytes(key).is_some_and(|stored| !stored.tombstone);
+        if !(is_put
+            && (is_beyond || made.is_some())
+            && is_whole(key, value)
+            && self.has_agreed(revision, SURE))
+        {
+            return;
+        }
+        // A damaged length truncates or extends a row. Other damage preserves its length.
+        let is_other = |made: &Bytes| {
+            made.len() != value.len() && !made.starts_with(value) && !value.starts_with(made)
+        };
+        let made = made.filter(|made| !self.is_of_older_key(value, made));
+        self.has_foreign_put |= is_beyond || made.is_some_and(is_other);
+        self.differing +=
+            usize::from(made.is_some_and(|made| !is_all || !has_another_value(value, made)));
+    }
+
+    /// Whether the WAL did not produce the store: the store has different puts in a term that it has certainly applied,
+    /// or in place of the WAL's last puts. If the WAL has all applied entries, differences in values only count as
+    /// damage.
+    pub(crate) fn is_other_store(&self) -> bool {
+        self.has_foreign_put || self.differing > 1
+    }
+
+    /// Whether a tombstone's revision is impossibly far ahead. Its value has no revision to check the key against.
+    fn is_stray(&self, key: &[u8]) -> bool {
+        let is_behind = |before: i64| main_of(key) > before.saturating_add(1);
+        let is_deletion = Revision::from_bytes(key).is_some_and(|stored| stored.tombstone);
+        is_deletion && self.before.is_some_and(is_behind)
+    }
+
+    /// Whether a row matches except for `create_revision` and `version`. For a key that predates the entries, the
+    /// replay derives those from the store, which may be damaged.
+    fn is_of_older_key(&self, value: &[u8], made: &[u8]) -> bool {
+        let (Ok(kv), Ok(made)) = (KeyValue::decode(value), KeyValue::decode(made)) else {
+            return false;
+        };
+        let KeyValue { create_revision, version, .. } = made;
+        (1..=self.made.begins_after()).contains(&create_revision)
+            && made == KeyValue { create_revision, version, ..kv }
+    }
+
+    /// Whether the revisions seen so far show that the store has applied the term of `revision`. If part of the
+    /// revision exists, it may come from a different put, so more matches are required.
+    pub(crate) fn is_applied(&self, revision: i64, is_part_there: bool) -> bool {
+        self.has_agreed(revision, if is_part_there { SURE } else { 1 })
+    }
+
+    /// Like `is_applied`, with `enough` as the required number of matches.
+    fn has_agreed(&self, revision: i64, enough: usize) -> bool {
+        let before = self.made.term_of(revision).1;
+        // The store has applied the first term, or the two would not have been aligned.
+        before <= self.made.begins_after()
+            || (self.agreed > before && self.agreed_in_term >= enough)
+    }
+
+    /// Whether a revision could be either damage or a different put.
+    pub(crate) fn is_doubtful(&self) -> bool {
+        self.doubtful.is_some()
+    }
+
+    /// The first revision at which the histories differ.
+    pub(crate) fn since(&self) -> Option<i64> {
+        self.first.map(|first| self.doubtful.map_or(first, |doubtful| doubtful.min(first)))
+    }
+
+    /// The last revision that is certainly before the divergence. Identical puts can hide the exact point.
+    pub(crate) fn after(&self) -> Option<i64> {
+        self.since().map(|since| self.made.term_of(since).1)
+    }
+}
+
+/// Whether a row is valid on its own.
+fn is_whole(key: &[u8], value: &[u8]) -> bool {
+    Revision::from_bytes(key).is_some_and(|stored| {
+        let is_its_own = |kv: KeyValue| stored.tombstone || kv.mod_revision == stored.revision.main;
+        KeyValue::decode(value).is_ok_and(is_its_own)
+    })
+}
+
+/// Whether two rows differ only in a value of the same length.
+fn has_another_value(one: &[u8], other: &[u8]) -> bool {
+    let (Ok(one), Ok(other)) = (KeyValue::decode(one), KeyValue::decode(other)) else {
+        return false;
+    };
+    one.value.len() == other.value.len() && KeyValue { value: other.value.clone(), ..one } == other
+}
+
+/// The last revision that the store and the replay share, or `i64::MAX` if they have the same history. `is_all` means
+/// that the store has applied no entry beyond the WAL.
+pub(crate) fn last_covered(
+    made: &State,
+    store: &Store<FileBackend>,
+    is_all: bool,
+    are_pages_lost: bool,
+) -> i64 {
+    let log = made.store();
+    let last = if is_all { i64::MAX } else { log.revision() };
+    let compact = log.compact_revision().max(store.compact_revision()).max(made.begins_after());
+    let mut divergence = Divergence::new(made, (!are_pages_lost).then_some(compact));
+    store.backend().each(Bucket::Key, &mut |key, value| {
+        if (compact + 1..=last).contains(&main_of(key)) {
+            divergence.take(key, value, log.backend().get(Bucket::Key, key).as_ref());
+        }
+    });
+    divergence.after().unwrap_or(i64::MAX)
+}

@@ -1,0 +1,278 @@
+//! Decides whether each entry took effect when a WAL is replayed.
+//!
+//! The WAL does not always show this. The server that responds to the client rejects a transaction that reads an
+//! unavailable revision or exceeds the user's permissions. A server that only applies the entry skips the reads, and so
+//! may not reject it (etcd issue 18667). Permissions are not checked while an alarm is active, and newer releases check
+//! more permissions in a transaction. If a database has applied the same entries, it serves as a witness: its revisions
+//! show the outcome.
+
+use std::collections::VecDeque;
+use std::ops::ControlFlow;
+
+use bytes::Bytes;
+
+use super::users::{Checks, Passwords, Users};
+use crate::read::request::v3_request;
+use etcd::apply::{Applier, ApplyError};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+
+/// At most this many later entries are applied to find out whether an entry took effect.
+const LOOKAHEAD: usize = 256;
+/// Stop the lookahead when one outcome leads by this score.
+const DECISIVE: i32 = 4;
+
+/// Looks up a revision row by key in the database that applied the entries.
+pub(crate) type Witness<'a> = dyn Fn(&[u8]) -> Option<Bytes> + 'a;
+
+/// The entries that are still to be applied.
+pub(crate) struct Remaining<'a> {
+    read: VecDeque<raft::Entry>,
+    unread: &'a mut dyn Iterator<Item = raft::Entry>,
+}
+
+impl<'a> Remaining<'a> {
+    pub(crate) fn new(unread: &'a mut dyn Iterator<Item = raft::Entry>) -> Self {
+        Remaining { read: VecDeque::new(), unread }
+    }
+
+    pub(crate) fn pop(&mut self) -> Option<raft::Entry> {
+        self.read.pop_front().or_else(|| self.unread.next())
+    }
+
+    fn peek(&mut self, place: usize) -> Option<&raft::Entry> {
+        while self.read.len() <= place {
+            self.read.push_back(self.unread.next()?);
+        }
+        self.read.get(place)
+    }
+}
+
+/// Whether an entry takes effect when a server replays it at startup.
+pub(crate) fn when_booting(users: &mut Users<'_>, entry: &raft::Entry, checks: Checks) -> bool {
+    users.log.passes_users() || users.let_in(entry, false, checks)
+}
+
+/// Whether an entry took effect in the server whose database is the witness.
+///
+/// The entry's own row does not prove that, because a rejected client may retry the write. So both outcomes are
+/// replayed with the later entries, and the outcome that matches the database better wins.
+pub(crate) fn when_witnessed(
+    users: &mut Users<'_>,
+    entry: &raft::Entry,
+    witness: &Witness<'_>,
+    later: &mut Remaining<'_>,
+) -> bool {
+    let (when_awaited, is_certain) = when_awaited(users, entry);
+    if is_certain {
+        return when_awaited;
+    }
+    let (mut applied, mut refused) = (users.log.clone(), users.log.clone());
+    let mut lead = score(&mut applied, entry, true, witness);
+    if applied.store().revision() == refused.store().revision() {
+        return when_awaited;
+    }
+    score(&mut refused, entry, false, witness);
+    for place in 0..LOOKAHEAD {
+        let Some(next) = later.peek(place).filter(|_| lead.abs() < DECISIVE) else { break };
+        lead += continued(&mut applied, next, witness) - continued(&mut refused, next, witness);
+    }
+    if lead == 0 { when_awaited } else { lead > 0 }
+}
+
+/// Applies an entry, or only advances the index if it does not take effect.
+pub(crate) fn apply(
+    users: &mut Users<'_>,
+    entry: &raft::Entry,
+    takes_effect: bool,
+) -> Result<(), ApplyError> {
+    users.take_over(entry);
+    if takes_effect {
+        users.log.apply(entry)?;
+    } else {
+        users.log.apply(&raft::Entry { data: Bytes::new(), ..entry.clone() })?;
+    }
+    Ok(())
+}
+
+/// Returns whether an entry takes effect in the newest release when a client waits for it, and whether all servers
+/// agree.
+fn when_awaited(users: &mut Users<'_>, entry: &raft::Entry) -> (bool, bool) {
+    let (by_users, by_reads) =
+        (users.let_in(entry, true, Checks::All), !is_refused(users.log, entry));
+    // Servers that started while an alarm was active still check permissions.
+    let is_certain = (by_users && by_reads) || !when_booting(users, entry, Checks::Outer);
+    ((by_users || users.log.passes_users()) && by_reads, is_certain)
+}
+
+/// Scores a later entry. If its outcome is uncertain too, its own row decides.
+fn continued(log: &mut Applier<FileBackend>, entry: &raft::Entry, witness: &Witness<'_>) -> i32 {
+    let (when_awaited, is_certain) =
+        when_awaited(&mut Users { log, passwords: &mut Passwords::default() }, entry);
+    let own = if is_certain { 0 } else { score(&mut log.clone(), entry, true, witness) };
+    score(log, entry, if own == 0 { when_awaited } else { own > 0 }, witness)
+}
+
+/// Whether a client's transaction is rejected because it reads an unavailable revision.
+fn is_refused(log: &Applier<FileBackend>, entry: &raft::Entry) -> bool {
+    let asked = || log.clone().apply_for(entry, &|_| true);
+    reads_the_past(entry) && !asked().is_ok_and(|applied| applied.is_done())
+}
+
+/// Whether an entry is a transaction that reads at a specific revision.
+fn reads_the_past(entry: &raft::Entry) -> bool {
+    let txn = v3_request(entry).and_then(|request| request.txn);
+    txn.is_some_and(|txn| etcd::apply::reads_the_past(&txn))
+}
+
+/// Applies an entry. Returns 1 if the database has its first row, -1 if it has a different row there, and otherwise 0.
+fn score(
+    log: &mut Applier<FileBackend>,
+    entry: &raft::Entry,
+    takes_effect: bool,
+    witness: &Witness<'_>,
+) -> i32 {
+    let next = Revision::new(log.store().revision() + 1, 0);
+    let mut users = Users { log, passwords: &mut Passwords::default() };
+    // The replay itself reports an entry that cannot be applied.
+    if apply(&mut users, entry, takes_effect).is_err() {
+        _ = apply(&mut users, entry, false);
+    }
+    let mut score = 0;
+    log.store().backend().scan(Bucket::Key, &next.to_bytes(), None, &mut |key, value| {
+        let forms = [next.to_bytes().to_vec(), next.to_tombstone_bytes().to_vec()];
+        if let Some((form, there)) = forms.iter().find_map(|form| Some((form, witness(form)?))) {
+            score = if form == key && there == value { 1 } else { -1 };
+        }
+        ControlFlow::Break(())
+    });
+    score
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::State;
+    use etcd::mvcc::{Rules, Store};
+    use etcd::proto::authpb::{Permission, PermissionType};
+    use etcd::proto::etcdserverpb::{InternalRaftRequest, RequestHeader};
+    use etcd::proto::rpc;
+    use prost::Message as _;
+
+    fn entries(requests: Vec<InternalRaftRequest>) -> Vec<raft::Entry> {
+        let entry = |(index, request): (u64, InternalRaftRequest)| raft::Entry {
+            term: 1,
+            index,
+            ..raft::Entry::normal(request.encode_to_vec())
+        };
+        (1..).zip(requests).map(entry).collect()
+    }
+
+    fn put(user: &str, key: &str) -> InternalRaftRequest {
+        let header = RequestHeader { username: user.to_owned().into(), auth_revision: 99, id: 1 };
+        let put = rpc::PutRequest { key: key.to_owned().into(), ..Default::default() };
+        InternalRaftRequest { header: Some(header), put: Some(put), ..Default::default() }
+    }
+
+    fn grant(key: &str, range_end: &str, kind: PermissionType) -> InternalRaftRequest {
+        let perm = Permission {
+            perm_type: kind.into(),
+            key: key.to_owned().into(),
+            range_end: range_end.to_owned().into(),
+        };
+        let grant = rpc::AuthRoleGrantPermissionRequest { name: "app".into(), perm: Some(perm) };
+        InternalRaftRequest { auth_role_grant_permission: Some(grant), ..Default::default() }
+    }
+
+    /// User `bob` with the role `app`, and `root`.
+    fn users() -> Vec<InternalRaftRequest> {
+        let none = InternalRaftRequest::default;
+        let user = |name: &str| {
+            let add =
+                rpc::AuthUserAddRequest { name: name.to_owned().into(), ..Default::default() };
+            InternalRaftRequest { auth_user_add: Some(add), ..none() }
+        };
+        let role = |user: &str, role: &str| {
+            let (user, role) = (user.to_owned().into(), role.to_owned().into());
+            let grant = rpc::AuthUserGrantRoleRequest { user, role };
+            InternalRaftRequest { auth_user_grant_role: Some(grant), ..none() }
+        };
+        let app = rpc::AuthRoleAddRequest { name: "app".into() };
+        let app = InternalRaftRequest { auth_role_add: Some(app), ..none() };
+        vec![user("root"), user("bob"), app, role("root", "root"), role("bob", "app")]
+    }
+
+    fn enable() -> InternalRaftRequest {
+        let auth_enable = Some(rpc::AuthEnableRequest {});
+        InternalRaftRequest { auth_enable, ..InternalRaftRequest::default() }
+    }
+
+    fn keys(log: Vec<InternalRaftRequest>) -> usize {
+        let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        State::uncompacted(empty, &entries(log)).unwrap().store().index().iter().count()
+    }
+
+    fn in_txn(request: InternalRaftRequest) -> InternalRaftRequest {
+        use rpc::request_op::Request::{RequestPut, RequestTxn};
+        let operation = request.put.map(RequestPut).or(request.txn.map(RequestTxn));
+        let success = vec![rpc::RequestOp { request: operation }];
+        let txn = Some(rpc::TxnRequest { success, ..rpc::TxnRequest::default() });
+        InternalRaftRequest { header: request.header, txn, ..InternalRaftRequest::default() }
+    }
+
+    #[test]
+    fn the_release_or_the_database_decides_which_permissions_a_transaction_needs() {
+        let mut reading = put("bob", "w");
+        reading.put.as_mut().unwrap().prev_kv = true;
+        let mut log = users();
+        log.extend([grant("w", "", PermissionType::Write), enable()]);
+        log.extend([in_txn(in_txn(put("bob", "a"))), in_txn(reading), put("root", "e")]);
+        let log = entries(log);
+        let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+        for (release, revision) in [("3.4.23", 4), ("3.5.27", 4), ("3.5.28", 3), ("3.5.30", 2)] {
+            let state = State::as_release(empty(), &log, release.parse().ok()).unwrap();
+            assert_eq!(state.store().revision(), revision, "{release}");
+            let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
+            let again = State::witnessed(empty(), log.iter().cloned(), &witness).unwrap();
+            assert_eq!(again.store().revision(), revision, "the database of {release}");
+        }
+        let unknown = State::uncompacted(empty(), &log).unwrap();
+        assert_eq!(unknown.store().revision(), 2);
+        assert!(unknown.permission_warning().unwrap().contains("a, w"));
+    }
+
+    #[test]
+    fn a_permission_replaces_only_the_first_that_begins_with_its_key() {
+        let (write, read) = (PermissionType::Readwrite, PermissionType::Read);
+        let mut log = users();
+        log.extend([grant("a", "", write), grant("a", "b", write), grant("a", "b", read)]);
+        log.extend([enable(), put("bob", "a1"), put("bob", "b1")]);
+        assert_eq!(keys(log), 1, "a1, by the second permission, which is still there");
+    }
+
+    #[test]
+    fn while_an_alarm_stands_that_was_raised_nobody_is_asked_who_he_is() {
+        let alarm = |action: rpc::AlarmAction| {
+            let alarm = rpc::AlarmType::Corrupt.into();
+            let request = rpc::AlarmRequest { action: action.into(), member_id: 1, alarm };
+            InternalRaftRequest { alarm: Some(request), ..InternalRaftRequest::default() }
+        };
+        let mut log = users();
+        log.push(enable());
+        let role = |name: &str| {
+            let add = rpc::AuthRoleAddRequest { name: name.to_owned().into() };
+            let header = put("bob", "").header;
+            InternalRaftRequest { header, auth_role_add: Some(add), ..Default::default() }
+        };
+        let made = |log: &[InternalRaftRequest]| {
+            let empty = Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
+            let state = State::uncompacted(empty, &entries(log.to_vec())).unwrap();
+            state.store().backend().bucket(Bucket::AuthRoles).len()
+        };
+        log.push(role("no"));
+        assert_eq!(made(&log), 1, "bob may not make roles");
+        log.extend([alarm(rpc::AlarmAction::Activate), role("yes")]);
+        assert_eq!(made(&log), 2, "now he may");
+        log.extend([alarm(rpc::AlarmAction::Deactivate), role("no")]);
+        assert_eq!(made(&log), 2, "and no longer");
+    }
+}

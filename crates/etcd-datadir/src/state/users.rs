@@ -1,0 +1,51 @@
+//! Applies users and roles to decide whether WAL entries take effect.
+//!
+//! The rules are in [`auth`](etcd::auth). Cleartext passwords are only collected here, and are hashed when a database
+//! is written.
+
+use bytes::Bytes;
+use ordered::Map;
+
+use crate::read::request::v3_request;
+use etcd::apply::{Applier, leave_out_ranges};
+pub(crate) use etcd::auth::Checks;
+use etcd::auth::{AuthStore, Changed, ClearText};
+use etcd::mvcc::FileBackend;
+
+/// Cleartext passwords, by user.
+pub(crate) type Passwords = Map<Bytes, ClearText>;
+
+/// The users and roles of a store during WAL replay.
+pub(crate) struct Users<'a> {
+    pub(crate) log: &'a mut Applier<FileBackend>,
+    /// The cleartext passwords found in the WAL.
+    pub(crate) passwords: &'a mut Passwords,
+}
+
+impl Users<'_> {
+    /// Whether the entry's user has permission for it. A transaction's reads are checked only if a client waits for the
+    /// response (`is_awaited`).
+    pub(crate) fn let_in(&mut self, entry: &raft::Entry, is_awaited: bool, checks: Checks) -> bool {
+        let store = AuthStore(self.log);
+        let asked = if store.is_on() { v3_request(entry) } else { None };
+        let Some(mut request) = asked else { return true };
+        if !is_awaited {
+            request.txn.iter_mut().for_each(leave_out_ranges);
+        }
+        store.check_keys(&request.header.clone().unwrap_or_default(), &request, checks).is_ok()
+    }
+
+    /// Applies an entry's changes to users and roles.
+    pub(crate) fn take_over(&mut self, entry: &raft::Entry) {
+        let Some(request) = v3_request(entry) else { return };
+        let (passes, mut store) = (self.log.passes_users(), AuthStore(self.log));
+        if !passes && store.check_admin(&request.header.clone().unwrap_or_default()).is_err() {
+            return;
+        }
+        match store.change(*request) {
+            Ok(Changed::Password(user, Some(clear))) => _ = self.passwords.insert(user, clear),
+            Ok(Changed::Password(user, None)) => _ = self.passwords.remove(&user),
+            Ok(_) | Err(_) => {}
+        }
+    }
+}
