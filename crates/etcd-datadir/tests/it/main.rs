@@ -23,6 +23,7 @@ mod damaged_store;
 mod first_boot;
 mod fixtures;
 mod flipped_bits;
+mod generated;
 mod handmade;
 mod hostile_backends;
 mod hostile_bytes;

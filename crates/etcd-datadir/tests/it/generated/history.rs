@@ -1,0 +1,287 @@
+//! Runs a random workload on simulated servers, and records every revision as the leader creates it.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use bytes::Bytes;
+use etcd::mvcc::{Backend as _, Bucket, Revision};
+use etcd::release::Version;
+use etcd::request::{
+    Compact, Compare, CompareResult, CompareTarget, DeleteRange, LeaseGrant, Operation, Put, Range,
+    Request, Txn,
+};
+use etcd::server::Input;
+use etcd_datadir::{DataDir, DataFile};
+
+use super::Random;
+use crate::lab::Lab;
+
+/// A member's files, and what really happened.
+pub(super) struct Truth {
+    pub(super) plan: Plan,
+    pub(super) files: Vec<DataFile>,
+    /// Every row that the cluster wrote, by its key in the database.
+    pub(super) rows: BTreeMap<Bytes, Written>,
+    /// The revision of the last compaction, or 0.
+    pub(super) compacted: i64,
+}
+
+pub(super) struct Written {
+    pub(super) row: Bytes,
+    /// The index and term of its entry.
+    pub(super) index: u64,
+    pub(super) term: u64,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Plan {
+    pub(super) members: usize,
+    version: Version,
+    pub(super) requests: Requests,
+    pub(super) values: Values,
+    keys: usize,
+    steps: usize,
+    padding: usize,
+    /// One step in this many compacts. 0 for none.
+    compaction_steps: usize,
+    is_purged: bool,
+    is_stopped_cleanly: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Requests {
+    Puts,
+    /// Each write compares the key's `mod_revision`, as in Kubernetes.
+    Guarded,
+    Mixed,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Values {
+    Unique,
+    /// Three values that are a bit or two apart.
+    Few,
+    /// All keys in turn get the value `blue` or `cyan`, as when a deployment is repeated.
+    Rounds,
+}
+
+struct Writer {
+    random: Random,
+    plan: Plan,
+    lab: Lab,
+    leader: usize,
+    rows: BTreeMap<Bytes, Written>,
+    revision: i64,
+    compacted: i64,
+    lease: i64,
+    /// For each key, the revisions that clients have read.
+    seen: BTreeMap<Bytes, Vec<i64>>,
+}
+
+impl Plan {
+    fn new(random: &mut Random) -> Plan {
+        let versions = [(4, 23), (4, 34), (5, 12), (5, 33), (6, 14)];
+        Plan {
+            members: random.pick(&[1, 1, 1, 3]),
+            version: random.pick(&versions.map(|(minor, patch)| Version::new(minor, patch))),
+            requests: random.pick(&[Requests::Puts, Requests::Guarded, Requests::Mixed]),
+            values: random.pick(&[Values::Unique, Values::Unique, Values::Few, Values::Rounds]),
+            keys: random.pick(&[1, 3, 8, 20, 60]),
+            steps: 20 + random.below(200),
+            padding: random.pick(&[0, 0, 40, 200]),
+            compaction_steps: random.pick(&[0, 20, 80]),
+            is_purged: random.one_in(2),
+            is_stopped_cleanly: random.one_in(2),
+        }
+    }
+}
+
+impl Truth {
+    pub(super) fn new(seed: u64) -> Truth {
+        let mut random = Random::new(seed);
+        let plan = Plan::new(&mut random);
+        let (segment_bytes, snapshot_count) =
+            (random.pick(&[8 << 10, 16 << 10, 64 << 10]), random.pick(&[20, 50, 10_000]));
+        let mut lab = Lab::with(plan.members, |config| {
+            config.version = plan.version;
+            config.segment_bytes = if plan.is_purged { 2 << 10 } else { segment_bytes };
+            config.snapshot_count = if plan.is_purged { 20 } else { snapshot_count };
+            config.catch_up_entries = 10;
+            config.max_wals = if plan.is_purged { 5 } else { 0 };
+        });
+        let leader = lab.elect();
+        let (rows, seen) = (BTreeMap::new(), BTreeMap::new());
+        let mut writer =
+            Writer { random, plan, lab, leader, rows, revision: 1, compacted: 0, lease: 0, seen };
+        (0..plan.steps).for_each(|step| writer.step(step));
+        writer.stop()
+    }
+}
+
+impl Writer {
+    fn step(&mut self, step: usize) {
+        // A server purges its WAL when it starts.
+        if self.random.one_in(70) || (self.plan.is_purged && step == self.plan.steps * 3 / 4) {
+            self.restart();
+        }
+        if self.plan.members > 1 && self.random.one_in(50) {
+            self.depose_leader(step);
+        }
+        if self.plan.members > 1 && self.random.one_in(25) {
+            self.reconnect();
+        }
+        if self.random.one_in(8) {
+            self.lab.tick();
+        }
+        if self.plan.compaction_steps > 0 && self.random.one_in(self.plan.compaction_steps) {
+            self.compact();
+        }
+        let request = self.request(step);
+        self.call(request);
+    }
+
+    fn put(&mut self, step: usize) -> Put {
+        let Plan { keys, values, padding, .. } = self.plan;
+        let key = if values == Values::Rounds { step % keys } else { self.random.below(keys) };
+        let value = match values {
+            Values::Unique => format!("value-{step}"),
+            Values::Few => format!("state-{}", self.random.below(3)),
+            Values::Rounds if self.random.one_in(30) => format!("{step:04}"),
+            Values::Rounds => ["blue", "cyan"][step / keys % 2].into(),
+        };
+        let value = value + &".".repeat(padding);
+        Put { key: format!("key/{key:02}").into(), value: value.into(), ..Put::default() }
+    }
+
+    fn request(&mut self, step: usize) -> Request {
+        let put = self.put(step);
+        let key = put.key.clone();
+        let delete = DeleteRange { key: key.clone(), ..DeleteRange::default() };
+        match (self.plan.requests, self.random.below(20)) {
+            (Requests::Guarded | Requests::Mixed, 0 | 1) => {
+                self.guarded(&key, Operation::DeleteRange(delete))
+            }
+            (Requests::Guarded, _) | (Requests::Mixed, 2..6) => {
+                self.guarded(&key, Operation::Put(put))
+            }
+            (Requests::Mixed, 6) => Request::DeleteRange(delete),
+            (Requests::Mixed, 7) => {
+                Request::DeleteRange(DeleteRange { range_end: "key/05".into(), ..delete })
+            }
+            (Requests::Mixed, 8) => self.next_lease(),
+            (Requests::Mixed, 9 | 10) => Request::Put(Put { lease: self.lease, ..put }),
+            (Requests::Mixed, 11) => {
+                Request::Put(Put { key, ignore_value: true, ..Put::default() })
+            }
+            (Requests::Mixed, 12) => {
+                let other = Put { key: "other".into(), ..put.clone() };
+                txn(Vec::new(), vec![Operation::Put(put), Operation::Put(other)], Vec::new())
+            }
+            (Requests::Mixed, 13) => {
+                let is_new = Compare::one(key, CompareResult::Equal, CompareTarget::Create(0));
+                txn(vec![is_new], vec![Operation::Put(put)], Vec::new())
+            }
+            (Requests::Mixed, 14) => {
+                let target = CompareTarget::Value(put.value.clone());
+                let other = Put { value: "again".into(), ..put.clone() };
+                let differs = Compare::one(key, CompareResult::NotEqual, target);
+                txn(vec![differs], vec![Operation::Put(put)], vec![Operation::Put(other)])
+            }
+            (Requests::Puts | Requests::Mixed, _) => Request::Put(put),
+        }
+    }
+
+    /// Compares with the key's `mod_revision`, or now and then with an older one, as a stale cache does.
+    fn guarded(&mut self, key: &Bytes, operation: Operation) -> Request {
+        let range = Range { key: key.clone(), serializable: true, ..Range::default() };
+        let Ok(etcd::request::Reply::Range(reply)) =
+            self.lab.call(self.leader, Request::Range(range))
+        else {
+            panic!("the leader does not serve reads");
+        };
+        let seen = self.seen.entry(key.clone()).or_default();
+        seen.push(reply.kvs.first().map_or(0, |kv| kv.mod_revision));
+        let age = if self.random.one_in(8) { 1 + self.random.below(2) } else { 0 };
+        let target = CompareTarget::Mod(seen[seen.len().saturating_sub(1 + age)]);
+        let compare = Compare::one(key.clone(), CompareResult::Equal, target);
+        txn(vec![compare], vec![operation], Vec::new())
+    }
+
+    /// Grants a lease, or revokes the last lease. Puts with a revoked lease then fail.
+    fn next_lease(&mut self) -> Request {
+        if self.lease > 0 && self.random.one_in(2) {
+            return Request::LeaseRevoke { id: self.lease };
+        }
+        self.lease += 1;
+        Request::LeaseGrant(LeaseGrant { ttl: 36_000, id: self.lease })
+    }
+
+    fn compact(&mut self) {
+        let revision = self.revision - self.random.pick(&[0, 1, 5, 30]);
+        if revision > self.compacted.max(1) {
+            self.compacted = revision;
+            self.call(Request::Compact(Compact { revision, physical: true }));
+        }
+    }
+
+    /// Sends a request, which may be rejected, and records the rows that it created.
+    fn call(&mut self, request: Request) {
+        _ = self.lab.call(self.leader, request);
+        let view = self.lab.view(self.leader);
+        let store = view.store().unwrap();
+        let from = Revision::new(self.revision + 1, 0).to_bytes();
+        store.backend().scan(Bucket::Key, &from, None, &mut |name, row| {
+            let (row, index) = (Bytes::copy_from_slice(row), store.consistent_index());
+            self.rows
+                .insert(Bytes::copy_from_slice(name), Written { row, index, term: view.term() });
+            ControlFlow::Continue(())
+        });
+        self.revision = store.revision();
+    }
+
+    fn restart(&mut self) {
+        self.reconnect();
+        self.lab.kill(0);
+        self.lab.boot(0);
+        self.reconnect();
+    }
+
+    /// Leaves entries in the leader's WAL that are never committed. The next leader overwrites them or sends a snapshot.
+    fn depose_leader(&mut self, step: usize) {
+        self.reconnect();
+        self.lab.cut_off.insert(self.leader);
+        for number in 0..=self.random.below(4) {
+            let put = Put { value: format!("ghost-{number}").into(), ..self.put(step + number) };
+            self.lab.ask(self.leader, Request::Put(put));
+        }
+        self.lab.settle();
+        self.leader = self.lab.elect();
+    }
+
+    fn reconnect(&mut self) {
+        self.lab.cut_off.clear();
+        self.lab.ticks(3);
+        self.lab.elect();
+        self.lab.ticks(3);
+        self.leader = self.lab.elect();
+    }
+
+    fn stop(mut self) -> Truth {
+        if !self.lab.cut_off.is_empty() {
+            self.reconnect();
+        }
+        if self.plan.is_stopped_cleanly {
+            self.lab.input(0, Input::Stop);
+            self.lab.ticks(2);
+        } else {
+            self.lab.power_cut(0, self.random.one_in(2));
+        }
+        let directory = DataDir::from_disk(&self.lab.machines[0].disk, "/var/lib/etcd").unwrap();
+        let Writer { plan, rows, compacted, .. } = self;
+        Truth { plan, files: directory.files().to_vec(), rows, compacted }
+    }
+}
+
+fn txn(compares: Vec<Compare>, success: Vec<Operation>, failure: Vec<Operation>) -> Request {
+    Request::Txn(Txn { compares, success, failure })
+}
