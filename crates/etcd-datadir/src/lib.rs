@@ -15,7 +15,7 @@ mod state;
 mod to_disk;
 mod verify;
 
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use disk::{Disk, EntryKind};
 use phrase::Phrase;
@@ -51,6 +51,7 @@ pub use to_disk::disk_with;
 
 use self::matching::two_histories::{self, ChosenHistory};
 use self::read::kind::{self, DetectedInput};
+use self::read::unloaded::Unloaded;
 use self::read::{detached_log, ignored, log, v2_keys, whole_history};
 use self::state::{compacted, listing};
 use bolt::PageStore;
@@ -70,6 +71,10 @@ pub struct DataDir {
     ignored: Vec<String>,
     /// See [`DataDir::chosen_history`].
     chosen: OnceLock<Option<ChosenHistory>>,
+    /// The WAL's entries without the data of writes, read on first use.
+    outline: OnceLock<Arc<(Vec<raft::Entry>, Unloaded)>>,
+    /// The database, opened on first use. Its values stay in the file.
+    backend: OnceLock<Result<BackendFile, BackendError>>,
 }
 
 impl DataDir {
@@ -143,6 +148,8 @@ impl DataDir {
             log_folder: None,
             ignored: Vec::new(),
             chosen: OnceLock::new(),
+            outline: OnceLock::new(),
+            backend: OnceLock::new(),
         }
     }
 
@@ -214,7 +221,7 @@ impl DataDir {
 
     /// Opens the backend.
     pub fn backend(&self) -> Result<BackendFile, BackendError> {
-        BackendFile::of(self)
+        self.backend.get_or_init(|| BackendFile::of(self)).clone()
     }
 
     /// The keys that a server would serve. If there are two histories, only one is read; see

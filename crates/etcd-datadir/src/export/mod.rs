@@ -535,6 +535,6 @@ impl Identity {
     /// Whether the cluster's version is 3.5 or later.
     fn is_since_3_5(&self) -> bool {
         let version = self.cluster.version().unwrap_or("3.4.0");
-        super::Release::DEFAULT.is_below_cluster(version)
+        crate::Release::DEFAULT.is_below_cluster(version)
     }
 }

@@ -1,4 +1,4 @@
-//! The log entries that may have created a revision, reduced to what the inference needs.
+//! The log entries that may have created a revision, reduced to what the matching needs.
 //!
 //! Values are kept only for the keys that the caller wants. Other values are kept as digests.
 
@@ -9,6 +9,7 @@ use bytes::Bytes;
 use crate::read::request::v3_request;
 use crate::read::rows::digest;
 use crate::read::writes::{self, Writes};
+use etcd::apply::reads_the_past;
 use etcd::mvcc::KeyRange;
 use etcd::proto::etcdserverpb::InternalRaftRequest;
 use etcd::proto::rpc::compare::TargetUnion;
@@ -25,10 +26,16 @@ pub(crate) struct Log {
     granted: BTreeSet<i64>,
 }
 
-/// A request that creates one revision if it takes effect.
-#[derive(Debug)]
+/// A request that creates one revision if it takes effect, or a gap in the log.
+#[derive(Debug, Default)]
 pub(crate) struct Attempt {
+    /// For a gap, the index of its last entry.
     pub(crate) index: u64,
+    pub(crate) term: u64,
+    /// The number of entries in a gap, or 0.
+    missing: i64,
+    /// Whether it puts a key whatever the store contains.
+    pub(crate) cannot_fail: bool,
     pub(crate) writes: Vec<Write>,
     /// The key and revision of `mod_revision(key) == revision`, if that comparison alone decides about the writes.
     pub(crate) guard: Option<(usize, i64)>,
@@ -37,8 +44,9 @@ pub(crate) struct Attempt {
     indirect: Vec<Indirect>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Outcome {
+    #[default]
     Undecided,
     Rejected,
     /// It created this revision.
@@ -54,13 +62,16 @@ pub(crate) struct Write {
     pub(crate) value: Option<Bytes>,
     /// Whether this write happened if the attempt created a revision.
     pub(crate) is_certain: bool,
+    /// Whether it is a put with `ignore_value`, whose request does not have the value.
+    pub(crate) keeps_value: bool,
     lease: i64,
 }
 
 #[derive(Debug)]
 enum Indirect {
     Range(KeyRange),
-    Lease(i64),
+    /// A revoked lease, and whether the log has all puts with it.
+    Lease(i64, bool),
 }
 
 /// What is known about a key while the attempts are walked in order.
@@ -78,18 +89,51 @@ impl Outcome {
     }
 }
 
+impl Attempt {
+    pub(crate) fn is_gap(&self) -> bool {
+        self.missing > 0
+    }
+
+    pub(super) fn least_revisions(&self) -> i64 {
+        self.cannot_fail.into()
+    }
+
+    pub(super) fn most_revisions(&self) -> i64 {
+        self.missing.max((self.outcome != Outcome::Rejected).into())
+    }
+}
+
 impl Log {
-    pub(crate) fn read(
+    /// Reads the entries up to index `last`. With `may_refuse`, an alarm or a permission may have stopped any write.
+    pub(super) fn read(
         entries: impl Iterator<Item = raft::Entry>,
+        last: u64,
+        may_refuse: bool,
         is_wanted: &dyn Fn(&[u8]) -> bool,
     ) -> Log {
-        let mut log = Log::default();
+        let (mut log, mut before) = (Log::default(), None);
         for entry in entries {
+            log.add_gap(before, entry.index.saturating_sub(1));
+            before = Some(entry.index);
             if let Some(request) = v3_request(&entry) {
-                log.add(entry.index, *request, is_wanted);
+                log.add(&entry, *request, may_refuse, is_wanted);
             }
         }
+        log.add_gap(before, last);
+        log.reject_failed_comparisons(may_refuse);
         log
+    }
+
+    /// Adds the entries after `before` and up to `index`, if there are any.
+    fn add_gap(&mut self, before: Option<u64>, index: u64) {
+        // A damaged index must not make the counts overflow.
+        let missing =
+            u32::try_from(index.saturating_sub(before.unwrap_or(index))).unwrap_or(u32::MAX);
+        if missing > 0 {
+            self.attempts.push(Attempt { index, missing: missing.into(), ..Attempt::default() });
+            // The gap may attach keys to any lease.
+            self.granted.clear();
+        }
     }
 
     pub(crate) fn key_id(&self, key: &[u8]) -> Option<usize> {
@@ -113,14 +157,28 @@ impl Log {
         })
     }
 
-    fn add(&mut self, index: u64, request: InternalRaftRequest, is_wanted: &dyn Fn(&[u8]) -> bool) {
+    fn add(
+        &mut self,
+        entry: &raft::Entry,
+        request: InternalRaftRequest,
+        may_refuse: bool,
+        is_wanted: &dyn Fn(&[u8]) -> bool,
+    ) {
         self.granted.extend(request.lease_grant.as_ref().map(|grant| grant.id));
-        let revoked = request.lease_revoke.as_ref().map(|revoke| Indirect::Lease(revoke.id));
+        let revoked = request.lease_revoke.as_ref().map(|revoke| revoke.id);
+        let indirect = revoked.map(|id| Indirect::Lease(id, self.granted.contains(&id)));
         let guard = request.txn.as_ref().and_then(guard);
         let guard = guard.map(|(key, revision)| (self.intern(key, is_wanted), revision));
-        let (indirect, outcome) = (revoked.into_iter().collect(), Outcome::Undecided);
-        let mut attempt = Attempt { index, writes: Vec::new(), guard, outcome, indirect };
+        let may_refuse = may_refuse || request.txn.as_ref().is_some_and(reads_the_past);
         let requested = Writes::of(request);
+        let mut attempt = Attempt {
+            index: entry.index,
+            term: entry.term,
+            cannot_fail: !may_refuse && requested.always_puts(),
+            guard,
+            indirect: indirect.into_iter().collect(),
+            ..Attempt::default()
+        };
         let has_one_path = requested.paths().filter(|path| !path.is_empty()).count() == 1;
         for write in requested.all() {
             let is_only_write = requested.all().len() == 1;
@@ -129,10 +187,17 @@ impl Log {
                     let key = self.intern(&put.key, is_wanted);
                     let value =
                         self.wanted[key].as_ref().map(|_| Bytes::copy_from_slice(&put.value));
-                    // With `ignore_value`, the request does not have the value.
-                    let is_certain = has_one_path && !put.ignore_value;
+                    let (keeps_value, lease) = (put.ignore_value, put.lease);
+                    let is_certain = has_one_path && !keeps_value;
                     let digest = Some(digest(&put.value));
-                    attempt.writes.push(Write { key, digest, value, is_certain, lease: put.lease });
+                    attempt.writes.push(Write {
+                        key,
+                        digest,
+                        value,
+                        is_certain,
+                        keeps_value,
+                        lease,
+                    });
                 }
                 writes::Write::Delete(KeyRange::One(key), _) => {
                     attempt
@@ -153,7 +218,7 @@ impl Log {
     ///
     /// If two attempts compare with one revision, the second fails too, unless the server may have refused the
     /// first for another reason: an alarm, a permission (`may_refuse`) or an expired lease.
-    pub(crate) fn reject_failed_comparisons(&mut self, may_refuse: bool) {
+    fn reject_failed_comparisons(&mut self, may_refuse: bool) {
         // For each key, the lowest revision with which a comparison can still succeed.
         let mut lowest = vec![0; self.key_count()];
         for attempt in &mut self.attempts {
@@ -172,7 +237,7 @@ impl Log {
 
     /// Turns range deletions and lease revocations into deletions of the keys that the log has put. A revocation that
     /// cannot have deleted any key is rejected.
-    pub(crate) fn add_indirect_deletions(&mut self) {
+    pub(super) fn add_indirect_deletions(&mut self) {
         let mut keys = vec![Presence::default(); self.key_count()];
         let mut attached: BTreeMap<i64, BTreeSet<usize>> = BTreeMap::new();
         for attempt in
@@ -184,13 +249,12 @@ impl Log {
                     Indirect::Range(range) => in_range(&self.ids, range)
                         .filter(|id| !keys[*id].leases.is_empty())
                         .collect(),
-                    Indirect::Lease(lease) => {
+                    Indirect::Lease(lease, _) => {
                         let once_attached = attached.get(lease).into_iter().flatten().copied();
                         once_attached.filter(|id| keys[*id].leases.contains(lease)).collect()
                     }
                 };
-                if matches!(indirect, Indirect::Lease(lease) if deleted.is_empty() && self.granted.contains(&lease))
-                {
+                if matches!(indirect, Indirect::Lease(_, true) if deleted.is_empty()) {
                     attempt.outcome = Outcome::Rejected;
                 }
                 let deletion =
@@ -210,7 +274,7 @@ impl Log {
 
 impl Write {
     fn deletion(key: usize, is_certain: bool) -> Write {
-        Write { key, digest: None, value: None, is_certain, lease: 0 }
+        Write { key, digest: None, value: None, is_certain, keeps_value: false, lease: 0 }
     }
 }
 

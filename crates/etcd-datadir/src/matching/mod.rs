@@ -1,5 +1,134 @@
-//! Matches WAL entries with the revisions that they wrote.
+//! Decides which WAL entry wrote which revision. Every command that compares an incomplete WAL with a database uses
+//! this [`Matching`].
+//!
+//! The WAL records requests, not results. It has transactions whose comparison failed, and it has no revisions. Without
+//! the state at its start it cannot be replayed. Three kinds of evidence remain:
+//!
+//! 1. Counting. A request creates at most one revision, and a plain put creates exactly one. An entry that the WAL has
+//!    lost may have created one. The last applied entry ends at the database's last revision.
+//! 2. Rows. A row gives the revision of a put with the same key and value, if counting leaves no other writer.
+//! 3. Comparisons. `mod_revision(key) == R` shows that an earlier put of that key created revision R. Kubernetes guards
+//!    every write in this way. It also shows that later comparisons with R, or with less than R, failed.
+//!
+//! An entry that the evidence does not decide stays undecided. [`mismatch`] has the stricter rule for calling a row
+//! damaged.
 
 pub(crate) mod attempts;
-pub(crate) mod numbering;
+pub(crate) mod mismatch;
+mod numbering;
 pub(crate) mod two_histories;
+
+use etcd::mvcc::{Bucket, FileBackend, Revision, Row};
+
+use self::attempts::{Attempt, Log};
+use self::numbering::{Anchor, Numbering, Record};
+use crate::read::backend::contents::REVISION_END;
+use crate::read::rows::{digest, mark};
+use crate::read::unloaded::Unloaded;
+use crate::read::wal::until;
+use crate::read::writes::may_have_refused;
+use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
+
+/// This many matches are no coincidence. One or two can be: a transaction that failed at the start of the WAL may repeat
+/// a put from before the WAL.
+pub(crate) const SURE: usize = 4;
+
+/// The entries that a database has applied.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Applied<'a> {
+    /// In order, with gaps where the WAL is damaged. Entries after `index` are ignored.
+    pub(crate) entries: &'a [raft::Entry],
+    pub(crate) unloaded: &'a Unloaded,
+    /// The consistent index.
+    pub(crate) index: u64,
+    /// Whether entry `index` certainly ends at the database's last revision. It may not if the index is a guess or the
+    /// last page is lost.
+    pub(crate) is_end_known: bool,
+}
+
+/// The outcome of each applied entry.
+#[derive(Debug)]
+pub(crate) struct Matching {
+    log: Log,
+    numbering: Numbering,
+    /// The revision up to which the database may lack rows, or 0.
+    compacted: i64,
+}
+
+impl Matching {
+    pub(crate) fn new(applied: Applied<'_>, backend: &FileBackend) -> Matching {
+        Matching::with_values(applied, backend, &|_| false)
+    }
+
+    /// Also keeps the values that the entries put to the wanted keys.
+    pub(crate) fn with_values(
+        applied: Applied<'_>,
+        backend: &FileBackend,
+        is_wanted: &dyn Fn(&[u8]) -> bool,
+    ) -> Matching {
+        let entries = until(applied.entries, applied.index);
+        let may_refuse = may_have_refused(backend, entries);
+        let loaded = applied.unloaded.load_each(entries);
+        let mut log = Log::read(loaded, applied.index, may_refuse, is_wanted);
+        let marks = [SCHEDULED_COMPACT_REVISION, FINISHED_COMPACT_REVISION];
+        let compacted = marks.map(|name| mark(backend, name)).into_iter().fold(0, i64::max);
+        let (records, last) = records(&log, backend);
+        let end = last.max(compacted);
+        let numbering = Numbering::of(&mut log, &records, end, applied.is_end_known);
+        Matching { log, numbering, compacted }
+    }
+
+    pub(crate) fn log(&self) -> &Log {
+        &self.log
+    }
+
+    /// The entries with an index in `run` whose revision a row confirms, each with that revision, oldest first.
+    pub(crate) fn confirmed(&self, run: (u64, u64)) -> impl Iterator<Item = (u64, i64)> {
+        self.anchors_in(run).map(|(revision, _, attempt)| (attempt.index, revision))
+    }
+
+    /// Like `confirmed`, without the compacted revisions and without those that a coincidence could explain. The
+    /// database has the whole state before each of these entries, so a replay can start there.
+    pub(crate) fn starts(&self, run: (u64, u64)) -> impl Iterator<Item = (u64, i64)> {
+        let is_start = |(revision, anchor, _): &(i64, Anchor, &Attempt)| {
+            *revision > self.compacted && anchor.support >= SURE
+        };
+        self.anchors_in(run).filter(is_start).map(|(revision, _, one)| (one.index, revision))
+    }
+
+    /// Whether counting allows the store to be at `revision` after entry `index`, the last entry before a gap or the end.
+    pub(crate) fn allows_end(&self, index: u64, revision: i64) -> bool {
+        let next = self.log.attempts.partition_point(|attempt| attempt.index <= index);
+        self.numbering.allows(revision, next)
+    }
+
+    fn anchors_in(
+        &self,
+        (first, last): (u64, u64),
+    ) -> impl Iterator<Item = (i64, Anchor, &Attempt)> {
+        self.numbering.anchors.iter().filter_map(move |(revision, anchor)| {
+            let attempt = self.log.attempts.get(anchor.position)?;
+            (anchor.is_stored() && (first..=last).contains(&attempt.index))
+                .then_some((*revision, *anchor, attempt))
+        })
+    }
+}
+
+/// The valid puts in the database of keys that the log has, oldest first, and the last valid revision.
+fn records(log: &Log, backend: &FileBackend) -> (Vec<Record>, i64) {
+    let (mut records, mut last) = (Vec::new(), 1);
+    backend.each(Bucket::Key, &mut |name, row| {
+        let Some(stored) = Revision::from_bytes(name) else { return };
+        let revision = stored.revision.main;
+        // A tombstone does not repeat its revision. If that is wrong, no entry fits the end and nothing is decided.
+        if stored.tombstone || row.is_empty() {
+            last = revision;
+        } else if let Some(row) = Row::read(row).filter(|row| row.mod_revision == revision) {
+            last = revision;
+            let record = |key| Record { key, revision, value: digest(row.value) };
+            records.extend(log.key_id(row.key).map(record));
+        }
+    });
+    records.sort_by_key(|record| record.revision);
+    (records, last.min(REVISION_END))
+}

@@ -1,86 +1,150 @@
 //! Assigns revisions to attempts. An *anchor* is an attempt whose revision is known from direct evidence.
 //!
-//! Anchors are always consistent: revisions rise with the position in the log, and by at most one per attempt.
+//! Each anchor fits the next one: the attempts between them can have created exactly the revisions between them. The
+//! search starts at the end of the log, so that a put which was repeated is never taken for its repetition.
 
 use std::collections::BTreeMap;
 
+use super::SURE;
 use super::attempts::{Attempt, Log, Outcome};
 
 /// Each wrong anchor that fits needs another conflict right at the start of the log. Two in a row do occur. Dropping this
 /// many costs the revisions of only the first few writes, among the thousands in a segment.
 const DOUBTFUL_ANCHORS: usize = 8;
 
-/// A version in the database of a key that the log has.
+/// A put in the database, of a key that the log has.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Record {
-    pub(crate) key: usize,
-    pub(crate) revision: i64,
-    /// The digest of its value. `None` for a tombstone.
-    pub(crate) value: Option<u128>,
+pub(super) struct Record {
+    pub(super) key: usize,
+    pub(super) revision: i64,
+    /// The digest of its value.
+    pub(super) value: u128,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Anchor {
+    /// Among the attempts.
+    pub(super) position: usize,
+    pub(super) evidence: Evidence,
+    /// How many anchors lead up to it without a gap, itself included. A put that cannot fail counts as [`SURE`].
+    pub(super) support: usize,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Evidence {
+    /// One row and one attempt have this key and value.
+    UniqueRow,
+    /// The key and value repeat, but counting leaves one attempt for the row.
+    RepeatedRow,
+    Comparison,
+    /// The revision after the database's last one, at the position after the last attempt.
+    End,
 }
 
 #[derive(Debug)]
-pub(crate) struct Numbering {
-    /// The position of each anchor among the attempts, by revision. The last one may be just past the end of the log.
-    anchors: BTreeMap<i64, usize>,
-    /// For each position, the number of earlier attempts that were not rejected.
-    counts: Vec<i64>,
-    /// For each key, the positions of its puts.
-    puts: Vec<Vec<usize>>,
+pub(super) struct Numbering {
+    /// By revision.
+    pub(super) anchors: BTreeMap<i64, Anchor>,
+    /// Whether the attempts created no revision beyond the database's last one.
+    pub(super) is_end_exact: bool,
+    /// For each position, the least and the most revisions that the earlier attempts created.
+    least: Vec<i64>,
+    most: Vec<i64>,
+    /// The positions of the gaps.
+    gaps: Vec<usize>,
+}
+
+/// The puts of a log, as positions among its attempts.
+struct Puts {
+    by_key: Vec<Vec<usize>>,
+    /// A put with `ignore_value` has no digest.
+    by_value: BTreeMap<(usize, Option<u128>), Vec<usize>>,
+    /// For each key, the revisions at which a row or a comparison shows a version, in ascending order.
+    versions: Vec<Vec<i64>>,
+}
+
+impl Anchor {
+    /// Whether a row of the database confirms it.
+    pub(super) fn is_stored(self) -> bool {
+        matches!(self.evidence, Evidence::UniqueRow | Evidence::RepeatedRow)
+    }
 }
 
 impl Numbering {
-    /// `end` is the revision after the last attempt.
-    pub(crate) fn new(log: &Log, end: Option<i64>) -> Numbering {
-        let (mut counts, mut puts, mut count) = (vec![0], vec![Vec::new(); log.key_count()], 0);
-        for (position, attempt) in log.attempts.iter().enumerate() {
-            if attempt.outcome != Outcome::Rejected {
-                count += 1;
-                for put in attempt.writes.iter().filter(|write| write.digest.is_some()) {
-                    puts[put.key].push(position);
-                }
-            }
-            counts.push(count);
+    /// Sets the outcome of every attempt that the evidence decides. `end` is the database's last revision.
+    pub(super) fn of(log: &mut Log, records: &[Record], end: i64, is_end_known: bool) -> Numbering {
+        let mut numbering = Numbering::counted(log, end, is_end_known);
+        let puts = Puts::of(log, records);
+        let unique = puts.unique(log, records);
+        numbering.is_end_exact &= !numbering.lacks_last_revisions(log, &unique);
+        for (revision, position) in unique.into_iter().rev() {
+            numbering.anchor(log, position, revision, Evidence::UniqueRow);
         }
-        let anchors = end.map(|end| (end + 1, log.attempts.len())).into_iter().collect();
-        Numbering { anchors, counts, puts }
+        numbering.anchor_repeated_rows(log, &puts, records);
+        numbering.anchor_comparisons(log, &puts);
+        numbering.count_support(log);
+        log.add_indirect_deletions();
+        numbering.fill_between_anchors(log);
+        numbering
     }
 
-    /// Anchors each put that is the only one with the key and value of a record.
-    ///
-    /// It starts with the newest record. An older record with the same value then finds no put left.
-    pub(crate) fn anchor_records(&mut self, log: &mut Log, records: &[Record]) {
-        let mut by_value: BTreeMap<(usize, u128), Vec<usize>> = BTreeMap::new();
-        for (position, attempt) in
-            log.attempts.iter().enumerate().filter(|(_, one)| is_undecided(one))
-        {
-            for write in &attempt.writes {
-                if let Some(value) = write.digest {
-                    by_value.entry((write.key, value)).or_default().push(position);
-                }
-            }
+    fn counted(log: &Log, end: i64, is_end_exact: bool) -> Numbering {
+        let sums = |count: fn(&Attempt) -> i64| {
+            let add = |sum: &mut i64, attempt| {
+                *sum = sum.saturating_add(count(attempt));
+                Some(*sum)
+            };
+            [0].into_iter().chain(log.attempts.iter().scan(0, add)).collect()
+        };
+        let position = log.attempts.len();
+        Numbering {
+            anchors: [(end + 1, Anchor { position, evidence: Evidence::End, support: 0 })].into(),
+            is_end_exact,
+            least: sums(Attempt::least_revisions),
+            most: sums(Attempt::most_revisions),
+            gaps: (0..position).filter(|at| log.attempts[*at].is_gap()).collect(),
         }
+    }
+
+    /// Whether the last unique rows are followed by more puts than revisions, as when a database has lost its last page.
+    fn lacks_last_revisions(&self, log: &Log, unique: &[(i64, usize)]) -> bool {
+        let Some(last) = unique.last_chunk::<SURE>() else { return false };
+        let (end, after) = (self.anchors.keys().next().copied().unwrap_or(0), log.attempts.len());
+        let ((_, first), (revision, position)) = (last[0], last[SURE - 1]);
+        last.windows(2).all(|pair| self.spans(pair[0].0, pair[0].1 + 1, pair[1].0, pair[1].1))
+            && !self.has_gap(first, after)
+            && log.attempts[first].term == log.attempts[after - 1].term
+            && end - revision - 1 < self.least[after] - self.least[position + 1]
+    }
+
+    /// Anchors each put that is the only one that can have written a row, from the newest row to the oldest.
+    fn anchor_repeated_rows(&mut self, log: &mut Log, puts: &Puts, records: &[Record]) {
         for record in records.iter().rev() {
-            let puts = record.value.and_then(|value| by_value.get(&(record.key, value)));
-            if let Some([only]) =
-                puts.map(|puts| self.between_anchors(puts, record.revision, usize::MAX))
-            {
-                self.anchor(log, *only, record.revision);
+            let (start, end) = self.window(record.revision);
+            let mut writers = puts.writers(log, record, start, end);
+            let only = writers.next().filter(|_| writers.next().is_none());
+            drop(writers);
+            // The row may also be from a gap before the put, or from before the log. Then the put failed.
+            if let Some(only) = only.filter(|only| !self.has_gap(start, *only)) {
+                self.anchor(log, only, record.revision, Evidence::RepeatedRow);
             }
         }
     }
 
     /// Anchors each put that is the only one that can have created a revision which a later comparison names.
-    pub(crate) fn anchor_comparisons(&mut self, log: &mut Log) {
+    fn anchor_comparisons(&mut self, log: &mut Log, puts: &Puts) {
         let is_trusted_from = self.anchors.keys().next().copied().unwrap_or(i64::MAX);
         for (revision, key, named_at) in named_revisions(log) {
             let can_create = |position: &&usize| {
                 log.attempts[**position].guard.is_none_or(|(_, compared)| compared < revision)
             };
-            let candidates = self.between_anchors(&self.puts[key], revision, named_at);
-            let mut candidates = candidates.iter().filter(can_create).copied();
-            if let (Some(only), None) = (candidates.next(), candidates.next()) {
-                self.anchor(log, only, revision);
+            let (start, end) = self.window(revision);
+            let end = end.min(named_at);
+            let mut candidates = between(&puts.by_key[key], start, end).iter().filter(can_create);
+            if let (Some(only), None) = (candidates.next().copied(), candidates.next())
+                && !self.has_gap(start, end)
+            {
+                self.anchor(log, only, revision, Evidence::Comparison);
             }
         }
         self.drop_doubtful_start(log, is_trusted_from);
@@ -95,61 +159,178 @@ impl Numbering {
             && *first.key() < is_trusted_from
             && fitted < DOUBTFUL_ANCHORS
         {
-            let (revision, position) = first.remove_entry();
+            let (revision, Anchor { position, .. }) = first.remove_entry();
             log.attempts[position].outcome = Outcome::Undecided;
-            let fits = |(later, at): (&i64, &usize)| {
-                later - revision == self.counts[*at] - self.counts[position]
+            let fits = |(later, next): (&i64, &Anchor)| {
+                later - revision == self.most[next.position] - self.most[position]
             };
             fitted += usize::from(self.anchors.first_key_value().is_some_and(fits));
         }
     }
 
-    /// Decides the attempts between two anchors if all of them, or none of them, must have taken effect.
-    pub(crate) fn fill_gaps(&self, log: &mut Log) {
+    fn count_support(&mut self, log: &Log) {
+        let (mut support, mut before) = (0, 0);
+        for anchor in self.anchors.values_mut() {
+            let Some(attempt) = log.attempts.get(anchor.position) else { continue };
+            if !between(&self.gaps, before, anchor.position).is_empty() {
+                support = 0;
+            }
+            support += if attempt.cannot_fail { SURE } else { 1 };
+            (anchor.support, before) = (support, anchor.position);
+        }
+    }
+
+    /// Decides the attempts between two anchors if all of them took effect, or only those that cannot fail.
+    fn fill_between_anchors(&self, log: &mut Log) {
         for ((first, from), (last, to)) in self.anchors.iter().zip(self.anchors.iter().skip(1)) {
-            let mut open: Vec<&mut Attempt> =
-                log.attempts[from + 1..*to].iter_mut().filter(|one| is_undecided(one)).collect();
-            let missing = usize::try_from(last - first - 1).unwrap_or(usize::MAX);
-            let are_all_applied = missing == open.len();
-            for (attempt, revision) in open.iter_mut().zip(first + 1..) {
-                if are_all_applied {
-                    attempt.outcome = Outcome::Applied(revision);
-                } else if missing == 0 {
-                    attempt.outcome = Outcome::Rejected;
-                }
+            if self.has_gap(from.position, to.position) || !self.is_exact(to.position) {
+                continue;
+            }
+            let between = &mut log.attempts[from.position + 1..to.position];
+            let count = |revisions: fn(&Attempt) -> i64| between.iter().map(revisions).sum::<i64>();
+            let are_all_applied = last - first - 1 == count(Attempt::most_revisions);
+            if !are_all_applied && last - first - 1 != count(Attempt::least_revisions) {
+                continue;
+            }
+            let mut revision = *first;
+            for attempt in between.iter_mut().filter(|one| one.outcome == Outcome::Undecided) {
+                attempt.outcome = if are_all_applied || attempt.cannot_fail {
+                    revision += 1;
+                    Outcome::Applied(revision)
+                } else {
+                    Outcome::Rejected
+                };
             }
         }
     }
 
-    /// Returns the positions below `end` that lie between the anchors around a revision.
-    fn between_anchors<'a>(
-        &self,
-        positions: &'a [usize],
-        revision: i64,
-        end: usize,
-    ) -> &'a [usize] {
-        let start = self.anchors.range(..=revision).next_back().map_or(0, |(_, at)| at + 1);
-        let end = self.anchors.range(revision..).next().map_or(end, |(_, at)| end.min(*at));
-        let place = |bound: usize| positions.partition_point(|position| *position < bound);
-        positions.get(place(start)..place(end)).unwrap_or_default()
+    /// The positions at which an attempt can have created a revision, going by the anchors around it and by counting
+    /// back from the next anchor. It is empty if the revision has an anchor.
+    pub(super) fn window(&self, revision: i64) -> (usize, usize) {
+        let Some((later, next)) = self.anchors.range(revision..).next() else { return (0, 0) };
+        let before = self.anchors.range(..=revision).next_back();
+        let (start, between) =
+            (before.map_or(0, |(_, one)| one.position + 1), later - revision - 1);
+        let counts = |sums: &[i64], is_before: &dyn Fn(i64) -> bool| {
+            sums[1..=next.position].partition_point(|sum| is_before(sums[next.position] - sum))
+        };
+        let first = counts(&self.least, &|least| self.is_exact(next.position) && least > between);
+        (start.max(first), counts(&self.most, &|most| most >= between))
     }
 
-    /// Adds an anchor, unless there are too few attempts between it and the next anchor.
+    /// Adds an anchor if it fits the next anchor, and if no gap before that anchor can have created the revision.
     ///
-    /// The previous anchor is not checked: it may be one that [`Numbering::drop_doubtful_start`] drops.
-    fn anchor(&mut self, log: &mut Log, position: usize, revision: i64) {
-        let next = self.anchors.range(revision..).next();
-        if next
-            .is_none_or(|(later, at)| later - revision <= self.counts[*at] - self.counts[position])
-        {
-            self.anchors.insert(revision, position);
+    /// The previous anchor is not counted from: it may be one that [`Numbering::drop_doubtful_start`] drops.
+    fn anchor(&mut self, log: &mut Log, position: usize, revision: i64, evidence: Evidence) {
+        let (start, end) = self.window(revision);
+        let Some((later, next)) = self.anchors.range(revision..).next() else { return };
+        let gap = between(&self.gaps, position, next.position).first();
+        let is_before_gap =
+            |gap: &usize| later - revision > self.most[next.position] - self.most[*gap];
+        // The first revision is 2.
+        let has_room = revision - self.least[position] >= 2;
+        if (start..end).contains(&position) && gap.is_none_or(is_before_gap) && has_room {
+            self.anchors.insert(revision, Anchor { position, evidence, support: 0 });
             log.attempts[position].outcome = Outcome::Applied(revision);
         }
     }
+
+    /// Whether the store can be at `revision` before the attempt at `position`, going by the next anchor.
+    pub(super) fn allows(&self, revision: i64, position: usize) -> bool {
+        let next = self.anchors.iter().find(|(_, anchor)| anchor.position >= position);
+        // Revisions beyond the database's last one are missing from it, which a replay reports.
+        next.is_some_and(|(later, next)| {
+            (next.evidence == Evidence::End && next.position == position && revision >= *later)
+                || self.spans(revision, position, *later, next.position)
+        })
+    }
+
+    /// Whether the attempts from `start` to before `end` can have created exactly the revisions between two others.
+    fn spans(&self, before: i64, start: usize, after: i64, end: usize) -> bool {
+        let between = after - before - 1;
+        start <= end
+            && between <= self.most[end] - self.most[start]
+            && (between >= self.least[end] - self.least[start] || !self.is_exact(end))
+    }
+
+    /// Whether the revision of the anchor at `position` is exact, and not only a lower bound.
+    fn is_exact(&self, position: usize) -> bool {
+        self.is_end_exact || position + 1 < self.least.len()
+    }
+
+    pub(super) fn has_gap(&self, start: usize, end: usize) -> bool {
+        !between(&self.gaps, start, end).is_empty()
+    }
 }
 
-fn is_undecided(attempt: &Attempt) -> bool {
-    attempt.outcome == Outcome::Undecided
+impl Puts {
+    fn of(log: &Log, records: &[Record]) -> Puts {
+        let keys = log.key_count();
+        let (by_key, versions) = (vec![Vec::new(); keys], vec![Vec::new(); keys]);
+        let mut puts = Puts { by_key, by_value: BTreeMap::new(), versions };
+        for (position, attempt) in log.attempts.iter().enumerate() {
+            if let Some((key, revision)) = attempt.guard {
+                puts.versions[key].push(revision);
+            }
+            let is_open = attempt.outcome != Outcome::Rejected;
+            for put in attempt.writes.iter().filter(|write| is_open && write.digest.is_some()) {
+                let value = put.digest.filter(|_| !put.keeps_value);
+                for list in
+                    [&mut puts.by_key[put.key], puts.by_value.entry((put.key, value)).or_default()]
+                {
+                    list.extend((list.last() != Some(&position)).then_some(position));
+                }
+            }
+        }
+        for record in records {
+            puts.versions[record.key].push(record.revision);
+        }
+        puts.versions.iter_mut().for_each(|versions| versions.sort_unstable());
+        puts
+    }
+
+    /// The revision and position of each row whose key and value no other row and exactly one attempt has.
+    fn unique(&self, log: &Log, records: &[Record]) -> Vec<(i64, usize)> {
+        let mut counts: BTreeMap<(usize, u128), usize> = BTreeMap::new();
+        for record in records {
+            *counts.entry((record.key, record.value)).or_default() += 1;
+        }
+        let only_writer = |record: &Record| {
+            let mut writers = self.writers(log, record, 0, usize::MAX);
+            Some((record.revision, writers.next().filter(|_| writers.next().is_none())?))
+        };
+        let single = records.iter().filter(|record| counts[&(record.key, record.value)] == 1);
+        single.filter_map(only_writer).collect()
+    }
+
+    /// The attempts from `start` to before `end` that can have written a row.
+    fn writers(
+        &self,
+        log: &Log,
+        record: &Record,
+        start: usize,
+        end: usize,
+    ) -> impl Iterator<Item = usize> {
+        let of = move |value| {
+            self.by_value.get(&(record.key, value)).map_or(&[][..], |all| between(all, start, end))
+        };
+        // A comparison fails once its key has a newer version.
+        let can_hold = move |(key, compared): (usize, i64)| {
+            let versions = &self.versions[key];
+            let newer = versions.get(versions.partition_point(|version| *version <= compared));
+            compared == 0
+                || (compared < record.revision
+                    && newer.is_none_or(|newer| *newer >= record.revision))
+        };
+        let all = of(Some(record.value)).iter().chain(of(None)).copied();
+        all.filter(move |position| log.attempts[*position].guard.is_none_or(can_hold))
+    }
+}
+
+/// The sorted positions from `start` to before `end`.
+fn between(positions: &[usize], start: usize, end: usize) -> &[usize] {
+    let place = |bound: usize| positions.partition_point(|position| *position < bound);
+    positions.get(place(start)..place(end)).unwrap_or_default()
 }
 
 /// Returns each revision that a comparison names, in ascending order, with its key. The third value is the position of the

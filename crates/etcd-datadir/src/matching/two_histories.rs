@@ -12,6 +12,7 @@ use crate::DataDir;
 use crate::read::request::v3_request;
 use crate::read::rows::{Newest, is_a_bit_away, scheduled};
 use crate::read::unloaded::is_write;
+use crate::read::wal::Contents;
 use crate::read::wal::unloaded_log;
 use crate::read::wal::until;
 use crate::read::whole_history::{self, OlderLog};
@@ -19,6 +20,7 @@ use crate::read::writes::{Writes, may_have_refused};
 use etcd::mvcc::FileBackend;
 use etcd::proto::mvccpb::KeyValue;
 use etcd::proto::rpc::PutRequest;
+use etcd::wal::SnapshotMark;
 
 /// If a purged WAL has this many conditional puts, assume that some of them took effect.
 const CONDITIONAL_PUTS: usize = 64;
@@ -68,7 +70,7 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
         return Some(chosen);
     }
     let index = file.consistent_index().ok()?;
-    let (applied, later) = log.split_at(until(&log, index).len());
+    let (applied, later) = log.split_at(until(log, index).len());
     // A complete WAL may also have been truncated and continued. Only a comparison of all revisions shows that.
     let is_decisive = chosen == ChosenHistory::Database && log.last()?.index >= index;
     if !is_decisive && !unloaded.load_each(later).any(|entry| is_write(&entry)) {
@@ -88,7 +90,11 @@ pub(crate) fn choose(directory: &DataDir) -> Option<ChosenHistory> {
         true
     } else if count == 0 {
         let has_writes = |entries| unloaded.load_each(entries).any(|entry| is_write(&entry));
-        return (has_writes(later) && !has_writes(applied)).then_some(ChosenHistory::Both);
+        // A restored database starts in term 1, so a database at a later snapshot is the one that the WAL continues.
+        let is_start = |mark: SnapshotMark| mark.index == index && mark.term > 1;
+        let is_own = || Contents::of(directory).snapshot.is_some_and(is_start);
+        return (has_writes(later) && !has_writes(applied) && !is_own())
+            .then_some(ChosenHistory::Both);
     } else {
         // The WAL's last put must be the last row, unless a deletion followed or the put was rejected.
         (certain > 0 || (first > 1 && conditional >= CONDITIONAL_PUTS))

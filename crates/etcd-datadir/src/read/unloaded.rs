@@ -3,7 +3,8 @@
 //! Writes make up nearly all of a WAL. A reader keeps each write entry without its data, and [`Unloaded`] stores the
 //! position of its record. Changes to members, leases, users and compactions can be followed without loading anything.
 
-use std::cell::Cell;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use ordered::SharedMap;
@@ -18,7 +19,8 @@ pub(crate) struct Unloaded {
     segments: Vec<Segment>,
     /// By entry index. As in the WAL, a later record replaces an earlier record.
     positions: SharedMap<u64, Position>,
-    has_failed: Cell<bool>,
+    /// Shared between clones, which read the same files.
+    has_failed: Arc<AtomicBool>,
     is_copying: bool,
 }
 
@@ -52,7 +54,7 @@ impl Unloaded {
         let read =
             entry_at(&self.segments, *position).and_then(|read| raft::Entry::try_from(read).ok());
         let Some(mut read) = read.filter(|read| read.id() == entry.id()) else {
-            self.has_failed.set(true);
+            self.has_failed.store(true, Ordering::Relaxed);
             return entry.clone();
         };
         if self.is_copying {
@@ -71,7 +73,7 @@ impl Unloaded {
 
     /// Whether a load has failed because the file changed or became unreadable.
     pub(crate) fn has_failed(&self) -> bool {
-        self.has_failed.get()
+        self.has_failed.load(Ordering::Relaxed)
     }
 }
 

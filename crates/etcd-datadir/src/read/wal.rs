@@ -1,5 +1,7 @@
 //! Reads the WAL as a server does, and as far back as its entries have no gap.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use phrase::{Phrase, text};
 use prost::Message;
@@ -15,8 +17,8 @@ use etcd::proto::{etcdserverpb, raftpb, walpb};
 use etcd::release::Rule;
 use etcd::snap::SnapName;
 use etcd::wal::{
-    Decoder, Position, ReadMode, RecordKind, Replay, ReplayedLog, SegmentName, SnapshotMark,
-    WalError, replay_changed, select, valid_snapshots,
+    Decoder, Position, ReadMode, RecordKind, Replay, ReplayedLog, Segment, SegmentName,
+    SnapshotMark, WalError, replay_changed, select, valid_snapshots,
 };
 
 /// The first cluster version whose servers publish their attributes in a v3 request.
@@ -78,7 +80,7 @@ impl Contents {
         };
         let torn = replay.as_ref().and_then(|replay| replay.torn.as_ref());
         let end = damage.as_ref().or(torn).map(End::of);
-        let entries = log_of(directory, &mut |entry, _| entry.data = Bytes::new());
+        let entries = log_of(directory, &mut |entry, _| entry.data = Bytes::new()).entries;
         let torn = torn.is_some();
         Contents { entries, snapshot, replay, end, torn, is_without_snap_file }
     }
@@ -209,39 +211,70 @@ pub(crate) fn cluster_versions(directory: &DataDir, log: &Contents) -> Vec<Strin
 
 /// The last gap-free run of entries in the WAL.
 pub(crate) fn whole_log(directory: &DataDir) -> Vec<raft::Entry> {
-    log_of(directory, &mut |_, _| {})
+    log_of(directory, &mut |_, _| {}).without_overwritten(directory)
 }
 
-/// Like `whole_log`, but the data of writes is loaded on demand through the returned `Unloaded`.
-pub(crate) fn unloaded_log(directory: &DataDir) -> (Vec<raft::Entry>, Unloaded) {
+/// Like `whole_log`, but the data of writes is loaded on demand through the returned `Unloaded`. It is read only once.
+pub(crate) fn unloaded_log(directory: &DataDir) -> (&[raft::Entry], &Unloaded) {
+    let (entries, unloaded) =
+        &**directory.outline.get_or_init(|| Arc::new(read_outline(directory)));
+    (entries, unloaded)
+}
+
+fn read_outline(directory: &DataDir) -> (Vec<raft::Entry>, Unloaded) {
     let is_paged = |file: &DataFile| {
         let name = file.path.strip_prefix(WAL_DIRECTORY);
         name.and_then(SegmentName::parse).is_some() && file.kept().is_none()
     };
     let mut unloaded =
         Unloaded::new(directory.segments()).copying(directory.files.iter().any(is_paged));
-    let entries = log_of(directory, &mut |entry, position| {
+    let read = log_of(directory, &mut |entry, position| {
         if is_write(entry) {
             unloaded.unload(entry, position);
         } else {
             unloaded.keep(entry);
         }
     });
+    let entries = read.without_overwritten(directory);
     (entries, unloaded)
 }
 
 /// Like `whole_log`, without the data of writes.
-pub(crate) fn log_outline(directory: &DataDir) -> Vec<raft::Entry> {
+pub(crate) fn log_outline(directory: &DataDir) -> &[raft::Entry] {
     unloaded_log(directory).0
 }
 
-/// Like `whole_log`, but calls `change` on each entry before storing it.
-fn log_of(
-    directory: &DataDir,
-    change: &mut dyn FnMut(&mut raft::Entry, Position),
-) -> Vec<raft::Entry> {
+/// The last gap-free run of entries before the end or the first damage.
+struct Run {
+    entries: Vec<raft::Entry>,
+    commit: u64,
+    /// Where reading ended.
+    end: Position,
+}
+
+impl Run {
+    /// Drops the uncommitted entries if the unreadable rest of the WAL may overwrite them with those that the database
+    /// has applied.
+    fn without_overwritten(mut self, directory: &DataDir) -> Vec<raft::Entry> {
+        let Ok(backend) = directory.backend() else { return self.entries };
+        let applied = backend.consistent_index().unwrap_or(0);
+        let is_read = |(number, segment): (usize, &Segment)| {
+            (number, segment.used()) <= (self.end.segment, self.end.offset)
+        };
+        let is_whole = self.entries.last().is_none_or(|last| last.index >= applied)
+            && directory.segments().iter().enumerate().all(is_read);
+        let is_single = || members::of_backend(&backend).is_ok_and(|it| it.members().count() <= 1);
+        if applied > self.commit && !is_whole && !is_single() {
+            self.entries.truncate(until(&self.entries, self.commit).len());
+        }
+        self.entries
+    }
+}
+
+/// Reads the entries, and calls `change` on each before storing it.
+fn log_of(directory: &DataDir, change: &mut dyn FnMut(&mut raft::Entry, Position)) -> Run {
     let mut held = ReplayedLog::default();
-    let mut decoder = Decoder::new(directory.segments());
+    let (mut decoder, mut commit) = (Decoder::new(directory.segments()), 0);
     while let Ok(Some(record)) = decoder.next_record() {
         let data = record.data.unwrap_or_default();
         match record.kind {
@@ -257,12 +290,13 @@ fn log_of(
             }
             RecordKind::State => {
                 let Ok(state) = raftpb::HardState::decode(data) else { break };
+                commit = commit.max(state.commit);
                 held.take_commit(state.commit);
             }
             RecordKind::Metadata | RecordKind::Crc => {}
         }
     }
-    held.into_entries()
+    Run { entries: held.into_entries(), commit, end: decoder.end() }
 }
 
 impl End {

@@ -118,6 +118,12 @@ impl Writes {
         self.puts().next().is_some() && self.puts().all(is_plain)
     }
 
+    /// Whether every outcome of the comparisons leads to a put that cannot fail.
+    pub(crate) fn always_puts(&self) -> bool {
+        let has_put = |path: Vec<&Write>| path.iter().any(|write| write.put().is_some());
+        self.has_plain_puts() && self.paths.len() < PATHS_MAX && self.paths().all(has_put)
+    }
+
     /// Whether some branch deletes a key.
     pub(crate) fn may_delete(&self, key: &[u8]) -> bool {
         self.all.iter().any(|write| matches!(write, Write::Delete(range, _) if range.contains(key)))

@@ -1,21 +1,22 @@
 //! Implements `repair`, which turns a damaged directory into a directory that real etcd accepts.
 //!
-//! Flipped bits that a checksum identifies are corrected first ([`super::flipped_bits`]). Then the first of two
+//! Flipped bits that a checksum identifies are corrected first ([`flipped_bits`]). Then the first of two
 //! strategies that works is used:
 //!
 //! 1. Copy the files. The WAL is truncated at the damage, as etcd's own repair does, and the original segment is kept
 //!    as `.broken`. Unreadable `.snap` files are renamed to `.broken`, and stray files are left out.
 //! 2. Rebuild. If copying would lose readable data (entries after a hole, or a database that is damaged or ahead of the
-//!    WAL), the state is rebuilt from the database and the WAL ([`super::recovered_store`]). It is written like an
+//!    WAL), the state is rebuilt from the database and the WAL ([`recovered_store`]). It is written like an
 //!    export, but with all members.
 //!
 //! A database without a WAL is exported, because a server that started a new WAL on top of it would ignore its first
-//! writes. A database and a WAL with different histories are never merged ([`super::two_histories`]).
+//! writes. A database and a WAL with different histories are never merged ([`two_histories`]).
 //!
 //! New files are read back, and the result is verified before it is returned. All discarded data is listed.
 
 mod compaction_marks;
 mod flipped_bits;
+mod raft_log;
 mod recovered_store;
 mod restored_revisions;
 mod salvage;
@@ -29,7 +30,7 @@ use self::recovered_store::{Base, base, consecutive};
 use self::salvage::{salvage, scan_leaves};
 use crate::export::{self, Export, ExportError, Identity, Written, bumped};
 use crate::matching::two_histories::{self, ChosenHistory};
-use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
+use crate::read::kind::WAL_DIRECTORY;
 use crate::read::release::release_of;
 use crate::read::wal::Contents;
 use crate::read::wal::until;
@@ -37,6 +38,7 @@ use crate::read::whole_history::older_log;
 use crate::read::{etcd_2, ignored, snap};
 use crate::state::loss::Loss;
 use crate::state::replaced_keys;
+use crate::verify::sequence::{self, KNOWN_FLAWS};
 use crate::verify::{self, Scan, api_2};
 use crate::{
     BackendFile, DamageAt, DamageKind, DataDir, DataDirError, DataFile, ExportAs, Kind, Release,
@@ -160,15 +162,10 @@ fn of_own_files(
         say!("added an empty database: this is an etcd 2 directory, with its keys in the snapshots and the WAL")
     }));
     let corrected = with_database.unwrap_or(corrected);
-    let repaired = match cut(&corrected, &scan) {
-        Some(gentle)
-            if bump_revision == 0 && is_corrected(&gentle.files, release, is_patch_known) =>
-        {
-            gentle
-        }
-        Some(_) | None => {
-            rebuilt(&corrected, &scan, release, is_patch_known, bump_revision, store)?
-        }
+    let copy = cut(&corrected, &scan).filter(|_| bump_revision == 0);
+    let repaired = match copy.and_then(|copy| if_clean(copy, release, is_patch_known)) {
+        Some(copy) => copy,
+        None => rebuilt(&corrected, &scan, release, is_patch_known, bump_revision, store)?,
     };
     let mut repaired = checked(repaired, release)?;
     if verify::is_cut_short(&corrected, &scan) {
@@ -237,7 +234,7 @@ fn snapshot(
     let (state, lost) = readable(directory).or_else(longer)?;
     let mut discarded: Vec<Phrase> = lost.iter().map(Loss::say).collect();
     let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
-    let exported = export::export_state(directory, state, export, store)?;
+    let exported = export::export_state(directory, with_known_flaws(state), export, store)?;
     let done = vec![say!("wrote the contents to a new file with a correct SHA-256 digest")];
     discarded.extend(exported.discarded);
     let (files, served) = (exported.files, Some(exported.revision));
@@ -262,6 +259,7 @@ fn without_log(
     let mut members = 0;
     state.store().backend().each(Bucket::Members, &mut |_, _| members += 1);
     let export = Export { bump_revision, ..ExportAs::Directory.into() };
+    let state = with_known_flaws(state);
     let exported = if lost.is_empty() {
         export::export(directory, state, export, store)?
     } else {
@@ -358,14 +356,13 @@ fn is_segment(directory: &DataDir, file: &DataFile) -> bool {
     name.is_some_and(|name| directory.segment(name).is_some())
 }
 
-/// Whether a server starts from the files without loss or damage. Missing files that it does not need are allowed.
-fn is_corrected(files: &[DataFile], release: Release, is_patch_known: bool) -> bool {
-    let Ok(directory) = DataDir::from_files(files.to_vec()) else { return false };
+/// Accepts a copy from which a server starts without loss or damage, and adds what could not be checked in it.
+fn if_clean(mut copy: Repaired, release: Release, is_patch_known: bool) -> Option<Repaired> {
+    let directory = DataDir::from_files(copy.files.clone()).ok()?;
     let found = verify::verify(&directory, Some(release), is_patch_known);
-    let db = format!("{SNAP_DIRECTORY}db");
-    let is_needless =
-        |damage: &DamageAt| damage.kind == DamageKind::MissingFile && damage.file != db;
-    found.verdict == Verdict::Boots && found.lost.is_empty() && found.damage.iter().all(is_needless)
+    let is_clean = found.verdict == Verdict::Boots && found.is_clean();
+    copy.warnings.extend(unchecked(found.not_checked));
+    is_clean.then_some(copy)
 }
 
 /// Verifies the result, and fails unless a server starts from it without loss.
@@ -402,7 +399,13 @@ fn rebuilt(
     bump_revision: i64,
     store: impl PageStore + 'static,
 ) -> Result<Repaired, RepairError> {
-    let entries = held(directory, scan);
+    let log = Contents::of(directory);
+    let mut entries = raft_log::read(directory, scan, true);
+    let identity = Identity::of_member(directory, &log, &entries);
+    let is_lone = identity.as_ref().is_ok_and(|identity| identity.is_lone(&entries));
+    if !is_lone {
+        entries = raft_log::read(directory, scan, false);
+    }
     let Some(base) = base(directory, &entries, release)? else {
         return without_foreign_log(directory, bump_revision, store);
     };
@@ -413,15 +416,14 @@ fn rebuilt(
         mut done,
         mut discarded,
         not_checked,
+        suspect,
         is_database_foreign,
+        ..
     } = base;
     done.extend(base.compactions().last().map(|compaction| {
         let revision = compaction.revision();
         say!("finished an interrupted compaction: history up to revision {revision} is gone")
     }));
-    let log = Contents::of(directory);
-    let identity = Identity::of_member(directory, &log, &entries);
-    let is_lone = identity.as_ref().is_ok_and(|identity| identity.is_lone(&entries));
     if bump_revision != 0 && !is_lone && identity.is_ok() {
         return Err(RepairError::BumpOfOne);
     }
@@ -439,8 +441,8 @@ fn rebuilt(
     let applied = state.applied_index();
     discarded.extend(lost_entries(&entries, applied, &following));
     let gone = known_of(directory, scan, applied, is_database_foreign);
-    let not_checked = not_checked.into_iter().map(|what| say!("not checked: {what}"));
-    let warnings: Vec<Phrase> = not_checked.chain(state.permission_warning()).collect();
+    let mut warnings = unchecked(not_checked);
+    warnings.extend(suspect.into_iter().chain(state.permission_warning()));
     let lacks_entries = gone.is_some();
     discarded.extend(gone);
     let damaged = scan.damage.iter().filter(|damage| was_record(damage));
@@ -463,7 +465,8 @@ fn rebuilt(
     };
     let last = state.store().revision();
     let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: true };
-    let files = export::write(state, None, &identity, ExportAs::Directory, range, store)?;
+    let files =
+        export::write(with_known_flaws(state), None, &identity, ExportAs::Directory, range, store)?;
     done.push(say!("wrote a new database, WAL and snapshot as of entry {applied}"));
     Ok(Repaired {
         files,
@@ -474,6 +477,21 @@ fn rebuilt(
         is_one_of_several: false,
         lacks_entries,
     })
+}
+
+fn unchecked(not_checked: Vec<Phrase>) -> Vec<Phrase> {
+    not_checked.into_iter().map(|what| say!("not checked: {what}")).collect()
+}
+
+/// Records the flaws that remain in the history, so that `verify` does not ask for another repair.
+fn with_known_flaws(mut state: State) -> State {
+    let compacted = state.clone().compacted();
+    let store = compacted.store();
+    match sequence::known_flaws(store.backend(), store.compact_revision()) {
+        Some(flaws) => state.store_mut().backend_mut().put(Bucket::Meta, KNOWN_FLAWS, flaws),
+        None => state.store_mut().backend_mut().delete(Bucket::Meta, KNOWN_FLAWS),
+    }
+    state
 }
 
 /// Reports the compactions that the repair runs itself because real etcd would lose keys in them.
@@ -487,17 +505,6 @@ fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
         .filter(|one| due.contains(&one.revision))
         .map(|one| say!("finished the compaction at revision {} and kept the keys replaced in that revision", one.revision))
         .collect()
-}
-
-/// Builds the raft log from all intact records. Later entries overwrite earlier entries.
-fn held(directory: &DataDir, scan: &Scan) -> Map<u64, raft::Entry> {
-    let mut held = Map::new();
-    for entry in scan.records.iter().filter_map(|good| good.entry(directory.segments())) {
-        let Ok(entry) = raft::Entry::try_from(entry) else { continue };
-        drop(held.split_off(&entry.index));
-        held.insert(entry.index, entry);
-    }
-    held
 }
 
 fn lost_entries(

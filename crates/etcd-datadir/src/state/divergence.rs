@@ -11,6 +11,7 @@ use bytes::Bytes;
 use prost::Message as _;
 
 use crate::State;
+use crate::matching::SURE;
 use crate::read::rows::{is_a_bit_away, main_of};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
 use etcd::proto::mvccpb::KeyValue;
@@ -23,10 +24,6 @@ pub(crate) enum RowMatch {
     /// The row is valid but different, so the WAL may have a different history.
     Another,
 }
-
-/// After this many matching revisions in a term, the store has certainly applied that term, and differences in it are
-/// damage.
-const SURE: usize = 4;
 
 /// Compares a store's revisions, in order, with the replay.
 pub(crate) struct Divergence<'a> {

@@ -46,6 +46,14 @@ impl Loss {
         )
     }
 
+    /// Whether the store may have had later revisions than it has now.
+    pub(crate) fn may_have_last_revisions(&self) -> bool {
+        matches!(
+            self.held,
+            LostData::Revisions(_, None) | LostData::More(_, Bucket::Key) | LostData::Tree
+        )
+    }
+
     /// Whether the loss leaves all keys up to `revision` intact.
     pub(crate) fn is_behind(&self, revision: i64) -> bool {
         match self.held {

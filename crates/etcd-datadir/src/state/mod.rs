@@ -7,8 +7,8 @@
 //!
 //! Snapshot files and bare bbolt files have no WAL. A wrong digest in a snapshot file is an error, except in `repair`.
 //!
-//! A database and a WAL with different histories are never mixed; see [`super::two_histories`]. With authentication on,
-//! permissions decide whether an entry takes effect; see [`super::users`] and [`super::replay`].
+//! A database and a WAL with different histories are never mixed; see [`crate::matching::two_histories`]. With authentication on,
+//! permissions decide whether an entry takes effect; see [`users`] and [`replay`].
 
 pub(crate) mod alignment;
 pub(crate) mod compacted;
@@ -335,11 +335,6 @@ impl State {
     /// The store's revision before the entries were applied.
     pub(crate) fn begins_after(&self) -> i64 {
         self.terms.first().map_or_else(|| self.store().revision(), |first| first.1)
-    }
-
-    /// The last revision written in the entries' first term.
-    pub(crate) fn end_of_first_term(&self) -> i64 {
-        self.terms.get(1).map_or_else(|| self.store().revision(), |second| second.1)
     }
 
     /// The keys with their history.

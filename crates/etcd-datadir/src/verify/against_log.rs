@@ -1,13 +1,14 @@
 //! Compares the backend with a replay of the WAL, which detects damaged values although pages have no checksums.
 //!
 //! A WAL that covers the full history reproduces all revisions. A partial WAL, or one that was truncated and continued,
-//! reproduces only the revisions after the point where [`alignment`] places its entries.
+//! is replayed from where the [`Matching`] places its entries. The matching also checks the values before that point,
+//! which include the compacted revisions.
 
-use std::cell::OnceCell;
+use std::cell::{LazyCell, OnceCell};
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-use files::report::{DamageAt, DamageKind};
+use files::report::{DamageAt, DamageKind, Verification};
 use phrase::{Phrase, Text, say, text};
 use prost::Message as _;
 
@@ -16,6 +17,7 @@ use super::mapped::Pair;
 use super::pages::Contents;
 use super::{FatalExit, Release, buckets};
 use crate::matching::two_histories::ChosenHistory;
+use crate::matching::{Applied, Matching};
 use crate::read::request::v3_request;
 use crate::read::rows::{excerpt, main_of};
 use crate::read::unloaded::Unloaded;
@@ -23,7 +25,7 @@ use crate::read::wal::unloaded_log;
 use crate::read::wal::until;
 use crate::read::whole_history;
 use crate::read::whole_history::OlderLog;
-use crate::state::alignment::join_unloaded;
+use crate::state::alignment::join;
 use crate::state::divergence::{Divergence, RowMatch};
 use crate::state::made_next_to;
 use crate::{BackendFile, DataDir, State};
@@ -59,8 +61,7 @@ pub(super) fn check(
     path: &str,
     contents: &Contents,
     release: Release,
-    found: &mut Vec<DamageAt>,
-    not_checked: &mut Vec<Phrase>,
+    Verification { damage: found, not_checked, warnings, .. }: &mut Verification,
 ) -> Vec<CoveredRange> {
     if whole_history::older_log(directory) == Some(OlderLog::ToBeApplied) {
         let detail = text!(
@@ -72,16 +73,16 @@ pub(super) fn check(
     let (log, unloaded) = unloaded_log(directory);
     let (rules, opened) = (release.rules(), OnceCell::new());
     let store = StoreAndLog { directory, path, contents, unloaded, rules, opened };
-    let mut compared = store.log(&log);
+    let mut compared = store.log(log);
     if store.unloaded.has_failed() {
         compared = Err(Incomparable::Log(say!("the WAL changed while it was read")));
     }
     // Damage or a wrong consistent index can explain a newest revision that the WAL does not have.
     let is_of_index = |damage: &DamageAt| damage.kind == DamageKind::ConsistentIndex;
     let is_explained = found.iter().any(|damage| damage.file == path)
-        || compared
-            .as_ref()
-            .is_ok_and(|it| it.differences.iter().any(is_of_index) || it.ends_with(None));
+        || compared.as_ref().is_ok_and(|it| {
+            it.differences.iter().any(is_of_index) || it.ends_with(None) || it.is_end_matched
+        });
     if !is_explained
         && path.ends_with("/db")
         && directory.chosen_history().is_some_and(|chosen| chosen != ChosenHistory::Both)
@@ -96,6 +97,7 @@ pub(super) fn check(
                 |damage: &DamageAt| !is_known || damage.kind != DamageKind::CompactRevision;
             found.extend(compared.differences.into_iter().filter(is_new));
             not_checked.extend(compared.not_checked);
+            warnings.extend(compared.suspect);
             compared.covered
         }
         Err(Incomparable::Log(reason)) => {
@@ -125,6 +127,10 @@ struct Compared {
     covered: Vec<CoveredRange>,
     differences: Vec<DamageAt>,
     not_checked: Vec<Phrase>,
+    /// Names the keys whose values differ from the WAL, if that does not prove damage.
+    suspect: Option<Phrase>,
+    /// Whether the matching has found the entry of the last row, and that row damaged.
+    is_end_matched: bool,
 }
 
 impl Compared {
@@ -166,7 +172,7 @@ struct StoreAndLog<'a> {
     path: &'a str,
     contents: &'a Contents,
     /// The WAL's writes.
-    unloaded: Unloaded,
+    unloaded: &'a Unloaded,
     rules: Rules,
     opened: OnceCell<Option<Store<FileBackend>>>,
 }
@@ -177,7 +183,8 @@ impl StoreAndLog<'_> {
         let index = self.contents.value("meta", b"consistent_index").map_err(|exit| exit.reason)?;
         let index = index.and_then(|value| Some(u64::from_be_bytes(value[..].try_into().ok()?)));
         let index = index.unwrap_or(0);
-        let compared = self.entries(log, index);
+        let applied = Applied { entries: log, unloaded: self.unloaded, index, is_end_known: true };
+        let compared = self.entries(applied);
         let last = log.last().map_or(0, |last| last.index);
         if index >= last || compared.as_ref().is_ok_and(|compared| compared.ends_with(None)) {
             return compared;
@@ -193,7 +200,7 @@ impl StoreAndLog<'_> {
         let Some(newest) = newest.filter(|newest| self.may_be_wrong(index, log, newest)) else {
             return compared;
         };
-        match self.entries(log, last) {
+        match self.entries(Applied { index: last, is_end_known: false, ..applied }) {
             Ok(mut further) if further.ends_with(Some(main_of(&newest.key))) => {
                 let detail = say!(
                     "the index is {index}, but the database has revisions from later entries, which etcd would \
@@ -231,52 +238,23 @@ impl StoreAndLog<'_> {
         }
     }
 
-    /// Compares the store with the entries up to `index`, one matching range at a time.
-    fn entries(&self, log: &[raft::Entry], index: u64) -> Result<Compared, Incomparable> {
-        let mut compared = Compared::default();
-        // A WAL that ends early reproduces only the first revisions.
-        let witness = |key: &[u8]| match self.store() {
-            Some(store) => store.backend().get(Bucket::Key, key),
-            None => self.contents.value("key", key).ok().flatten(),
-        };
-        let (mut applied, later) = log.split_at(until(log, index).len());
-        let is_all = log.last().is_some_and(|last| last.index >= index);
-        let history = whole_history::check(self.directory, log.first().map(|first| first.index));
-        let is_whole = history.is_ok();
-        let mut made = match history {
-            Ok(()) => made_next_to(
-                self.emptied(),
-                self.unloaded.load_each(applied),
-                self.rules,
-                &witness,
-            )?,
+    /// Compares the store with the applied entries.
+    fn entries(&self, applied: Applied<'_>) -> Result<Compared, Incomparable> {
+        let (log, mut compared) = (applied.entries, Compared::default());
+        let matching = LazyCell::new(|| Matching::new(applied, &self.backend()));
+        let run = until(log, applied.index);
+        let made = match whole_history::check(self.directory, log.first().map(|first| first.index))
+        {
+            Ok(()) => Some((self.replay_from_the_first(run)?, true)),
+            Err(reason) if run.is_empty() => return Err(reason.into()),
             Err(reason) => {
-                let joined = self.join(applied).ok_or_else(|| reason.clone())?;
-                let after = joined.begins_after();
-                let message = say!("values up to revision {after}: {reason}");
-                compared.not_checked.push(message);
-                joined
+                let joined = self.join(run, &matching);
+                self.values_before(joined.as_ref(), &matching, applied, reason, &mut compared)?;
+                joined.map(|joined| (joined, false))
             }
         };
-        loop {
-            let CommonRange { last, parted, is_doubtful } =
-                self.stretch(&made, is_all, &mut compared.differences)?;
-            let next = parted.and_then(|since| {
-                let (term, _) = made.term_of(since);
-                applied = &applied[applied.partition_point(|entry| entry.term < term)..];
-                self.join(applied).filter(|next| next.begins_after() + 1 >= since)
-            });
-            compared.not_checked.extend(not_covered(last, parted, next.as_ref()));
-            let is_from_the_first = is_whole && compared.covered.is_empty();
-            let covered = CoveredRange { made, last, is_doubtful, is_from_the_first };
-            if covered.is_from_the_first {
-                self.others(&covered, (log, later), &mut compared).map_err(|exit| exit.reason)?;
-            }
-            compared.covered.push(covered);
-            match next {
-                Some(next) => made = next,
-                None => break,
-            }
+        if let Some((made, is_whole)) = made {
+            self.ranges(made, is_whole, applied, &|run| self.join(run, &matching), &mut compared)?;
         }
         if !compared.covered.iter().any(CoveredRange::is_all) {
             let message =
@@ -286,18 +264,96 @@ impl StoreAndLog<'_> {
         Ok(compared)
     }
 
-    /// Replays entries from where they align with the store's history.
-    fn join(&self, applied: &[raft::Entry]) -> Option<State> {
-        // Opening the store reads all of it.
-        let store = if applied.is_empty() { None } else { self.store() };
-        join_unloaded(store?, &[], applied, &self.unloaded, self.rules)
+    fn replay_from_the_first(&self, run: &[raft::Entry]) -> Result<State, Phrase> {
+        let witness = |key: &[u8]| match self.store() {
+            Some(store) => store.backend().get(Bucket::Key, key),
+            None => self.contents.value("key", key).ok().flatten(),
+        };
+        // The replay shares identical values with the backend instead of storing them.
+        made_next_to(self.backend().emptied(), self.unloaded.load_each(run), self.rules, &witness)
     }
 
-    /// An empty backend that shares identical values with this backend instead of storing them.
-    fn emptied(&self) -> FileBackend {
+    /// Compares the values that the replay `joined` does not cover. `reason` says why the WAL is incomplete.
+    fn values_before(
+        &self,
+        joined: Option<&State>,
+        matching: &Matching,
+        applied: Applied<'_>,
+        reason: Phrase,
+        compared: &mut Compared,
+    ) -> Result<(), Incomparable> {
+        let (backend, after) = (self.backend(), joined.map_or(i64::MAX, State::begins_after));
+        let found = matching.mismatches(applied, &backend, &|revision| revision > after);
+        compared.suspect = found.warning();
+        if backend.problem().is_some() || matching.confirmed((0, u64::MAX)).next().is_none() {
+            return Err(reason.into());
+        }
+        let last = found.unchecked;
+        compared
+            .not_checked
+            .extend((last > 0).then(|| say!("values up to revision {last}: {reason}")));
+        if found.damaged.is_empty() {
+            return Ok(());
+        }
+        let walk = self.contents.each("key", &mut |pair| {
+            let original = found.damaged.get(&pair.key);
+            compared.is_end_matched = original.is_some();
+            if original.is_some() && compared.differences.len() < SHOWN {
+                let damage = differs(self.path, self.contents, pair, original);
+                compared
+                    .differences
+                    .push(DamageAt { revision: Some(main_of(&pair.key)), ..damage });
+            }
+            Ok(())
+        });
+        walk.map_err(|exit| exit.reason.into())
+    }
+
+    /// Compares the store with a replay. Where their histories part, it continues with the next replay that `join` finds.
+    fn ranges(
+        &self,
+        mut made: State,
+        is_whole: bool,
+        Applied { entries: log, index, .. }: Applied<'_>,
+        join: &dyn Fn(&[raft::Entry]) -> Option<State>,
+        compared: &mut Compared,
+    ) -> Result<(), Incomparable> {
+        let (mut applied, later) = log.split_at(until(log, index).len());
+        // A WAL that ends early reproduces only the first revisions.
+        let is_all = log.last().is_some_and(|last| last.index >= index);
+        loop {
+            let CommonRange { last, parted, is_doubtful } =
+                self.stretch(&made, is_all, &mut compared.differences)?;
+            let next = parted.and_then(|since| {
+                let (term, _) = made.term_of(since);
+                applied = &applied[applied.partition_point(|entry| entry.term < term)..];
+                join(applied).filter(|next| next.begins_after() + 1 >= since)
+            });
+            compared.not_checked.extend(not_covered(last, parted, next.as_ref()));
+            let is_from_the_first = is_whole && compared.covered.is_empty();
+            let covered = CoveredRange { made, last, is_doubtful, is_from_the_first };
+            if covered.is_from_the_first {
+                self.others(&covered, (log, later), compared).map_err(|exit| exit.reason)?;
+            }
+            compared.covered.push(covered);
+            match next {
+                Some(next) => made = next,
+                None => return Ok(()),
+            }
+        }
+    }
+
+    /// Replays entries from where they align with the store's history.
+    fn join(&self, run: &[raft::Entry], matching: &Matching) -> Option<State> {
+        // Opening the store reads all of it.
+        matching.starts((run.first()?.index, run.last()?.index)).next()?;
+        join(self.store()?, &[], matching, (run, self.unloaded))
+    }
+
+    /// The database's rows, or no rows if it is too damaged.
+    fn backend(&self) -> FileBackend {
         let file = BackendFile::at(self.directory, self.path).map(|opened| opened.file().clone());
-        let stored = file.ok().and_then(|file| FileBackend::new(file).ok());
-        stored.map(|stored| stored.emptied()).unwrap_or_default()
+        file.ok().and_then(|file| FileBackend::new(file).ok()).unwrap_or_default()
     }
 
     /// Opens the store on first use. Returns `None` if it is too damaged.

@@ -26,6 +26,7 @@ mod pages;
 mod reading;
 mod replaced;
 mod revisions;
+pub(crate) mod sequence;
 mod walk;
 
 use advice::Cause;
@@ -44,7 +45,7 @@ pub(super) use against_log::CoveredRange;
 pub(super) use bucket_pair::InvalidRow;
 use etcd::release::Rule;
 pub(super) use files::{is_cut_short, is_stray};
-pub(super) use log_damage::{Flip, Scan, scan};
+pub(super) use log_damage::{Break, Flip, Scan, scan};
 use pages::PageCheck;
 pub(super) use revisions::alarm_warning;
 
@@ -145,10 +146,8 @@ fn member(directory: &DataDir, release: Release, loses_replaced_keys: bool) -> V
         walked.and_then(|walked| pages::check(directory, &walked, opened, &mut found.damage));
     let mut first_replacing = 0;
     let covered = backend.map(|contents| {
-        first_replacing = revisions::check(&path, &contents, &mut found.damage);
-        found.warnings.extend(revisions::warnings(&contents));
-        let Verification { damage, not_checked, .. } = &mut found;
-        against_log::check(directory, &path, &contents, release, damage, not_checked)
+        first_replacing = revisions::check(&path, &contents, &mut found);
+        against_log::check(directory, &path, &contents, release, &mut found)
     });
     found.lost =
         lost::lost(directory, &boot, &scan, &covered.unwrap_or_default(), &mut found.not_checked);
@@ -213,21 +212,21 @@ fn newer(release: Release) -> Option<Phrase> {
     Some(say!("changes in etcd {release}: the rules of {judged_as} were used"))
 }
 
-/// Returns the damage in a backend and the ranges that the WAL covers. Adds skipped checks to `not_checked`.
+/// Returns the findings for one backend, and the ranges that the WAL covers.
 pub(super) fn backend_damage(
     directory: &DataDir,
     path: &str,
     release: Release,
-    not_checked: &mut Vec<Phrase>,
-) -> (Vec<DamageAt>, Vec<CoveredRange>) {
-    let mut damage = Vec::new();
+) -> (Verification, Vec<CoveredRange>) {
+    let mut found = Verification::new(release.to_string());
     let walked = PageCheck::over(directory, path);
-    let contents = walked.and_then(|walked| pages::check(directory, &walked, None, &mut damage));
+    let contents =
+        walked.and_then(|walked| pages::check(directory, &walked, None, &mut found.damage));
     let covered = contents.map(|contents| {
-        revisions::check(path, &contents, &mut damage);
-        against_log::check(directory, path, &contents, release, &mut damage, not_checked)
+        revisions::check(path, &contents, &mut found);
+        against_log::check(directory, path, &contents, release, &mut found)
     });
-    (damage, covered.unwrap_or_default())
+    (found, covered.unwrap_or_default())
 }
 
 /// Reports the location at which the server exits as damage, unless another finding covers it.

@@ -163,8 +163,7 @@ pub(super) fn file(
     let opened = opened.map(|opened| opened.known(walked.map(|walked| walked.is_whole())));
     let mut first_replacing = None;
     if let Some(contents) = contents.as_ref().filter(|contents| contents.is_of_etcd()) {
-        first_replacing = Some(revisions::check(&only.path, contents, &mut found.damage));
-        found.warnings.extend(revisions::warnings(contents));
+        first_replacing = Some(revisions::check(&only.path, contents, &mut found));
     }
     match opened.and_then(|opened| served(&opened, only, release, contents.as_ref())) {
         Ok(served) if found.verdict == Verdict::Boots => {

@@ -1,12 +1,7 @@
 //! Finds damage inside etcd's buckets.
-//!
-//! bbolt pages have no checksums, but revisions have invariants: a value contains its own revision, a key's versions
-//! count up from its creation, and no main revision is missing above the compact revision. A flipped bit in these
-//! fields violates an invariant.
 
 use bytes::Bytes;
-use files::report::{DamageAt, DamageKind};
-use ordered::SharedMap;
+use files::report::{DamageAt, DamageKind, Verification};
 use phrase::{Phrase, say, text};
 use prost::Message as _;
 
@@ -15,10 +10,10 @@ use super::bucket_pair::InvalidRow;
 use super::compaction::Compaction;
 use super::mapped::Pair;
 use super::pages::{Contents, unreadable};
+use super::sequence::{self, Sequence};
 use crate::read::backend::contents::{REVISION_END, REVISIONS_OF_META};
 use crate::read::rows::excerpt;
 use etcd::mvcc::Revision;
-use etcd::mvcc::revision::StoredRevision;
 use etcd::proto::mvccpb::KeyValue;
 use etcd::proto::rpc::{AlarmMember, AlarmType};
 use etcd::proto::strict;
@@ -40,7 +35,7 @@ const BUCKETS: [&str; 10] = [
 const SHOWN: usize = 100;
 
 /// Warns about active alarms and an interrupted compaction.
-pub(super) fn warnings(contents: &Contents) -> Vec<Phrase> {
+fn warnings(contents: &Contents) -> Vec<Phrase> {
     let compaction = Compaction::of(contents).ok();
     let mut found: Vec<Phrase> = compaction.and_then(Compaction::broken_off).into_iter().collect();
     // Unreadable rows are reported as damage elsewhere.
@@ -73,12 +68,14 @@ pub(crate) fn alarm_warning(key: &[u8]) -> Option<Phrase> {
 }
 
 /// Checks all buckets. Returns a revision before which no transaction deletes a key and puts it again.
-pub(super) fn check(path: &str, contents: &Contents, found: &mut Vec<DamageAt>) -> i64 {
+pub(super) fn check(path: &str, contents: &Contents, found: &mut Verification) -> i64 {
+    let (page_bytes, warnings) = (contents.page_bytes, warnings(contents));
     let mut checker =
-        Checker { path, page_bytes: contents.page_bytes, found: Vec::new(), first_replacing: None };
+        Checker { path, page_bytes, found: Vec::new(), warnings, first_replacing: None };
     let walk = checker.buckets(contents);
-    found.append(&mut checker.found);
-    found.extend(walk.err().map(|exit| unreadable(path, &exit)));
+    found.damage.append(&mut checker.found);
+    found.damage.extend(walk.err().map(|exit| unreadable(path, &exit)));
+    found.warnings.append(&mut checker.warnings);
     checker.first_replacing.unwrap_or(0)
 }
 
@@ -86,20 +83,9 @@ struct Checker<'a> {
     path: &'a str,
     page_bytes: u64,
     found: Vec<DamageAt>,
+    warnings: Vec<Phrase>,
     /// The first revision that deletes a key and puts it again, or else the last revision.
     first_replacing: Option<i64>,
-}
-
-/// All keys. They are copied, because shared bytes would keep their pages in memory.
-type Keys = SharedMap<Box<[u8]>, Newest>;
-
-/// The newest revision of a key so far.
-#[derive(Clone)]
-struct Newest {
-    main: i64,
-    create: i64,
-    version: i64,
-    is_tombstone: bool,
 }
 
 impl Checker<'_> {
@@ -159,6 +145,7 @@ impl Checker<'_> {
             name if REVISIONS_OF_META.contains(&name) => Revision::from_bytes(&pair.value)
                 .is_some_and(|stored| !stored.tombstone && stored.revision.main < REVISION_END),
             b"confState" => serde_json::from_slice::<serde::de::IgnoredAny>(&pair.value).is_ok(),
+            sequence::KNOWN_FLAWS => sequence::decode(&pair.value).is_some(),
             b"storageVersion" => pair.value.is_ascii(),
             _ => {
                 let detail = say!("unknown key");
@@ -183,108 +170,47 @@ impl Checker<'_> {
 
     /// Checks the revisions and returns the last revision.
     fn history(&mut self, contents: &Contents, compact: i64) -> Result<i64, FatalExit> {
-        let mut keys = Keys::new();
-        let mut before: Option<Revision> = None;
+        let known = contents.value("meta", sequence::KNOWN_FLAWS)?;
+        let known = known.and_then(|value| sequence::decode(&value)).unwrap_or_default();
+        let mut sequence = Sequence::new(compact, known);
         contents.each("key", &mut |pair| {
             self.nested(pair, "key");
-            let Some(stored) = Revision::from_bytes(&pair.key) else {
-                let detail = say!("{} is not a revision", excerpt(&pair.key));
-                self.add(pair, DamageKind::Revision, &say!("bucket key"), detail);
-                return Ok(());
-            };
-            self.gap(pair, stored, before, compact);
-            // Skip revisions that are out of order, which the page check has reported.
-            if before.is_none_or(|before| before < stored.revision) {
-                before = Some(stored.revision);
-            }
-            // `etcdutl snapshot restore --bump-revision` leaves a revision without a key.
-            if pair.value.is_empty() && !stored.tombstone && stored.revision.main <= compact {
-                return Ok(());
-            }
-            match key_value(&pair.value) {
-                Ok(kv) => self.version(pair, stored, &kv, &mut keys, compact),
-                Err(message) => {
-                    let Revision { main, sub } = stored.revision;
-                    let detail = format!("failed to unmarshal mvccpb.KeyValue: {message}").into();
-                    self.add(pair, DamageKind::Value, &say!("revision {main}_{sub}"), detail);
-                }
-            }
+            self.revision(pair, &mut sequence, compact);
             Ok(())
         })?;
-        Ok(before.map_or(1, |before| before.main))
+        self.first_replacing = sequence.first_replacing;
+        self.warnings.extend(sequence.warning());
+        Ok(sequence.last())
     }
 
-    /// Checks that no revision is missing above the compact revision.
-    fn gap(&mut self, pair: &Pair, stored: StoredRevision, before: Option<Revision>, compact: i64) {
-        let Revision { main, sub } = stored.revision;
-        let expected = match before {
-            Some(before) if before.main == main && before.sub < sub => {
-                Revision::new(main, before.sub + 1)
-            }
-            Some(before) if before.main < main => Revision::new(before.main + 1, 0),
-            Some(_) => return,
-            None => Revision::new(2, 0),
+    fn revision(&mut self, pair: &Pair, sequence: &mut Sequence, compact: i64) {
+        let Some(stored) = Revision::from_bytes(&pair.key) else {
+            let detail = say!("{} is not a revision", excerpt(&pair.key));
+            return self.add(pair, DamageKind::Revision, &say!("bucket key"), detail);
         };
-        // Compacted revisions may be missing.
-        let expected = expected.max(Revision::new(compact.saturating_add(1), 0));
-        if stored.revision > expected && main > compact {
-            let detail = say!(
-                "revisions from {}_{} are missing, up to but excluding {main}_{sub}",
-                expected.main,
-                expected.sub
-            );
+        let Revision { main, sub } = stored.revision;
+        if let Some(detail) = sequence.take_revision(stored.revision) {
             self.add(pair, DamageKind::MissingRevision, &say!("revision {main}_{sub}"), detail);
         }
-    }
-
-    /// Checks that a value is the next version of its key.
-    fn version(
-        &mut self,
-        pair: &Pair,
-        stored: StoredRevision,
-        kv: &KeyValue,
-        keys: &mut Keys,
-        compact: i64,
-    ) {
-        let Revision { main, sub } = stored.revision;
-        let is_tombstone = stored.tombstone;
-        let before = keys.get(&kv.key[..]);
-        let is_first = before.is_none_or(|before| before.is_tombstone);
-        if before.is_some_and(|before| before.is_tombstone && before.main == main) {
-            self.first_replacing.get_or_insert(main);
+        // `etcdutl snapshot restore --bump-revision` leaves a revision without a key.
+        if pair.value.is_empty() && !stored.tombstone && main <= compact {
+            return;
         }
-        let wrong = if is_tombstone {
-            let rest = KeyValue { key: Bytes::new(), ..kv.clone() };
-            if rest != KeyValue::default() {
-                Some(say!("the tombstone contains more than a key"))
-            } else if before.is_none() && main > compact {
-                Some(say!("it deletes a key that did not exist"))
-            } else {
-                None
+        match key_value(&pair.value) {
+            Ok(kv) => {
+                let Some(detail) = sequence.take_version(stored, &kv) else { return };
+                let key = excerpt(&kv.key);
+                self.add(
+                    pair,
+                    DamageKind::Value,
+                    &say!("revision {main}_{sub} of key {key}"),
+                    detail,
+                );
             }
-        } else if kv.mod_revision != main {
-            Some(say!("the value has mod_revision {}", kv.mod_revision))
-        } else if kv.create_revision > main
-            || kv.create_revision < 1
-            // Each version uses up one revision.
-            || !(1..=main - kv.create_revision + 1).contains(&kv.version)
-        {
-            Some(say!("create_revision {}, version {}", kv.create_revision, kv.version))
-        } else if (kv.version == 1) != (kv.create_revision == main) && sub == 0 {
-            Some(say!("version {} with create_revision {}", kv.version, kv.create_revision))
-        } else if is_first && kv.version > 1 && main > compact {
-            Some(say!("the key has version {}, but its previous version is missing", kv.version))
-        } else {
-            before.filter(|_| !is_first).and_then(|before| follows(before, kv))
-        };
-        if let Some(detail) = wrong {
-            let key = excerpt(&kv.key);
-            self.add(pair, DamageKind::Value, &say!("revision {main}_{sub} of key {key}"), detail);
-        }
-        let newest = Newest { main, create: kv.create_revision, version: kv.version, is_tombstone };
-        match keys.get_mut(&kv.key[..]) {
-            Some(known) => *known = newest,
-            None => _ = keys.insert(kv.key[..].into(), newest),
+            Err(message) => {
+                let detail = format!("failed to unmarshal mvccpb.KeyValue: {message}").into();
+                self.add(pair, DamageKind::Value, &say!("revision {main}_{sub}"), detail);
+            }
         }
     }
 }
@@ -292,19 +218,4 @@ impl Checker<'_> {
 fn key_value(value: &Bytes) -> Result<KeyValue, String> {
     strict::check(&strict::KEY_VALUE, value).map_err(|refused| refused.message().to_string())?;
     KeyValue::decode(value.clone()).map_err(|error| error.to_string())
-}
-
-fn follows(before: &Newest, kv: &KeyValue) -> Option<Phrase> {
-    let is_next = before.version.checked_add(1) == Some(kv.version);
-    let is_right = is_next && before.create == kv.create_revision;
-    (!is_right).then(|| {
-        say!(
-            "create_revision {}, version {}, after create_revision {}, version {} at revision {}",
-            kv.create_revision,
-            kv.version,
-            before.create,
-            before.version,
-            before.main
-        )
-    })
 }

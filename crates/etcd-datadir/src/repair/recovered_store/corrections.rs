@@ -1,15 +1,19 @@
 //! Corrects a damaged database from the WAL.
 //!
 //! If the database is kept, the WAL restores the revisions that it covers, either from the first revision or from where
-//! its entries align with the store ([`crate::alignment`]). The WAL never replaces intact revisions that contradict it.
+//! the [`Matching`] places its entries. The WAL never replaces intact revisions that contradict it.
 //! A WAL whose applied entries were later removed, by `--force-new-cluster` or a truncation, has a different history.
 
 use std::ops::RangeInclusive;
 
-use phrase::say;
+use phrase::{Phrase, say};
 use prost::Message as _;
 
 use super::{Base, OF_REVISIONS, Sources, is_of_compaction, is_of_index};
+use crate::matching::mismatch::Mismatches;
+use crate::matching::{Applied, Matching};
+use crate::read::rows::main_of;
+use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
 use crate::repair::compaction_marks;
 use crate::repair::restored_revisions::{Correction, correct};
@@ -31,14 +35,18 @@ impl Sources<'_> {
             let revision = base.store.compact_revision().max(0);
             base.done.push(say!("{}: marked as compacted up to revision {revision}", self.path));
         }
-        let (mut base, covered) = self.beside(base, Vec::new());
+        let (mut base, covered) =
+            self.beside(base, Vec::new(), !self.damage.iter().any(is_of_index));
+        let unreadable = leave_out_unreadable(&mut base, self.log.is_ok());
+        let restored = base.restored.clone();
         let is_corrected = |damage: &&DamageAt| {
-            let is_covered = |at: i64| covered.iter().any(|revisions| revisions.contains(&at));
+            let is_covered = |at: i64| {
+                covered.iter().any(|revisions| revisions.contains(&at)) || restored.contains(&at)
+            };
             is_of_index(damage)
                 || is_of_compaction(damage)
                 || (OF_REVISIONS.contains(&damage.kind) && damage.revision.is_some_and(is_covered))
         };
-        let unreadable = leave_out_unreadable(&mut base, self.log.is_ok());
         // The `key` bucket opened, so any ordering damage is in another bucket.
         let others = [
             DamageKind::Auth,
@@ -51,16 +59,15 @@ impl Sources<'_> {
         if self.damage.iter().any(|damage| others.contains(&damage.kind)) {
             self.add_what_the_log_has(&mut base);
         }
-        base.discarded.extend(self.damage.iter().filter(|damage| !is_corrected(damage)).map(
-            |damage| {
-                let is_it = |out: &InvalidRow| {
-                    out.kind == damage.kind && Some(&out.key) == damage.key.as_ref()
-                };
-                let is_out = unreadable.iter().any(is_it);
-                let what = self.message(damage);
-                if is_out { say!("{what} (left out)") } else { say!("{what} (kept unchanged)") }
-            },
-        ));
+        let remaining: Vec<&DamageAt> =
+            self.damage.iter().filter(|damage| !is_corrected(damage)).collect();
+        base.discarded.extend(remaining.into_iter().map(|damage| {
+            let is_it =
+                |out: &InvalidRow| out.kind == damage.kind && Some(&out.key) == damage.key.as_ref();
+            let is_out = unreadable.iter().any(is_it);
+            let what = self.message(damage);
+            if is_out { say!("{what} (left out)") } else { say!("{what} (kept unchanged)") }
+        }));
         base
     }
 
@@ -86,19 +93,24 @@ impl Sources<'_> {
     }
 
     /// Corrects the revisions wherever the store and the WAL share a history, and records what is still `gone`. Also
-    /// returns the revision ranges that the WAL covers.
+    /// returns the revision ranges that a replay covers.
     pub(super) fn beside(
         &self,
         mut base: Base,
         mut gone: Vec<Loss>,
+        is_index_known: bool,
     ) -> (Base, Vec<RangeInclusive<i64>>) {
         let (mut covered, are_pages_lost) = (Vec::new(), !gone.is_empty());
         let entries = self.entries.range(..=base.applied).map(|(_, entry)| entry.clone());
         let entries: Vec<raft::Entry> = entries.collect();
+        let is_end_known = is_index_known && !gone.iter().any(Loss::may_have_last_revisions);
+        let unloaded = &Unloaded::default();
+        let applied = Applied { entries: &entries, unloaded, index: base.applied, is_end_known };
+        let matching = Matching::new(applied, base.store.backend());
         for run in entries.chunk_by(|one, next| one.index + 1 == next.index) {
             let is_all = run.last().is_some_and(|last| last.index >= base.applied);
             let mut rest = run;
-            let mut next = self.replayed(&base.store, &gone, rest);
+            let mut next = self.replayed(&base.store, &gone, &matching, rest);
             while let Some(made) = next.take() {
                 let last = last_covered(&made, &base.store, is_all, are_pages_lost);
                 let last = if is_all { last } else { last.min(made.store().revision()) };
@@ -117,11 +129,36 @@ impl Sources<'_> {
                     let is_behind = |next: &State| {
                         next.begins_after() >= last && next.begins_after() > made.begins_after()
                     };
-                    next = self.replayed(&base.store, &gone, rest).filter(is_behind);
+                    next = self.replayed(&base.store, &gone, &matching, rest).filter(is_behind);
                 }
             }
         }
-        (base.without(gone), covered)
+        let is_covered = |at: i64| covered.iter().any(|revisions| revisions.contains(&at));
+        let found = matching.mismatches(applied, base.store.backend(), &is_covered);
+        (self.with_original_values(base, found).without(gone), covered)
+    }
+
+    /// Restores the values that the matching proves to be damaged, and names those that it only suspects.
+    fn with_original_values(&self, mut base: Base, found: Mismatches) -> Base {
+        base.suspect = found.warning();
+        if found.damaged.is_empty() {
+            return base;
+        }
+        let mut backend = base.store.backend().clone();
+        for (name, original) in found.damaged {
+            base.restored.push(main_of(&name));
+            backend.put(Bucket::Key, &name, original);
+        }
+        base.replace(backend);
+        base.done.extend(self.restored(&base.restored));
+        base
+    }
+
+    fn restored(&self, revisions: &[i64]) -> Option<Phrase> {
+        let (path, count, first) = (&self.path, revisions.len(), revisions.iter().min()?);
+        Some(say!(
+            "{path}: restored {count} damaged or missing revisions from the WAL, starting at revision {first}"
+        ))
     }
 
     /// Replays gap-free entries, either from the beginning or from where they align with the store.
@@ -129,6 +166,7 @@ impl Sources<'_> {
         &self,
         store: &Store<FileBackend>,
         gone: &[Loss],
+        matching: &Matching,
         entries: &[raft::Entry],
     ) -> Option<State> {
         let is_first = self.log.is_ok() && entries.first().is_some_and(|first| first.index == 1);
@@ -136,20 +174,15 @@ impl Sources<'_> {
             let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
             state::made(entries, self.rules, &witness).ok()
         } else {
-            join(store, gone, entries, self.rules)
+            join(store, gone, matching, (entries, &Unloaded::default()))
         };
         made.map(|made| made.compacted_as(store))
     }
 
     /// Replaces the store with the corrected store and records the changes.
     fn right(&self, base: Base, Correction { store, changed, kept, .. }: Correction) -> Base {
-        let (path, count) = (&self.path, changed.len());
-        let mut base = Base { store, ..base };
-        base.done.extend(changed.iter().min().map(|first| {
-            say!(
-                "{path}: restored {count} damaged or missing revisions from the WAL, starting at revision {first}"
-            )
-        }));
+        let (path, mut base) = (&self.path, Base { store, ..base });
+        base.done.extend(self.restored(&changed));
         base.discarded.extend(kept.iter().map(|revision| {
             say!("{path}: revision {revision}: the WAL has a different value (kept unchanged)")
         }));

@@ -11,15 +11,17 @@ use self::corrections::leave_out_unreadable;
 use super::RepairError;
 use super::salvage::{salvage, scan_leaves};
 use crate::matching::two_histories::ChosenHistory;
+use crate::matching::{Applied, Matching};
 use crate::read::kind::SNAP_DIRECTORY;
+use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
 use crate::read::whole_history;
 use crate::state::alignment::join;
 use crate::state::divergence::last_covered;
 use crate::state::loss::Loss;
 use crate::{
-    BackendError, BackendFile, DamageAt, DamageKind, DataDir, DataFile, Release, State, state,
-    verify,
+    BackendError, BackendFile, DamageAt, DamageKind, DataDir, DataFile, Release, State,
+    Verification, state, verify,
 };
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
 
@@ -44,6 +46,10 @@ pub(super) struct Base {
     pub(super) discarded: Vec<Phrase>,
     /// What may be damaged and cannot be checked.
     pub(super) not_checked: Vec<Phrase>,
+    /// The revisions outside of any replay whose values the WAL has restored.
+    restored: Vec<i64>,
+    /// Names the keys whose values differ from the WAL and were kept.
+    pub(crate) suspect: Option<Phrase>,
     /// Whether the database has a different history and was discarded.
     pub(super) is_database_foreign: bool,
 }
@@ -58,6 +64,8 @@ impl Base {
             done,
             discarded,
             not_checked,
+            restored: Vec::new(),
+            suspect: None,
             is_database_foreign: false,
         }
     }
@@ -157,9 +165,8 @@ impl<'a> Sources<'a> {
         release: Release,
     ) -> Sources<'a> {
         let (path, rules) = (newest_backend(directory), release.rules());
-        let mut not_checked = Vec::new();
-        let (mut damage, mut covered) =
-            verify::backend_damage(directory, &path, release, &mut not_checked);
+        let (found, mut covered) = verify::backend_damage(directory, &path, release);
+        let Verification { mut damage, not_checked, .. } = found;
         let backend = BackendFile::at(directory, &path);
         let store = backend.as_ref().ok().and_then(|backend| backend.store(rules).ok());
         let mut store = store.filter(has_consistent_index);
@@ -285,7 +292,8 @@ impl Sources<'_> {
             return None;
         }
         let done = vec![say!("{}: salvaged all readable data", self.path)];
-        let (mut base, covered) = self.beside(Base { done, ..Base::new(store, applied) }, gone);
+        let (mut base, covered) =
+            self.beside(Base { done, ..Base::new(store, applied) }, gone, not_checked.is_none());
         base.not_checked.extend(not_checked);
         base.not_checked.extend(beyond(&covered, base.store.revision()));
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok()).into_iter();
@@ -358,7 +366,10 @@ impl Sources<'_> {
     /// last revision, or else the last entry of the WAL.
     fn assume_applied(&self, store: &mut Store<FileBackend>, lost: &[Loss]) -> Phrase {
         let known = self.known();
-        let joined = join(store, lost, &known, self.rules);
+        let (unloaded, index) = (&Unloaded::default(), known.last().map_or(0, |last| last.index));
+        let applied = Applied { entries: &known, unloaded, index, is_end_known: false };
+        let matching = Matching::new(applied, store.backend());
+        let joined = join(store, lost, &matching, (&known, unloaded));
         let made_last = joined.and_then(|joined| joined.entry_of(store.revision()));
         let all = self.entries.keys().next_back().copied().unwrap_or(0);
         store.set_consistent_index(made_last.unwrap_or(all));

@@ -108,10 +108,10 @@ pub(crate) fn lost(directory: &DataDir, backend: &FileBackend, applied: u64) -> 
         return Losses::default();
     }
     let (log, unloaded) = unloaded_log(directory);
-    let mut lost = with_tombstones::lost(backend, &log, &unloaded, applied).unwrap_or_default();
+    let mut lost = with_tombstones::lost(backend, log, unloaded, applied).unwrap_or_default();
     // If the WAL ends before the consistent index, the missing entries may have deleted the keys.
     if log.last().is_some_and(|last| last.index >= applied) {
-        let mut earlier = without_tombstones::lost(backend, until(&log, applied), &unloaded);
+        let mut earlier = without_tombstones::lost(backend, until(log, applied), unloaded);
         earlier.retain(|one| lost.certain.iter().all(|known| known.index != one.index));
         lost.certain.extend(earlier);
         lost.is_replayed = !lost.undecided.is_empty()

@@ -50,6 +50,19 @@ pub(crate) struct Scan {
     pub(crate) commit: u64,
     /// Single bits that explain a wrong checksum.
     pub(crate) flips: Vec<Flip>,
+    /// In file order.
+    pub(crate) breaks: Vec<Break>,
+}
+
+/// Damage or a snapshot record. The uncommitted entries before it may have been replaced.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Break {
+    /// The number of intact records before it.
+    pub(crate) place: usize,
+    /// The highest commit index before it.
+    pub(crate) commit: u64,
+    /// The index and term of a snapshot record.
+    pub(crate) snapshot: Option<(u64, u64)>,
 }
 
 /// A flipped bit.
@@ -76,6 +89,8 @@ pub(crate) fn scan(segments: &[Segment]) -> Scan {
     };
     for (number, segment) in segments.iter().enumerate() {
         scanner.segment(number, segment, number + 1 == segments.len());
+        // The next segment may be missing, or this one may have been cut off after a record.
+        scanner.add_break(None);
     }
     scanner.finish()
 }
@@ -359,15 +374,23 @@ impl Scanner {
     fn good(&mut self, segment: usize, offset: u64, kind: RecordKind, data: &Bytes) {
         let entry = match kind {
             RecordKind::Entry => raftpb::Entry::decode(data.clone()).ok(),
-            RecordKind::Metadata | RecordKind::State | RecordKind::Crc | RecordKind::Snapshot => {
+            RecordKind::Snapshot => {
+                let mark = walpb::Snapshot::decode(data.clone()).unwrap_or_default();
+                self.add_break(Some((mark.index, mark.term)));
                 None
             }
+            RecordKind::Metadata | RecordKind::State | RecordKind::Crc => None,
         };
         self.found.records.push(IntactRecord {
             segment,
             offset,
             index: entry.map(|entry| entry.index),
         });
+    }
+
+    fn add_break(&mut self, snapshot: Option<(u64, u64)>) {
+        let (place, commit) = (self.found.records.len(), self.grammar.commit());
+        self.found.breaks.push(Break { place, commit, snapshot });
     }
 
     fn report(
@@ -399,6 +422,7 @@ impl Scanner {
             self.grammar.skip();
         }
         self.places.push(self.found.records.len());
+        self.add_break(None);
         let damage = DamageAt::new(&file, (offset, length), kind, record, detail);
         self.found.damage.push(DamageAt { index, ..damage });
     }

@@ -1,0 +1,176 @@
+//! Finds the rows that the WAL entry of their revision does not write.
+//!
+//! Such a row is damaged only if intact rows confirm the numbering on both sides of the entry. The end of a WAL that
+//! reaches the consistent index confirms it too. The WAL's value replaces the row's only if both have the same key and
+//! length. In any other case the row is only suspect, because the matching may be wrong.
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+use bytes::Bytes;
+use phrase::{Phrase, say};
+use prost::Message as _;
+
+use super::attempts::{Attempt, Outcome};
+use super::numbering::{Anchor, Evidence};
+use super::{Applied, Matching, SURE};
+use crate::read::request::v3_request;
+use crate::read::rows::{digest, is_a_bit_away};
+use crate::read::wal::until;
+use crate::read::writes::{Writes, named};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+use etcd::proto::mvccpb::KeyValue;
+
+/// What a comparison of the rows with the entries found.
+#[derive(Debug, Default)]
+pub(crate) struct Mismatches {
+    /// The damaged rows as their entries wrote them, by their key in the database.
+    pub(crate) damaged: BTreeMap<Bytes, Bytes>,
+    /// The keys of the suspect rows, with their revisions.
+    suspect: Vec<(i64, Bytes)>,
+    /// The last revision that no entry confirms or contradicts, or 0.
+    pub(crate) unchecked: i64,
+}
+
+enum RowCheck {
+    Confirmed,
+    Unchecked,
+    Differs,
+}
+
+impl Mismatches {
+    /// Names the keys of the suspect rows.
+    pub(crate) fn warning(&self) -> Option<Phrase> {
+        let ((first, _), (last, _)) = (self.suspect.first()?, self.suspect.last()?);
+        let keys: ordered::Set<&Bytes> = self.suspect.iter().map(|(_, key)| key).collect();
+        Some(say!(
+            "these keys may have damaged values in revisions {first} to {last}: {}. No WAL entry writes those values \
+             there, but the files do not prove which entry wrote them, so `repair` keeps them. Compare with \
+             `quorarium log`",
+            named(&keys.iter().copied().collect::<Vec<_>>())
+        ))
+    }
+}
+
+impl Matching {
+    /// Compares the puts in the database with their entries, except for the revisions that a replay `is_covered` by.
+    pub(crate) fn mismatches(
+        &self,
+        applied: Applied<'_>,
+        backend: &FileBackend,
+        is_covered: &dyn Fn(i64) -> bool,
+    ) -> Mismatches {
+        let (mut found, mut differing) = (Mismatches::default(), Vec::new());
+        let decided: Vec<(i64, &Attempt)> = self
+            .log
+            .attempts
+            .iter()
+            .filter_map(|one| Some((one.outcome.revision()?, one)))
+            .collect();
+        let writer = |revision: i64| {
+            decided.binary_search_by_key(&revision, |one| one.0).ok().map(|at| decided[at].1)
+        };
+        backend.each(Bucket::Key, &mut |name, row| {
+            let Some(stored) = Revision::from_bytes(name) else { return };
+            let revision = stored.revision.main;
+            // The checks without a WAL report a row that cannot be decoded.
+            let kv = Some(row).filter(|row| !row.is_empty() && !is_covered(revision));
+            let Some(kv) = kv.and_then(|row| KeyValue::decode(row).ok()) else { return };
+            match self.check(revision, writer(revision), &kv, stored.tombstone) {
+                RowCheck::Confirmed => {}
+                RowCheck::Unchecked => found.unchecked = revision,
+                RowCheck::Differs => {
+                    differing.push((revision, Bytes::copy_from_slice(name), kv.key))
+                }
+            }
+        });
+        let revisions: Vec<i64> = differing.iter().map(|(revision, ..)| *revision).collect();
+        for (revision, name, key) in differing {
+            let attempt = writer(revision);
+            match attempt.and_then(|one| self.original(one, applied, backend, &name, &revisions)) {
+                Some(original) => _ = found.damaged.insert(name, original),
+                None => found.suspect.push((revision, key)),
+            }
+        }
+        found
+    }
+
+    fn check(
+        &self,
+        revision: i64,
+        writer: Option<&Attempt>,
+        kv: &KeyValue,
+        is_tombstone: bool,
+    ) -> RowCheck {
+        let (key, value) = (self.log.key_id(&kv.key), digest(&kv.value));
+        let writes = |attempt: &Attempt| {
+            let mut own = attempt.writes.iter().filter(|write| Some(write.key) == key);
+            own.any(|write| write.digest == (!is_tombstone).then_some(value) && !write.keeps_value)
+        };
+        if writer.is_some_and(writes) {
+            return RowCheck::Confirmed;
+        }
+        let Some((before, after)) = self.flanks(revision).filter(|_| !is_tombstone) else {
+            return RowCheck::Unchecked;
+        };
+        let may_write = |attempt: &Attempt| {
+            let keeps = attempt.writes.iter().any(|one| Some(one.key) == key && one.keeps_value);
+            attempt.is_gap() || keeps || writes(attempt)
+        };
+        let between = &self.log.attempts[before.position + 1..after.position];
+        let candidates = writer.filter(|one| one.cannot_fail).map_or(between, std::slice::from_ref);
+        if candidates.iter().any(may_write) { RowCheck::Unchecked } else { RowCheck::Differs }
+    }
+
+    /// The nearest anchors before and after a revision that a row or the end confirms.
+    fn flanks(&self, revision: i64) -> Option<(Anchor, Anchor)> {
+        let anchors = &self.numbering.anchors;
+        let before = anchors.range(..revision).rev().find(|(_, anchor)| anchor.is_stored())?;
+        let mut later = anchors.range((Bound::Excluded(revision), Bound::Unbounded));
+        let after = later.find(|(_, anchor)| anchor.evidence != Evidence::Comparison)?;
+        Some((*before.1, *after.1))
+    }
+
+    /// The row that an attempt wrote, if the stored row `name` is certainly a damaged copy of it.
+    fn original(
+        &self,
+        attempt: &Attempt,
+        applied: Applied<'_>,
+        backend: &FileBackend,
+        name: &[u8],
+        differing: &[i64],
+    ) -> Option<Bytes> {
+        let kv = KeyValue::decode(backend.get(Bucket::Key, name)?).ok()?;
+        let entry = applied.unloaded.load(until(applied.entries, attempt.index).last()?);
+        let writes = Writes::of(*v3_request(&entry)?);
+        let mut puts = writes.puts().filter(|put| put.key == kv.key);
+        let put = puts.next().filter(|put| !put.ignore_value && puts.next().is_none())?;
+        let is_flipped = is_a_bit_away(&put.value, &kv.value);
+        (put.value.len() == kv.value.len() && self.is_certain(attempt, is_flipped, differing))
+            .then(|| KeyValue { value: put.value.clone(), ..kv }.encode_to_vec().into())
+    }
+
+    /// Whether an attempt certainly created its revision. `differing` has the revisions of all rows that differ.
+    fn is_certain(&self, attempt: &Attempt, is_flipped: bool, differing: &[i64]) -> bool {
+        let Outcome::Applied(revision) = attempt.outcome else { return false };
+        let Some((before, after)) = self.flanks(revision) else { return false };
+        let anchors = &self.numbering.anchors;
+        // After a WAL was truncated, a server skips the first entries of its next term.
+        let is_in_term = |anchor: &Anchor| self.log.attempts[anchor.position].term == attempt.term;
+        let earlier = || anchors.range(..revision).rev().take(SURE);
+        let in_term = earlier().filter(|(_, anchor)| is_in_term(anchor)).count();
+        let is_term_applied = in_term == SURE
+            || (in_term > 0 && (is_flipped || attempt.term == self.log.attempts[0].term));
+        // Repeated values also match under a wrong numbering, but then other rows nearby differ.
+        let from = earlier().last().map_or(revision, |(from, _)| *from);
+        let to = anchors.range(revision..).take(SURE).last().map_or(revision, |(to, _)| *to);
+        let place = |bound: i64| differing.partition_point(|other| *other < bound);
+        let is_repeated = [before, after].iter().any(|one| one.evidence == Evidence::RepeatedRow);
+        let support = earlier().next().map_or(0, |(_, anchor)| anchor.support);
+        support >= SURE
+            && is_term_applied
+            && (after.evidence != Evidence::End || self.numbering.is_end_exact)
+            && !self.numbering.has_gap(before.position, after.position)
+            && !(is_repeated && place(to) - place(from) > 1)
+    }
+}
