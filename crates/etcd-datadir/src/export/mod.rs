@@ -37,7 +37,7 @@ use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
 use crate::read::wal::Contents;
 use crate::read::{ignored, members};
 use crate::state::listing::Pages;
-use crate::verify::{alarm_warning, is_harmful};
+use crate::verify::{alarm_warning, is_harmful, verify_with_suspect};
 use crate::{
     BackendError, DamageAt, DamageKind, DataDir, DataFile, Kind, Lost, LostKind, State, StateError,
 };
@@ -174,7 +174,8 @@ pub(super) fn export(
     let disputed = state.permission_warning();
     let mut exported = export_state(source, state, export, store)?;
     exported.warnings.extend(disputed);
-    let mut found = source.verify(None);
+    let (mut found, suspect) = verify_with_suspect(source, None, false);
+    exported.warnings.extend(suspect);
     // The state includes entries that only the WAL has lost, and keys that a server would lose.
     let is_lost = |lost: &&Lost| {
         lost.what != LostKind::Keys && lost.last_index.is_none_or(|last| last > applied)
@@ -333,6 +334,12 @@ fn identity(
     Ok(identity)
 }
 
+/// Whether the entries begin with the first and have all that the database has applied, and so all membership changes.
+fn has_all_applied(directory: &DataDir, entries: &Map<u64, raft::Entry>) -> bool {
+    let applied = directory.backend().and_then(|backend| backend.consistent_index()).unwrap_or(0);
+    (1..=applied.max(1)).all(|index| entries.contains_key(&index))
+}
+
 /// The members in the database, and its consistent index.
 fn in_backend(directory: &DataDir) -> Option<(Cluster, u64)> {
     let backend = directory.backend().ok()?;
@@ -459,12 +466,11 @@ impl Identity {
             metadata.ok_or(text!("the WAL has no member ID"))?;
         let (cluster, index) = match &log.snapshot {
             Some(mark) => (members::of_snapshot(directory, mark.term, mark.index)?, mark.index),
-            None if entries.contains_key(&1) => (Cluster::default(), 0),
-            None => match members::newest(directory) {
-                Some(cluster) => (cluster, 0),
-                None => in_backend(directory)
-                    .ok_or(text!("neither a snapshot nor the database lists the members"))?,
-            },
+            None if has_all_applied(directory, entries) => (Cluster::default(), 0),
+            None => (members::newest(directory).map(|cluster| (cluster, 0)))
+                .or_else(|| in_backend(directory))
+                .or_else(|| entries.contains_key(&1).then(|| (Cluster::default(), 0)))
+                .ok_or(text!("neither a snapshot nor the database lists the members"))?,
         };
         let term = log.snapshot.as_ref().map_or(1, |mark| mark.term);
         let states = directory.log().filter(|record| record.crc_ok && record.vote.is_some());

@@ -16,17 +16,20 @@
 pub(crate) mod attempts;
 pub(crate) mod mismatch;
 mod numbering;
+mod puts;
 pub(crate) mod two_histories;
 
 use etcd::mvcc::{Bucket, FileBackend, Revision, Row};
 
 use self::attempts::{Attempt, Log};
-use self::numbering::{Anchor, Numbering, Record};
+use self::numbering::{Anchor, Numbering};
+use self::puts::Record;
 use crate::read::backend::contents::REVISION_END;
 use crate::read::rows::{digest, mark};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
 use crate::read::writes::may_have_refused;
+use etcd::mvcc::revision::StoredRevision;
 use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
 
 /// This many matches are no coincidence. One or two can be: a transaction that failed at the start of the WAL may repeat
@@ -72,9 +75,9 @@ impl Matching {
         let mut log = Log::read(loaded, applied.index, may_refuse, is_wanted);
         let marks = [SCHEDULED_COMPACT_REVISION, FINISHED_COMPACT_REVISION];
         let compacted = marks.map(|name| mark(backend, name)).into_iter().fold(0, i64::max);
-        let (records, last) = records(&log, backend);
-        let end = last.max(compacted);
-        let numbering = Numbering::of(&mut log, &records, end, applied.is_end_known);
+        let Rows { records, last, is_last_known } = Rows::of(&log, backend, compacted);
+        let is_end_known = applied.is_end_known && is_last_known;
+        let numbering = Numbering::of(&mut log, &records, last, is_end_known);
         Matching { log, numbering, compacted }
     }
 
@@ -114,21 +117,40 @@ impl Matching {
     }
 }
 
-/// The valid puts in the database of keys that the log has, oldest first, and the last valid revision.
-fn records(log: &Log, backend: &FileBackend) -> (Vec<Record>, i64) {
-    let (mut records, mut last) = (Vec::new(), 1);
-    backend.each(Bucket::Key, &mut |name, row| {
-        let Some(stored) = Revision::from_bytes(name) else { return };
-        let revision = stored.revision.main;
-        // A tombstone does not repeat its revision. If that is wrong, no entry fits the end and nothing is decided.
-        if stored.tombstone || row.is_empty() {
-            last = revision;
-        } else if let Some(row) = Row::read(row).filter(|row| row.mod_revision == revision) {
-            last = revision;
-            let record = |key| Record { key, revision, value: digest(row.value) };
-            records.extend(log.key_id(row.key).map(record));
+/// The valid rows of a database.
+struct Rows {
+    /// The puts of the keys that the log has, oldest first.
+    records: Vec<Record>,
+    last: i64,
+    /// Whether the last row is valid. Otherwise `last` is only a lower bound.
+    is_last_known: bool,
+}
+
+impl Rows {
+    fn of(log: &Log, backend: &FileBackend, compacted: i64) -> Rows {
+        let mut rows = Rows { records: Vec::new(), last: 1, is_last_known: true };
+        backend.each(Bucket::Key, &mut |name, row| {
+            let revision =
+                Revision::from_bytes(name).and_then(|at| rows.take(log, at, row, compacted));
+            rows.is_last_known = revision.is_some();
+            rows.last = rows.last.max(revision.unwrap_or(0));
+        });
+        rows.records.sort_by_key(|record| record.revision);
+        rows.last = rows.last.max(compacted).min(REVISION_END);
+        rows
+    }
+
+    /// Returns the revision of a valid row.
+    fn take(&mut self, log: &Log, at: StoredRevision, row: &[u8], compacted: i64) -> Option<i64> {
+        let revision = at.revision.main;
+        // A tombstone does not repeat its revision, so only its predecessor confirms it.
+        if at.tombstone || row.is_empty() {
+            return (revision <= self.last.max(compacted).saturating_add(1)).then_some(revision);
         }
-    });
-    records.sort_by_key(|record| record.revision);
-    (records, last.min(REVISION_END))
+        let row = Row::read(row).filter(|row| row.mod_revision == revision)?;
+        let record =
+            |key| Record { key, revision, value: digest(row.value), is_first: row.version == 1 };
+        self.records.extend(log.key_id(row.key).map(record));
+        Some(revision)
+    }
 }

@@ -7,19 +7,11 @@ use std::collections::BTreeMap;
 
 use super::SURE;
 use super::attempts::{Attempt, Log, Outcome};
+use super::puts::{Puts, Record, between};
 
 /// Each wrong anchor that fits needs another conflict right at the start of the log. Two in a row do occur. Dropping this
 /// many costs the revisions of only the first few writes, among the thousands in a segment.
 const DOUBTFUL_ANCHORS: usize = 8;
-
-/// A put in the database, of a key that the log has.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Record {
-    pub(super) key: usize,
-    pub(super) revision: i64,
-    /// The digest of its value.
-    pub(super) value: u128,
-}
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Anchor {
@@ -54,15 +46,6 @@ pub(super) struct Numbering {
     gaps: Vec<usize>,
 }
 
-/// The puts of a log, as positions among its attempts.
-struct Puts {
-    by_key: Vec<Vec<usize>>,
-    /// A put with `ignore_value` has no digest.
-    by_value: BTreeMap<(usize, Option<u128>), Vec<usize>>,
-    /// For each key, the revisions at which a row or a comparison shows a version, in ascending order.
-    versions: Vec<Vec<i64>>,
-}
-
 impl Anchor {
     /// Whether a row of the database confirms it.
     pub(super) fn is_stored(self) -> bool {
@@ -75,12 +58,15 @@ impl Numbering {
     pub(super) fn of(log: &mut Log, records: &[Record], end: i64, is_end_known: bool) -> Numbering {
         let mut numbering = Numbering::counted(log, end, is_end_known);
         let puts = Puts::of(log, records);
-        let unique = puts.unique(log, records);
+        let unique = puts.unique(records);
         numbering.is_end_exact &= !numbering.lacks_last_revisions(log, &unique);
-        for (revision, position) in unique.into_iter().rev() {
-            numbering.anchor(log, position, revision, Evidence::UniqueRow);
-        }
+        // The first pairs may be coincidences, which must not narrow the search for other rows.
+        let may_fail = |(_, position): &&(i64, usize)| !log.attempts[*position].cannot_fail;
+        let (first, later) =
+            unique.split_at(unique.iter().take(SURE - 1).take_while(may_fail).count());
+        numbering.anchor_unique_rows(log, later);
         numbering.anchor_repeated_rows(log, &puts, records);
+        numbering.anchor_unique_rows(log, first);
         numbering.anchor_comparisons(log, &puts);
         numbering.count_support(log);
         log.add_indirect_deletions();
@@ -117,15 +103,19 @@ impl Numbering {
             && end - revision - 1 < self.least[after] - self.least[position + 1]
     }
 
+    fn anchor_unique_rows(&mut self, log: &mut Log, pairs: &[(i64, usize)]) {
+        for (revision, position) in pairs.iter().rev() {
+            self.anchor(log, *position, *revision, Evidence::UniqueRow);
+        }
+    }
+
     /// Anchors each put that is the only one that can have written a row, from the newest row to the oldest.
     fn anchor_repeated_rows(&mut self, log: &mut Log, puts: &Puts, records: &[Record]) {
         for record in records.iter().rev() {
             let (start, end) = self.window(record.revision);
-            let mut writers = puts.writers(log, record, start, end);
-            let only = writers.next().filter(|_| writers.next().is_none());
-            drop(writers);
-            // The row may also be from a gap before the put, or from before the log. Then the put failed.
-            if let Some(only) = only.filter(|only| !self.has_gap(start, *only)) {
+            // The row must not be from before the log, or from a gap before the put.
+            let is_in_log = |only: &usize| start > 0 && !self.has_gap(start, *only);
+            if let Some(only) = puts.only_writer(record, start, end).filter(is_in_log) {
                 self.anchor(log, only, record.revision, Evidence::RepeatedRow);
             }
         }
@@ -206,7 +196,7 @@ impl Numbering {
 
     /// The positions at which an attempt can have created a revision, going by the anchors around it and by counting
     /// back from the next anchor. It is empty if the revision has an anchor.
-    pub(super) fn window(&self, revision: i64) -> (usize, usize) {
+    fn window(&self, revision: i64) -> (usize, usize) {
         let Some((later, next)) = self.anchors.range(revision..).next() else { return (0, 0) };
         let before = self.anchors.range(..=revision).next_back();
         let (start, between) =
@@ -238,10 +228,9 @@ impl Numbering {
     /// Whether the store can be at `revision` before the attempt at `position`, going by the next anchor.
     pub(super) fn allows(&self, revision: i64, position: usize) -> bool {
         let next = self.anchors.iter().find(|(_, anchor)| anchor.position >= position);
-        // Revisions beyond the database's last one are missing from it, which a replay reports.
         next.is_some_and(|(later, next)| {
-            (next.evidence == Evidence::End && next.position == position && revision >= *later)
-                || self.spans(revision, position, *later, next.position)
+            let is_beyond_end = !self.is_exact(next.position) && revision >= *later;
+            is_beyond_end || self.spans(revision, position, *later, next.position)
         })
     }
 
@@ -261,76 +250,6 @@ impl Numbering {
     pub(super) fn has_gap(&self, start: usize, end: usize) -> bool {
         !between(&self.gaps, start, end).is_empty()
     }
-}
-
-impl Puts {
-    fn of(log: &Log, records: &[Record]) -> Puts {
-        let keys = log.key_count();
-        let (by_key, versions) = (vec![Vec::new(); keys], vec![Vec::new(); keys]);
-        let mut puts = Puts { by_key, by_value: BTreeMap::new(), versions };
-        for (position, attempt) in log.attempts.iter().enumerate() {
-            if let Some((key, revision)) = attempt.guard {
-                puts.versions[key].push(revision);
-            }
-            let is_open = attempt.outcome != Outcome::Rejected;
-            for put in attempt.writes.iter().filter(|write| is_open && write.digest.is_some()) {
-                let value = put.digest.filter(|_| !put.keeps_value);
-                for list in
-                    [&mut puts.by_key[put.key], puts.by_value.entry((put.key, value)).or_default()]
-                {
-                    list.extend((list.last() != Some(&position)).then_some(position));
-                }
-            }
-        }
-        for record in records {
-            puts.versions[record.key].push(record.revision);
-        }
-        puts.versions.iter_mut().for_each(|versions| versions.sort_unstable());
-        puts
-    }
-
-    /// The revision and position of each row whose key and value no other row and exactly one attempt has.
-    fn unique(&self, log: &Log, records: &[Record]) -> Vec<(i64, usize)> {
-        let mut counts: BTreeMap<(usize, u128), usize> = BTreeMap::new();
-        for record in records {
-            *counts.entry((record.key, record.value)).or_default() += 1;
-        }
-        let only_writer = |record: &Record| {
-            let mut writers = self.writers(log, record, 0, usize::MAX);
-            Some((record.revision, writers.next().filter(|_| writers.next().is_none())?))
-        };
-        let single = records.iter().filter(|record| counts[&(record.key, record.value)] == 1);
-        single.filter_map(only_writer).collect()
-    }
-
-    /// The attempts from `start` to before `end` that can have written a row.
-    fn writers(
-        &self,
-        log: &Log,
-        record: &Record,
-        start: usize,
-        end: usize,
-    ) -> impl Iterator<Item = usize> {
-        let of = move |value| {
-            self.by_value.get(&(record.key, value)).map_or(&[][..], |all| between(all, start, end))
-        };
-        // A comparison fails once its key has a newer version.
-        let can_hold = move |(key, compared): (usize, i64)| {
-            let versions = &self.versions[key];
-            let newer = versions.get(versions.partition_point(|version| *version <= compared));
-            compared == 0
-                || (compared < record.revision
-                    && newer.is_none_or(|newer| *newer >= record.revision))
-        };
-        let all = of(Some(record.value)).iter().chain(of(None)).copied();
-        all.filter(move |position| log.attempts[*position].guard.is_none_or(can_hold))
-    }
-}
-
-/// The sorted positions from `start` to before `end`.
-fn between(positions: &[usize], start: usize, end: usize) -> &[usize] {
-    let place = |bound: usize| positions.partition_point(|position| *position < bound);
-    positions.get(place(start)..place(end)).unwrap_or_default()
 }
 
 /// Returns each revision that a comparison names, in ascending order, with its key. The third value is the position of the

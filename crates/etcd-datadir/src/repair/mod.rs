@@ -30,6 +30,7 @@ use self::recovered_store::{Base, base, consecutive};
 use self::salvage::{salvage, scan_leaves};
 use crate::export::{self, Export, ExportError, Identity, Written, bumped};
 use crate::matching::two_histories::{self, ChosenHistory};
+use crate::read::backend::check_digest;
 use crate::read::kind::WAL_DIRECTORY;
 use crate::read::release::release_of;
 use crate::read::wal::Contents;
@@ -154,7 +155,7 @@ fn of_own_files(
         return snapshot(directory, bump_revision, store);
     }
     if directory.segments().is_empty() {
-        return checked(without_log(directory, bump_revision, store)?, release);
+        return checked(without_log(directory, bump_revision, store)?, release, is_patch_known);
     }
     let (corrected, scan, mut done) = flipped_bits::turned_back(directory);
     let with_database = etcd_2::with_database(&corrected)?;
@@ -167,7 +168,7 @@ fn of_own_files(
         Some(copy) => copy,
         None => rebuilt(&corrected, &scan, release, is_patch_known, bump_revision, store)?,
     };
-    let mut repaired = checked(repaired, release)?;
+    let mut repaired = checked(repaired, release, is_patch_known)?;
     if verify::is_cut_short(&corrected, &scan) {
         repaired.discarded.push(missing_end(&scan));
         repaired.lacks_entries = true;
@@ -243,9 +244,18 @@ fn snapshot(
         served,
         done,
         discarded,
-        warnings: exported.warnings,
+        warnings: exported.warnings.into_iter().chain(wrong_digest(directory)).collect(),
         is_one_of_several: false,
         lacks_entries: false,
+    })
+}
+
+/// The new digest covers whatever the file contains, so it hides the damage that the old digest showed.
+fn wrong_digest(directory: &DataDir) -> Option<Phrase> {
+    let is_wrong = directory.kind() == Kind::EtcdSnapshot
+        && directory.files().iter().any(|file| check_digest(file).is_err());
+    is_wrong.then(|| {
+        say!("not checked: all revisions: the digest does not match, and nothing shows which values are damaged")
     })
 }
 
@@ -273,6 +283,7 @@ fn without_log(
             single-member cluster"),
     );
     let mut warnings = vec![OWN_LOG.into()];
+    warnings.extend(unchecked(vec![say!("all revisions: the WAL does not cover them")]));
     warnings.extend((members > 1).then(|| APART.into()));
     Ok(Repaired {
         files: exported.files,
@@ -366,8 +377,15 @@ fn if_clean(mut copy: Repaired, release: Release, is_patch_known: bool) -> Optio
 }
 
 /// Verifies the result, and fails unless a server starts from it without loss.
-fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairError> {
-    let found = DataDir::from_files(repaired.files.clone())?.verify(Some(release));
+fn checked(
+    mut repaired: Repaired,
+    release: Release,
+    is_patch_known: bool,
+) -> Result<Repaired, RepairError> {
+    let directory = DataDir::from_files(repaired.files.clone())?;
+    // Damage may have hidden the cluster version of the source.
+    let release = if is_patch_known { release } else { release.max(release_of(&directory)) };
+    let found = directory.verify(Some(release));
     if found.verdict != Verdict::Boots || !found.lost.is_empty() {
         return Err(RepairError::NotRepaired(found.reason));
     }
@@ -380,12 +398,9 @@ fn checked(mut repaired: Repaired, release: Release) -> Result<Repaired, RepairE
             quorum.voters
         )
     }));
-    repaired.warnings.extend(
-        found
-            .damage
-            .iter()
-            .map(|damage| say!("{}: {}; etcd does not need it", damage.file, damage.detail)),
-    );
+    let damage =
+        found.damage.iter().map(|one| say!("{}: {}: {}", one.file, one.record, one.detail));
+    repaired.warnings.extend(damage);
     repaired.warnings.extend(found.warnings);
     Ok(repaired)
 }
@@ -427,7 +442,11 @@ fn rebuilt(
     if bump_revision != 0 && !is_lone && identity.is_ok() {
         return Err(RepairError::BumpOfOne);
     }
-    let end = if is_lone { u64::MAX } else { scan.commit };
+    // The hard state is not synced when only the commit index changes, so the database may know of more.
+    let in_database = directory.backend().and_then(|backend| backend.consistent_index()).ok();
+    let in_database =
+        in_database.filter(|index| !is_database_foreign && entries.contains_key(index));
+    let end = if is_lone { u64::MAX } else { scan.commit.max(in_database.unwrap_or(0)) };
     let following: Vec<raft::Entry> = consecutive(&entries, from).cloned().collect();
     let committed = until(&following, end);
     let state = match witness {

@@ -32,6 +32,10 @@ pub(super) fn read(directory: &DataDir, scan: &Scan, is_lone: bool) -> RaftLog {
         log.insert(entry.index, entry);
     }
     close(&mut log, usize::MAX, None);
+    // A WAL that ends before the database has lost its end, even if no damage shows.
+    if !is_lone && log.keys().next_back().is_some_and(|last| *last < applied) {
+        drop(log.split_off(&scan.commit.saturating_add(1)));
+    }
     log
 }
 

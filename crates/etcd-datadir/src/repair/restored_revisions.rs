@@ -7,19 +7,21 @@
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
+use prost::Message as _;
 
 use crate::State;
 use crate::read::rows::main_of;
 use crate::state::divergence::{Divergence, RowMatch};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
+use etcd::proto::mvccpb::KeyValue;
 
 /// A corrected store and its changes.
 pub(super) struct Correction {
     pub(super) store: Store<FileBackend>,
     /// The revisions that were corrected, in no particular order.
     pub(super) changed: Vec<i64>,
-    /// The revisions that were kept although the WAL has a different value.
-    pub(super) kept: Vec<i64>,
+    /// The revisions that were kept although the WAL has a different value, each with a key.
+    pub(super) kept: Vec<(i64, Bytes)>,
     /// The first revision that was compared. Earlier revisions may have been compacted.
     pub(super) first: i64,
 }
@@ -60,7 +62,7 @@ pub(super) fn correct(
         }
         match (divergence.take(key, value, right.as_ref()), right) {
             (RowMatch::Same, _) => {}
-            (RowMatch::Another, Some(_)) => kept.push(revision),
+            (RowMatch::Another, Some(_)) => kept.push((revision, key_of(value))),
             (RowMatch::Damaged, Some(right)) => {
                 backend.put(Bucket::Key, key, right);
                 changed.push(revision);
@@ -71,18 +73,28 @@ pub(super) fn correct(
             }
         }
     });
+    let corrected = backend.clone();
     log.backend().each(Bucket::Key, &mut |key, value| {
         let revision = main_of(key);
         let is_covered = (first..=last).contains(&revision);
-        let is_lost = are_pages_lost || divergence.is_applied(revision, has(there, revision));
-        if is_covered && is_lost && !is_left(key) && there.get(Bucket::Key, key).is_none() {
+        let is_lost = are_pages_lost || divergence.is_applied(revision, has(&corrected, revision));
+        if !is_covered || is_left(key) || there.get(Bucket::Key, key).is_some() {
+            return;
+        }
+        if is_lost {
             backend.put(Bucket::Key, key, Bytes::copy_from_slice(value));
             changed.push(revision);
+        } else if kept.iter().all(|(other, _)| *other != revision) && revision <= store.revision() {
+            kept.push((revision, key_of(value)));
         }
     });
     let mut right = Store::restore(backend, store.rules()).ok()?;
     right.set_consistent_index(store.consistent_index());
     Some(Correction { store: right, changed, kept, first })
+}
+
+fn key_of(row: &[u8]) -> Bytes {
+    KeyValue::decode(row).unwrap_or_default().key
 }
 
 /// Whether the backend has any row of a revision.

@@ -1,16 +1,19 @@
 //! Salvages the readable contents of a damaged backend into memory, and lists what was lost.
 
-use std::ops::RangeInclusive;
+use std::collections::BTreeMap;
+use std::ops::{ControlFlow, RangeInclusive};
 
 use bytes::Bytes;
 use phrase::{Phrase, say};
 use prost::Message as _;
 
 use crate::read::backend::check_pair;
+use crate::read::rows::mark;
 use crate::read::rows::{is_a_bit_away, main_of};
 use crate::state::loss::{Loss, LostData};
 use crate::{BackendError, BackendFile};
 use bolt::{self, Problem, Salvaged};
+use etcd::mvcc::store::FINISHED_COMPACT_REVISION;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
 use etcd::proto::mvccpb::KeyValue;
 
@@ -165,7 +168,7 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(LostData, 
     if ranges.iter().all(Option::is_none) {
         return;
     }
-    let mut found = vec![0_u64; lost.len()];
+    let mut regained = BTreeMap::new();
     file.file().each_strewn(&mut |key, value| {
         // A row that is already in the backend was not moved.
         let is_moved = || backend.get(Bucket::Key, key).is_none();
@@ -179,14 +182,32 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(LostData, 
         let key = renamed(key, main);
         if backend.get(Bucket::Key, &key).is_none() {
             backend.put(Bucket::Key, &key, Bytes::copy_from_slice(value));
-            found[place] += 1;
+            regained.insert(key, place);
         }
     });
+    remove_compacted(backend, &mut regained);
+    let mut found = vec![0_u64; lost.len()];
+    regained.into_values().for_each(|place| found[place] += 1);
     for ((_, wrong), count) in lost.iter_mut().zip(found).filter(|(_, count)| *count > 0) {
         *wrong = say!(
             "{wrong}; salvaged {count} revisions from other pages. Others may be missing, and deleted and \
              compacted keys may reappear"
         );
+    }
+}
+
+/// Removes the `regained` rows that a finished compaction had removed, because their key has a newer compacted row.
+fn remove_compacted(backend: &mut FileBackend, regained: &mut BTreeMap<Vec<u8>, usize>) {
+    let end =
+        Revision::new(mark(backend, FINISHED_COMPACT_REVISION).saturating_add(1), 0).to_bytes();
+    let (mut newest, mut superseded) = (BTreeMap::new(), Vec::new());
+    backend.scan(Bucket::Key, &[], Some(&end), &mut |name, row| {
+        let key = KeyValue::decode(row).unwrap_or_default().key;
+        superseded.extend(newest.insert(key, name.to_vec()));
+        ControlFlow::Continue(())
+    });
+    for name in superseded.iter().filter(|name| regained.remove(*name).is_some()) {
+        backend.delete(Bucket::Key, name);
     }
 }
 
@@ -204,6 +225,10 @@ struct Losses {
 
 impl Losses {
     fn note(&mut self, wrong: Phrase) {
+        // One range of revisions is one loss, however many damaged elements it has.
+        if self.bucket == Bucket::Key && !self.open.is_empty() {
+            return;
+        }
         if self.held.len() + self.open.len() < SHOWN {
             self.open.push(wrong);
         } else {
@@ -213,11 +238,16 @@ impl Losses {
 
     /// Closes the open losses at the next readable key, or at the end of the bucket.
     fn end_at(&mut self, key: Option<&[u8]>) {
-        let revision = key.and_then(Revision::from_bytes).map(|stored| stored.revision.main);
-        let (from, to) = (self.before + 1, revision.map(|next| next - 1));
+        let next = key.and_then(Revision::from_bytes).map(|stored| stored.revision);
+        let revision = next.map(|next| next.main);
+        // A next row that is not the first of its revision shows that the others are lost.
+        let (from, to) = (self.before + 1, next.map(|next| next.main - i64::from(next.sub == 0)));
         for wrong in self.open.drain(..) {
             let held = match (self.bucket, to) {
                 (Bucket::Key, Some(to)) if to < from => LostData::PartOfRevision(self.before),
+                (Bucket::Key, Some(to)) if to == from && revision == Some(to) => {
+                    LostData::PartOfRevision(to)
+                }
                 (Bucket::Key, to) => LostData::Revisions(from, to),
                 _ => LostData::Keys(self.bucket),
             };

@@ -1,7 +1,11 @@
 //! Replays the entries of a partial WAL on the store that applied them, rolled back to an earlier revision.
 //!
 //! The [`Matching`] says where to start. A replay also checks what the matching cannot: versions, leases, deletions and
-//! missing rows. It is accepted only if it gives the entries the same revisions as the matching does.
+//! missing rows. But it starts from rows that may be damaged themselves. So it is accepted only if it gives the entries
+//! the same revisions as the matching does, and differs from the store only where an entry alone determines the row.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 
 use prost::Message as _;
 
@@ -13,12 +17,14 @@ use crate::read::backend::contents::REVISIONS_OF_META;
 use crate::read::request::v3_request;
 use crate::read::rows::main_of;
 use crate::read::unloaded::Unloaded;
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Store};
+use crate::read::wal::until;
+use crate::read::writes::{Write, Writes};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, KeyRange, Revision, Store};
 use etcd::proto::leasepb::Lease;
 use etcd::proto::mvccpb::KeyValue;
 
-/// Maximum number of starting positions to try. A damaged row just before a start can make its replay go wrong.
-const TRIED: usize = 3;
+/// Maximum number of starting positions to try.
+const TRIED: usize = 4;
 
 /// Replays consecutive, already applied entries from the first position that the matching is sure of. Positions after a
 /// `lost` range are skipped, because the replay depends on all earlier data.
@@ -33,17 +39,61 @@ pub(crate) fn join(
     let run = without_compactions(run.to_vec());
     let is_whole =
         |(_, revision): &(u64, i64)| lost.iter().all(|loss| loss.is_behind(revision - 1));
-    matching.starts(indexes).filter(is_whole).take(TRIED).find_map(|(index, revision)| {
+    let mut wrong = 0;
+    for _ in 0..TRIED {
+        let mut starts = matching.starts(indexes).filter(is_whole);
+        let (index, revision) = starts.find(|(_, revision)| *revision > wrong)?;
         let entries = &run[run.partition_point(|entry| entry.index < index)..];
         let earlier = before(store.backend(), entries, unloaded, revision - 1, !lost.is_empty());
         let earlier = Store::restore(earlier, store.rules()).ok()?;
         let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
         let made = State::witnessed(earlier, unloaded.load_each(entries), &witness).ok()?;
-        let agrees = |(index, revision): (u64, i64)| made.entry_of(revision) == Some(index);
-        (matching.confirmed((index, indexes.1)).all(agrees)
-            && matching.allows_end(indexes.1, made.store().revision()))
-        .then_some(made)
-    })
+        let disagrees = |(index, revision): &(u64, i64)| made.entry_of(*revision) != Some(*index);
+        let renumbered = matching.confirmed((index, indexes.1)).find(disagrees).map(|(_, at)| at);
+        let depends = |revision: &i64| {
+            let entry = made.entry_of(*revision).and_then(|index| until(entries, index).last());
+            entry.is_some_and(|entry| depends_on_store(&unloaded.load(entry)))
+        };
+        let derived =
+            || differences(store.backend(), &made, lost.is_empty()).into_iter().find(depends);
+        match renumbered.or_else(derived) {
+            Some(revision) => wrong = revision,
+            None => return matching.allows_end(indexes.1, made.store().revision()).then_some(made),
+        }
+    }
+    None
+}
+
+/// The replayed revisions in which the backend has other rows. If it `is_whole`, a row that it lacks counts too.
+fn differences(backend: &FileBackend, made: &State, is_whole: bool) -> BTreeSet<i64> {
+    let (replayed, mut found) = (made.store().backend(), BTreeSet::new());
+    let from = Revision::new(made.begins_after() + 1, 0).to_bytes();
+    let mut compare = |one: &FileBackend, other: &FileBackend| {
+        one.scan(Bucket::Key, &from, None, &mut |name, row| {
+            let is_same = other.get(Bucket::Key, name).is_some_and(|other| other == row);
+            found.extend((!is_same).then(|| main_of(name)));
+            ControlFlow::Continue(())
+        });
+    };
+    compare(backend, replayed);
+    if is_whole {
+        compare(replayed, backend);
+    }
+    found
+}
+
+/// Whether the keys and values that an entry writes depend on the store, and not only whether it writes them.
+fn depends_on_store(entry: &raft::Entry) -> bool {
+    let Some(request) = v3_request(entry) else { return false };
+    let is_revocation = request.lease_revoke.is_some();
+    let writes = Writes::of(*request);
+    let is_derived = |write: &Write| match write {
+        Write::Put(put) => put.ignore_value || put.ignore_lease,
+        Write::Delete(range, _) => writes.all().len() > 1 || !matches!(range, KeyRange::One(_)),
+    };
+    is_revocation
+        || writes.all().iter().any(is_derived)
+        || writes.paths().filter(|path| !path.is_empty()).count() > 1
 }
 
 /// Rolls the backend back to revision `after` and recreates all leases used since, because some have ended. The rows

@@ -54,6 +54,11 @@ impl Loss {
         )
     }
 
+    /// The first lost revision, if no readable revision follows.
+    pub(crate) fn first_of_last_revisions(&self) -> Option<i64> {
+        if let LostData::Revisions(from, None) = self.held { Some(from) } else { None }
+    }
+
     /// Whether the loss leaves all keys up to `revision` intact.
     pub(crate) fn is_behind(&self, revision: i64) -> bool {
         match self.held {
@@ -88,7 +93,9 @@ impl Say for Loss {
             LostData::Revisions(from, Some(to)) => {
                 say!("{path}: revisions {from} to {to}: {wrong}")
             }
-            LostData::Revisions(from, None) => say!("{path}: revisions {from} and later: {wrong}"),
+            LostData::Revisions(from, None) => {
+                say!("{path}: revisions {from} and later, if any: {wrong}")
+            }
             LostData::PartOfRevision(one) => say!("{path}: part of revision {one}: {wrong}"),
             LostData::Keys(bucket) => {
                 say!("{path}: keys in bucket {}: {wrong}", bucket.name())

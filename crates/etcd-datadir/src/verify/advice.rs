@@ -3,9 +3,13 @@
 use files::report::{Advice, DamageKind, Verdict, Verification};
 use phrase::{Phrase, Text, say, text};
 
-use super::boot::{Boot, Note, boot};
+use super::boot::{Boot, Note};
 use super::{Release, Rule, api_2};
+use crate::DataFile;
+use crate::read::kind::SNAP_DIRECTORY;
 use crate::read::release::release_of;
+use crate::read::rows::newest_revision;
+use crate::read::snap;
 use crate::read::wal::{Contents, cluster_versions, log_outline};
 use crate::read::whole_history::{OlderLog, older_log};
 use crate::read::{etcd_2, members};
@@ -41,6 +45,9 @@ pub(super) enum Cause {
     /// The WAL removes a member that the database no longer lists.
     RemovedTwice,
 }
+
+/// The size of a database that has its buckets and no keys.
+const FIRST_DATABASE_BYTES: u64 = 32 << 10;
 
 const EMPTY_DIRECTORY: Text =
     text!("remove the directory and start etcd with an empty one. No write was acknowledged");
@@ -98,7 +105,7 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
     let other = || other_release(directory, release);
     let other_or_remedy = || other().unwrap_or_else(|| remedy(directory));
     match cause {
-        Some(Cause::NothingStored) => advice(
+        Some(Cause::NothingStored) if stores_nothing(directory) => advice(
             text!("the first startup was interrupted before any data was stored"),
             EMPTY_DIRECTORY,
         ),
@@ -154,7 +161,9 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
             ),
             other_or_remedy(),
         ),
-        Some(Cause::LongRecord) | None => advice(first_damage(found), other_or_remedy()),
+        Some(Cause::NothingStored | Cause::LongRecord) | None => {
+            advice(first_damage(found), other_or_remedy())
+        }
     }
 }
 
@@ -296,12 +305,31 @@ fn remedy(directory: &DataDir) -> Phrase {
     )
 }
 
-/// Suggests a release that the directory can be upgraded to and that starts with it.
+/// Suggests a release that the directory can be upgraded to, if that release starts with all data intact. A release that
+/// takes a damaged record for a torn one also starts, but discards the records after it.
 fn other_release(directory: &DataDir, release: Release) -> Option<Phrase> {
-    let starts =
-        |other: &Release| *other != release && boot(directory, *other, None).died.is_none();
-    let found = release_of(directory).accepting().find(starts)?;
+    let keeps_all = |other: &Release| {
+        let (found, ..) = super::findings(directory, *other);
+        found.verdict == Verdict::Boots
+            && found.lost.is_empty()
+            && !found.damage.iter().any(|damage| is_harmful(damage.kind))
+    };
+    let found =
+        release_of(directory).accepting().filter(|other| *other != release).find(keeps_all)?;
     Some(say!("start it with etcd {found}, which accepts the directory"))
+}
+
+/// Whether no file has anything that a client wrote. A WAL without entries may also have lost them.
+fn stores_nothing(directory: &DataDir) -> bool {
+    let has_keys = directory.backend().is_ok_and(|backend| newest_revision(&backend).is_some());
+    let has_entries = directory.log().any(|record| record.kind == "entry" && record.term > Some(1));
+    let is_large = |file: &DataFile| {
+        file.path.starts_with(SNAP_DIRECTORY) && file.len() > FIRST_DATABASE_BYTES
+    };
+    !has_keys
+        && !has_entries
+        && snap::files(directory).next().is_none()
+        && !directory.files().iter().any(is_large)
 }
 
 /// Advice for a snapshot file or bare database that is damaged or has no digest.

@@ -34,6 +34,15 @@ use etcd::proto::mvccpb::KeyValue;
 
 const SHOWN: usize = 100;
 
+/// What a comparison with the WAL found besides damage.
+#[derive(Debug, Default)]
+pub(crate) struct Coverage {
+    /// In revision order.
+    pub(crate) ranges: Vec<CoveredRange>,
+    /// Names the keys whose values differ from the WAL, if that does not prove damage.
+    pub(crate) suspect: Option<Phrase>,
+}
+
 /// A range of the store's history that the WAL covers.
 #[derive(Debug)]
 pub(crate) struct CoveredRange {
@@ -61,14 +70,14 @@ pub(super) fn check(
     path: &str,
     contents: &Contents,
     release: Release,
-    Verification { damage: found, not_checked, warnings, .. }: &mut Verification,
-) -> Vec<CoveredRange> {
+    Verification { damage: found, not_checked, .. }: &mut Verification,
+) -> Coverage {
     if whole_history::older_log(directory) == Some(OlderLog::ToBeApplied) {
         let detail = text!(
             "a snapshot was restored next to the old WAL, which etcd replays over the restored keys"
         );
         found.push(other_store(path, detail));
-        return Vec::new();
+        return Coverage::default();
     }
     let (log, unloaded) = unloaded_log(directory);
     let (rules, opened) = (release.rules(), OnceCell::new());
@@ -97,12 +106,11 @@ pub(super) fn check(
                 |damage: &DamageAt| !is_known || damage.kind != DamageKind::CompactRevision;
             found.extend(compared.differences.into_iter().filter(is_new));
             not_checked.extend(compared.not_checked);
-            warnings.extend(compared.suspect);
-            compared.covered
+            Coverage { ranges: compared.covered, suspect: compared.suspect }
         }
         Err(Incomparable::Log(reason)) => {
             not_checked.push(say!("whether the database matches the WAL: {reason}"));
-            Vec::new()
+            Coverage::default()
         }
         Err(Incomparable::Store) => {
             let detail = text!(
@@ -110,7 +118,7 @@ pub(super) fn check(
                  mix the two"
             );
             found.push(other_store(path, detail));
-            Vec::new()
+            Coverage::default()
         }
     }
 }
@@ -127,7 +135,6 @@ struct Compared {
     covered: Vec<CoveredRange>,
     differences: Vec<DamageAt>,
     not_checked: Vec<Phrase>,
-    /// Names the keys whose values differ from the WAL, if that does not prove damage.
     suspect: Option<Phrase>,
     /// Whether the matching has found the entry of the last row, and that row damaged.
     is_end_matched: bool,
@@ -284,11 +291,16 @@ impl StoreAndLog<'_> {
     ) -> Result<(), Incomparable> {
         let (backend, after) = (self.backend(), joined.map_or(i64::MAX, State::begins_after));
         let found = matching.mismatches(applied, &backend, &|revision| revision > after);
-        compared.suspect = found.warning();
         if backend.problem().is_some() || matching.confirmed((0, u64::MAX)).next().is_none() {
             return Err(reason.into());
         }
-        let last = found.unchecked;
+        compared.suspect = found.warning();
+        // Where a replay went wrong, a damaged row may have been taken for the value of another entry.
+        let skipped = matching
+            .starts((0, u64::MAX))
+            .map(|(_, revision)| revision)
+            .take_while(|at| *at <= after);
+        let last = skipped.last().unwrap_or(0).max(found.unchecked);
         compared
             .not_checked
             .extend((last > 0).then(|| say!("values up to revision {last}: {reason}")));

@@ -30,6 +30,7 @@ pub(crate) mod sequence;
 mod walk;
 
 use advice::Cause;
+use against_log::Coverage;
 use phrase::{Phrase, say, text};
 
 use crate::matching::two_histories;
@@ -108,26 +109,61 @@ pub(super) fn verify(
     release: Option<Release>,
     is_patch_known: bool,
 ) -> Verification {
+    verify_with_suspect(directory, release, is_patch_known).0
+}
+
+/// Also returns the warning that names the keys whose values may be damaged.
+pub(super) fn verify_with_suspect(
+    directory: &DataDir,
+    release: Option<Release>,
+    is_patch_known: bool,
+) -> (Verification, Option<Phrase>) {
     let versions = crate::read::wal::versions(directory);
     let release = release.unwrap_or_else(|| newest_among(&versions));
     let loses_replaced_keys = !is_patch_known || release.has(Rule::LOSES_REPLACED_KEYS);
-    let mut found = match directory.kind() {
+    let (mut found, suspect) = match directory.kind() {
         Kind::Etcd => {
-            let mut found = member(directory, release, loses_replaced_keys);
+            let (mut found, suspect) = member(directory, release, loses_replaced_keys);
             found.warnings.extend(release.skipped_since(&versions));
-            found
+            (found, suspect)
         }
-        Kind::EtcdSnapshot | Kind::Bbolt => pages::file(directory, release, loses_replaced_keys),
+        Kind::EtcdSnapshot | Kind::Bbolt => {
+            (pages::file(directory, release, loses_replaced_keys), None)
+        }
     };
     if let Some(deltas) = ignored::deltas(directory) {
         found.lost.push(deltas);
         found.advice.get_or_insert_with(advice::on_deltas);
     }
     found.not_checked.extend(ignored::others(directory));
-    found
+    (found, suspect)
 }
 
-fn member(directory: &DataDir, release: Release, loses_replaced_keys: bool) -> Verification {
+fn member(
+    directory: &DataDir,
+    release: Release,
+    loses_replaced_keys: bool,
+) -> (Verification, Option<Phrase>) {
+    let (mut found, boot, facts) = findings(directory, release);
+    found.advice = advice::on_member(directory, release, &boot, &found);
+    if boot.state.is_some()
+        && found.damage.iter().all(|damage| damage.kind != DamageKind::OtherStore)
+    {
+        let (state, from) = (boot.state.as_ref(), facts.first_replacing);
+        replaced::check(directory, state, from, loses_replaced_keys, &mut found);
+    }
+    (found, facts.suspect)
+}
+
+/// What the checks of a member's database found besides damage.
+struct DatabaseFacts {
+    /// No earlier transaction deletes a key and puts it again.
+    first_replacing: i64,
+    suspect: Option<Phrase>,
+}
+
+/// Checks a member's directory, without giving advice.
+fn findings(directory: &DataDir, release: Release) -> (Verification, boot::Boot, DatabaseFacts) {
     let path = format!("{SNAP_DIRECTORY}db");
     let walked = PageCheck::over(directory, &path);
     let mut boot = boot::boot(directory, release, walked.as_ref().map(PageCheck::is_whole));
@@ -149,8 +185,9 @@ fn member(directory: &DataDir, release: Release, loses_replaced_keys: bool) -> V
         first_replacing = revisions::check(&path, &contents, &mut found);
         against_log::check(directory, &path, &contents, release, &mut found)
     });
-    found.lost =
-        lost::lost(directory, &boot, &scan, &covered.unwrap_or_default(), &mut found.not_checked);
+    let Coverage { ranges, suspect } = covered.unwrap_or_default();
+    found.lost = lost::lost(directory, &boot, &scan, &ranges, &mut found.not_checked);
+    found.warnings.extend(suspect.clone());
     found.warnings.extend(membership::warnings(directory, release));
     found.warnings.extend(log_warning(directory));
     found.warnings.extend(two_histories::doubt(directory));
@@ -162,19 +199,7 @@ fn member(directory: &DataDir, release: Release, loses_replaced_keys: bool) -> V
     ordered::sort_by(&mut found.damage, |a, b| (&a.file, a.offset).cmp(&(&b.file, b.offset)));
     found.not_checked.extend(newer(release));
     found.not_checked.extend(api_2_in_log(&boot, release));
-    found.advice = advice::on_member(directory, release, &boot, &found);
-    if boot.state.is_some()
-        && found.damage.iter().all(|damage| damage.kind != DamageKind::OtherStore)
-    {
-        replaced::check(
-            directory,
-            boot.state.as_ref(),
-            first_replacing,
-            loses_replaced_keys,
-            &mut found,
-        );
-    }
-    found
+    (found, boot, DatabaseFacts { first_replacing, suspect })
 }
 
 /// Warns that `--force-new-cluster`, the usual recovery from quorum loss, does not work for a learner.
@@ -226,7 +251,7 @@ pub(super) fn backend_damage(
         revisions::check(path, &contents, &mut found);
         against_log::check(directory, path, &contents, release, &mut found)
     });
-    (found, covered.unwrap_or_default())
+    (found, covered.unwrap_or_default().ranges)
 }
 
 /// Reports the location at which the server exits as damage, unless another finding covers it.

@@ -12,7 +12,7 @@ use prost::Message as _;
 use super::{Base, OF_REVISIONS, Sources, is_of_compaction, is_of_index};
 use crate::matching::mismatch::Mismatches;
 use crate::matching::{Applied, Matching};
-use crate::read::rows::main_of;
+use crate::read::rows::{excerpt, main_of};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
 use crate::repair::compaction_marks;
@@ -162,7 +162,7 @@ impl Sources<'_> {
     }
 
     /// Replays gap-free entries, either from the beginning or from where they align with the store.
-    fn replayed(
+    pub(super) fn replayed(
         &self,
         store: &Store<FileBackend>,
         gone: &[Loss],
@@ -183,8 +183,8 @@ impl Sources<'_> {
     fn right(&self, base: Base, Correction { store, changed, kept, .. }: Correction) -> Base {
         let (path, mut base) = (&self.path, Base { store, ..base });
         base.done.extend(self.restored(&changed));
-        base.discarded.extend(kept.iter().map(|revision| {
-            say!("{path}: revision {revision}: the WAL has a different value (kept unchanged)")
+        base.discarded.extend(kept.iter().map(|(revision, key)| {
+            say!("{path}: revision {revision} of key {}: the WAL has a different value (kept unchanged)", excerpt(key))
         }));
         base
     }

@@ -13,17 +13,17 @@ use super::salvage::{salvage, scan_leaves};
 use crate::matching::two_histories::ChosenHistory;
 use crate::matching::{Applied, Matching};
 use crate::read::kind::SNAP_DIRECTORY;
-use crate::read::unloaded::Unloaded;
+use crate::read::rows::main_of;
+use crate::read::unloaded::{Unloaded, is_write};
 use crate::read::wal::until;
 use crate::read::whole_history;
-use crate::state::alignment::join;
 use crate::state::divergence::last_covered;
 use crate::state::loss::Loss;
 use crate::{
     BackendError, BackendFile, DamageAt, DamageKind, DataDir, DataFile, Release, State,
     Verification, state, verify,
 };
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, Rules, Store};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Row, Rules, Store};
 
 /// The path of a member's backend.
 const DB: &str = "member/snap/db";
@@ -262,13 +262,14 @@ impl Sources<'_> {
     fn salvaged(&self) -> Option<Base> {
         let file = self.backend.as_ref().ok()?;
         let (mut store, gone) = salvage(file, self.rules).ok()?;
-        let mut not_checked = None;
-        if !has_consistent_index(&store) {
-            if self.log.is_ok() {
-                return None;
-            }
-            not_checked = Some(self.assume_applied(&mut store, &gone));
-        }
+        let is_index_known = has_consistent_index(&store);
+        let not_checked = if is_index_known {
+            self.remove_unapplied(&mut store, &gone)
+        } else if self.log_has_revisions_of(&store) {
+            return None;
+        } else {
+            Some(self.assume_applied(&mut store, &gone))
+        };
         let applied = store.consistent_index();
         let is_other = |damage: &DamageAt| {
             matches!(
@@ -293,7 +294,7 @@ impl Sources<'_> {
         }
         let done = vec![say!("{}: salvaged all readable data", self.path)];
         let (mut base, covered) =
-            self.beside(Base { done, ..Base::new(store, applied) }, gone, not_checked.is_none());
+            self.beside(Base { done, ..Base::new(store, applied) }, gone, is_index_known);
         base.not_checked.extend(not_checked);
         base.not_checked.extend(beyond(&covered, base.store.revision()));
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok()).into_iter();
@@ -332,7 +333,12 @@ impl Sources<'_> {
     fn uncontradicted_log(&self) -> Option<Base> {
         let is_missing = self.directory.files().iter().all(|file| file.path != self.path);
         match &self.log {
-            Ok(last) => (self.last_common(None) == i64::MAX).then(|| self.rebuilt(*last)),
+            Ok(last) => {
+                let left =
+                    self.backend.as_ref().ok().and_then(|file| scan_leaves(file, self.rules));
+                let is_enough = left.is_none_or(|(store, _)| self.log_has_revisions_of(&store));
+                (is_enough && self.last_common(None) == i64::MAX).then(|| self.rebuilt(*last))
+            }
             Err(reason) => {
                 let last = consecutive(self.entries, 0).last().filter(|_| is_missing)?;
                 let before = say!("data from before the first WAL entry: {reason}");
@@ -362,16 +368,54 @@ impl Sources<'_> {
         Some(base)
     }
 
+    /// Replays the WAL up to its first gap, without regard to the store's consistent index.
+    fn replayed_beyond(&self, store: &Store<FileBackend>, lost: &[Loss]) -> Option<State> {
+        let known = self.known();
+        let (unloaded, index) = (&Unloaded::default(), known.last()?.index);
+        let applied = Applied { entries: &known, unloaded, index, is_end_known: false };
+        self.replayed(store, lost, &Matching::new(applied, store.backend()), &known)
+    }
+
+    /// Removes the salvaged revisions that entries after the consistent index wrote, which would otherwise be applied
+    /// twice. A batch writes its pages before the meta page, so a file can have them. Returns a note if the WAL does not
+    /// tell.
+    fn remove_unapplied(&self, store: &mut Store<FileBackend>, lost: &[Loss]) -> Option<Phrase> {
+        let applied = store.consistent_index();
+        let first = lost.iter().filter_map(Loss::first_of_last_revisions).min()?;
+        if first > store.revision() || !consecutive(self.entries, applied).any(is_write) {
+            return None;
+        }
+        let Some(made) =
+            self.replayed_beyond(store, lost).filter(|made| made.applied_index() > applied)
+        else {
+            return Some(say!(
+                "revisions {first} and later: they may include writes that the WAL applies a second time"
+            ));
+        };
+        let mut backend = store.backend().clone();
+        store.backend().each(Bucket::Key, &mut |name, _| {
+            if main_of(name) >= first && made.entry_of(main_of(name)) > Some(applied) {
+                backend.delete(Bucket::Key, name);
+            }
+        });
+        *store = Store::restore(backend, self.rules).ok()?;
+        None
+    }
+
     /// Estimates a lost consistent index and returns a note on the assumption. The estimate is the entry that wrote the
     /// last revision, or else the last entry of the WAL.
     fn assume_applied(&self, store: &mut Store<FileBackend>, lost: &[Loss]) -> Phrase {
-        let known = self.known();
-        let (unloaded, index) = (&Unloaded::default(), known.last().map_or(0, |last| last.index));
-        let applied = Applied { entries: &known, unloaded, index, is_end_known: false };
-        let matching = Matching::new(applied, store.backend());
-        let joined = join(store, lost, &matching, (&known, unloaded));
-        let made_last = joined.and_then(|joined| joined.entry_of(store.revision()));
+        let made_last =
+            self.replayed_beyond(store, lost).and_then(|made| made.entry_of(store.revision()));
         let all = self.entries.keys().next_back().copied().unwrap_or(0);
+        let made_last = made_last.or_else(|| {
+            let (entries, unloaded) =
+                (&self.entries.values().cloned().collect::<Vec<_>>(), &Unloaded::default());
+            let applied = Applied { entries, unloaded, index: all, is_end_known: false };
+            let (index, revision) =
+                Matching::new(applied, store.backend()).starts((0, all)).last()?;
+            (revision == store.revision()).then_some(index)
+        });
         store.set_consistent_index(made_last.unwrap_or(all));
         match made_last {
             Some(index) => say!(
@@ -402,6 +446,20 @@ impl Sources<'_> {
     fn known(&self) -> Vec<raft::Entry> {
         let first = self.entries.keys().next().map_or(0, |first| first - 1);
         consecutive(self.entries, first).cloned().collect()
+    }
+
+    /// Whether a replay of the WAL from its first entry gets as far as the last put of a store.
+    fn log_has_revisions_of(&self, store: &Store<FileBackend>) -> bool {
+        let mut last = 0;
+        store.backend().each(Bucket::Key, &mut |name, row| {
+            let revision =
+                Row::read(row).map(|row| row.mod_revision).filter(|at| *at == main_of(name));
+            last = revision.unwrap_or(last);
+        });
+        let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
+        self.log.is_ok()
+            && state::made(&self.known(), self.rules, &witness)
+                .is_ok_and(|made| made.store().revision() >= last)
     }
 
     /// Whether the WAL covers the full history up to `index`.

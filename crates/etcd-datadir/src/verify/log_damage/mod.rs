@@ -90,7 +90,9 @@ pub(crate) fn scan(segments: &[Segment]) -> Scan {
     for (number, segment) in segments.iter().enumerate() {
         scanner.segment(number, segment, number + 1 == segments.len());
         // The next segment may be missing, or this one may have been cut off after a record.
-        scanner.add_break(None);
+        if number + 1 < segments.len() {
+            scanner.add_break(None);
+        }
     }
     scanner.finish()
 }
@@ -305,6 +307,14 @@ impl Scanner {
         } else {
             let claimed = length_of(&header);
             match next {
+                Some(next) if claimed + FRAME_HEADER_BYTES <= left => (
+                    DamageKind::Length,
+                    next - at,
+                    say!(
+                        "the header specifies {claimed} bytes, but the next record begins after {}",
+                        next - at
+                    ),
+                ),
                 Some(next) => (
                     DamageKind::Length,
                     next - at,

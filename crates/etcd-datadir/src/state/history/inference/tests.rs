@@ -6,8 +6,11 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 use super::*;
+use crate::matching::mismatch::Mismatches;
+use crate::read::unloaded::Unloaded;
 use etcd::apply::Applier;
-use etcd::mvcc::{Bucket, FileBackend, Revision, Rules, Store};
+use etcd::mvcc::store::FINISHED_COMPACT_REVISION;
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Rules, Store};
 use etcd::proto::etcdserverpb::InternalRaftRequest;
 use etcd::proto::mvccpb::KeyValue;
 use etcd::proto::rpc::compare::TargetUnion;
@@ -20,6 +23,8 @@ const KEYS: u32 = 24;
 struct Run {
     entries: Vec<raft::Entry>,
     truth: Vec<Version>,
+    /// The row of each version.
+    rows: Vec<(Bytes, Bytes)>,
 }
 
 struct Workload {
@@ -128,9 +133,8 @@ fn run(seed: u64, is_mixed: bool) -> Run {
             origin,
         }
     };
-    let truth =
-        workload.applier.store().backend().bucket(Bucket::Key).into_iter().map(version).collect();
-    Run { entries: workload.entries, truth }
+    let rows = workload.applier.store().backend().bucket(Bucket::Key);
+    Run { entries: workload.entries, truth: rows.iter().cloned().map(version).collect(), rows }
 }
 
 impl Run {
@@ -149,20 +153,40 @@ impl Run {
             || (version.value.is_some() && !self.truth.iter().any(is_newer))
     }
 
+    /// The database after a compaction.
+    fn backend(&self, compacted: i64) -> FileBackend {
+        let mut backend = FileBackend::default();
+        for (version, (name, row)) in self.truth.iter().zip(&self.rows) {
+            if self.is_kept(version, compacted) {
+                backend.put(Bucket::Key, name, row.clone());
+            }
+        }
+        let mark = Revision::new(compacted, 0).to_bytes().to_vec();
+        backend.put(Bucket::Meta, FINISHED_COMPACT_REVISION, mark.into());
+        backend
+    }
+
+    fn applied<'a>(&'a self, cut: usize, unloaded: &'a Unloaded) -> Applied<'a> {
+        let index = self.entries.len() as u64;
+        Applied { entries: &self.entries[cut..], unloaded, index, is_end_known: true }
+    }
+
     fn inferred(&self, cut: usize, compacted: i64) -> Vec<Version> {
-        let mut log = attempts::Log::read(self.entries[cut..].iter().cloned(), &|_| true);
-        log.reject_failed_comparisons(false);
-        let record = |version: &Version| {
-            let value = version.value.as_deref().map(digest);
-            Some(Record { key: log.key_id(&version.key)?, revision: version.revision?, value })
-        };
-        let records: Vec<Record> = self
-            .truth
-            .iter()
-            .filter(|version| self.is_kept(version, compacted))
-            .filter_map(record)
-            .collect();
-        infer(log, &records, Some(self.end()), compacted)
+        let (backend, unloaded) = (self.backend(compacted), Unloaded::default());
+        let matching = Matching::with_values(self.applied(cut, &unloaded), &backend, &|_| true);
+        let mut first_stored = BTreeMap::new();
+        for version in self.truth.iter().filter(|version| self.is_kept(version, compacted)) {
+            if let Some(key) = matching.log().key_id(&version.key) {
+                first_stored.entry(key).or_insert(version.revision.unwrap());
+            }
+        }
+        compacted_versions(matching.log(), &first_stored, compacted)
+    }
+
+    fn mismatches(&self, cut: usize, backend: &FileBackend) -> Mismatches {
+        let unloaded = Unloaded::default();
+        let applied = self.applied(cut, &unloaded);
+        Matching::new(applied, backend).mismatches(applied, backend, &|_| false)
     }
 }
 
@@ -213,4 +237,48 @@ fn guarded_writes_get_their_true_revisions_and_no_put_is_lost() {
 fn plain_puts_and_range_deletions_never_lead_to_a_wrong_revision() {
     let numbered = check(true);
     assert!(numbered >= 50, "{numbered}% have a revision");
+}
+
+/// Flips a bit in each stored value in turn. Returns the percentage of the values in the log that are restored.
+fn check_damage(is_mixed: bool) -> usize {
+    let (mut restored, mut all) = (0, 0);
+    for seed in reference::range("SEEDS", 0..reference::by_tier(2, 40)) {
+        let run = run(seed, is_mixed);
+        let backend = run.backend(run.end() - 20);
+        for cut in (10..590).step_by(97) {
+            let found = run.mismatches(cut, &backend);
+            assert!(
+                found.damaged.is_empty() && found.warning().is_none(),
+                "seed {seed}, cut {cut}"
+            );
+            for (name, row) in backend.bucket(Bucket::Key).into_iter().step_by(3) {
+                let kv = KeyValue::decode(row.clone()).unwrap();
+                let mut value = kv.value.to_vec();
+                let Some(last) = value.last_mut() else { continue };
+                *last ^= 1;
+                let mut damaged = backend.clone();
+                damaged.put(
+                    Bucket::Key,
+                    &name,
+                    KeyValue { value: value.into(), ..kv }.encode_to_vec().into(),
+                );
+                let found = run.mismatches(cut, &damaged).damaged;
+                assert!(
+                    found.iter().all(|one| one == (&name, &row)),
+                    "seed {seed}, cut {cut}: {found:?}"
+                );
+                let version = &run.truth[run.rows.iter().position(|one| one.0 == name).unwrap()];
+                all +=
+                    usize::from(matches!(version.origin, Origin::Log(index) if index > cut as u64));
+                restored += found.len();
+            }
+        }
+    }
+    100 * restored / all
+}
+
+#[test]
+fn matching_restores_only_damaged_values_and_most_of_them() {
+    let restored = [false, true].map(check_damage);
+    assert!(restored[0] >= 85 && restored[1] >= 50, "{restored:?}% are restored");
 }
