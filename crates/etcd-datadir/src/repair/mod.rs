@@ -39,6 +39,7 @@ use crate::read::whole_history::older_log;
 use crate::read::{etcd_2, ignored, snap};
 use crate::state::loss::Loss;
 use crate::state::replaced_keys;
+use crate::state::replay::Booting;
 use crate::verify::sequence::{self, KNOWN_FLAWS};
 use crate::verify::{self, Scan, api_2};
 use crate::{
@@ -454,7 +455,7 @@ fn rebuilt(
             let witness = |key: &[u8]| left.get(Bucket::Key, key);
             State::witnessed(base, committed.iter().cloned(), &witness)?
         }
-        None => State::as_release(base, committed, is_patch_known.then_some(release))?,
+        None => State::booted(base, committed, Booting::of(release, is_patch_known))?,
     };
     done.extend(replaced_keys_kept(&state));
     let applied = state.applied_index();

@@ -7,6 +7,7 @@
 use bytes::Bytes;
 
 use super::listing::Touched;
+use super::replay::reads_the_past;
 use super::{Source, State, StateError};
 use crate::DataDir;
 use crate::read::request::v3_request;
@@ -23,8 +24,12 @@ pub(crate) fn reaching(directory: &DataDir, range: &Range) -> Result<State, Stat
     let touched = Touched::by(source.beyond()?);
     let is_selected = |key: &[u8]| asked.contains(key) || touched.contains(key);
     let store = source.open(|backend| backend.store_of_keys(Rules::CURRENT, &is_selected))?;
-    let entries = without_compactions(source.committed().to_vec());
-    let state = State::uncompacted(store, &entries)
+    let mut entries = source.committed().to_vec();
+    // A compaction makes a server reject the later transactions that read a compacted revision.
+    if !(source.booting.checks_reads && entries.iter().any(reads_the_past)) {
+        entries = without_compactions(entries);
+    }
+    let state = State::booted(store, &entries, source.booting)
         .map_err(|error| error.placed(directory))?
         .of_file(source.path())?;
     let is_compacted = (1..state.store().compact_revision()).contains(&range.revision);

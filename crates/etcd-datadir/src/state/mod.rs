@@ -28,7 +28,7 @@ use etcd::apply::{Applier, ApplyError};
 use etcd::mvcc::{FileBackend, HashKv, MvccError, Rules, Store};
 use etcd::request::{Range, RangeReply, RequestError};
 
-use self::replay::{Remaining, Witness};
+use self::replay::{Booting, Remaining, Witness};
 use self::users::{Checks, Passwords, Users};
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::check_digest;
@@ -38,7 +38,7 @@ use crate::read::request::v3_request;
 use crate::read::wal::until;
 use crate::read::wal::{Contents, End, whole_log};
 use crate::read::writes::{Writes, named};
-use crate::{BackendError, BackendFile, DataDir, Kind, Release, Uncommitted};
+use crate::{BackendError, BackendFile, DataDir, Kind, Uncommitted};
 use etcd::release::Rule;
 
 /// The number of revisions in one compaction step.
@@ -59,8 +59,8 @@ pub struct State {
     terms: Vec<(u64, i64)>,
     /// The index of each entry that wrote revisions, with its last revision.
     made: Vec<(u64, i64)>,
-    /// The permission checks to use when no database shows an entry's outcome.
-    checks: Checks,
+    /// The checks to use when no database shows an entry's outcome.
+    booting: Booting,
     /// The keys written by entries that only some releases deny.
     disputed: SharedSet<Bytes>,
 }
@@ -137,7 +137,9 @@ impl State {
 
     fn of_source(source: &Source) -> Result<State, StateError> {
         let store = source.open(|backend| backend.store(Rules::CURRENT))?;
-        State::uncompacted(store, source.committed())?.of_file(source.path())?.beside(source)
+        State::booted(store, source.committed(), source.booting)?
+            .of_file(source.path())?
+            .beside(source)
     }
 
     /// Runs the queued compactions.
@@ -160,18 +162,16 @@ impl State {
         store: Store<FileBackend>,
         entries: &[raft::Entry],
     ) -> Result<State, StateError> {
-        State::as_release(store, entries, None)
+        State::booted(store, entries, Booting::BEFORE_3_7)
     }
 
-    /// Like `uncompacted`, with the permission checks of `release`. Without a release, entries that any release denies
-    /// are skipped.
-    pub(crate) fn as_release(
+    /// Like `uncompacted`, with the checks of a given release.
+    pub(crate) fn booted(
         store: Store<FileBackend>,
         entries: &[raft::Entry],
-        release: Option<Release>,
+        booting: Booting,
     ) -> Result<State, StateError> {
-        let checks = release.map_or(Checks::All, Release::checks);
-        State { checks, ..State::before_entries(store) }
+        State { booting, ..State::before_entries(store) }
             .replayed(&mut entries.iter().cloned(), None)
     }
 
@@ -209,7 +209,7 @@ impl State {
             uncommitted: None,
             terms: Vec::new(),
             made: Vec::new(),
-            checks: Checks::All,
+            booting: Booting::BEFORE_3_7,
             disputed: SharedSet::new(),
         }
     }
@@ -236,7 +236,7 @@ impl State {
             self.terms.push((entry.term, self.store().revision()));
         }
         let before = self.store().revision();
-        let State { applier: log, passwords, backend_index, checks, disputed, .. } = self;
+        let State { applier: log, passwords, backend_index, booting, disputed, .. } = self;
         if entry.index <= *backend_index {
             // An entry that the backend already has can change only the members.
             log.apply(entry)?;
@@ -244,13 +244,13 @@ impl State {
             let users = &mut Users { log, passwords };
             let takes_effect = match witness {
                 Some(witness) => replay::when_witnessed(users, entry, witness, later),
-                None if replay::when_booting(users, entry, Checks::All) => true,
-                None if replay::when_booting(users, entry, Checks::Outer) => {
+                None if booting.with(Checks::All).applies(users, entry) => true,
+                None if booting.with(Checks::Outer).applies(users, entry) => {
                     let writes = v3_request(entry).map(|request| Writes::of(*request));
                     for write in writes.iter().flat_map(Writes::all) {
                         disputed.insert(write.first_key());
                     }
-                    replay::when_booting(users, entry, *checks)
+                    booting.applies(users, entry)
                 }
                 None => false,
             };
@@ -380,6 +380,7 @@ pub(crate) struct Source {
     entries: Vec<raft::Entry>,
     /// The index of the last committed entry.
     end: u64,
+    pub(crate) booting: Booting,
 }
 
 impl Source {
@@ -402,15 +403,22 @@ impl Source {
         };
         let from = log.snapshot.as_ref().map_or(0, |mark| mark.index);
         let end = if is_lone { u64::MAX } else { replay.hard_state.commit };
-        if directory.chosen_history() == Some(ChosenHistory::Log) {
-            return Ok(Source { backend: None, entries: whole_log(directory), end });
-        }
-        Ok(Source { backend: backend_at(directory, from)?, entries: replay.entries, end })
+        let (backend, entries) = match directory.chosen_history() {
+            Some(ChosenHistory::Log) => (None, whole_log(directory)),
+            Some(ChosenHistory::Database | ChosenHistory::Both) | None => {
+                (backend_at(directory, from)?, replay.entries)
+            }
+        };
+        // Finding the release reads the WAL again, and only a transaction with reads depends on it.
+        let has_reads = entries.iter().any(replay::has_reads);
+        let booting =
+            if has_reads { Booting::of(release_of(directory), false) } else { Booting::BEFORE_3_7 };
+        Ok(Source { backend, entries, end, booting })
     }
 
     fn of_backend(directory: &DataDir) -> Result<Source, StateError> {
         let backend = Some(BackendFile::of(directory)?);
-        Ok(Source { backend, entries: Vec::new(), end: 0 })
+        Ok(Source { backend, entries: Vec::new(), end: 0, booting: Booting::BEFORE_3_7 })
     }
 
     /// The backend's path.

@@ -2,7 +2,7 @@
 //!
 //! The WAL does not always show this. The server that responds to the client rejects a transaction that reads an
 //! unavailable revision or exceeds the user's permissions. A server that only applies the entry skips the reads, and so
-//! may not reject it (etcd issue 18667). Permissions are not checked while an alarm is active, and newer releases check
+//! may not reject it (etcd issue 18667, fixed in 3.7). Permissions are not checked while an alarm is active, and newer releases check
 //! more permissions in a transaction. If a database has applied the same entries, it serves as a witness: its revisions
 //! show the outcome.
 
@@ -12,9 +12,11 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 
 use super::users::{Checks, Passwords, Users};
+use crate::Release;
 use crate::read::request::v3_request;
 use etcd::apply::{Applier, ApplyError};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
+use etcd::release::Rule;
 
 /// At most this many later entries are applied to find out whether an entry took effect.
 const LOOKAHEAD: usize = 256;
@@ -47,9 +49,33 @@ impl<'a> Remaining<'a> {
     }
 }
 
-/// Whether an entry takes effect when a server replays it at startup.
-pub(crate) fn when_booting(users: &mut Users<'_>, entry: &raft::Entry, checks: Checks) -> bool {
-    users.log.passes_users() || users.let_in(entry, false, checks)
+/// What a server checks when it replays an entry at startup.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Booting {
+    pub(crate) checks: Checks,
+    /// Whether it checks a transaction's reads.
+    pub(crate) checks_reads: bool,
+}
+
+impl Booting {
+    /// The checks of 3.4 to 3.6, if the patch release is unknown.
+    pub(crate) const BEFORE_3_7: Booting = Booting { checks: Checks::All, checks_reads: false };
+
+    /// The checks of `release`. Unless `is_patch_known`, entries that any of its patches denies are skipped.
+    pub(crate) fn of(release: Release, is_patch_known: bool) -> Booting {
+        let checks = if is_patch_known { release.checks() } else { Checks::All };
+        Booting { checks, checks_reads: release.has(Rule::CHECKS_TXN_READS) }
+    }
+
+    /// Whether an entry takes effect.
+    pub(crate) fn applies(self, users: &mut Users<'_>, entry: &raft::Entry) -> bool {
+        (users.log.passes_users() || users.let_in(entry, self.checks_reads, self.checks))
+            && !(self.checks_reads && is_refused(users.log, entry))
+    }
+
+    pub(crate) fn with(self, checks: Checks) -> Booting {
+        Booting { checks, ..self }
+    }
 }
 
 /// Whether an entry took effect in the server whose database is the witness.
@@ -100,7 +126,8 @@ fn when_awaited(users: &mut Users<'_>, entry: &raft::Entry) -> (bool, bool) {
     let (by_users, by_reads) =
         (users.let_in(entry, true, Checks::All), !is_refused(users.log, entry));
     // Servers that started while an alarm was active still check permissions.
-    let is_certain = (by_users && by_reads) || !when_booting(users, entry, Checks::Outer);
+    let is_certain =
+        (by_users && by_reads) || !Booting::BEFORE_3_7.with(Checks::Outer).applies(users, entry);
     ((by_users || users.log.passes_users()) && by_reads, is_certain)
 }
 
@@ -118,8 +145,17 @@ fn is_refused(log: &Applier<FileBackend>, entry: &raft::Entry) -> bool {
     reads_the_past(entry) && !asked().is_ok_and(|applied| applied.is_done())
 }
 
+/// Whether an entry is a transaction with a range request.
+pub(crate) fn has_reads(entry: &raft::Entry) -> bool {
+    v3_request(entry).and_then(|request| request.txn).is_some_and(|txn| {
+        let mut writes = txn.clone();
+        etcd::apply::leave_out_ranges(&mut writes);
+        writes != txn
+    })
+}
+
 /// Whether an entry is a transaction that reads at a specific revision.
-fn reads_the_past(entry: &raft::Entry) -> bool {
+pub(crate) fn reads_the_past(entry: &raft::Entry) -> bool {
     let txn = v3_request(entry).and_then(|request| request.txn);
     txn.is_some_and(|txn| etcd::apply::reads_the_past(&txn))
 }
@@ -229,7 +265,8 @@ mod tests {
         let log = entries(log);
         let empty = || Store::restore(FileBackend::default(), Rules::CURRENT).unwrap();
         for (release, revision) in [("3.4.23", 4), ("3.5.27", 4), ("3.5.28", 3), ("3.5.30", 2)] {
-            let state = State::as_release(empty(), &log, release.parse().ok()).unwrap();
+            let state =
+                State::booted(empty(), &log, Booting::of(release.parse().unwrap(), true)).unwrap();
             assert_eq!(state.store().revision(), revision, "{release}");
             let witness = |key: &[u8]| state.store().backend().get(Bucket::Key, key);
             let again = State::witnessed(empty(), log.iter().cloned(), &witness).unwrap();

@@ -34,6 +34,8 @@ pub(super) enum Cause {
     NewerRequest,
     /// There are v2 keys or requests, which the server no longer supports.
     Api2,
+    /// The WAL has a v2 entry after its last snapshot, which the server cannot decode.
+    V2Entry,
     /// The database lists more than one learner.
     TooManyLearners,
     /// The database does not list the member itself.
@@ -128,6 +130,7 @@ fn on_refusal(directory: &DataDir, release: Release, boot: &Boot, found: &Verifi
             other().unwrap_or_else(|| REPAIR.into()),
         ),
         Some(Cause::Api2) => api_2::advice(directory, release),
+        Some(Cause::V2Entry) => api_2::advice_on_entry(directory, release),
         Some(Cause::TooManyLearners) => advice(
             text!(
                 "the database still lists promoted members as learners: etcd 3.5.1 to 3.5.19 do not write \

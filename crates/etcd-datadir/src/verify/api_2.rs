@@ -79,6 +79,22 @@ pub(super) fn advice(directory: &DataDir, release: Release) -> Advice {
     Advice { cause, remedy }
 }
 
+/// Advice for a release that cannot decode the v2 entries with which a 3.4 or 3.5 member publishes itself.
+pub(super) fn advice_on_entry(directory: &DataDir, release: Release) -> Advice {
+    let last = Release::newest_of("3.6").expect("a known release");
+    if !keys(directory).is_empty() {
+        return advice(directory, last);
+    }
+    Advice {
+        cause: say!(
+            "the WAL has a v2 entry after its last snapshot, which etcd {release} cannot decode"
+        ),
+        remedy: say!(
+            "start etcd {last} with --snapshot-count=1 and write a few keys to trigger a snapshot"
+        ),
+    }
+}
+
 /// Lists the top-level directories of the keys, such as `/app, /jobs`.
 fn top(keys: &SharedSet<String>) -> Option<Phrase> {
     let first = |path: &str| path[1..].find('/').map_or(path.len(), |at| at + 1);

@@ -36,7 +36,6 @@ use phrase::{Phrase, say, text};
 use crate::matching::two_histories;
 use crate::read::ignored;
 use crate::read::kind::SNAP_DIRECTORY;
-use crate::read::request::v2_request;
 use crate::read::whole_history::mix_warning;
 use crate::{DamageAt, DamageKind, DataDir, Kind, Served, State, Verification};
 
@@ -198,7 +197,6 @@ fn findings(directory: &DataDir, release: Release) -> (Verification, boot::Boot,
     }
     ordered::sort_by(&mut found.damage, |a, b| (&a.file, a.offset).cmp(&(&b.file, b.offset)));
     found.not_checked.extend(newer(release));
-    found.not_checked.extend(api_2_in_log(&boot, release));
     (found, boot, DatabaseFacts { first_replacing, suspect })
 }
 
@@ -217,18 +215,6 @@ fn log_warning(directory: &DataDir) -> Option<Phrase> {
         return Some(say!("the WAL is in {folder}: start etcd with --wal-dir"));
     }
     mix_warning(directory).map(Phrase::from)
-}
-
-/// Notes that the first 3.7 releases may panic on v2 entries that 3.6 still translates. This was not tested with a real
-/// server.
-fn api_2_in_log(boot: &boot::Boot, release: Release) -> Option<Phrase> {
-    let entries = &boot.read.as_ref()?.entries;
-    let is_there = release.has(Rule::STARTS_WITHOUT_SNAP_FILES)
-        && entries.iter().any(|entry| v2_request(entry).is_some_and(|it| !it.path.is_empty()));
-    let message = text!(
-        "v2 entries in the WAL, which may make 3.7.0 and 3.7.1 panic: let 3.6 take a snapshot first"
-    );
-    is_there.then(|| message.into())
 }
 
 /// Notes that a release is newer than the known rules.

@@ -11,6 +11,7 @@ mod corpus;
 mod corpus_apply;
 mod corpus_backend;
 mod corpus_bolt;
+mod corpus_current;
 mod corpus_fields;
 mod corpus_snap;
 mod corpus_state;

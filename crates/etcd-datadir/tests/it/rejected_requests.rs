@@ -4,7 +4,7 @@ use crate::fixtures::{after_a_restore, listed, with_db_changed, with_later_log};
 
 use crate::machine::{Machine, directory};
 use etcd::request::{Compact, DeleteRange, Operation, Put, Range, Request, RequestError, Txn};
-use etcd_datadir::{DataDir, Verdict};
+use etcd_datadir::{DataDir, ExportAs, Verdict};
 
 #[test]
 fn what_a_transaction_reads_does_not_keep_its_writes_from_a_booting_server() {
@@ -21,6 +21,32 @@ fn what_a_transaction_reads_does_not_keep_its_writes_from_a_booting_server() {
     assert_eq!(listed(&directory, 0)[1].value, "written", "etcd issue 18667");
     let found = directory.verify(None);
     assert_eq!((found.verdict, found.revision()), (Verdict::Boots, Some(12)));
+}
+
+#[test]
+fn transaction_reads_are_checked_by_3_7_also_after_a_compaction_in_the_wal() {
+    for revision in [99, 3] {
+        let mut machine = Machine::boot(&[]);
+        (0..10).for_each(|number| machine.put("a", &number.to_string()));
+        let before = with_db_changed(machine.files(), b"3.4.0", |version| version[2] = b'7');
+        machine.call(Request::Compact(Compact { revision: 8, physical: true })).unwrap();
+        let read = Range { key: "a".into(), revision, ..Range::default() };
+        let write = Put { key: "rejected".into(), ..Put::default() };
+        let success = vec![Operation::Put(write), Operation::Range(read)];
+        machine.call(Request::Txn(Txn { success, ..Txn::default() })).unwrap_err();
+        machine.put("b", "written");
+        let source = with_later_log(before, machine.files());
+        let exported = source.export(ExportAs::Snapshot, Vec::new()).unwrap().files;
+        let repaired = source.repair(None, 0, Vec::new()).unwrap().files;
+        for directory in [directory(exported), directory(repaired), source] {
+            let keys = listed(&directory, 0).into_iter().map(|kv| (kv.key, kv.mod_revision));
+            assert_eq!(
+                keys.collect::<Vec<_>>(),
+                [("a".into(), 11), ("b".into(), 12)],
+                "{revision}"
+            );
+        }
+    }
 }
 
 #[test]

@@ -78,6 +78,10 @@ fn a_removed_member_that_the_database_still_has_comes_back_in_3_6() {
         assert!(found.warnings[0].starts_with("member alpha (2)"), "{:?}", found.warnings);
         assert!(found.warnings[0].contains(words), "{:?}", found.warnings);
     }
+    // 3.7 does not start with the v2 entries of 3.5.
+    let mut made = lone_since_36("3.6.0");
+    made.row("members", "2", etcd::membership::join_context(&member(2, "alpha", false)));
+    made.row("members_removed", "2", "removed");
     assert_eq!(verify(&made.directory(), "3.7.1").quorum.unwrap().voters, 2, "it has a vote again");
 }
 
@@ -164,7 +168,7 @@ fn a_record_of_10_mib_is_no_damage_and_a_limit_of_older_releases() {
 }
 
 #[test]
-fn requests_of_api_2_stop_3_6_alone() {
+fn v2_requests_stop_3_6_and_3_7() {
     let mut made = lone();
     made.api_2("/1/some/key", "value");
     let found = verify(&made.directory(), "3.6.4");
@@ -172,7 +176,21 @@ fn requests_of_api_2_stop_3_6_alone() {
     assert!(remedy(&found).contains("etcdutl check v2store"), "{found:?}");
     assert_eq!(verify(&made.directory(), "3.5.12").verdict, Verdict::Boots);
     let found = verify(&made.directory(), "3.7.1");
-    assert!(found.not_checked.iter().any(|what| what.starts_with("v2 entries")), "{found:?}");
+    assert!(found.reason.contains("unmarshal should never fail"), "{found:?}");
+    assert!(remedy(&found).contains("start etcd 3.5.33 with --enable-v2"), "{found:?}");
+}
+
+#[test]
+fn v2_entries_of_a_3_5_start_stop_3_7_until_a_snapshot_or_a_repair() {
+    let directory = lone().directory();
+    assert_eq!(verify(&directory, "3.6.14").verdict, Verdict::Boots);
+    for release in ["3.7.0", "3.7.1"] {
+        let found = verify(&directory, release);
+        assert_eq!((found.verdict, &found.damage[..]), (Verdict::Refuses, &[][..]), "{found:?}");
+        assert!(remedy(&found).contains("3.6.14 with --snapshot-count=1"), "{found:?}");
+    }
+    let repaired = directory.repair("3.7.1".parse().ok(), 0, Vec::new()).unwrap();
+    assert!(verify(&DataDir::from_files(repaired.files).unwrap(), "3.7.1").is_clean());
 }
 
 /// 3.4.23 refuses to start with such a directory, and starts with the repaired one; 3.1.12 starts with both.

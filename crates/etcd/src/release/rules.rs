@@ -85,6 +85,10 @@ rules! {
         "a learner in the database is listed as a voter if the `.snap` file has it as a voter";
     STARTS_WITHOUT_SNAP_FILES = [NO, NO, NO, ALL]:
         "`.snap` files are ignored: the snapshot comes from the WAL, the voters from the database";
+    PANICS_ON_V2_ENTRIES = [NO, NO, NO, ALL]:
+        "any v2 WAL entry after the last snapshot prevents startup; 3.4 and 3.5 write one at every start";
+    CHECKS_TXN_READS = [NO, NO, NO, ALL]:
+        "a transaction's reads are checked on every member and at startup (#18667)";
 
     // Running a server.
     ANONYMOUS_CORRUPT_ALARM = [23, 7, NO, NO]:

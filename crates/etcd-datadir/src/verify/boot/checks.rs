@@ -107,6 +107,11 @@ pub(super) fn check_entry(
     if !release.has(Rule::CLUSTER_REQUESTS) && entry.index > applied && sets_cluster(entry) {
         return Err(FatalExit::new("panic: not implemented").because(Cause::NewerRequest));
     }
+    if release.has(Rule::PANICS_ON_V2_ENTRIES) && v2_request(entry).is_some() {
+        let message =
+            "panic: unmarshal should never fail (proto: cannot parse invalid wire-format data)";
+        return Err(FatalExit::new(message).because(Cause::V2Entry));
+    }
     let is_of_cluster = |request: &etcdserverpb::Request| request.path.starts_with(b"/0/");
     if release.has(Rule::REFUSES_API_2_IN_LOG)
         && v2_request(entry).is_some_and(|request| !is_of_cluster(&request))

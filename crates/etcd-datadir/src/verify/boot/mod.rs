@@ -24,6 +24,7 @@ use crate::read::request::{removed_member, v3_request};
 use crate::read::snap;
 use crate::read::wal::until;
 use crate::state::listing::Touched;
+use crate::state::replay::Booting;
 use crate::state::uncommitted;
 use crate::{DataDir, Quorum, State, Verdict};
 use etcd::membership::{self, Cluster};
@@ -398,7 +399,7 @@ impl Boot {
         }
         (self.hidden, self.deadly) = (hidden, deadly);
         let beyond = revision - store.revision();
-        let state = State::as_release(store, committed, Some(release))
+        let state = State::booted(store, committed, Booting::of(release, true))
             .and_then(|state| state.of_file(&opened.path));
         self.read = Some(read);
         match state {
