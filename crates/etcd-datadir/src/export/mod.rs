@@ -467,10 +467,22 @@ impl Identity {
         let (cluster, index) = match &log.snapshot {
             Some(mark) => (members::of_snapshot(directory, mark.term, mark.index)?, mark.index),
             None if has_all_applied(directory, entries) => (Cluster::default(), 0),
-            None => (members::newest(directory).map(|cluster| (cluster, 0)))
-                .or_else(|| in_backend(directory))
-                .or_else(|| entries.contains_key(&1).then(|| (Cluster::default(), 0)))
-                .ok_or(text!("neither a snapshot nor the database lists the members"))?,
+            None => {
+                let in_snapshot = members::newest(directory).map(|cluster| (cluster, 0));
+                let listed = in_snapshot.or_else(|| in_backend(directory));
+                // A database that does not list the member may belong to another cluster.
+                match listed.filter(|(cluster, _)| {
+                    cluster.member(id).is_some() || !entries.contains_key(&1)
+                }) {
+                    Some(listed) => listed,
+                    None if entries.contains_key(&1) => (Cluster::default(), 0),
+                    None => {
+                        return Err(
+                            text!("neither a snapshot nor the database lists the members").into()
+                        );
+                    }
+                }
+            }
         };
         let term = log.snapshot.as_ref().map_or(1, |mark| mark.term);
         let states = directory.log().filter(|record| record.crc_ok && record.vote.is_some());

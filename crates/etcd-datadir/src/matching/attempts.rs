@@ -94,6 +94,12 @@ impl Attempt {
         self.missing > 0
     }
 
+    /// Whether it certainly executed all its puts, so that a row with one of them is no coincidence.
+    pub(super) fn is_unconditional(&self) -> bool {
+        self.cannot_fail
+            && self.writes.iter().all(|write| write.is_certain || write.digest.is_none())
+    }
+
     pub(super) fn least_revisions(&self) -> i64 {
         self.cannot_fail.into()
     }

@@ -15,7 +15,7 @@ use super::attempts::{Attempt, Outcome};
 use super::numbering::{Anchor, Evidence};
 use super::{Applied, Matching, SURE};
 use crate::read::request::v3_request;
-use crate::read::rows::{digest, is_a_bit_away};
+use crate::read::rows::{digest, is_a_bit_away, main_of};
 use crate::read::wal::until;
 use crate::read::writes::{Writes, named};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
@@ -36,6 +36,28 @@ enum RowCheck {
     Confirmed,
     Unchecked,
     Differs,
+}
+
+/// A row, in the terms of the log.
+#[derive(Clone, Copy)]
+struct StoredRow {
+    /// `None` if no entry has the key.
+    key: Option<usize>,
+    /// The digest of its value. `None` for a tombstone.
+    value: Option<u128>,
+}
+
+impl StoredRow {
+    fn is_written_by(self, attempt: &Attempt) -> bool {
+        let mut own = attempt.writes.iter().filter(|write| Some(write.key) == self.key);
+        own.any(|write| write.digest == self.value && !write.keeps_value)
+    }
+
+    fn may_be_written_by(self, attempt: &Attempt) -> bool {
+        let keeps_value =
+            attempt.writes.iter().any(|one| Some(one.key) == self.key && one.keeps_value);
+        attempt.is_gap() || keeps_value || self.is_written_by(attempt)
+    }
 }
 
 impl Mismatches {
@@ -76,7 +98,7 @@ impl Matching {
             // The checks without a WAL report a row that cannot be decoded.
             let kv = Some(row).filter(|row| !row.is_empty() && !is_covered(revision));
             let Some(kv) = kv.and_then(|row| KeyValue::decode(row).ok()) else { return };
-            match self.check(revision, writer(revision), &kv, stored.tombstone) {
+            match self.check(revision, writer(revision), self.stored_row(&kv, stored.tombstone)) {
                 RowCheck::Confirmed => {}
                 RowCheck::Unchecked => found.unchecked = revision,
                 RowCheck::Differs => {
@@ -95,31 +117,38 @@ impl Matching {
         found
     }
 
-    fn check(
-        &self,
-        revision: i64,
-        writer: Option<&Attempt>,
-        kv: &KeyValue,
-        is_tombstone: bool,
-    ) -> RowCheck {
-        let (key, value) = (self.log.key_id(&kv.key), digest(&kv.value));
-        let writes = |attempt: &Attempt| {
-            let mut own = attempt.writes.iter().filter(|write| Some(write.key) == key);
-            own.any(|write| write.digest == (!is_tombstone).then_some(value) && !write.keeps_value)
-        };
-        if writer.is_some_and(writes) {
-            return RowCheck::Confirmed;
+    fn check(&self, revision: i64, writer: Option<&Attempt>, row: StoredRow) -> RowCheck {
+        match writer {
+            Some(writer) if row.is_written_by(writer) => RowCheck::Confirmed,
+            // A deletion of a range does not name its keys.
+            _ if row.value.is_none() => RowCheck::Unchecked,
+            _ if !self.is_supported(revision) => RowCheck::Unchecked,
+            Some(writer) if row.may_be_written_by(writer) => RowCheck::Unchecked,
+            Some(_) => RowCheck::Differs,
+            None if self.has_no_writer(revision, row) => RowCheck::Differs,
+            None => RowCheck::Unchecked,
         }
-        let Some((before, after)) = self.flanks(revision).filter(|_| !is_tombstone) else {
-            return RowCheck::Unchecked;
-        };
-        let may_write = |attempt: &Attempt| {
-            let keeps = attempt.writes.iter().any(|one| Some(one.key) == key && one.keeps_value);
-            attempt.is_gap() || keeps || writes(attempt)
-        };
-        let between = &self.log.attempts[before.position + 1..after.position];
-        let candidates = writer.filter(|one| one.cannot_fail).map_or(between, std::slice::from_ref);
-        if candidates.iter().any(may_write) { RowCheck::Unchecked } else { RowCheck::Differs }
+    }
+
+    /// Whether the anchors before a revision are no coincidence.
+    fn is_supported(&self, revision: i64) -> bool {
+        let before = self.numbering.anchors.range(..revision).next_back();
+        before.is_some_and(|(_, anchor)| anchor.support >= SURE)
+    }
+
+    /// Whether no entry between the nearest confirmed rows can have written a row.
+    fn has_no_writer(&self, revision: i64, row: StoredRow) -> bool {
+        self.flanks(revision).is_some_and(|(before, after)| {
+            let between = &self.log.attempts[before.position + 1..after.position];
+            !between.iter().any(|attempt| row.may_be_written_by(attempt))
+        })
+    }
+
+    fn stored_row(&self, kv: &KeyValue, is_tombstone: bool) -> StoredRow {
+        StoredRow {
+            key: self.log.key_id(&kv.key),
+            value: (!is_tombstone).then(|| digest(&kv.value)),
+        }
     }
 
     /// The nearest anchors before and after a revision that a row or the end confirms.
@@ -146,8 +175,12 @@ impl Matching {
         let mut puts = writes.puts().filter(|put| put.key == kv.key);
         let put = puts.next().filter(|put| !put.ignore_value && puts.next().is_none())?;
         let is_flipped = is_a_bit_away(&put.value, &kv.value);
-        (put.value.len() == kv.value.len() && self.is_certain(attempt, is_flipped, differing))
-            .then(|| KeyValue { value: put.value.clone(), ..kv }.encode_to_vec().into())
+        let is_alone =
+            attempt.cannot_fail || self.has_no_writer(main_of(name), self.stored_row(&kv, false));
+        (put.value.len() == kv.value.len()
+            && is_alone
+            && self.is_certain(attempt, is_flipped, differing))
+        .then(|| KeyValue { value: put.value.clone(), ..kv }.encode_to_vec().into())
     }
 
     /// Whether an attempt certainly created its revision. `differing` has the revisions of all rows that differ.
@@ -166,9 +199,7 @@ impl Matching {
         let to = anchors.range(revision..).take(SURE).last().map_or(revision, |(to, _)| *to);
         let place = |bound: i64| differing.partition_point(|other| *other < bound);
         let is_repeated = [before, after].iter().any(|one| one.evidence == Evidence::RepeatedRow);
-        let support = earlier().next().map_or(0, |(_, anchor)| anchor.support);
-        support >= SURE
-            && is_term_applied
+        is_term_applied
             && (after.evidence != Evidence::End || self.numbering.is_end_exact)
             && !self.numbering.has_gap(before.position, after.position)
             && !(is_repeated && place(to) - place(from) > 1)

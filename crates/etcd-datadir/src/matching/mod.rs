@@ -99,6 +99,12 @@ impl Matching {
         self.anchors_in(run).filter(is_start).map(|(revision, _, one)| (one.index, revision))
     }
 
+    /// The revision that an entry certainly created.
+    pub(crate) fn revision_of(&self, index: u64) -> Option<i64> {
+        let attempts = &self.log.attempts;
+        attempts[attempts.binary_search_by_key(&index, |one| one.index).ok()?].outcome.revision()
+    }
+
     /// Whether counting allows the store to be at `revision` after entry `index`, the last entry before a gap or the end.
     pub(crate) fn allows_end(&self, index: u64, revision: i64) -> bool {
         let next = self.log.attempts.partition_point(|attempt| attempt.index <= index);

@@ -18,7 +18,7 @@ pub(super) struct Anchor {
     /// Among the attempts.
     pub(super) position: usize,
     pub(super) evidence: Evidence,
-    /// How many anchors lead up to it without a gap, itself included. A put that cannot fail counts as [`SURE`].
+    /// How many anchors lead up to it without a gap, itself included. An unconditional put counts as [`SURE`].
     pub(super) support: usize,
 }
 
@@ -61,7 +61,7 @@ impl Numbering {
         let unique = puts.unique(records);
         numbering.is_end_exact &= !numbering.lacks_last_revisions(log, &unique);
         // The first pairs may be coincidences, which must not narrow the search for other rows.
-        let may_fail = |(_, position): &&(i64, usize)| !log.attempts[*position].cannot_fail;
+        let may_fail = |(_, position): &&(i64, usize)| !log.attempts[*position].is_unconditional();
         let (first, later) =
             unique.split_at(unique.iter().take(SURE - 1).take_while(may_fail).count());
         numbering.anchor_unique_rows(log, later);
@@ -165,7 +165,7 @@ impl Numbering {
             if !between(&self.gaps, before, anchor.position).is_empty() {
                 support = 0;
             }
-            support += if attempt.cannot_fail { SURE } else { 1 };
+            support += if attempt.is_unconditional() { SURE } else { 1 };
             (anchor.support, before) = (support, anchor.position);
         }
     }

@@ -505,9 +505,7 @@ fn unchecked(not_checked: Vec<Phrase>) -> Vec<Phrase> {
 
 /// Records the flaws that remain in the history, so that `verify` does not ask for another repair.
 fn with_known_flaws(mut state: State) -> State {
-    let compacted = state.clone().compacted();
-    let store = compacted.store();
-    match sequence::known_flaws(store.backend(), store.compact_revision()) {
+    match sequence::known_flaws(state.clone().compacted().store()) {
         Some(flaws) => state.store_mut().backend_mut().put(Bucket::Meta, KNOWN_FLAWS, flaws),
         None => state.store_mut().backend_mut().delete(Bucket::Meta, KNOWN_FLAWS),
     }
@@ -556,9 +554,10 @@ fn known_of(
     (last > applied).then(message)
 }
 
-/// Whether the damage affects a record, and is not just garbage after the end of the WAL.
+/// Whether the damage affects a record, and is not just garbage after the end of the WAL. Bytes at the start of a sector
+/// are the rest of a record that began in a zeroed sector.
 fn was_record(damage: &DamageAt) -> bool {
-    damage.kind != DamageKind::Garbage || damage.index.is_some()
+    damage.kind != DamageKind::Garbage || damage.index.is_some() || damage.offset % 512 < 16
 }
 
 /// Describes an unreadable record, unless the state already includes its entry.

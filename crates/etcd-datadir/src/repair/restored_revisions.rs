@@ -20,7 +20,7 @@ pub(super) struct Correction {
     pub(super) store: Store<FileBackend>,
     /// The revisions that were corrected, in no particular order.
     pub(super) changed: Vec<i64>,
-    /// The revisions that were kept although the WAL has a different value, each with a key.
+    /// The revisions that were kept although the WAL has a different value, each with the key in the WAL.
     pub(super) kept: Vec<(i64, Bytes)>,
     /// The first revision that was compared. Earlier revisions may have been compacted.
     pub(super) first: i64,
@@ -62,7 +62,7 @@ pub(super) fn correct(
         }
         match (divergence.take(key, value, right.as_ref()), right) {
             (RowMatch::Same, _) => {}
-            (RowMatch::Another, Some(_)) => kept.push((revision, key_of(value))),
+            (RowMatch::Another, Some(right)) => kept.push((revision, key_of(&right))),
             (RowMatch::Damaged, Some(right)) => {
                 backend.put(Bucket::Key, key, right);
                 changed.push(revision);

@@ -169,6 +169,13 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(LostData, 
         return;
     }
     let mut regained = BTreeMap::new();
+    for key in replace_misplaced(file, backend) {
+        let is_before = |range: &Option<RangeInclusive<i64>>| {
+            range.as_ref().is_some_and(|it| *it.start() <= main_of(&key))
+        };
+        let place = ranges.iter().rposition(is_before);
+        regained.extend(place.map(|place| (key, place)));
+    }
     file.file().each_strewn(&mut |key, value| {
         // A row that is already in the backend was not moved.
         let is_moved = || backend.get(Bucket::Key, key).is_none();
@@ -194,6 +201,24 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(LostData, 
              compacted keys may reappear"
         );
     }
+}
+
+/// Puts back each valid row whose place an invalid row has taken, and returns their keys. A flipped bit can give a row
+/// the key of its neighbor, which then seems to be out of order.
+fn replace_misplaced(file: &BackendFile, backend: &mut FileBackend) -> Vec<Vec<u8>> {
+    let mut replaced = Vec::new();
+    file.file().each_strewn(&mut |key, value| {
+        let is_invalid = |stored: &Bytes| stored != value && revision_of(key, stored).is_none();
+        let invalid = backend.get(Bucket::Key, key).filter(is_invalid);
+        let Some(invalid) = invalid.filter(|_| revision_of(key, value).is_some()) else { return };
+        backend.put(Bucket::Key, key, Bytes::copy_from_slice(value));
+        replaced.push(key.to_vec());
+        let own = revision_but_for_a_bit(key, &invalid).map(|main| renamed(key, main));
+        if let Some(own) = own.filter(|own| backend.get(Bucket::Key, own).is_none()) {
+            backend.put(Bucket::Key, &own, invalid);
+        }
+    });
+    replaced
 }
 
 /// Removes the `regained` rows that a finished compaction had removed, because their key has a newer compacted row.

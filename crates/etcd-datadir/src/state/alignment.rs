@@ -2,7 +2,8 @@
 //!
 //! The [`Matching`] says where to start. A replay also checks what the matching cannot: versions, leases, deletions and
 //! missing rows. But it starts from rows that may be damaged themselves. So it is accepted only if it gives the entries
-//! the same revisions as the matching does, and differs from the store only where an entry alone determines the row.
+//! the same revisions as the matching does, and differs from the store only where the matching has an entry
+//! that determines the row by itself.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -19,7 +20,7 @@ use crate::read::rows::main_of;
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
 use crate::read::writes::{Write, Writes};
-use etcd::mvcc::{Backend as _, Bucket, FileBackend, KeyRange, Revision, Store};
+use etcd::mvcc::{Backend as _, Bucket, FileBackend, KeyRange, Revision, Row, Store};
 use etcd::proto::leasepb::Lease;
 use etcd::proto::mvccpb::KeyValue;
 
@@ -50,12 +51,20 @@ pub(crate) fn join(
         let made = State::witnessed(earlier, unloaded.load_each(entries), &witness).ok()?;
         let disagrees = |(index, revision): &(u64, i64)| made.entry_of(*revision) != Some(*index);
         let renumbered = matching.confirmed((index, indexes.1)).find(disagrees).map(|(_, at)| at);
-        let depends = |revision: &i64| {
-            let entry = made.entry_of(*revision).and_then(|index| until(entries, index).last());
-            entry.is_some_and(|entry| depends_on_store(&unloaded.load(entry)))
+        // Revisions after the store's last one replace nothing.
+        let is_proven = |revision: i64| {
+            let entry = made.entry_of(revision).and_then(|index| until(entries, index).last());
+            entry.is_none_or(|entry| {
+                revision > store.revision()
+                    || (matching.revision_of(entry.index) == Some(revision)
+                        && !depends_on_store(&unloaded.load(entry)))
+            })
         };
-        let derived =
-            || differences(store.backend(), &made, lost.is_empty()).into_iter().find(depends);
+        let derived = || {
+            differences(store.backend(), &made, lost.is_empty())
+                .into_iter()
+                .find(|at| !is_proven(*at))
+        };
         match renumbered.or_else(derived) {
             Some(revision) => wrong = revision,
             None => return matching.allows_end(indexes.1, made.store().revision()).then_some(made),
@@ -64,13 +73,15 @@ pub(crate) fn join(
     None
 }
 
-/// The replayed revisions in which the backend has other rows. If it `is_whole`, a row that it lacks counts too.
+/// The replayed revisions in which the backend has other keys or values. If it `is_whole`, a row that it lacks counts too.
 fn differences(backend: &FileBackend, made: &State, is_whole: bool) -> BTreeSet<i64> {
     let (replayed, mut found) = (made.store().backend(), BTreeSet::new());
     let from = Revision::new(made.begins_after() + 1, 0).to_bytes();
     let mut compare = |one: &FileBackend, other: &FileBackend| {
         one.scan(Bucket::Key, &from, None, &mut |name, row| {
-            let is_same = other.get(Bucket::Key, name).is_some_and(|other| other == row);
+            let is_same = other
+                .get(Bucket::Key, name)
+                .is_some_and(|other| other == row || content(&other) == content(row));
             found.extend((!is_same).then(|| main_of(name)));
             ControlFlow::Continue(())
         });
@@ -80,6 +91,10 @@ fn differences(backend: &FileBackend, made: &State, is_whole: bool) -> BTreeSet<
         compare(replayed, backend);
     }
     found
+}
+
+fn content(row: &[u8]) -> Option<(&[u8], &[u8], i64)> {
+    Row::read(row).map(|row| (row.key, row.value, row.lease))
 }
 
 /// Whether the keys and values that an entry writes depend on the store, and not only whether it writes them.

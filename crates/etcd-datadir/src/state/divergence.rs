@@ -137,14 +137,15 @@ impl<'a> Divergence<'a> {
         is_deletion && self.before.is_some_and(is_behind)
     }
 
-    /// Whether a row matches except for `create_revision` and `version`. For a key that predates the entries, the
-    /// replay derives those from the store, which may be damaged.
+    /// Whether a row matches except for `create_revision` and `version`. For a key that either side says predates the
+    /// entries, the replay derives those from the store, which may be damaged.
     fn is_of_older_key(&self, value: &[u8], made: &[u8]) -> bool {
         let (Ok(kv), Ok(made)) = (KeyValue::decode(value), KeyValue::decode(made)) else {
             return false;
         };
         let KeyValue { create_revision, version, .. } = made;
-        (1..=self.made.begins_after()).contains(&create_revision)
+        let is_older = |revision: i64| (2..=self.made.begins_after()).contains(&revision);
+        (is_older(create_revision) || is_older(kv.create_revision))
             && made == KeyValue { create_revision, version, ..kv }
     }
 

@@ -291,7 +291,9 @@ impl StoreAndLog<'_> {
     ) -> Result<(), Incomparable> {
         let (backend, after) = (self.backend(), joined.map_or(i64::MAX, State::begins_after));
         let found = matching.mismatches(applied, &backend, &|revision| revision > after);
-        if backend.problem().is_some() || matching.confirmed((0, u64::MAX)).next().is_none() {
+        let is_empty =
+            found.warning().is_none() && matching.confirmed((0, u64::MAX)).next().is_none();
+        if is_empty || backend.problem().is_some() {
             return Err(reason.into());
         }
         compared.suspect = found.warning();

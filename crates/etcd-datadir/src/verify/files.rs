@@ -12,7 +12,7 @@ use crate::read::{etcd_2, members, snap};
 use crate::{DataDir, DataFile};
 use etcd::proto::walpb;
 use etcd::snap::{DatabaseName, SnapName};
-use etcd::wal::{Decoder, Record, RecordKind, Segment, SegmentName, ids};
+use etcd::wal::{Decoder, Record, RecordKind, SEGMENT_BYTES, Segment, SegmentName, ids};
 
 /// The default of `--max-wals` and `--max-snapshots`.
 const KEPT_BY_DEFAULT: usize = 5;
@@ -185,6 +185,7 @@ fn missing_segment(sequence: u64, first_index: Option<u64>, detail: Phrase) -> D
 /// Whether the WAL file was truncated and may have had more records. A crash leaves at most a torn record.
 pub(crate) fn is_cut_short(directory: &DataDir, scan: &Scan) -> bool {
     tail(directory, scan).is_some()
+        || directory.segments().last().is_some_and(|last| last.used() == 0)
         || scan.damage.iter().any(|damage| damage.kind == DamageKind::Truncated)
 }
 
@@ -197,7 +198,13 @@ fn tail(directory: &DataDir, scan: &Scan) -> Option<DamageAt> {
     let was_repaired = directory.files().iter().any(|file| file.path == broken);
     let is_damaged = scan.damage.iter().any(|found| found.file == file);
     let has_space = last.len == 0 || last.len > last.used() + 8;
-    if was_repaired || is_damaged || has_space || etcd_2::is_one(directory) {
+    // A server that has filled the preallocated space starts the next segment, but may crash first.
+    let is_next =
+        |file: &&DataFile| matches!(file.path.strip_prefix(WAL_DIRECTORY), Some("0.tmp" | "1.tmp"));
+    let preallocated =
+        directory.files().iter().filter(is_next).map(DataFile::len).find(|len| *len > 0);
+    let is_full = last.len >= preallocated.unwrap_or(SEGMENT_BYTES);
+    if was_repaired || is_damaged || has_space || is_full || etcd_2::is_one(directory) {
         return None;
     }
     let number = scan.records.iter().filter(|good| good.segment + 1 == directory.segments().len());

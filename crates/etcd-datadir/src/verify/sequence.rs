@@ -15,7 +15,7 @@ use phrase::{Phrase, say};
 use prost::Message as _;
 
 use etcd::mvcc::revision::StoredRevision;
-use etcd::mvcc::{Bucket, FileBackend, Revision};
+use etcd::mvcc::{Bucket, FileBackend, Revision, Store};
 use etcd::proto::mvccpb::KeyValue;
 
 /// Its value is a list of main revisions in decimal, separated by spaces.
@@ -109,8 +109,10 @@ impl Sequence {
     }
 }
 
-/// The value of [`KNOWN_FLAWS`] for a backend that is compacted up to `compact`, or `None` if it has no flaw.
-pub(crate) fn known_flaws(backend: &FileBackend, compact: i64) -> Option<Bytes> {
+/// The revisions of a store that have a flaw, and the newest revision of each key with a flaw. etcd counts a key's rows to
+/// number its next version, so that version will not follow the newest row either.
+pub(crate) fn flaws(store: &Store<FileBackend>) -> (BTreeSet<i64>, BTreeSet<i64>) {
+    let (backend, compact) = (store.backend(), store.compact_revision());
     let mut sequence = Sequence::new(compact, BTreeSet::new());
     let (mut revisions, mut keys) = (BTreeSet::new(), BTreeSet::new());
     backend.each(Bucket::Key, &mut |name, row| {
@@ -124,9 +126,14 @@ pub(crate) fn known_flaws(backend: &FileBackend, compact: i64) -> Option<Bytes> 
             keys.insert(kv.key);
         }
     });
-    // etcd counts a key's rows to number its next version, so that version will not follow the newest row either.
-    revisions.extend(keys.iter().filter_map(|key| Some(sequence.keys.get(&key[..])?.main)));
-    let numbers: Vec<String> = revisions.iter().map(i64::to_string).collect();
+    let newest = keys.iter().filter_map(|key| Some(sequence.keys.get(&key[..])?.main));
+    (revisions, newest.collect())
+}
+
+/// The value of [`KNOWN_FLAWS`] for a store, or `None` if it has no flaw.
+pub(crate) fn known_flaws(store: &Store<FileBackend>) -> Option<Bytes> {
+    let (flawed, newest) = flaws(store);
+    let numbers: Vec<String> = flawed.union(&newest).map(i64::to_string).collect();
     (!numbers.is_empty()).then(|| numbers.join(" ").into())
 }
 

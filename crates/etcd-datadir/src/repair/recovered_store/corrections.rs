@@ -21,7 +21,7 @@ use crate::state::alignment::join;
 use crate::state::divergence::last_covered;
 use crate::state::loss::Loss;
 use crate::state::replaced_keys::{self, LostPuts};
-use crate::verify::InvalidRow;
+use crate::verify::{InvalidRow, sequence};
 use crate::{DamageAt, DamageKind, State, export, state};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Store};
 
@@ -38,10 +38,13 @@ impl Sources<'_> {
         let (mut base, covered) =
             self.beside(base, Vec::new(), !self.damage.iter().any(is_of_index));
         let unreadable = leave_out_unreadable(&mut base, self.log.is_ok());
-        let restored = base.restored.clone();
+        let invalid_meta = leave_out_invalid_meta(&mut base, &self.damage);
+        let (restored, (flawed, _)) = (base.restored.clone(), sequence::flaws(&base.store));
         let is_corrected = |damage: &&DamageAt| {
             let is_covered = |at: i64| {
-                covered.iter().any(|revisions| revisions.contains(&at)) || restored.contains(&at)
+                restored.contains(&at)
+                    || (covered.iter().any(|revisions| revisions.contains(&at))
+                        && !flawed.contains(&at))
             };
             is_of_index(damage)
                 || is_of_compaction(damage)
@@ -64,7 +67,7 @@ impl Sources<'_> {
         base.discarded.extend(remaining.into_iter().map(|damage| {
             let is_it =
                 |out: &InvalidRow| out.kind == damage.kind && Some(&out.key) == damage.key.as_ref();
-            let is_out = unreadable.iter().any(is_it);
+            let is_out = unreadable.iter().any(is_it) || invalid_meta.contains(&damage);
             let what = self.message(damage);
             if is_out { say!("{what} (left out)") } else { say!("{what} (kept unchanged)") }
         }));
@@ -215,6 +218,20 @@ impl Sources<'_> {
             base.replace(backend);
         }
     }
+}
+
+/// Removes the rows of the `meta` bucket that have a damaged key or value, and returns their findings. A new database
+/// gets new rows for the raft state.
+pub(super) fn leave_out_invalid_meta<'a>(
+    base: &mut Base,
+    damage: &'a [DamageAt],
+) -> Vec<&'a DamageAt> {
+    let invalid: Vec<&DamageAt> =
+        damage.iter().filter(|one| one.kind == DamageKind::Meta).collect();
+    for key in invalid.iter().filter_map(|one| one.key.as_ref()) {
+        base.store.backend_mut().delete(Bucket::Meta, key);
+    }
+    invalid
 }
 
 /// Removes and returns the users, roles, leases and alarms that would stop a server at startup. With `has_others`,

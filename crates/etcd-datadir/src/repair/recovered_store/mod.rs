@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use ordered::Map;
 use phrase::{Phrase, Say, say};
 
-use self::corrections::leave_out_unreadable;
+use self::corrections::{leave_out_invalid_meta, leave_out_unreadable};
 use super::RepairError;
 use super::salvage::{salvage, scan_leaves};
 use crate::matching::two_histories::ChosenHistory;
@@ -214,7 +214,9 @@ impl Sources<'_> {
             Source::RevisionsOfLog => self.revisions_of_log(self.complete.as_ref()?),
             Source::CompleteLog => {
                 let last = *self.log.as_ref().ok()?;
-                (self.is_of_other_store() || self.complete.is_some()).then(|| self.rebuilt(last))
+                let has_all =
+                    self.complete.as_ref().is_some_and(|made| made.applied_index() <= last);
+                (self.is_of_other_store() || has_all).then(|| self.rebuilt(last))
             }
             Source::OpenedStore => {
                 let base = self.as_it_is(self.store.clone()?);
@@ -301,6 +303,8 @@ impl Sources<'_> {
         base.discarded.extend(
             unreadable.map(|invalid| say!("{}: {}: unreadable", self.path, invalid.record)),
         );
+        let invalid = leave_out_invalid_meta(&mut base, &self.damage).into_iter();
+        base.discarded.extend(invalid.map(|damage| say!("{} (left out)", self.message(damage))));
         if !are_revisions {
             self.add_what_the_log_has(&mut base);
         }
@@ -448,13 +452,14 @@ impl Sources<'_> {
         consecutive(self.entries, first).cloned().collect()
     }
 
-    /// Whether a replay of the WAL from its first entry gets as far as the last put of a store.
+    /// Whether a replay of the WAL from its first entry gets as far as the last valid row of a store.
     fn log_has_revisions_of(&self, store: &Store<FileBackend>) -> bool {
         let mut last = 0;
         store.backend().each(Bucket::Key, &mut |name, row| {
             let revision =
                 Row::read(row).map(|row| row.mod_revision).filter(|at| *at == main_of(name));
-            last = revision.unwrap_or(last);
+            let is_next = main_of(name) == last + 1;
+            last = revision.unwrap_or(last + i64::from(is_next));
         });
         let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
         self.log.is_ok()

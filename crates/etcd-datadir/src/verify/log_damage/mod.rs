@@ -89,10 +89,6 @@ pub(crate) fn scan(segments: &[Segment]) -> Scan {
     };
     for (number, segment) in segments.iter().enumerate() {
         scanner.segment(number, segment, number + 1 == segments.len());
-        // The next segment may be missing, or this one may have been cut off after a record.
-        if number + 1 < segments.len() {
-            scanner.add_break(None);
-        }
     }
     scanner.finish()
 }
