@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 use std::{fs, thread};
 
-use crate::directories::{quorarium, scratch};
+use crate::directories::{quorarium, refusal, scratch};
 
 /// A log of 160 MB, nearly all of it new keys.
 const SCENARIO: &str = "cluster etcd nodes=1 seed=1
@@ -83,4 +83,21 @@ fn memory_levels_off_in_a_run_of_a_million_requests() {
     });
     assert!(longer_kib < shorter_kib + shorter_kib / 5, "{shorter_kib} KiB, then {longer_kib} KiB");
     fs::remove_file(path).unwrap();
+}
+
+#[test]
+#[ignore = "long tier: unpacks 1 GiB twice"]
+fn memory_limits_reject_a_large_gzip_without_an_abort() {
+    let mut mebibyte = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    mebibyte.write_all(&vec![7; 1 << 20]).unwrap();
+    let path = scratch("large-gzip").join("Full-00000000-00000011-1790000000.gz");
+    fs::write(&path, mebibyte.finish().unwrap().repeat(2_000)).unwrap();
+    for (kib, limit) in [(1_500_000, "1073741824 bytes of data"), (600_000, "the available memory")]
+    {
+        let script = format!("ulimit -v {kib} && exec \"$0\" verify \"$1\"");
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &script, env!("CARGO_BIN_EXE_quorarium")]).arg(&path);
+        let error = refusal(&shell.output().unwrap());
+        assert!(error.contains(&format!("the limit is {limit}; unpack it first")), "{error}");
+    }
 }

@@ -26,7 +26,7 @@ use phrase::{Phrase, Text, say, text};
 pub use error::ArchiveError;
 pub use packed::{PACKED_HEAD_BYTES, is_packed, packed_head, unpack};
 use pax_sparse::Holes;
-use sparse::Sparse;
+use sparse::{Full, Sparse};
 pub use write::write;
 
 use crate::DataFile;
@@ -227,14 +227,12 @@ impl Collector {
             Format::Tar => self.tar(&mut stream),
             Format::Zip => {
                 // A zip's table of contents is at its end.
-                let mut bytes = Vec::new();
-                let limit = self.limits.kept_bytes;
-                let read = stream.by_ref().take(limit as u64 + 1).read_to_end(&mut bytes);
-                read.map_err(|error| self.damaged("", &error))?;
-                if bytes.len() > limit {
-                    return Err(self.too_large(say!("{limit} bytes of archive")));
-                }
-                self.zip(Cursor::new(bytes))
+                let before = self.total_bytes;
+                let zip = self.copy("", &mut stream, Sparse::new(self.limits.kept_bytes, false))?;
+                // Only the zip's contents count toward the total size.
+                self.total_bytes = before;
+                let zip = zip.into_file("").map_err(|full| self.full(full))?;
+                self.zip(BufReader::new(zip.reader()))
             }
             Format::Foreign(program) => Err(self.foreign(program)),
             Format::Other if is_empty => Err(self.refused("", say!("it is empty (0 bytes)"))),
@@ -260,27 +258,13 @@ impl Collector {
     /// The private functions take `dyn Read`, so that the web app downloads only one copy of each.
     fn add_from(&mut self, path: &str, source: &mut dyn Read) -> Result<(), ArchiveError> {
         let path = &format!("{}{}", self.folder, path.trim_start_matches("./"));
-        let is_read_whole = is_read_whole(path);
-        let (mut chunk, mut file) = (vec![0; CHUNK_BYTES], Sparse::default());
-        let before = self.total_bytes;
-        let limit = self.limits.kept_bytes;
-        let data = || say!("{limit} bytes of data");
         // The path takes memory too.
-        let left = limit.checked_sub(self.kept_bytes + path.len());
-        let left = left.ok_or_else(|| self.too_large(data()))?;
-        loop {
-            let read = self.fill((path, self.total_bytes - before), source, &mut chunk)?;
-            self.count_bytes(read as u64)?;
-            if !file.push(&chunk[..read], is_read_whole, left) {
-                return Err(self.too_large(data()));
-            }
-            if read < chunk.len() {
-                break;
-            }
-        }
+        let left = self.limits.kept_bytes.checked_sub(self.kept_bytes + path.len());
+        let left = left.ok_or_else(|| self.full(Full::Limit))?;
+        let file = self.copy(path, source, Sparse::new(left, is_read_whole(path)))?;
         let kept = path.len() + file.kept_bytes();
         self.kept_bytes += kept;
-        let file = file.into_file(path);
+        let file = file.into_file(path).map_err(|full| self.full(full))?;
         let file = (if self.is_packed { file.packed() } else { file }, kept);
         if let Some(place) = self.places.get(path) {
             self.kept_bytes -= std::mem::replace(&mut self.files[*place], file).1;
@@ -291,11 +275,33 @@ impl Collector {
         Ok(())
     }
 
+    /// Reads all of `source` into `file`.
+    fn copy(
+        &mut self,
+        path: &str,
+        source: &mut dyn Read,
+        mut file: Sparse,
+    ) -> Result<Sparse, ArchiveError> {
+        let (mut chunk, before) = (vec![0; CHUNK_BYTES], self.total_bytes);
+        loop {
+            let read = self.fill((path, self.total_bytes - before), source, &mut chunk)?;
+            self.count_bytes(read as u64)?;
+            if let Err(full) = file.push(&chunk[..read]) {
+                // The message needs memory too.
+                drop(file);
+                return Err(self.full(full));
+            }
+            if read < chunk.len() {
+                return Ok(file);
+            }
+        }
+    }
+
     /// Counts bytes that were read against the limit.
     fn count_bytes(&mut self, read: u64) -> Result<(), ArchiveError> {
         self.total_bytes += read;
         if self.total_bytes > self.limits.total_bytes {
-            return Err(self.too_large(say!("{} bytes of files", self.limits.total_bytes)));
+            return Err(self.too_many_bytes(say!("{} bytes of files", self.limits.total_bytes)));
         }
         Ok(())
     }
@@ -325,6 +331,22 @@ impl Collector {
     /// Builds the error for an exceeded limit.
     pub fn too_large(&self, limit: impl Into<Phrase>) -> ArchiveError {
         ArchiveError::TooLarge { source_name: self.source_name.clone(), limit: limit.into() }
+    }
+
+    fn full(&self, full: Full) -> ArchiveError {
+        self.too_many_bytes(match full {
+            Full::Limit => say!("{limit} bytes of data", limit = self.limits.kept_bytes),
+            Full::Memory => say!("the available memory"),
+        })
+    }
+
+    /// An unpacked database is read in place, so the limits on bytes do not apply to it.
+    fn too_many_bytes(&self, limit: Phrase) -> ArchiveError {
+        if self.is_packed {
+            self.too_large(say!("{limit}; unpack it first, then open the unpacked files"))
+        } else {
+            self.too_large(limit)
+        }
     }
 
     fn head(&self, source: &mut dyn Read) -> Result<Vec<u8>, ArchiveError> {

@@ -402,3 +402,45 @@ fn what_is_written_is_read_again_with_holes_and_folders() {
     ];
     assert_eq!(found, expected);
 }
+
+/// Returns a gzip, a tar and a zip of one database.
+fn packed_forms(data: &[u8]) -> [Vec<u8>; 3] {
+    let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    std::io::Write::write_all(&mut gzip, data).unwrap();
+    let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    zip.start_file("db", zip::write::SimpleFileOptions::default()).unwrap();
+    std::io::Write::write_all(&mut zip, data).unwrap();
+    let tar = tar_of("db", tar::EntryType::Regular, data);
+    [gzip.finish().unwrap(), tar, zip.finish().unwrap().into_inner()]
+}
+
+#[test]
+fn size_limits_advise_unpacking_for_every_format_and_source() {
+    let limits = [
+        (Limits { kept_bytes: 9_000, ..Limits::default() }, "9000 bytes of data"),
+        (Limits { total_bytes: 9_000, ..Limits::default() }, "9000 bytes of files"),
+    ];
+    for archive in packed_forms(&[7; 10_000]) {
+        for (limits, limit) in limits {
+            let expected = format!(
+                "x: too large, the limit is {limit}; unpack it first, then open the unpacked files"
+            );
+            let of_file = Collector::within("x", limits).file(Cursor::new(&archive), "x");
+            assert_eq!(of_file.unwrap_err().to_string(), expected);
+            let of_stream = Collector::within("x", limits).stream(&archive[..]);
+            assert_eq!(of_stream.unwrap_err().to_string(), expected);
+        }
+    }
+}
+
+#[test]
+fn memory_limit_covers_the_copy_that_joins_a_file() {
+    let data: Vec<u8> = (1..=251).cycle().take(3 * CHUNK_BYTES + 5).collect();
+    for (kept_bytes, is_joined) in [(3 * data.len(), true), (data.len() + 100, false)] {
+        let mut collector = Collector::within("x", Limits { kept_bytes, ..Limits::default() });
+        collector.add("db", &data[..]).unwrap();
+        let file = collector.into_files().remove(0);
+        assert_eq!(file.kept().is_some(), is_joined, "within {kept_bytes} bytes");
+        assert!(file.range(0, file.len()).unwrap() == data, "within {kept_bytes} bytes");
+    }
+}
