@@ -64,7 +64,7 @@ pub use long::{LongReader, RECORDING_LINES_MAX};
 pub use node::{Context, Target};
 pub use pattern::{KeyPattern, VALUE_BYTES_MAX};
 pub use remark::{Question, Remark, is_translation};
-pub use typed::{decode_text, read_command};
+pub use typed::{decode_text, lines as split_lines, read_command};
 pub use verb::{Group, Verb, find as find_verb, verbs};
 
 use crate::bugs::BugId;
@@ -222,8 +222,8 @@ impl Reader {
     fn pasted_line(&mut self, number: u32, text: &str, is_pasted: bool) -> Result<(), ParseError> {
         self.number = number;
         let Err(problem) = self.line(text) else { return Ok(()) };
-        let typed = typed::as_typed(text).filter(|_| is_pasted);
-        typed.and_then(|typed| self.line(&typed).ok()).ok_or_else(|| problem.at_line(number))
+        let is_read = is_pasted && typed::as_typed(text).any(|typed| self.line(&typed).is_ok());
+        if is_read { Ok(()) } else { Err(problem.at_line(number)) }
     }
 
     fn line(&mut self, text: &str) -> Result<(), Problem> {

@@ -2,8 +2,8 @@
 //!
 //! A file may be UTF-16, as saved by Windows, may start with a byte-order mark, and may use classic Mac line endings.
 //! Text copied from a web page may contain no-break spaces and curly quotes. These are replaced by their ASCII
-//! equivalents, but only in a line that does not parse otherwise; elsewhere they are assumed to be intended. Links
-//! contain canonical text and need none of this.
+//! equivalents, but only in a line that does not parse otherwise; elsewhere they are assumed to be intended. Apostrophes
+//! and curly quotes in quoted text stay. Links contain canonical text and need none of this.
 
 use phrase::{Phrase, say};
 
@@ -50,7 +50,7 @@ fn wide(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Phrase> {
 }
 
 /// Splits text into lines, with any kind of line ending.
-pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
+pub fn lines(text: &str) -> impl Iterator<Item = &str> {
     let text = text.strip_prefix(MARK).unwrap_or(text);
     let end = if text.contains('\n') { '\n' } else { '\r' };
     let mut lines: Vec<&str> = text.split(end).map(|line| line.trim_end_matches('\r')).collect();
@@ -60,10 +60,36 @@ pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
     lines.into_iter()
 }
 
-/// Replaces typographic characters with ASCII. Returns `None` if nothing changes.
-pub(super) fn as_typed(line: &str) -> Option<String> {
-    let typed: String = line.chars().filter_map(key).collect();
-    (typed != line).then_some(typed)
+/// Returns the ASCII forms of a line with typographic characters, the most likely first. The last form replaces every
+/// curly quote, for a quotation that starts with a straight quote and ends with a curly quote.
+pub(super) fn as_typed(line: &str) -> impl Iterator<Item = String> {
+    let forms = [with_quoted_text_kept(line), line.chars().filter_map(key).collect()];
+    forms.into_iter().filter(move |typed| typed != line)
+}
+
+/// Replaces typographic characters, except for curly quotes that are text: those between straight quotes, and
+/// apostrophes, which would open or close a quotation in ASCII.
+fn with_quoted_text_kept(line: &str) -> String {
+    let (mut typed, mut letters) = (String::new(), line.chars().peekable());
+    // The quote that opened the current quotation, as it was written.
+    let (mut opener, mut is_escaped) = (None, false);
+    while let Some(letter) = letters.next() {
+        let Some(ascii) = key(letter) else { continue };
+        let closer = opener.and_then(key);
+        let is_apostrophe = ascii == '\''
+            && closer != Some('"')
+            && typed.ends_with(char::is_alphanumeric)
+            && letters.peek().is_some_and(|next| next.is_alphanumeric());
+        let is_quote = matches!(ascii, '\'' | '"');
+        let is_in_straight = opener.is_some_and(|opener: char| opener.is_ascii());
+        let is_text = is_quote && !letter.is_ascii() && (is_in_straight || is_apostrophe);
+        typed.push(if is_text { letter } else { ascii });
+        if is_quote && !is_text && !is_escaped {
+            opener = if closer == Some(ascii) { None } else { opener.or(Some(letter)) };
+        }
+        is_escaped = !is_escaped && ascii == '\\' && closer != Some('\'');
+    }
+    typed
 }
 
 fn key(letter: char) -> Option<char> {
@@ -88,8 +114,7 @@ impl Scenario {
 pub fn read_command(text: &str, context: Context) -> Result<Action, ParseError> {
     parse_command(text, context).or_else(|mut error| {
         error.suggestions.retain(|word| !OF_SCENARIO.contains(&word.as_str()));
-        let typed = as_typed(text).map(|typed| parse_command(&typed, context));
-        typed.and_then(Result::ok).ok_or(error)
+        as_typed(text).find_map(|typed| parse_command(&typed, context).ok()).ok_or(error)
     })
 }
 
@@ -131,6 +156,28 @@ mod tests {
         let context = Context { engine: ENGINES[0], nodes: 3 };
         let typed = read_command("put\u{a0}a \u{201c}b c\u{201d}", context).unwrap();
         assert_eq!(typed.to_string(), "put a 'b c'");
+    }
+
+    #[test]
+    fn pasted_lines_keep_the_apostrophes_and_curly_quotes_of_their_text() {
+        let context = Context { engine: ENGINES[0], nodes: 3 };
+        for (pasted, typed) in [
+            ("put\u{a0} a 'n1’s timer'", "put a 'n1’s timer'"),
+            ("put\u{a0} a 'the servers’ logs'", "put a 'the servers’ logs'"),
+            ("put\u{a0} a 'a ‘quoted’ “word”'", "put a 'a ‘quoted’ “word”'"),
+            (r#"put　a "a \" and a ” stay""#, r#"put a "a \" and a ” stay""#),
+            ("put\u{a0}it’s n1’s", "put it’s n1’s"),
+            ("put a ‘n1’s timer’", "put a 'n1’s timer'"),
+            ("put\u{a0}'it’s' ‘b c’", "put it’s 'b c'"),
+            // A word processor also curls the quotes inside a quotation.
+            ("put a ‘{“b”: 1}’", r#"put a '{"b": 1}'"#),
+            ("put a “it’s here”", r#"put a "it's here""#),
+            ("put a 'b c’", "put a 'b c'"),
+        ] {
+            assert_eq!(read_command(pasted, context), parse_command(typed, context), "{pasted}");
+            let file = |line| format!("cluster etcd\n1s {line}\n");
+            assert_eq!(read(&file(pasted)), Scenario::parse(&file(typed)).unwrap(), "{pasted}");
+        }
     }
 
     #[test]

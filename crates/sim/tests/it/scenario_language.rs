@@ -543,3 +543,21 @@ fn the_default_snapshot_count_depends_on_the_version() {
         assert_eq!(cluster.to_string(), format!("cluster etcd nodes=3 seed=1{printed}"));
     }
 }
+
+#[test]
+fn pasted_stories_with_no_break_spaces_keep_their_commands() {
+    let commands = |text: &str| {
+        let printed = sim::Scenario::read(text).unwrap().to_string();
+        printed.lines().filter(|line| !line.starts_with('#')).map(String::from).collect::<Vec<_>>()
+    };
+    let mut apostrophes = 0;
+    for entry in
+        std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../www/scenarios")).unwrap()
+    {
+        let path = entry.unwrap().path();
+        let text = std::fs::read_to_string(&path).unwrap();
+        apostrophes += text.matches('’').count();
+        assert_eq!(commands(&text.replace("  ", "\u{a0} ")), commands(&text), "{path:?}");
+    }
+    assert!(apostrophes > 0, "no story has a curly apostrophe");
+}
