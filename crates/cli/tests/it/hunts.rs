@@ -37,7 +37,7 @@ fn every_seed_can_be_told_of_and_two_hunts_say_the_same() {
 }
 
 /// Runs `hunt --merge` on files with these texts.
-fn merge(name: &str, texts: &[String]) -> (i32, String, String) {
+fn merge(name: &str, texts: &[impl AsRef<[u8]>]) -> (i32, String, String) {
     let path =
         |place: usize| Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{name}-{place}.json"));
     for (place, text) in texts.iter().enumerate() {
@@ -77,6 +77,32 @@ fn merged_shards_say_what_one_hunt_of_all_their_seeds_says() {
     let lost = one.lines().next().expect("a first line").to_owned();
     let (code, _, why) = merge("lost", &[other, lost]);
     assert!(code == 2 && why.contains("lost-1.json: the summary line is missing"), "{why}");
+}
+
+#[test]
+fn merge_reads_a_shard_however_it_was_saved() {
+    let (_, lines) = hunt("saved.scn", &["--every-seed", "--seeds", "1..2"]);
+    let text = format!("{}\n{}\n", lines[0], lines[1]);
+    let expected = merge("saved", &[&text]);
+    assert_eq!((expected.0, expected.1.lines().count()), (0, 2), "{expected:?}");
+    let utf16 = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for saved in [
+        format!("{text}\n").into_bytes(),
+        format!("\n{}", text.replace('\n', " \n\t\n")).into_bytes(),
+        format!("\u{feff}{}\r\n", text.replace('\n', "\r\n")).into_bytes(),
+        text.replace('\n', "\r").into_bytes(),
+        utf16,
+    ] {
+        assert_eq!(merge("saved", &[&saved]), expected, "{}", saved.escape_ascii());
+    }
+    for (saved, error) in [
+        (format!("{}\n\n", lines[0]), "the summary line is missing"),
+        (format!("\n{text}done\n"), "line 4: expected the output of `hunt --json`"),
+        ("\0".repeat(5_000), "saved-0.json: expected the output of `hunt --json`"),
+    ] {
+        let (code, _, why) = merge("saved", &[saved]);
+        assert!(code == 2 && why.contains(error), "{why}");
+    }
 }
 
 #[test]
