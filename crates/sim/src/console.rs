@@ -121,7 +121,7 @@ fn output_of(action: &Action, world: &World) -> Answer {
             Answer::of(say!("{command}: showing changes until `unwatch`"))
         }
         Action::Expect(expectation) if expectation.within_ns == 0 => {
-            match world.find(&expectation.what) {
+            match world.find_with_final_checks(&expectation.what) {
                 Ok(()) => Answer::of(say!("{action}: passed")),
                 Err(found) => {
                     let error = Some(say!("{action}: failed, {found}"));

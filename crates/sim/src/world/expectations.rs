@@ -1,9 +1,13 @@
 //! Polls expectations, and evaluates their conditions.
+//!
+//! Some checks, such as the search for a linearization, run only at the end of a run. An expectation about violations
+//! runs them on a copy of the checker, at its first and last poll. They are too slow to run after every event.
 
 use phrase::{Phrase, say, text};
 
 use super::World;
 use crate::base::{Node, Role};
+use crate::check::CheckResults;
 use crate::invariant::{Invariant, State};
 use crate::judge::Judgement;
 use crate::machine::{Machine, Power};
@@ -26,16 +30,25 @@ impl World {
 
     pub(super) fn poll_expectations(&mut self) {
         for place in self.open.clone() {
-            self.poll(place, false);
+            let expected = &self.judgements[place].expectation.what;
+            // This expectation failed its first poll, possibly because of a violation that `find` does not see yet.
+            if *expected != Expected::NoViolation {
+                let found = self.find(expected);
+                self.judge(place, found, false);
+            }
         }
     }
 
-    /// Polls an expectation once. `is_over` marks the last poll, at its deadline.
+    /// Polls an expectation for the first or the last time. `is_over` marks the last poll, at its deadline.
     pub(super) fn poll(&mut self, place: usize, is_over: bool) {
         if !self.open.contains(&place) {
             return;
         }
-        let found = self.find(&self.judgements[place].expectation.what);
+        let found = self.find_with_final_checks(&self.judgements[place].expectation.what);
+        self.judge(place, found, is_over);
+    }
+
+    fn judge(&mut self, place: usize, found: Result<(), Phrase>, is_over: bool) {
         let now_ns = self.now_ns;
         let judgement = &mut self.judgements[place];
         if judgement.poll(found, now_ns, is_over) {
@@ -44,6 +57,22 @@ impl World {
             if is_of_run {
                 self.record(TraceEvent::Judged { expectation: place as u64, ok });
             }
+        }
+    }
+
+    /// Like [`find`](Self::find), but includes the violations that the checks at the end of a run would report now.
+    pub(crate) fn find_with_final_checks(&self, expected: &Expected) -> Result<(), Phrase> {
+        let finished = || {
+            let mut checks = self.checks.clone();
+            checks.finish(&self.machines);
+            checks
+        };
+        if let Expected::Violation(check) = expected {
+            self.find(expected).or_else(|_| find_violation(finished().results(), check))
+        } else if *expected == Expected::NoViolation {
+            self.find(expected).and_then(|()| find_no_violation(finished().results()))
+        } else {
+            self.find(expected)
         }
     }
 
@@ -70,11 +99,8 @@ impl World {
             Expected::Failed(node) => self.find_failed(*node, ""),
             Expected::FailedWith { node, words } => self.find_failed(*node, words),
             Expected::Watch(received) => self.clients.find_received(received),
-            Expected::Violation(check) => self.find_violation(check),
-            Expected::NoViolation => match self.checks.results().violations() {
-                [] => Ok(()),
-                [first, ..] => Err(say!("{}: {}", first.invariant.id(), first.detail)),
-            },
+            Expected::Violation(check) => find_violation(self.checks.results(), check),
+            Expected::NoViolation => find_no_violation(self.checks.results()),
             Expected::Linearizable => self.checks.linearizable(),
             Expected::Log { .. } | Expected::Committed { .. } if self.has_connections() => {
                 self.find_in_ensemble(expected)
@@ -129,15 +155,6 @@ impl World {
         find(&self.machines, expected)
     }
 
-    fn find_violation(&self, check: &str) -> Result<(), Phrase> {
-        let invariant = Invariant::find(check).ok_or(text!("no such invariant"))?;
-        match self.checks.results().state(invariant) {
-            State::Violated { .. } => Ok(()),
-            State::Holds { .. } => Err(say!("promise" => "the invariant holds")),
-            State::Unknown { why } => Err(why),
-        }
-    }
-
     fn find_leader(&self, wanted: Option<Node>) -> Result<(), Phrase> {
         match (self.leader(), wanted) {
             (Some(_), None) => Ok(()),
@@ -173,5 +190,21 @@ impl World {
             Power::Off => Err(say!("{node} is down")),
             Power::Failed(fatal) => Err(say!("{node} exited: {}", fatal.reason)),
         }
+    }
+}
+
+fn find_violation(results: &CheckResults, check: &str) -> Result<(), Phrase> {
+    let invariant = Invariant::find(check).ok_or(text!("no such invariant"))?;
+    match results.state(invariant) {
+        State::Violated { .. } => Ok(()),
+        State::Holds { .. } => Err(say!("promise" => "the invariant holds")),
+        State::Unknown { why } => Err(why),
+    }
+}
+
+fn find_no_violation(results: &CheckResults) -> Result<(), Phrase> {
+    match results.violations() {
+        [] => Ok(()),
+        [first, ..] => Err(say!("{}: {}", first.invariant.id(), first.detail)),
     }
 }

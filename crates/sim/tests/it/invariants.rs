@@ -413,3 +413,44 @@ fn random_replacements_violate_nothing_and_find_the_loss_of_replaced_keys() {
     };
     assert!((1..=10).any(finds));
 }
+
+/// Isolates the leader n1, overwrites a key on the majority side, and reads the key from n1 at 4.6 s.
+fn stale_read(early: &str, late: &str) -> String {
+    format!(
+        "cluster etcd nodes=3 seed=14\n0s expect leader n1 within 3s\n2s put color red\n3s isolate n1\n\
+         4.3s on n3 put color blue\n{early}\n4.6s on n1 get color\n{late}\n9s end\n"
+    )
+}
+
+#[test]
+fn timed_expectations_see_a_violation_of_linearizability() {
+    let without = found(&stale_read("", ""), Some("local-read"));
+    for (early, late, is_met, detail) in [
+        ("", "5.6s expect violation linearizable", true, "immediately"),
+        ("4.5s expect violation linearizable within 1s", "", true, "after 1s"),
+        ("4.5s expect violation linearizable", "", false, "the invariant holds"),
+        ("4.5s expect no-violation", "", true, "immediately"),
+        ("", "5.6s expect no-violation within 1s", false, "replay: "),
+    ] {
+        let world = found(&stale_read(early, late), Some("local-read"));
+        let judged = world.judgements().last().expect("there is an expectation");
+        assert_eq!(judged.ok, Some(is_met), "{judged:?}");
+        assert!(judged.detail.starts_with(detail), "{judged:?}");
+        let count = |world: &World| world.checks().results().violations().len();
+        assert_eq!(count(&world), count(&without), "{judged:?}: each violation is reported once");
+    }
+}
+
+#[test]
+fn local_read_is_the_only_read_bug_that_keeps_an_isolated_leader_in_office() {
+    for (bug, steps_down) in [
+        (None, true),
+        (Some("lease-read"), true),
+        (Some("read-before-commit"), true),
+        (Some("local-read"), false),
+    ] {
+        let world = found(&stale_read("", "5s expect campaigning n1 within 3s"), bug);
+        let judged = world.judgements().last().expect("there is an expectation");
+        assert_eq!(judged.ok, Some(steps_down), "{bug:?}");
+    }
+}
