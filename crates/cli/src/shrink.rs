@@ -3,8 +3,8 @@
 //! The scenario goes to standard output with its link in a final comment, so the output is a valid scenario. With
 //! `--out`, the scenario goes to a file and only the link is printed.
 
-use std::fs;
 use std::io::IsTerminal as _;
+use std::io::Write as _;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -83,7 +83,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let report = Report::of(&shrink, stopped_early);
     if let Some(path) = &arguments.out {
         let failure = |error| Failure::Write { path: path.clone(), error };
-        fs::write(path, &report.scenario).map_err(failure)?;
+        let mut file = ::serve::private_file::create(path).map_err(failure)?;
+        file.write_all(report.scenario.as_bytes()).map_err(failure)?;
     }
     report.write(arguments)?;
     Ok(ExitCode::SUCCESS)

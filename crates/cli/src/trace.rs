@@ -35,7 +35,7 @@ pub(crate) struct TraceFile {
 
 impl TraceFile {
     pub(crate) fn create(path: &Path, form: Form, servers: u32) -> io::Result<TraceFile> {
-        let mut out = BufWriter::new(File::create(path)?);
+        let mut out = BufWriter::new(::serve::private_file::create(path)?);
         if form == Form::Perfetto {
             write!(
                 out,

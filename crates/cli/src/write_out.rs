@@ -4,10 +4,11 @@
 //! verified. Every file is written under a temporary name, read back, and only then renamed. An error or a signal
 //! therefore leaves nothing that looks finished.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{Read as _, Write as _};
 use std::path::{Component, Path, PathBuf};
 
+use ::serve::private_file;
 use bolt::{PIECE_BYTES, PageSource, PageStore};
 use files::{DataFile, NewFiles};
 use phrase::Phrase;
@@ -140,7 +141,7 @@ impl Scratch {
         let folder = out.ancestors().skip(1).find(is_folder).unwrap_or(Path::new("."));
         let path = folder.join(format!(".quorarium-{}.part", std::process::id()));
         let fails = |error| Failure::Write { path: path.clone(), error };
-        let options = OpenOptions::new().read(true).write(true).create_new(true).clone();
+        let options = private_file::options().read(true).create_new(true).clone();
         let file = HostFile::empty(options.open(&path).map_err(fails)?);
         if cfg!(unix) {
             fs::remove_file(&path).map_err(fails)?;
@@ -232,26 +233,13 @@ fn copy(file: &DataFile, target: &mut File) -> std::io::Result<()> {
     Ok(())
 }
 
-#[cfg(unix)]
+/// Creates a private directory and its missing parents.
 pub(crate) fn folder(path: &Path) -> std::io::Result<()> {
-    use std::os::unix::fs::DirBuilderExt as _;
-    fs::DirBuilder::new().recursive(true).mode(0o700).create(path)
+    private_file::create_dir_all(path)
 }
 
-#[cfg(not(unix))]
-pub(crate) fn folder(path: &Path) -> std::io::Result<()> {
-    fs::create_dir_all(path)
-}
-
-#[cfg(unix)]
 fn create(path: &Path) -> std::io::Result<File> {
-    use std::os::unix::fs::OpenOptionsExt as _;
-    OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)
-}
-
-#[cfg(not(unix))]
-fn create(path: &Path) -> std::io::Result<File> {
-    OpenOptions::new().write(true).create_new(true).open(path)
+    private_file::options().create_new(true).open(path)
 }
 
 #[cfg(test)]

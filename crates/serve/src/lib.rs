@@ -30,6 +30,7 @@ mod net;
 mod notice;
 mod options;
 pub mod parsers;
+pub mod private_file;
 mod signals;
 pub mod terminal;
 mod tls;

@@ -75,10 +75,11 @@ impl Verdicts {
 }
 
 fn open_empty(path: &Path) -> io::Result<File> {
-    let file = File::options().append(true).create(true).open(path)?;
+    let file = ::serve::private_file::options().append(true).create(true).open(path)?;
     let metadata = file.metadata()?;
     if metadata.is_file() && metadata.len() > 0 {
         return Err(io::Error::other("the file is not empty; delete it or choose another path"));
     }
+    ::serve::private_file::restrict(&file, path);
     Ok(file)
 }

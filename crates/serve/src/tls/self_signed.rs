@@ -1,7 +1,7 @@
 //! Creates the certificate for `--auto-tls`.
 
 use std::error::Error;
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::io::Write as _;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -9,6 +9,7 @@ use std::time::{Duration, SystemTime};
 use rcgen::{CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, KeyPair};
 
 use super::KeyFiles;
+use crate::private_file;
 
 const YEAR: Duration = Duration::from_hours(365 * 24);
 
@@ -31,12 +32,8 @@ impl KeyFiles {
         params.not_before = SystemTime::now().into();
         params.not_after = params.not_before + YEAR * years.into();
         let key = KeyPair::generate()?;
-        fs::create_dir_all(folder)?;
-        let mut private = OpenOptions::new();
-        private.write(true).create(true).truncate(true);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut private, 0o600);
-        private.open(&self.key)?.write_all(key.serialize_pem().as_bytes())?;
+        private_file::create_dir_all(folder)?;
+        private_file::create(&self.key)?.write_all(key.serialize_pem().as_bytes())?;
         Ok(fs::write(&self.certificate, params.self_signed(&key)?.pem())?)
     }
 }

@@ -11,7 +11,7 @@ const LAYERS: &[&[&str]] = &[
     &["etcd", "zookeeper"],
     &["client", "options"],
     &["driver", "http", "tls"],
-    &["advertised", "limit", "memory", "notice", "signals"],
+    &["advertised", "limit", "memory", "notice", "private_file", "signals"],
     &["terminal"],
 ];
 

@@ -4,10 +4,14 @@
 //! therefore leaves a comment, never a truncated request. A pipe cannot seek, so it gets each line in one step.
 //!
 //! Nothing is synced, so a recording survives a process crash but not a power failure of the host.
+//!
+//! A recording has every password and value that clients send, so only its owner can read it.
 
-use std::fs::{File, OpenOptions, TryLockError};
+use std::fs::{File, TryLockError};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
+
+use crate::private_file;
 
 pub(super) struct RecordFile {
     pub(super) path: PathBuf,
@@ -23,10 +27,11 @@ pub(super) struct RecordFile {
 impl RecordFile {
     /// Starts a new or empty file with `head`. A file with content is never changed, whichever path or link leads to it.
     pub(super) fn create(path: &Path, head: &str) -> io::Result<RecordFile> {
-        let mut file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
+        let mut file = private_file::options().create(true).truncate(false).open(path)?;
         let is_regular = file.metadata()?.is_file();
         if is_regular {
             claim(&mut file, head)?;
+            private_file::restrict(&file, path);
         } else {
             file.write_all(head.as_bytes())?;
         }
