@@ -39,6 +39,7 @@ pub use read::backend::{BackendError, BackendFile};
 pub use read::error::DataDirError;
 pub use read::kind::{Kind, is_backup, is_database, may_be_database};
 pub use read::log::{Damage, LogRecord, records_behind};
+pub use read::masking;
 pub use read::request::{Request, RequestValue};
 pub use repair::{RepairError, Repaired};
 pub use state::history::{History, KeyDifference, LiveKey, LiveKeys, Origin, Stored, Version};

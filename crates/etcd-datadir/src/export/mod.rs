@@ -34,6 +34,7 @@ use self::read_back::Expected;
 use crate::matching::two_histories::ChosenHistory;
 use crate::read::backend::contents::REVISION_END;
 use crate::read::kind::{SNAP_DIRECTORY, WAL_DIRECTORY};
+use crate::read::masking::masked_text;
 use crate::read::wal::Contents;
 use crate::read::{ignored, members};
 use crate::state::listing::Pages;
@@ -357,7 +358,7 @@ pub(super) fn restored(directory: &DataDir, index: u64) -> Identity {
     let version =
         directory.backend().and_then(|backend| backend.value("cluster", "clusterVersion"));
     if let Ok(Some(version)) = version {
-        let version = String::from_utf8_lossy(&version).into_owned();
+        let version = masked_text(&version);
         let set = cluster.apply_v2_put(membership::VERSION_PATH, &version);
         set.expect("a version is not parsed");
     }

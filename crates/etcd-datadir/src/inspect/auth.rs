@@ -5,6 +5,7 @@ use prost::Message as _;
 
 use super::summary::{AuthSummary, PermissionSummary, RoleSummary, UserSummary};
 use crate::read::backend::{BackendError, BackendFile, contents};
+use crate::read::masking::masked_text;
 use etcd::mvcc::Bucket;
 use etcd::proto::authpb::{Permission, PermissionType, Role, User};
 
@@ -25,14 +26,14 @@ pub(super) fn read(backend: &BackendFile) -> Result<AuthSummary, BackendError> {
     contents::each(backend, Bucket::AuthUsers.name(), &mut |item| {
         let user = User::decode(item.value.clone()).map_err(|error| format!("proto: {error}"))?;
         let has_password = !user.options.is_some_and(|options| options.no_password);
-        let name = String::from_utf8_lossy(&item.key).into_owned();
-        found.users.push(UserSummary { name, roles: user.roles, has_password });
+        let roles = user.roles.iter().map(|role| masked_text(role.as_bytes())).collect();
+        found.users.push(UserSummary { name: masked_text(&item.key), roles, has_password });
         Ok(())
     })?;
     contents::each(backend, Bucket::AuthRoles.name(), &mut |item| {
         let role = Role::decode(item.value.clone()).map_err(|error| format!("proto: {error}"))?;
         let permissions = role.key_permission.iter().map(permission).collect();
-        let name = String::from_utf8_lossy(&item.key).into_owned();
+        let name = masked_text(&item.key);
         found.roles.push(RoleSummary { name, permissions });
         Ok(())
     })?;

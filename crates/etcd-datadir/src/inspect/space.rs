@@ -15,6 +15,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::summary::base64;
 use crate::read::backend::contents;
+use crate::read::masking::{key_of_row, masked_name};
 use crate::{BackendError, BackendFile};
 use etcd::mvcc::{Bucket, Revision};
 use etcd::proto::mvccpb::KeyValue;
@@ -125,24 +126,25 @@ impl Count {
             let kv = KeyValue::decode(item.value.clone()).map_err(|error| error.to_string())?;
             if kv.key.starts_with(prefix) {
                 visit(&item.key, &kv.key);
-                self.take(&kv, prefix, (item.key.len() + item.value.len()) as u64);
+                let key = masked_name(key_of_row(&item.value, &kv.key));
+                self.take(&key, kv.lease, prefix, (item.key.len() + item.value.len()) as u64);
             }
             Ok(())
         })
     }
 
-    fn take(&mut self, kv: &KeyValue, prefix: &[u8], bytes: u64) {
+    fn take(&mut self, key: &[u8], lease: i64, prefix: &[u8], bytes: u64) {
         self.revisions += 1;
         self.bytes += bytes;
-        self.keys.take(&kv.key, bytes);
+        self.keys.take(key, bytes);
         // A leading `/`, as in Kubernetes keys, does not start a subtree.
         let from = prefix.len().max(1);
-        let slashes = (from..kv.key.len()).filter(|at| kv.key[*at] == b'/');
+        let slashes = (from..key.len()).filter(|at| key[*at] == b'/');
         for at in slashes.take(DEPTH) {
-            self.subtrees.take(&kv.key[..=at], bytes);
+            self.subtrees.take(&key[..=at], bytes);
         }
-        if kv.lease != 0 {
-            self.leases.take(&kv.lease.to_be_bytes(), bytes);
+        if lease != 0 {
+            self.leases.take(&lease.to_be_bytes(), bytes);
         }
     }
 }

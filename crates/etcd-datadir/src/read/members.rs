@@ -10,6 +10,7 @@ use raft::{ConfChange, ConfChangeType};
 
 use super::backend::contents;
 use super::snap;
+use crate::read::masking::masked_text;
 use crate::{BackendError, BackendFile, DataDir, DataFile, Release};
 use etcd::membership::{Cluster, VERSION_PATH};
 use etcd::mvcc::Bucket;
@@ -76,9 +77,9 @@ impl Rows {
 
     /// Adds a row, or returns what is wrong with it.
     pub(crate) fn take(&mut self, bucket: Bucket, key: &[u8], value: &[u8]) -> Result<(), Phrase> {
-        let name = String::from_utf8_lossy(key);
+        let name = masked_text(key);
         if bucket == Bucket::Cluster {
-            let version = String::from_utf8_lossy(value);
+            let version = masked_text(value);
             let put = (key == b"clusterVersion")
                 .then(|| self.cluster.apply_v2_put(VERSION_PATH, &version));
             return put.unwrap_or(Ok(())).map_err(|error| say!("{error}"));

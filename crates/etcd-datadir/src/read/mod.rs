@@ -8,6 +8,7 @@ pub(crate) mod etcd_2;
 pub(crate) mod ignored;
 pub(crate) mod kind;
 pub(crate) mod log;
+pub mod masking;
 pub(crate) mod members;
 pub(crate) mod release;
 pub(crate) mod request;

@@ -5,6 +5,7 @@ use raft::{ConfChange, ConfChangeSingle, ConfChangeType, ConfChangeV2};
 use serde::ser::{SerializeMap, SerializeSeq};
 use serde::{Serialize, Serializer};
 
+use super::masking::mask_request;
 use etcd::apply::is_of_later_release;
 use etcd::proto::etcdserverpb::{InternalRaftRequest, Request as V2Request};
 use etcd::proto::raftpb::EntryType;
@@ -104,6 +105,17 @@ pub(crate) fn request_of(kind: EntryType, data: &Bytes) -> Result<Request, Strin
             let (text, value) = (text.join(" "), RequestValue::default());
             Ok(Request { entry_type: "conf_change_v2", text, value })
         }
+    }
+}
+
+/// Describes an entry's data for a report: like [`request_of`], but with Secrets and passwords masked.
+pub(crate) fn masked_text_of(kind: EntryType, data: &Bytes) -> String {
+    match LoggedRequest::decode(data) {
+        Ok(mut request) if kind == EntryType::EntryNormal => {
+            mask_request(&mut request);
+            request.to_string()
+        }
+        _ => request_of(kind, data).map_or_else(|reason| reason, |request| request.text),
     }
 }
 

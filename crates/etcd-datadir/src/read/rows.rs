@@ -2,6 +2,7 @@
 
 use prost::Message as _;
 
+use super::masking::{HIDDEN, masked_number, without_value};
 use crate::BackendFile;
 use etcd::hex::hex;
 use etcd::mvcc::store::SCHEDULED_COMPACT_REVISION;
@@ -57,12 +58,25 @@ pub(crate) fn digest(value: &[u8]) -> u128 {
     xxhash_rust::xxh3::xxh3_128(value)
 }
 
-/// Formats bytes for display, as text if they are printable and otherwise as hex.
+/// Formats bytes for display, as text if they are printable and otherwise as hex. A value that damage has joined to a
+/// name is masked.
 pub(crate) fn excerpt(bytes: &[u8]) -> String {
-    let shown = &bytes[..bytes.len().min(48)];
-    let more = if shown.len() < bytes.len() { "…" } else { "" };
+    let name = without_value(bytes);
+    let shown = &name[..name.len().min(48)];
+    let more = match (shown.len() < name.len(), name.len() < bytes.len()) {
+        (true, _) => "…",
+        (false, true) if name.is_empty() => return HIDDEN.into(),
+        (false, true) => HIDDEN,
+        (false, false) => "",
+    };
     if !shown.is_empty() && shown.iter().all(|byte| byte.is_ascii_graphic() || *byte == b' ') {
         return format!("{}{more}", String::from_utf8_lossy(shown));
     }
     format!("0x{}{more}", hex(shown))
+}
+
+/// Formats the key of a row that should be a revision, without the bytes that may belong to a value.
+pub(crate) fn number_excerpt(bytes: &[u8]) -> String {
+    let digits = masked_number(bytes);
+    if digits == HIDDEN { digits } else { format!("0x{digits}") }
 }

@@ -18,8 +18,9 @@ use super::pages::Contents;
 use super::{FatalExit, Release, buckets};
 use crate::matching::two_histories::ChosenHistory;
 use crate::matching::{Applied, Matching};
+use crate::read::masking::key_of_row;
 use crate::read::request::v3_request;
-use crate::read::rows::{excerpt, main_of};
+use crate::read::rows::{excerpt, main_of, number_excerpt};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::unloaded_log;
 use crate::read::wal::until;
@@ -599,13 +600,16 @@ fn extra(path: &str, contents: &Contents, pair: &Pair) -> DamageAt {
 fn record(contents: &Contents, pair: &Pair) -> Phrase {
     let page = pair.offset / contents.page_bytes;
     let revision = Revision::from_bytes(&pair.key).map_or_else(
-        || excerpt(&pair.key),
+        || number_excerpt(&pair.key),
         |stored| format!("{}_{}", stored.revision.main, stored.revision.sub),
     );
     let index = pair.index;
     match KeyValue::decode(pair.value.clone()) {
         Ok(kv) => {
-            say!("page {page} element {index}: revision {revision} of key {}", excerpt(&kv.key))
+            say!(
+                "page {page} element {index}: revision {revision} of key {}",
+                excerpt(key_of_row(&pair.value, &kv.key))
+            )
         }
         Err(_) => say!("page {page} element {index}: revision {revision}"),
     }

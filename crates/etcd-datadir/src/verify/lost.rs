@@ -10,8 +10,8 @@ use super::log_damage::{IntactRecord, Scan};
 use super::mapped::Pair;
 use crate::DataDir;
 use crate::read::kind::WAL_DIRECTORY;
-use crate::read::request::request_of;
-use crate::read::rows::excerpt;
+use crate::read::request::masked_text_of;
+use crate::read::rows::{excerpt, number_excerpt};
 use crate::read::snap;
 use crate::read::wal::entries_after;
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision, Store};
@@ -62,7 +62,7 @@ fn entries_behind(directory: &DataDir, boot: &Boot, scan: &Scan, found: &mut Vec
         let name = directory.segments()[good.segment].name;
         let kind = EntryType::try_from(entry.r#type).unwrap_or(EntryType::EntryNormal);
         let data = entry.data.clone().unwrap_or_default();
-        let text = request_of(kind, &data).map_or_else(|reason| reason, |request| request.text);
+        let text = masked_text_of(kind, &data);
         let mut one = Lost::new(LostKind::Entry, &format!("{WAL_DIRECTORY}{name}"), cut(&text));
         one.offset = Some(good.offset);
         one.index = Some(entry.index);
@@ -128,7 +128,7 @@ fn unread_revisions(boot: &Boot, found: &mut Vec<Lost>) {
 fn unread_revision(path: &str, pair: &Pair, why: Text) -> Lost {
     let stored = Revision::from_bytes(&pair.key);
     let detail = stored.map_or_else(
-        || say!("the key {} is not a revision: {why}", excerpt(&pair.key)),
+        || say!("the key {} is not a revision: {why}", number_excerpt(&pair.key)),
         |stored| {
             let Revision { main, sub } = stored.revision;
             say!("revision {main}_{sub} of {}: {why}", key(&pair.value))
@@ -195,9 +195,7 @@ fn resurrected(directory: &DataDir, boot: &Boot, found: &mut Vec<Lost>) {
     let is_ghost = |entry: &&raft::Entry| term_of(entry.index) != Some(entry.term);
     for entry in read.entries.iter().filter(is_ghost).take(SHOWN) {
         let entry = read.unloaded.load(entry);
-        let kind = EntryType::EntryNormal;
-        let text =
-            request_of(kind, &entry.data).map_or_else(|reason| reason, |request| request.text);
+        let text = masked_text_of(EntryType::EntryNormal, &entry.data);
         let detail = say!(
             "an overwritten entry reappears instead of the entry that the cluster agreed on (etcd issue 22442): {}",
             cut(&text)

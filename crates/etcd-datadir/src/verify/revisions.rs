@@ -12,7 +12,8 @@ use super::mapped::Pair;
 use super::pages::{Contents, unreadable};
 use super::sequence::{self, Sequence};
 use crate::read::backend::contents::{REVISION_END, REVISIONS_OF_META};
-use crate::read::rows::excerpt;
+use crate::read::masking::key_of_row;
+use crate::read::rows::{excerpt, number_excerpt};
 use etcd::mvcc::Revision;
 use etcd::proto::mvccpb::KeyValue;
 use etcd::proto::rpc::{AlarmMember, AlarmType};
@@ -185,7 +186,7 @@ impl Checker<'_> {
 
     fn revision(&mut self, pair: &Pair, sequence: &mut Sequence, compact: i64) {
         let Some(stored) = Revision::from_bytes(&pair.key) else {
-            let detail = say!("{} is not a revision", excerpt(&pair.key));
+            let detail = say!("{} is not a revision", number_excerpt(&pair.key));
             return self.add(pair, DamageKind::Revision, &say!("bucket key"), detail);
         };
         let Revision { main, sub } = stored.revision;
@@ -199,7 +200,7 @@ impl Checker<'_> {
         match key_value(&pair.value) {
             Ok(kv) => {
                 let Some(detail) = sequence.take_version(stored, &kv) else { return };
-                let key = excerpt(&kv.key);
+                let key = excerpt(key_of_row(&pair.value, &kv.key));
                 self.add(
                     pair,
                     DamageKind::Value,

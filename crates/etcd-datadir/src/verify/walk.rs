@@ -13,7 +13,7 @@ use phrase::text;
 
 use super::FatalExit;
 use super::mapped::{MappedFile, PageAt, Pair, Root};
-use etcd::hex::hex;
+use crate::read::masking::masked_number;
 
 /// A callback for each pair. An error ends the walk.
 pub(super) type Visit<'a> = dyn FnMut(&Pair) -> Result<(), FatalExit> + 'a;
@@ -231,7 +231,7 @@ impl Walk<'_> {
             let message = format!(
                 "freepages: failed to get all reachable pages (key[{index}]=(hex){} on {kind} \
                  page({id}) {message})",
-                hex(&key)
+                masked_number(&key)
             );
             return Err(FatalExit::at(message, page.offset + 16 + 16 * u64::from(index)));
         }

@@ -7,6 +7,7 @@ use phrase::{Phrase, say};
 use prost::Message as _;
 
 use super::{BackendError, BackendFile};
+use crate::read::masking::masked_number;
 use bolt::Item;
 use etcd::hex::hex;
 use etcd::mvcc::store::{FINISHED_COMPACT_REVISION, SCHEDULED_COMPACT_REVISION};
@@ -79,7 +80,7 @@ pub(super) fn index(bytes: &[u8]) -> Result<u64, Phrase> {
 fn revision(bytes: &[u8]) -> Result<Revision, Phrase> {
     let stored = Revision::from_bytes(bytes).map(|stored| stored.revision);
     let stored = stored.filter(|revision| revision.main < REVISION_END);
-    stored.ok_or_else(|| say!("{} is not a revision", hex(bytes)))
+    stored.ok_or_else(|| say!("{} is not a revision", masked_number(bytes)))
 }
 
 fn check_revision(key: &[u8], value: &Bytes) -> Result<(), Phrase> {

@@ -14,6 +14,7 @@ pub(crate) use contents::check_pair;
 pub use error::BackendError;
 
 use super::kind::SNAP_DIRECTORY;
+use crate::read::masking::masked_text;
 use crate::{DataDir, DataFile, Kind};
 use bolt::{File, Problem};
 use etcd::mvcc::{Bucket, DatabaseStatus, FileBackend, RestoreError, Rules, Store, Survey};
@@ -179,7 +180,7 @@ impl BackendFile {
     pub(crate) fn versions(&self) -> Result<Vec<String>, BackendError> {
         let cluster = self.value("cluster", "clusterVersion")?;
         let storage = self.value("meta", "storageVersion")?;
-        let text = |bytes: Bytes| String::from_utf8_lossy(&bytes).into_owned();
+        let text = |bytes: Bytes| masked_text(&bytes);
         Ok(cluster.into_iter().chain(storage).map(text).collect())
     }
 

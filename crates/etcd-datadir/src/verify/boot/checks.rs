@@ -3,6 +3,7 @@
 use super::own_id;
 use crate::DataDir;
 use crate::read::kind::WAL_DIRECTORY;
+use crate::read::masking::masked_text;
 use crate::read::members::Members;
 use crate::read::request::{sets_cluster, v2_request};
 use crate::verify::advice::Cause;
@@ -76,7 +77,7 @@ pub(super) fn check_storage_version(opened: &Opened, release: Release) -> Result
         return Ok(());
     }
     let version = opened.value("meta", "storageVersion")?;
-    let version = version.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+    let version = version.map(|bytes| masked_text(&bytes));
     let Some(version) = version.filter(|version| release.is_below_cluster(version)) else {
         return Ok(());
     };
