@@ -7,10 +7,11 @@ use std::process::ExitCode;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use etcd_datadir::Version;
+use etcd_datadir::masking::may_be_secret;
 use files::report::excerpt;
-use kubernetes::Change;
 use kubernetes::decode::DecodeError;
 use kubernetes::store::{Step, Steps};
+use kubernetes::{Change, HIDDEN};
 use serde::Serialize;
 
 use crate::failure::Failure;
@@ -24,9 +25,12 @@ pub(crate) struct Arguments {
     path: PathBuf,
     /// etcd key; `objects -o wide` shows the key of each Kubernetes object.
     key: OsString,
-    /// Print each version of a Kubernetes object as a YAML document.
+    /// Print each version of a Kubernetes object as a YAML document, including the data of a Secret.
     #[arg(short, long, value_name = "FORMAT", value_parser = ["yaml"])]
     output: Option<String>,
+    /// Show the values in a Kubernetes Secret instead of masking them.
+    #[arg(long)]
+    show_secrets: bool,
     /// Print one JSON line per version.
     #[arg(long, conflicts_with = "output")]
     json: bool,
@@ -34,6 +38,8 @@ pub(crate) struct Arguments {
 
 /// The number of changed fields that a row names.
 const FIELDS_SHOWN: usize = 3;
+
+const MASKED: &str = "the values of this Secret are masked; pass --show-secrets to print them";
 
 #[derive(Debug, Serialize)]
 struct Line<'a> {
@@ -63,17 +69,20 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
         return Err(Failure::state(name, &detail));
     }
     let (mut output, mut steps, mut rows, mut has_unknown) =
-        (Output::new(), Steps::default(), Vec::new(), false);
+        (Output::new(), Steps::new(arguments.show_secrets), Vec::new(), false);
+    let mut has_masked = false;
     for version in versions {
         let version = version.map_err(unreadable)?;
         let step = steps.describe(&version);
         has_unknown |= version.revision.is_none();
+        let is_masked = !arguments.show_secrets && is_secret(&version, &step);
+        has_masked |= is_masked;
         if arguments.json {
-            output.json(&line(&version, &step))?;
+            output.json(&line(&version, &step, is_masked))?;
         } else if arguments.output.is_some() {
             document(&mut output, &version, step)?;
         } else {
-            rows.push(row(&version, step));
+            rows.push(row(&version, step, is_masked));
         }
     }
     if !rows.is_empty() {
@@ -81,29 +90,41 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     }
     output.finish()?;
     source::warn((has_unknown && !arguments.json).then_some(UNKNOWN_REVISION));
+    source::warn((has_masked && arguments.json).then_some(MASKED));
     source::check_log(&arguments.path, &directory)?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Whether a version is a Secret in clear text, or a damaged value that may be such a Secret.
+fn is_secret(version: &Version, step: &Step) -> bool {
+    match &step.object {
+        Some(Ok(object)) => object.is_secret(),
+        Some(Err(DecodeError::Encrypted(_))) | None => false,
+        Some(Err(_)) => may_be_secret(&version.key, version.value.as_deref().unwrap_or_default()),
+    }
 }
 
 fn event(version: &Version) -> &'static str {
     if version.value.is_some() { "put" } else { "delete" }
 }
 
-fn line<'a>(version: &Version, step: &'a Step) -> Line<'a> {
+fn line<'a>(version: &Version, step: &'a Step, is_masked: bool) -> Line<'a> {
+    let shown = |value| if is_masked { HIDDEN.into() } else { STANDARD.encode(value) };
     Line {
         revision: version.revision,
         event: event(version),
         wal_index: manifest::entry_index(version.origin),
-        value: version.value.as_ref().map(|value| STANDARD.encode(value)),
+        value: version.value.as_ref().map(shown),
         writer: step.writer.as_ref(),
         changes: step.changes.as_deref(),
     }
 }
 
-fn row(version: &Version, step: Step) -> [String; 6] {
+fn row(version: &Version, step: Step, is_masked: bool) -> [String; 6] {
     let (manager, time) =
         step.writer.map(|writer| (writer.manager, writer.time)).unwrap_or_default();
     let changes = match step.object {
+        Some(Err(DecodeError::NotAnObject)) if is_masked => HIDDEN.into(),
         Some(Err(DecodeError::NotAnObject)) => {
             excerpt(version.value.as_deref().unwrap_or_default())
         }

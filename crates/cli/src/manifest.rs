@@ -1,8 +1,7 @@
 //! Prints Kubernetes objects as YAML or JSON, singly or in a `List` as `kubectl get` does.
 
 use clap::ValueEnum;
-use etcd_datadir::{Origin, Version};
-use kubernetes::decode::{DecodeError, decode};
+use etcd_datadir::Origin;
 use kubernetes::{Object, to_yaml};
 use serde::Serialize as _;
 use serde_json::ser::{PrettyFormatter, Serializer};
@@ -15,11 +14,6 @@ use crate::output::{Output, warn};
 pub(crate) enum Format {
     Yaml,
     Json,
-}
-
-/// Decodes the value of a put.
-pub(crate) fn object(version: &Version) -> Result<Object, DecodeError> {
-    Ok(decode(version.value.as_deref().unwrap_or_default())?.at_revision(version.revision))
 }
 
 /// Converts an object for `kubectl apply`, and warns if that loses fields.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::masking::{mask_name, mask_secret};
 use crate::{HIDDEN, Object};
 
 /// One field that differs.
@@ -28,18 +29,30 @@ pub fn changes(before: &Object, after: &Object, shows_secrets: bool) -> Vec<Chan
     let mut found = Vec::new();
     compare("", Some(before.json()), Some(after.json()), &mut found);
     if !shows_secrets && (before.is_secret() || after.is_secret()) {
-        for change in found.iter_mut().filter(|change| !is_public(&change.path)) {
-            for value in [&mut change.before, &mut change.after].into_iter().flatten() {
-                *value = HIDDEN.into();
-            }
-        }
+        let public = public_changes(before, after);
+        found
+            .iter_mut()
+            .filter(|change| public.get(&change.path) != Some(&**change))
+            .for_each(mask);
     }
     found
 }
 
-fn is_public(path: &str) -> bool {
-    let is_metadata = path.starts_with("metadata.") && !path.starts_with("metadata.annotations");
-    is_metadata || matches!(path, "type" | "immutable")
+/// Returns the changes that are still visible between the masked objects, by path.
+fn public_changes(before: &Object, after: &Object) -> BTreeMap<String, Change> {
+    let [mut before, mut after] = [before, after].map(|object| object.json().clone());
+    mask_secret(&mut before);
+    mask_secret(&mut after);
+    let mut found = Vec::new();
+    compare("", Some(&before), Some(&after), &mut found);
+    found.into_iter().map(|change| (change.path.clone(), change)).collect()
+}
+
+fn mask(change: &mut Change) {
+    mask_name(&mut change.path);
+    for value in [&mut change.before, &mut change.after].into_iter().flatten() {
+        *value = HIDDEN.into();
+    }
 }
 
 fn compare(path: &str, before: Option<&Value>, after: Option<&Value>, found: &mut Vec<Change>) {

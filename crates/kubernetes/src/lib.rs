@@ -9,6 +9,7 @@
 
 mod changes;
 pub mod decode;
+mod masking;
 mod metadata;
 mod object;
 mod served;
@@ -16,6 +17,7 @@ pub mod store;
 mod yaml;
 
 pub use changes::{Change, changes};
+pub use etcd_datadir::masking::HIDDEN;
 pub use metadata::Writer;
-pub use object::{HIDDEN, Object};
+pub use object::Object;
 pub use yaml::to_yaml;

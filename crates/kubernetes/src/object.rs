@@ -2,13 +2,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use etcd_datadir::Version;
+use etcd_datadir::masking::is_secret_key;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use crate::decode::DecodeError;
-
-/// Replaces a value of a Secret. It is not base64, so the API server rejects a masked Secret.
-pub const HIDDEN: &str = "(hidden)";
+use crate::decode::{DecodeError, decode};
 
 /// Fields of the metadata that the API server sets.
 const SERVER_METADATA: [&str; 8] = [
@@ -36,13 +35,25 @@ pub struct Object {
     json: Value,
     #[serde(skip)]
     has_unknown_fields: bool,
+    /// The key identifies a Secret whose kind is damaged.
+    #[serde(skip)]
+    has_secret_key: bool,
 }
 
 impl Object {
     pub(crate) fn new(json: Value, has_unknown_fields: bool) -> Result<Object, DecodeError> {
-        let object = Object { json, has_unknown_fields };
+        let object = Object { json, has_unknown_fields, has_secret_key: false };
         let is_typed = !object.api_version().is_empty() && !object.kind().is_empty();
         if is_typed { Ok(object) } else { Err(DecodeError::NotAnObject) }
+    }
+
+    /// Decodes the value of a put, and sets its `resourceVersion`.
+    pub fn of_version(version: &Version) -> Result<Object, DecodeError> {
+        let object = decode(version.value.as_deref().unwrap_or_default())?;
+        Ok(Object {
+            has_secret_key: is_secret_key(&version.key),
+            ..object.at_revision(version.revision)
+        })
     }
 
     /// Returns all fields.
@@ -72,7 +83,7 @@ impl Object {
 
     /// Returns whether the object holds passwords or keys.
     pub fn is_secret(&self) -> bool {
-        (self.api_version(), self.kind()) == ("v1", "Secret")
+        self.has_secret_key || (self.api_version(), self.kind()) == ("v1", "Secret")
     }
 
     /// Sets `resourceVersion`. It is not stored: the API server takes it from the key's `mod_revision`.
@@ -91,18 +102,13 @@ impl Object {
         self
     }
 
-    /// Replaces the values of a Secret with [`HIDDEN`]. Other kinds are unchanged.
+    /// Replaces the values of a Secret with [`HIDDEN`](crate::HIDDEN). Other kinds are unchanged.
     ///
     /// Annotations are masked too, because `kubectl apply` and other tools copy the data into them.
     #[must_use]
     pub fn masked(mut self) -> Object {
         if self.is_secret() {
-            let is_public = |name: &str| {
-                matches!(name, "apiVersion" | "kind" | "metadata" | "type" | "immutable")
-            };
-            let fields = self.json.as_object_mut().into_iter().flatten();
-            fields.filter(|(name, _)| !is_public(name)).for_each(|(_, value)| hide(value));
-            self.json.pointer_mut("/metadata/annotations").map(hide);
+            crate::masking::mask_secret(&mut self.json);
         }
         self
     }
@@ -186,14 +192,6 @@ impl Object {
         if let Some(fields) = self.fields(pointer) {
             fields.retain(|name, _| !names.contains(&name.as_str()));
         }
-    }
-}
-
-/// Keeps the names in a map, and hides everything else.
-fn hide(value: &mut Value) {
-    match value.as_object_mut() {
-        Some(fields) => fields.values_mut().for_each(|field| *field = HIDDEN.into()),
-        None => *value = HIDDEN.into(),
     }
 }
 

@@ -1,7 +1,7 @@
 //! The selected object of the Objects tab: one version as YAML, and the ways to get it back.
 
 use etcd_datadir::{History, Origin, StateError, Version};
-use kubernetes::decode::{DecodeError, decode};
+use kubernetes::decode::DecodeError;
 use kubernetes::store::{Id, Source};
 use kubernetes::{Object, to_yaml};
 use phrase::{Phrase, Say as _, say};
@@ -46,8 +46,10 @@ pub(super) struct Decoded {
 impl Decoded {
     pub(super) fn read(history: &History, source: &Source) -> Result<Decoded, StateError> {
         let version = source.read(history)?;
-        let object = |value| decode(value).map(|object| object.at_revision(version.revision));
-        Ok(Decoded { value: version.value.as_deref().map(object), version })
+        Ok(Decoded {
+            value: version.value.is_some().then(|| Object::of_version(&version)),
+            version,
+        })
     }
 
     pub(super) fn object(&self) -> Option<&Object> {

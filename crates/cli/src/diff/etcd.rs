@@ -4,17 +4,18 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use etcd_datadir::masking::{masked_name, may_be_secret};
 use etcd_datadir::{DataDir, History, KeyDifference, LiveKey, LiveKeys, Version};
 use files::report::excerpt;
 use kubernetes::decode::DecodeError;
-use kubernetes::{Change, HIDDEN, changes};
+use kubernetes::{Change, HIDDEN, Object, changes};
 use serde::Serialize;
 
 use super::Arguments;
 use crate::failure::Failure;
 use crate::output::Output;
 use crate::parallel::in_parallel;
-use crate::{manifest, source};
+use crate::source;
 
 struct Side<'a> {
     path: &'a Path,
@@ -62,10 +63,15 @@ pub(super) fn print(
             None => None,
         };
         marks.push(mark(&difference).0);
-        if arguments.json {
-            output.json(&line(&difference, detail))?;
+        let key = if arguments.show_secrets {
+            difference.key.into()
         } else {
-            output.line(&format!("{} {}", mark(&difference).0, excerpt(difference.key)))?;
+            masked_name(difference.key)
+        };
+        if arguments.json {
+            output.json(&line(&key, &difference, detail))?;
+        } else {
+            output.line(&format!("{} {}", mark(&difference).0, excerpt(&key)))?;
             detail
                 .iter()
                 .flat_map(Detail::lines)
@@ -109,9 +115,9 @@ fn mark(difference: &KeyDifference<'_>) -> (char, &'static str) {
     }
 }
 
-fn line(difference: &KeyDifference<'_>, detail: Option<Detail>) -> Line {
+fn line(key: &[u8], difference: &KeyDifference<'_>, detail: Option<Detail>) -> Line {
     Line {
-        key: STANDARD.encode(difference.key),
+        key: STANDARD.encode(key),
         sides: mark(difference).1,
         first_revision: difference.first.map(|key| key.at.revision.main),
         second_revision: difference.second.map(|key| key.at.revision.main),
@@ -120,14 +126,16 @@ fn line(difference: &KeyDifference<'_>, detail: Option<Detail>) -> Line {
 }
 
 fn detail(before: &Version, after: &Version, shows_secrets: bool) -> Detail {
-    let objects = [manifest::object(before), manifest::object(after)];
+    let objects = [before, after].map(Object::of_version);
     if let [Ok(old), Ok(new)] = &objects {
         return Detail::Fields(changes(old, new, shows_secrets));
     }
-    // A damaged Secret may not be recognizable by its value.
-    let is_masked = !shows_secrets && String::from_utf8_lossy(&before.key).contains("/secrets/");
+    let is_secret =
+        |one: &Version| may_be_secret(&one.key, one.value.as_deref().unwrap_or_default());
+    let is_masked = !shows_secrets && (is_secret(before) || is_secret(after));
     Detail::Values([(before, &objects[0]), (after, &objects[1])].map(|(version, object)| {
         match object {
+            Ok(object) if object.is_secret() => "(Secret in clear text)".into(),
             Ok(object) => format!("({} in clear text)", object.kind()),
             Err(DecodeError::NotAnObject) if is_masked => HIDDEN.into(),
             Err(DecodeError::NotAnObject) => excerpt(version.value.as_deref().unwrap_or_default()),

@@ -29,7 +29,7 @@ pub(super) fn print(
     if arguments.raw {
         return print_raw(value);
     }
-    let object = manifest::object(version).map_err(|error| {
+    let object = kubernetes::Object::of_version(version).map_err(|error| {
         Failure::state(name, &format!("{key}: {error}; use --raw to get the stored bytes"))
     })?;
     let object = if arguments.for_apply { manifest::for_apply(object, &key) } else { object };

@@ -124,7 +124,7 @@ fn printable(
     else {
         return Ok(Err("its last value was compacted, and the WAL does not have it".into()));
     };
-    let object = match manifest::object(&version) {
+    let object = match Object::of_version(&version) {
         Ok(object) => object,
         Err(error) => return Ok(Err(error.to_string())),
     };

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use etcd::mvcc::revision::StoredRevision;
+use etcd_datadir::masking::masked_name;
 use etcd_datadir::{DataDir, History, StateError, Stored};
 
 use super::layout::{Id, Layout};
@@ -124,7 +125,8 @@ impl Scan {
     fn add(&mut self, stored: Stored<'_>, checks: Checks) {
         let bytes = stored.bytes as u64;
         self.all_bytes += bytes;
-        let Ok(key) = str::from_utf8(stored.key) else { return };
+        let key = masked_name(stored.key);
+        let Ok(key) = str::from_utf8(&key) else { return };
         let has_marker = decode::may_be_object(stored.value);
         if has_marker {
             self.layout.learn(key, stored.value);

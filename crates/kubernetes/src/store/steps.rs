@@ -2,7 +2,7 @@
 
 use etcd_datadir::Version;
 
-use crate::decode::{DecodeError, decode};
+use crate::decode::DecodeError;
 use crate::{Change, Object, Writer, changes};
 
 /// One version, compared with the one before it.
@@ -12,7 +12,7 @@ pub struct Step {
     pub object: Option<Result<Object, DecodeError>>,
     /// A deletion has none.
     pub writer: Option<Writer>,
-    /// `None` if there is no earlier object to compare with. The values of a Secret are masked.
+    /// `None` if there is no earlier object to compare with.
     pub changes: Option<Vec<Change>>,
 }
 
@@ -20,18 +20,25 @@ pub struct Step {
 #[derive(Debug, Default)]
 pub struct Steps {
     previous: Option<Object>,
+    shows_secrets: bool,
 }
 
 impl Steps {
+    /// Starts before the first version. The default masks the values of a Secret.
+    pub fn new(shows_secrets: bool) -> Steps {
+        Steps { previous: None, shows_secrets }
+    }
+
     /// Describes the next version.
     pub fn describe(&mut self, version: &Version) -> Step {
-        let object =
-            version.value.as_deref().map(|value| Ok(decode(value)?.at_revision(version.revision)));
+        let object = version.value.is_some().then(|| Object::of_version(version));
         let current = object.as_ref().and_then(|object| object.as_ref().ok());
         let previous = std::mem::replace(&mut self.previous, current.cloned());
         Step {
             writer: current.and_then(|current| current.writer(previous.as_ref())),
-            changes: previous.zip(current).map(|(before, after)| changes(&before, after, false)),
+            changes: previous
+                .zip(current)
+                .map(|(before, after)| changes(&before, after, self.shows_secrets)),
             object,
         }
     }
