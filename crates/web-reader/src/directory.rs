@@ -91,10 +91,14 @@ impl Directory {
         Ok(findings)
     }
 
-    /// Returns the ranges of the Kubernetes Secrets that overlap a range of a file.
+    /// Returns the ranges of the Kubernetes Secrets and passwords that overlap a range of a file.
     pub(super) fn secrets(&self, file: &DataFile, range: &Range<u64>) -> Vec<Range<u64>> {
         let is_kubernetes = matches!(self, Directory::Etcd(opened) if opened.is_kubernetes);
-        if is_kubernetes { super::secrets::in_file(file, range) } else { Vec::new() }
+        let mut found = super::passwords::in_file(file, range);
+        if is_kubernetes {
+            found.extend(super::secrets::in_file(file, range));
+        }
+        found
     }
 
     /// Whether Gardener's deltas go on after the last revision of the snapshot.

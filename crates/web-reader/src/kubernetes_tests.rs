@@ -45,12 +45,91 @@ fn words(cell: &Cell) -> String {
 
 /// Returns the files of a server that has stored a Secret and then another key.
 fn with_secret() -> Vec<DataFile> {
-    let mut world = World::of_scenario(&Scenario::parse(SCENARIO).unwrap());
+    files_of(SCENARIO)
+}
+
+fn files_of(scenario: &str) -> Vec<DataFile> {
+    let mut world = World::of_scenario(&Scenario::parse(scenario).unwrap());
     world.run_until(3 * SECOND_NS);
-    etcd_datadir::DataDir::from_disk(&world.machine(Node(1)).disk, DATA_DIR)
-        .unwrap()
-        .files()
-        .to_vec()
+    let disk = &world.machine(Node(1)).disk;
+    if scenario.starts_with("cluster zookeeper") {
+        let directory =
+            zookeeper::datadir::DataDir::from_disk(disk, sim::engine::zookeeper::DATA_DIR);
+        return directory.unwrap().files().to_vec();
+    }
+    etcd_datadir::DataDir::from_disk(disk, DATA_DIR).unwrap().files().to_vec()
+}
+
+/// Opens the files after a change to one of them. `change` gets its bytes and each position of `part` in them.
+fn damaged(
+    intact: &[DataFile],
+    name: &str,
+    part: &str,
+    change: impl Fn(&mut [u8], usize),
+) -> Session {
+    let mut files = intact.to_vec();
+    let file = files.iter_mut().find(|file| file.path.contains(name)).unwrap();
+    let mut bytes = file.range(0, file.len().min(32 << 10)).unwrap().to_vec();
+    for at in 0..bytes.len() {
+        if bytes[at..].starts_with(part.as_bytes()) {
+            change(&mut bytes, at);
+        }
+    }
+    *file = DataFile::new(&*file.path, bytes, file.len());
+    let mut session = Session::default();
+    session.open("n1", files).unwrap();
+    session
+}
+
+/// Returns the text of the verdict, its diagram and its findings.
+fn overview(session: &mut Session) -> String {
+    let ReaderReply::Verified(it) = ask(session, &Question::Verify { release: String::new() })
+    else {
+        panic!("no verdict")
+    };
+    let drawn: String = it.picture.iter().chain(&it.findings).map(words).collect();
+    format!("{} {} {drawn}", it.headline, it.explanation)
+}
+
+#[test]
+fn masking_recognizes_a_damaged_secret_by_its_key() {
+    let intact = with_secret();
+    for name in ["0.wal", "/db"] {
+        let mut session =
+            damaged(&intact, name, PASSWORD, |bytes, at| bytes[at - 20..at].fill(b'?'));
+        assert_eq!(leaks(&mut session), [false; 5], "{name}");
+        assert!(overview(&mut session).contains("••"), "{name}");
+    }
+}
+
+#[test]
+fn masking_covers_passwords_and_hashes_in_the_overview() {
+    // Adds the user `root` with the password `PASSWORD`.
+    let etcd = files_of(
+        "cluster etcd nodes=1 auth-token=simple segment=32KB
+        1s client 1 on n1 call Auth/UserAdd CgRyb290Ehh6cXpxenF6cXpxenF6cXpxenF6cXpxenE=
+        2s put other visible",
+    );
+    let zookeeper = files_of(&format!(
+        "cluster zookeeper\n1s create /a b digest:root:{PASSWORD}:r\n2s create /c"
+    ));
+    for (files, name) in [(&etcd, "0.wal"), (&zookeeper, "log.")] {
+        // These bytes include the tags and lengths by which a password is recognized.
+        for (before, bit) in
+            (0..14).step_by(reference::by_tier(8, 1)).map(|before| (before, before % 8))
+        {
+            let mut session =
+                damaged(files, name, PASSWORD, |bytes, at| bytes[at - before] ^= 1 << bit);
+            let text = overview(&mut session);
+            assert!(
+                text.contains("••") && !text.contains("qzq"),
+                "{name}, {before} bytes before: {text}"
+            );
+        }
+    }
+    // The user's name precedes the hash in its row.
+    let text = overview(&mut damaged(&etcd, "/db", "$2a$", |bytes, at| bytes[at - 3] ^= 1));
+    assert!(text.contains("••") && !text.contains("$10$"), "{text}");
 }
 
 /// Returns, for each kind of answer, whether it has a part of the password: verdict, records, bytes of records, keys, pages.

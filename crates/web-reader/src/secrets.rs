@@ -1,15 +1,17 @@
 //! Masks Kubernetes Secrets in the bytes, fields and values that the reader sends to the page.
 //!
-//! A Secret is recognized by the first bytes of its value, even if two of them are wrong, so damaged records need no
-//! parsing. Free pages and unreadable ranges may hold the rest of a Secret without its first bytes. All their bytes are
+//! A Secret is recognized by the first bytes of its value, even if two of them are wrong, or else by the key before
+//! it, so damaged records need no parsing. Free pages and unreadable ranges may hold the rest of a Secret without its first bytes. All their bytes are
 //! therefore masked, except for the header and zeros.
 //!
 //! Keys, offsets, lengths, checksums and descriptions of damage are never masked.
 
 use std::ops::Range;
 
+use etcd_datadir::masking::is_secret_key;
 use files::DataFile;
 use files::report::{Field, Piece};
+use prost::encoding::decode_varint;
 use sim::view::KeyView;
 
 use web_protocol::reader::MASKED;
@@ -17,6 +19,13 @@ use web_protocol::reader::MASKED;
 /// The envelope of a Secret, up to the length of the object.
 const PROTOBUF_START: &[u8] = b"k8s\0\n\x0c\n\x02v1\x12\x06Secret\x12";
 const JSON_START: &str = r#"{"kind":"Secret","apiVersion":"v1","#;
+const ENCRYPTED_START: &str = "k8s:enc:";
+/// Protobuf tags: of the key, of the numbers in a `KeyValue`, and of the value in a `PutRequest` and a `KeyValue`.
+const KEY_TAG: u8 = 0x0a;
+const REVISION_TAGS: [u8; 3] = [0x10, 0x18, 0x20];
+const VALUE_TAGS: [u8; 2] = [0x12, 0x2a];
+/// A namespace has at most 63 characters, and a name 253.
+const KEY_BYTES_MAX: usize = 512;
 const WRONG_BYTES_MAX: usize = 2;
 /// etcd's default limit for a request.
 const SECRET_BYTES_MAX: u64 = 3 << 19;
@@ -38,6 +47,9 @@ fn find(bytes: &[u8], offset: u64) -> Vec<Range<u64>> {
         } else if after(JSON_START.as_bytes(), rest).is_some() {
             (JSON_START.len() as u64, 0)
         } else {
+            let value = damaged_value(rest).unwrap_or_default();
+            let at = offset + at as u64;
+            found.extend((!value.is_empty()).then(|| at + value.start..at + value.end));
             continue;
         };
         let digits =
@@ -47,6 +59,27 @@ fn find(bytes: &[u8], offset: u64) -> Vec<Range<u64>> {
         found.push(at + start..at + end.max(start));
     }
     found
+}
+
+/// Reads a `PutRequest` or `KeyValue` with the key of a Secret. Returns the range of its value, unless the value's first
+/// bytes show that it is a Secret or that it is encrypted.
+fn damaged_value(bytes: &[u8]) -> Option<Range<u64>> {
+    let mut rest = bytes.strip_prefix(&[KEY_TAG])?;
+    let key_bytes = usize::try_from(decode_varint(&mut rest).ok()?).ok()?;
+    let key = rest.split_off(..key_bytes)?;
+    if key_bytes > KEY_BYTES_MAX || !key.iter().all(u8::is_ascii_graphic) || !is_secret_key(key) {
+        return None;
+    }
+    let mut tag = *rest.split_off_first()?;
+    while REVISION_TAGS.contains(&tag) {
+        decode_varint(&mut rest).ok()?;
+        tag = *rest.split_off_first()?;
+    }
+    let length = decode_varint(&mut rest).ok()?.min(SECRET_BYTES_MAX);
+    let is_known = rest.starts_with(ENCRYPTED_START.as_bytes())
+        || [PROTOBUF_START, JSON_START.as_bytes()].iter().any(|start| after(start, rest).is_some());
+    let start = (bytes.len() - rest.len()) as u64;
+    (VALUE_TAGS.contains(&tag) && !is_known).then_some(start..start + length)
 }
 
 /// Returns the bytes after `start`, if they begin with it.
@@ -94,8 +127,14 @@ pub(super) fn mask_piece(piece: &mut Piece) {
             *byte = u8::MAX;
         }
     }
-    // The summary quotes the value, which has an escape or a brace among its first characters.
-    if let Some(at) = piece.summary.find(['\\', '{']).filter(|_| !ranges.is_empty()) {
+    // The summary quotes the value, which has an escape or a brace among its first characters unless it is damaged.
+    let damaged = piece
+        .summary
+        .find(" = ")
+        .map(|at| at + 3)
+        .filter(|at| !piece.summary[*at..].starts_with("k8s\\"));
+    let value = piece.summary.find(['\\', '{']).into_iter().chain(damaged).min();
+    if let Some(at) = value.filter(|_| !ranges.is_empty()) {
         piece.summary = format!("{}{MASK}", &piece.summary[..at]).into();
     }
     let end = *offset + *length;
@@ -119,7 +158,7 @@ pub(super) fn mask_key(key: &mut KeyView) {
         let is_secret = is_named
             || value.contains(r"v1\u{12}\u{6}Secret\u{12}")
             || value.starts_with(JSON_START);
-        if is_secret && !value.starts_with("k8s:enc:") {
+        if is_secret && !value.starts_with(ENCRYPTED_START) {
             mask(value);
         }
     }

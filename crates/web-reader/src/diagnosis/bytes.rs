@@ -67,7 +67,7 @@ fn dump(subject: &Subject<'_>) -> Option<Cell> {
     let mut cells = vec![linked(note, record), group("dump", lines)];
     if !dump.secrets.is_empty() {
         let note = say!(
-            "The other bytes of this Secret are masked. The Records and Pages tabs can reveal them."
+            "The bytes of Secrets and passwords are masked here. The other tabs can show them."
         );
         cells.push(linked(note, None));
     }
