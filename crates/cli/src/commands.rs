@@ -2,6 +2,9 @@
 //!
 //! The doc comments here and on each command's `Arguments` are the source of `--help`, the manual page and
 //! `docs/reference/cli.md`. The module `reference_page` explains how to regenerate that page.
+//!
+//! A command that can print a Secret or a password must state that it "does not mask" them. A test checks
+//! this.
 
 use clap::{Parser, Subcommand};
 
@@ -34,36 +37,52 @@ fn example(line: &str) -> String {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Serve the web app on this machine.
+    ///
+    /// Does not mask the passwords and values in FILE.scn or in client requests: the web app shows them.
     #[command(after_long_help = example("quorarium lab --open"))]
     Lab(lab::Arguments),
     /// Run a simulated cluster that real clients can connect to.
     ///
     /// Prints each server's address, then `ready`. Inject faults by typing scenario commands, such as `crash leader`,
     /// or with `quorarium do`. Ctrl+C stops the cluster and prints a link that replays the run.
+    ///
+    /// Does not mask passwords, tokens or values: the recording and the link contain every request, including
+    /// Kubernetes Secrets.
     #[command(after_long_help = example("quorarium serve --record run.scn"))]
     Serve(serve::Arguments),
     /// Stand in for the `etcd` program, with etcd's flags.
     ///
     /// A link to this program that is named `etcd` does the same. `quorarium etcd --help` lists the flags, and the
     /// variables that select the number of servers, the faults and the recording.
+    ///
+    /// Does not mask passwords, tokens or values: a recording contains every request, including Kubernetes Secrets.
     #[command(after_long_help = example("quorarium etcd --data-dir /tmp/etcd"), disable_help_flag = true)]
     Etcd(stand_in::Arguments),
     /// Send a scenario command to a running `quorarium serve`.
     ///
     /// Waits for the command to finish and prints its result.
+    ///
+    /// Does not mask the values in a result, including Kubernetes Secrets.
     #[command(after_long_help = example("quorarium do crash leader"))]
     Do(do_command::Arguments),
     /// Run a scenario and check its expectations and invariants.
+    ///
+    /// Does not mask the passwords and values in the scenario: the output, its links, the trace and exported files can
+    /// contain them.
     #[command(after_long_help = example("quorarium run www/scenarios/chaos.scn --seed 17"))]
     Run(run::Arguments),
     /// Run a scenario with many seeds to find invariant violations.
     ///
     /// Prints each failing seed, then a summary. Reproduce a failing seed with `quorarium run --seed`.
+    ///
+    /// Does not mask the passwords and values in the scenario: the link of each violation contains the whole scenario.
     #[command(after_long_help = example("quorarium hunt www/scenarios/chaos.scn --seeds 1..101"))]
     Hunt(hunt::Arguments),
     /// Reduce a failing scenario to a smaller one that violates the same invariant.
     ///
     /// Prints the smaller scenario, with its link in a final comment.
+    ///
+    /// Does not mask the passwords and values in the scenario: the smaller scenario and its link can contain them.
     #[command(after_long_help = example("quorarium shrink failing.scn --seed 17 --out small.scn"))]
     Shrink(shrink::Arguments),
     /// List the bugs that --bug can inject.
@@ -74,35 +93,49 @@ pub(crate) enum Command {
     /// Print a link that opens a scenario in the web app.
     ///
     /// The link is a URL fragment. Append it to the web app's address.
+    ///
+    /// Does not mask the passwords and values in the scenario: anyone who has the link can read them.
     #[command(after_long_help = example("quorarium link small.scn"))]
     Link(link::Arguments),
     /// Print the scenario that a link contains.
+    ///
+    /// Does not mask the passwords and values in the scenario.
     #[command(after_long_help = example("quorarium open \"$LINK\" > shared.scn"))]
     Open(open::Arguments),
     /// Summarize the contents of a data directory or snapshot file.
     ///
     /// For Kubernetes data, also shows the space by kind and namespace, and how Secrets are encrypted.
+    ///
+    /// Prints keys and user names, but no values or passwords. The exception is --fields, which does not mask
+    /// Kubernetes Secrets, passwords, password hashes or tokens.
     #[command(after_long_help = example("quorarium inspect /var/lib/etcd"))]
     Inspect(inspect::Arguments),
     /// Print etcd keys or a ZooKeeper node from a data directory.
     ///
-    /// For etcd, the options and output match `etcdctl get`. Values are printed as stored, including Kubernetes Secrets.
+    /// For etcd, the options and output match `etcdctl get`.
+    ///
+    /// Does not mask anything: prints values as stored, including Kubernetes Secrets, and with --json the password
+    /// hashes in ZooKeeper's digest ACLs.
     #[command(after_long_help = example("quorarium get backup.db /registry/ --prefix --keys-only"))]
     Get(get::Arguments),
     /// List and print Kubernetes objects in etcd data, like `kubectl get`.
     ///
-    /// The data of a Secret is masked unless you select the Secret by name.
+    /// Masks the data and annotations of a Secret, but does not mask a Secret that you select by name.
     #[command(after_long_help = example("quorarium objects backup.db deployment web -n shop -o yaml"))]
     Objects(objects::Arguments),
     /// List every version of an etcd key that the database or the WAL still has.
     ///
     /// For a Kubernetes object, also shows the field manager and time of each version, and the fields that it changed.
+    ///
+    /// The table and --json mask a Secret unless you pass --show-secrets. `-o yaml` does not mask it.
     #[command(after_long_help = example("quorarium history /var/lib/etcd /registry/deployments/shop/web"))]
     History(history::Arguments),
     /// Hash an etcd member's key history, like `etcdctl endpoint hashkv`.
     #[command(after_long_help = example("quorarium hashkv /var/lib/etcd --rev 107"))]
     Hashkv(hashkv::Arguments),
     /// List the nodes in a ZooKeeper data directory.
+    ///
+    /// Does not mask node data or the password hashes in digest ACLs. --size prints neither.
     #[command(after_long_help = example("quorarium tree /var/lib/zookeeper /brokers --depth 2"))]
     Tree(tree::Arguments),
     /// Compare two data directories or snapshots, or one of them at two points in time.
@@ -110,25 +143,39 @@ pub(crate) enum Command {
     /// Marks each key or node with `-` (only in PATH), `+` (only in OTHER) or `~` (changed). For etcd, compares values,
     /// and Kubernetes objects field by field. For ZooKeeper, ignores data that each server writes independently: the
     /// nodes under /zookeeper/quota and the mtime of /zookeeper/config.
+    ///
+    /// Masks the values in Kubernetes Secrets, and prints no users, node data or ACLs. With --show-secrets, does not
+    /// mask Secrets.
     #[command(after_long_help = example("quorarium diff monday.db tuesday.db"))]
     Diff(diff::Arguments),
     /// List the records in an etcd write-ahead log or ZooKeeper transaction log.
+    ///
+    /// Does not mask anything: requests contain Kubernetes Secrets, passwords, password hashes, tokens and digest ACLs.
     #[command(after_long_help = example("quorarium log /var/lib/etcd --from 90 --to 99"))]
     Log(log::Arguments),
     /// Write the stored state to a new data directory or snapshot file.
     ///
     /// Applies Gardener's delta snapshots if they are next to the full snapshot.
+    ///
+    /// The report masks Kubernetes Secrets, passwords and tokens. The new files contain them, so only you can read
+    /// those files.
     #[command(after_long_help = example("quorarium export n1.tar.gz --as etcd-snapshot --out n1.db"))]
     Export(export::Arguments),
     /// Write a repaired copy of a damaged data directory.
     ///
     /// Keeps the data that is still readable, and reports what was discarded. The input is not modified.
+    ///
+    /// The report masks Kubernetes Secrets, passwords and tokens. The new files contain them, so only you can read
+    /// those files.
     #[command(after_long_help = example("quorarium repair /var/lib/etcd --out repaired"))]
     Repair(repair::Arguments),
     /// Check whether a real server would start from a data directory.
     ///
     /// Also reports any damage, the data that would be lost, and what to do next. Warns about Kubernetes objects that
     /// cannot be decoded. If PATH has several etcd members, reports whether they agree and which one to restore from.
+    ///
+    /// Masks Kubernetes Secrets, passwords and tokens. Findings contain keys and user names, and a lost WAL entry shows
+    /// the start of any other value.
     #[command(after_long_help = example("quorarium verify /var/lib/etcd --as 3.4.23"))]
     Verify(verify::Arguments),
     /// Print a shell completion script.
