@@ -9,9 +9,9 @@ use crate::real::{quorarium, scratch};
 const PAGE: &str = "<meta http-equiv=\"Content-Security-Policy\" content=\"script-src 'self'\">";
 
 /// A `lab` process that serves a small site and is killed on drop.
-struct Lab {
+pub(crate) struct Lab {
     process: Child,
-    address: String,
+    pub(crate) address: String,
     /// The printed URL, after the address and its slash.
     rest: String,
 }
@@ -21,7 +21,7 @@ impl Lab {
         Lab::start_with(name, &[])
     }
 
-    fn start_with(name: &str, arguments: &[&str]) -> Lab {
+    pub(crate) fn start_with(name: &str, arguments: &[&str]) -> Lab {
         let site = scratch(name).join("site.tar");
         let mut archive = tar::Builder::new(std::fs::File::create(&site).unwrap());
         let mut header = tar::Header::new_gnu();
@@ -47,7 +47,7 @@ impl Lab {
         self.ask_with(request, &format!("Host: {host}"))
     }
 
-    fn ask_with(&self, request: &str, headers: &str) -> String {
+    pub(crate) fn ask_with(&self, request: &str, headers: &str) -> String {
         let mut stream = TcpStream::connect(&self.address).unwrap();
         write!(stream, "{request} HTTP/1.1\r\n{headers}\r\nConnection: close\r\n\r\n").unwrap();
         let mut answer = String::new();

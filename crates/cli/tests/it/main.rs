@@ -31,6 +31,8 @@ mod running;
 mod scenarios;
 #[cfg(unix)]
 mod scenes;
+#[cfg(unix)]
+mod secrets;
 mod serve;
 #[cfg(unix)]
 mod serve_failures;
