@@ -74,6 +74,10 @@ pub(super) fn stopped_disk(world: &World) -> Option<Disk> {
         // A server that cannot start does not matter while the others have a quorum.
         let _ = execute(&mut world, line);
     }
+    if wait_for_leader(&mut world).ok()? != Node(1) && world.machine(Node(1)).is_up() {
+        // n1 has the member ID of the data directory. If it cannot lead, the leader's disk still has the data.
+        let _ = execute(&mut world, "move-leader n1");
+    }
     let leader = wait_for_leader(&mut world).ok()?;
     execute(&mut world, &format!("stop {leader}")).ok()?;
     world.run_while(world.now_ns() + STEP_NS, |world| world.machine(leader).is_up());
