@@ -32,15 +32,16 @@ const SWITCHES: [(&str, &str); 3] = [
     ("unsafe-no-fsync", "sync=1us..1us"),
 ];
 
-pub(super) fn scenario(flags: &Flags, variables: &Variables) -> Result<Scenario, String> {
-    let mut scenario = base(variables)?;
+/// Adds the flags' settings. Call it after [`set_release`], because the release decides their defaults and limits.
+pub(super) fn apply_flags(scenario: &mut Scenario, flags: &Flags) -> Result<(), String> {
     for (flag, setting) in settings(flags)? {
-        set(&mut scenario, &setting).map_err(|error| format!("--{flag}: {error}"))?;
+        set(scenario, &setting).map_err(|error| format!("--{flag}: {error}"))?;
     }
-    Ok(scenario)
+    Ok(())
 }
 
-fn base(variables: &Variables) -> Result<Scenario, String> {
+/// Returns the scenario that the variables ask for, without its release.
+pub(super) fn base(variables: &Variables) -> Result<Scenario, String> {
     let mut scenario = match &variables.scenario {
         Some(path) => {
             read_scenario(path).map_err(|error| format!("QUORARIUM_SCENARIO: {error}"))?
@@ -64,10 +65,26 @@ fn base(variables: &Variables) -> Result<Scenario, String> {
         }
         _ => {}
     }
-    // A scenario file means the same here as in `quorarium run`, also in its release.
-    let version = variables.version.or(variables.scenario.is_none().then_some(Version::NEWEST));
-    version.map(|version| set(&mut scenario, &format!("version={version}"))).transpose()?;
     Ok(scenario)
+}
+
+/// Returns the release that the user chose. A scenario file means the same here as in `quorarium run`, also in its
+/// release.
+pub(super) fn named_release(scenario: &Scenario, variables: &Variables) -> Option<Version> {
+    variables.version.or(variables.scenario.as_ref().and(release(scenario)))
+}
+
+pub(super) fn set_release(scenario: &mut Scenario, version: Version) -> Result<(), String> {
+    if release(scenario) == Some(version) {
+        Ok(())
+    } else {
+        set(scenario, &format!("version={version}"))
+    }
+}
+
+fn release(scenario: &Scenario) -> Option<Version> {
+    let Settings::Etcd(settings) = &scenario.cluster.engine else { return None };
+    Some(settings.version)
 }
 
 /// Returns the settings that the flags ask for, each with the name of its flag.
@@ -136,7 +153,10 @@ mod tests {
     use crate::stand_in::flags::tests::parse;
 
     fn line(flags: &str) -> Result<String, String> {
-        Ok(scenario(&parse(flags).unwrap(), &Variables::default())?.cluster.to_string())
+        let mut scenario = base(&Variables::default())?;
+        set_release(&mut scenario, Version::NEWEST)?;
+        apply_flags(&mut scenario, &parse(flags).unwrap())?;
+        Ok(scenario.cluster.to_string())
     }
 
     #[test]

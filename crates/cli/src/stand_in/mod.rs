@@ -9,6 +9,7 @@
 //! | `flags` | parses the command line and the `ETCD_…` variables |
 //! | `variables` | the `QUORARIUM_…` variables |
 //! | `urls`, `tls`, `cluster` | turn the flags into listeners and into a simulated cluster |
+//! | `release` | chooses the release to simulate |
 //! | `data_dir` | reads the data directory at startup and writes it at a clean stop |
 //! | `log` | etcd's JSON log lines |
 
@@ -16,6 +17,7 @@ mod cluster;
 mod data_dir;
 mod flags;
 mod log;
+mod release;
 mod table;
 mod tls;
 mod urls;
@@ -35,7 +37,7 @@ use etcd::release::Version;
 use sim::scenario::Scenario;
 
 use crate::output::{self, print_raw};
-use data_dir::HostDirectory;
+use data_dir::{HostDirectory, Limits};
 use flags::{FlagError, Flags};
 use log::{Level, Log};
 use variables::Variables;
@@ -114,11 +116,15 @@ fn serve(flags: &Flags) -> Result<(), String> {
         log.write(Level::Warn, &warning, &[]);
     }
     let variables = Variables::read()?;
-    let scenario = cluster::scenario(flags, &variables)?;
-    let directory = HostDirectory::open(&flags.data_dir())?;
-    let disk = directory.read(scenario.cluster.nodes)?;
-    let is_new = disk.is_none();
-    let mut options = options(flags, &variables, scenario, disk)?;
+    let mut scenario = cluster::base(&variables)?;
+    let mut directory = HostDirectory::open(&flags.data_dir())?;
+    let stored = directory.read(scenario.cluster.nodes)?;
+    let is_new = stored.is_none();
+    let versions = stored.as_ref().map(|stored| &stored.versions[..]);
+    let release = release::choose(cluster::named_release(&scenario, &variables), versions)?;
+    cluster::set_release(&mut scenario, release.version)?;
+    cluster::apply_flags(&mut scenario, flags)?;
+    let mut options = options(flags, &variables, scenario, stored.map(|stored| stored.disk))?;
     if is_new {
         urls::check_new_cluster(flags)?;
     } else if options.record.take().is_some() {
@@ -129,18 +135,32 @@ fn serve(flags: &Flags) -> Result<(), String> {
         );
     }
     let cluster = Cluster::start(&options).map_err(|error| error.to_string())?;
+    directory.keep_broken_files(&log)?;
+    if let Some(warning) = &release.warning {
+        log.write(Level::Warn, warning, &[]);
+    }
     // A harness may send a signal as soon as it sees the ready line.
     let signals = cluster.catch_signals().map_err(|error| error.to_string())?;
     announce(&log, &cluster, &options);
+    let (disk, signal) = run_until(signals, cluster, &log)?;
+    directory.write(&disk, options.scenario.cluster.nodes, Limits::of(flags))?;
+    log.write(Level::Info, "closed etcd server", &[]);
+    signal.map_or(Ok(()), die_by)
+}
+
+/// Serves until a signal or the command `end`. Returns the disk with the final data, and the signal.
+fn run_until(
+    signals: impl Future<Output = Signal>,
+    cluster: Cluster,
+    log: &Log,
+) -> Result<(Disk, Option<Signal>), String> {
     let signal = Cell::new(None);
     let summary = cluster.run_until(async { signal.set(Some(signals.await)) });
     let summary = summary.ok_or("the simulation panicked; the data directory is unchanged")?;
-    log_summary(&log, &summary);
+    log_summary(log, &summary);
     let disk =
         summary.disk.ok_or("the servers cannot elect a leader; the data directory is unchanged")?;
-    directory.write(&disk, options.scenario.cluster.nodes)?;
-    log.write(Level::Info, "closed etcd server", &[]);
-    signal.get().map_or(Ok(()), die_by)
+    Ok((disk, signal.get()))
 }
 
 fn options(

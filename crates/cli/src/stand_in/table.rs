@@ -49,12 +49,12 @@ const GROUPS: &[(Effect, &str)] = &[
          enable-lease-checkpoint*:b=false unsafe-no-fsync:b=false log-level=info log-outputs=default
          compact-hash-check-enabled*:b=false compact-hash-check-time*:d=1m cert-file key-file trusted-ca-file
          client-cert-auth:b=false client-crl-file client-cert-allowed-hostname auto-tls:b=false
-         self-signed-cert-validity:n=1 cipher-suites tls-min-version=TLS1.2 tls-max-version",
+         self-signed-cert-validity:n=1 cipher-suites tls-min-version=TLS1.2 tls-max-version max-snapshots:n=5 max-wals:n=5",
     ),
     (
         Effect::None,
         "listen-peer-urls:u=http://localhost:2380 initial-cluster-token=etcd-cluster initial-election-tick-advance:b=true
-         max-snapshots:n=5 max-wals:n=5 backend-bbolt-freelist-type*=map backend-batch-limit:n=0 max-concurrent-streams:n
+         backend-bbolt-freelist-type*=map backend-batch-limit:n=0 max-concurrent-streams:n
          enable-grpc-gateway:b=true grpc-keepalive-interval:d=2h grpc-keepalive-timeout:d=20s socket-reuse-port:b=false
          socket-reuse-address:b=false raft-read-timeout:d=5s raft-write-timeout:d=5s discovery-fallback=proxy
          enable-v2:b=false v2-deprecation bcrypt-cost:n=10 metrics=basic logger=zap log-format=json debug:b=false

@@ -5,11 +5,14 @@ use std::path::PathBuf;
 use ::serve::terminal::warn;
 use ::serve::{KeyFiles, Tls, TlsOptions};
 
+use super::data_dir::Owner;
 use super::flags::Flags;
 use super::urls;
 
 const TLS12: &str = "TLS1.2";
 const TLS13: &str = "TLS1.3";
+/// The folder in the data directory for the files of `--auto-tls`.
+const FIXTURES: &str = "fixtures/client";
 
 /// Returns the configuration, or `None` if no client URL needs one. Like etcd, this then reads no file.
 pub(super) fn configure(flags: &Flags) -> Result<Option<Tls>, String> {
@@ -77,11 +80,17 @@ fn versions(flags: &Flags) -> Result<(bool, bool), String> {
 fn self_signed(flags: &Flags) -> Result<KeyFiles, String> {
     let years = flags.nonzero("self-signed-cert-validity").and_then(|years| years.try_into().ok());
     let years = years.ok_or("--self-signed-cert-validity: expected 1 to 255 years")?;
-    KeyFiles::self_signed(
-        &flags.data_dir().join("fixtures/client"),
-        urls::listening_hosts(flags),
-        years,
-    )
+    let root = flags.data_dir();
+    let owner =
+        Owner::of(&root).map_err(|error| format!("--auto-tls: {}: {error}", root.display()))?;
+    let paths = ["fixtures", FIXTURES, "fixtures/client/cert.pem", "fixtures/client/key.pem"];
+    let new: Vec<PathBuf> =
+        paths.iter().map(|path| root.join(path)).filter(|path| !path.exists()).collect();
+    let files = KeyFiles::self_signed(&root.join(FIXTURES), urls::listening_hosts(flags), years)?;
+    for path in &new {
+        owner.give(path);
+    }
+    Ok(files)
 }
 
 fn path(flags: &Flags, name: &str) -> Option<PathBuf> {

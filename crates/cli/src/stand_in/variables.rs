@@ -16,7 +16,7 @@ Quorarium's variables:
   QUORARIUM_SCENARIO      A scenario file with the cluster and scheduled faults.
   QUORARIUM_RECORD        A new file to record the run in, or a directory that gets one file per process.
   QUORARIUM_CONTROL       A port on 127.0.0.1 for `quorarium do`; 0 picks a free port (default: none).
-  QUORARIUM_ETCD_VERSION  The release to simulate (default: the newest).
+  QUORARIUM_ETCD_VERSION  The release to simulate (default: that of the data directory, or the newest).
 ";
 
 /// The values of the variables. An empty variable counts as unset.

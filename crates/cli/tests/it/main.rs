@@ -39,6 +39,8 @@ mod serve_failures;
 #[cfg(unix)]
 mod stand_in;
 #[cfg(unix)]
+mod stand_in_directory;
+#[cfg(unix)]
 mod stand_in_tls;
 #[cfg(unix)]
 mod unix;

@@ -29,7 +29,7 @@ pub(crate) fn folder(name: &str) -> PathBuf {
 }
 
 /// Builds a command from flags and `NAME=VALUE` variables.
-fn command(folder: &Path, words: &str) -> Command {
+pub(crate) fn command(folder: &Path, words: &str) -> Command {
     let mut command = Command::new(folder.join("etcd"));
     for word in words.split_whitespace() {
         match word.split_once('=').filter(|_| word.starts_with(char::is_uppercase)) {
@@ -66,7 +66,7 @@ impl Etcd {
         Etcd { process, stderr, log: Vec::new() }
     }
 
-    fn spawn(command: &mut Command) -> Etcd {
+    pub(crate) fn spawn(command: &mut Command) -> Etcd {
         let mut etcd = Etcd::launch(command);
         while etcd.log.last().is_none_or(|line| line["msg"] != "ready to serve client requests") {
             assert!(etcd.read_line(), "it exited: {:?}", etcd.log);
@@ -94,17 +94,17 @@ impl Etcd {
         self.logged("serving client traffic", "address")
     }
 
-    fn post(&self, path: &str, body: &Value) -> Value {
+    pub(crate) fn post(&self, path: &str, body: &Value) -> Value {
         post(TcpStream::connect(self.address()).unwrap(), path, body)
     }
 
-    fn put(&self, key: &str) -> Value {
+    pub(crate) fn put(&self, key: &str) -> Value {
         let reply = self.post("kv/put", &json!({ "key": BASE64_STANDARD.encode(key) }));
         assert!(reply["header"].is_object(), "{reply}");
         reply
     }
 
-    fn keys(&self) -> Vec<String> {
+    pub(crate) fn keys(&self) -> Vec<String> {
         let reply = self.post("kv/range", &json!({ "key": "AA==", "range_end": "AA==" }));
         let key = |pair: &Value| BASE64_STANDARD.decode(pair["key"].as_str().unwrap()).unwrap();
         let pairs = reply["kvs"].as_array().into_iter().flatten();
@@ -155,7 +155,7 @@ pub(crate) fn try_post(mut stream: impl Read + Write, path: &str, body: &Value) 
     serde_json::from_str(response.split_once("\r\n\r\n")?.1).ok()
 }
 
-fn assert_verified(folder: &Path) {
+pub(crate) fn assert_verified(folder: &Path) {
     let output = quorarium(&["verify", folder.join("data").to_str().unwrap()]);
     assert!(output.status.success(), "{output:?}");
 }
@@ -198,7 +198,7 @@ fn a_clean_stop_keeps_the_data_and_sigkill_loses_the_writes_since_startup() {
     assert_eq!(etcd.logged("not recording", "level"), "warn");
     etcd.stop(Signal::KILL);
 
-    // A stop that was interrupted between its two renames.
+    // A stop of an earlier release that was interrupted between its two renames.
     let data = folder.join("data");
     fs::create_dir_all(data.join("quorarium-old")).unwrap();
     fs::create_dir_all(data.join("quorarium-new")).unwrap();
@@ -389,11 +389,6 @@ fn a_directory_that_etcd_would_not_serve_is_left_unchanged() {
     assert!(fs::read(&wal).unwrap() == damaged);
 
     fs::write(&wal, intact).unwrap();
-    fs::create_dir(folder.join("linked")).unwrap();
-    std::os::unix::fs::symlink("../data/member", folder.join("linked/member")).unwrap();
-    let (code, error) = outcome(&folder, &format!("{FLAGS} --data-dir linked"));
-    assert!(code == 1 && error.contains("member is a symbolic link"), "{error}");
-
     let etcd = Etcd::start(&folder, &format!("{FLAGS} --force-new-cluster"));
     etcd.put("b");
     assert_eq!(etcd.keys(), ["a", "b"]);

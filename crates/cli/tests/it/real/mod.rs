@@ -55,12 +55,20 @@ impl Server {
 
     /// Starts a member's server with more flags.
     pub(crate) fn start_with(directory: &Path, name: &str, flags: &[&str]) -> Server {
+        let booted = ours(&["inspect", directory.to_str().unwrap(), "--json"]);
+        let mut server = Server::launch("etcd", directory, name, flags);
+        server.booted = booted;
+        server.wait();
+        server
+    }
+
+    /// Starts `program` without waiting for it, and without reading its directory.
+    pub(crate) fn launch(program: &str, directory: &Path, name: &str, flags: &[&str]) -> Server {
         let address = reference::own_address();
         let endpoint = format!("http://{address}:2379");
         let peer = format!("http://{address}:2380");
         let log = directory.with_extension("log");
-        let booted = ours(&["inspect", directory.to_str().unwrap(), "--json"]);
-        let child = Command::new("etcd")
+        let child = Command::new(program)
             .args(["--name", name, "--data-dir", directory.to_str().unwrap()])
             .args(["--listen-client-urls", &endpoint, "--advertise-client-urls", &endpoint])
             .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
@@ -72,12 +80,39 @@ impl Server {
             .stderr(fs::File::create(&log).unwrap())
             .spawn()
             .unwrap();
-        let mut server = Server { child, endpoint, log, booted };
-        server.wait();
-        server
+        Server { child, endpoint, log, booted: Value::Null }
     }
 
-    fn wait(&mut self) {
+    /// Waits until the server has this file open.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn wait_until_open(&self, path: &Path) {
+        let path = path.canonicalize().unwrap();
+        let is_open = || {
+            let mut files =
+                fs::read_dir(format!("/proc/{}/fd", self.child.id())).unwrap().flatten();
+            files.any(|file| fs::read_link(file.path()).is_ok_and(|target| target == path))
+        };
+        let has_opened = (0..1000).any(|_| {
+            std::thread::sleep(Duration::from_millis(20));
+            is_open()
+        });
+        assert!(has_opened, "{}", fs::read_to_string(&self.log).unwrap());
+    }
+
+    /// Waits until the server fails, and returns its log.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn failure(mut self) -> String {
+        let status = (0..1000).find_map(|_| {
+            std::thread::sleep(Duration::from_millis(20));
+            self.child.try_wait().unwrap()
+        });
+        let log = fs::read_to_string(&self.log).unwrap();
+        assert!(status.is_some_and(|status| !status.success()), "{status:?}: {log}");
+        log
+    }
+
+    /// Waits until the server responds.
+    pub(crate) fn wait(&mut self) {
         let address = self.endpoint.trim_start_matches("http://").to_owned();
         for _ in 0..500 {
             // The port opens before the server responds, and connecting is cheaper than running a client.
