@@ -1,52 +1,79 @@
-// Tests that sessions and links from earlier releases still open completely. The samples are reference data.
+// Tests that sessions and links from earlier releases still open completely. The samples are in `tests/releases`.
 
 import { execFileSync } from "node:child_process";
 import { readFile, readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
-import { CLI, Visitor, bystander, check, inWindow, same } from "./harness.mjs";
+import { CLI, Visitor, bystander, check, inWindow, same, until } from "./harness.mjs";
 import { openSession, session } from "./keeping.mjs";
-import { referenceData } from "./reference.mjs";
+
+const FOLDER = fileURLToPath(new URL("../releases", import.meta.url));
 
 const ETCD = { shows: (key, value) => `${key}\n${value}`, write: "put since then", since: "since" };
 const ZOOKEEPER = { shows: (_, value) => value, write: "create /since then", since: "/since" };
 
+const TYPED_ETCD = {
+  engine: ETCD,
+  kept: { greeting: "again", after: "crash", typed: "by-hand" },
+  typed: ["put typed by-hand"],
+};
+
 /**
  * The stored formats: the commit of the release, a browser's databases as that release left them, and the values that
  * each session must still have. The last session is the one that was open. All have head format 8; 20486b24 added the
- * list of sessions and the console journal. No sample has a line in its journal.
+ * list of sessions and the console journal. `typed` has the lines of a session's journal.
  */
 const SAMPLES = [
   {
     release: "6452fc6",
-    file: "sessions/three-servers.json.gz",
+    file: "6452fc6/three-servers.json.gz",
     journey: true,
     sessions: [{ engine: ETCD, kept: { greeting: "again", leased: "yes" } }],
   },
   {
     release: "6452fc6",
-    file: "sessions/in-the-middle.json.gz",
+    file: "6452fc6/in-the-middle.json.gz",
     sessions: [{ engine: ETCD, kept: { before: "all-that" } }],
   },
   {
     release: "8f03427",
-    file: "sessions/8f03427/branches.json.gz",
+    file: "8f03427/branches.json.gz",
     sessions: [{ engine: ETCD, kept: { greeting: "again", branch: "yes" } }],
   },
   {
     release: "8f03427",
-    file: "sessions/8f03427/zookeeper.json.gz",
+    file: "8f03427/zookeeper.json.gz",
     sessions: [{ engine: ZOOKEEPER, kept: { "/app/config": "v2" } }],
   },
   {
     release: "20486b24",
-    file: "releases/20486b24/etcd-and-ensemble.json.gz",
+    file: "20486b24/etcd-and-ensemble.json.gz",
     journey: true,
     sessions: [
       { engine: ETCD, kept: { greeting: "again", after: "crash" } },
       { engine: ZOOKEEPER, kept: { "/app": "v2", "/after": "crash" } },
     ],
   },
+  {
+    release: "e50df9f5",
+    file: "e50df9f5/etcd-and-ensemble.json.gz",
+    sessions: [
+      TYPED_ETCD,
+      {
+        engine: ZOOKEEPER,
+        kept: { "/app": "v2", "/after": "crash", "/typed": "by-hand" },
+        typed: ["create /typed by-hand"],
+      },
+    ],
+  },
 ];
+
+/** Files from `window.quorarium.save()`, with the session that each must still have. */
+const SAVED_FILES = [{ file: "e50df9f5/saved-cluster.bin", ...TYPED_ETCD }];
+
+/** The releases whose `expected.json` has links to recordings. */
+const LINKS = [{ release: "20486b24", journey: true }, { release: "e50df9f5" }];
 
 /** Writes a session into the database that the page will open. */
 async function store(page, databases) {
@@ -73,11 +100,12 @@ async function store(page, databases) {
   }, databases);
 }
 
-/** Checks that the open session has its values, and that it takes a write that survives a reload. */
-async function isWhole(visitor, { engine, kept }) {
+/** Checks that the open session has its console lines and its values. */
+async function hasContents(visitor, { engine, kept, typed = [] }) {
   await visitor.drawer("console");
-  const lines = await visitor.page.locator(".transcript .asked span:nth-child(2)").allInnerTexts();
-  same(lines, [], "the lines of the console");
+  const lines = visitor.page.locator(".transcript .asked span:nth-child(2)");
+  await until("the lines of the console", async () => (await lines.count()) >= typed.length);
+  same(await lines.allInnerTexts(), typed, "the lines of the console");
   await visitor.output("restart all");
   await visitor.output("heal");
   await visitor.hurry();
@@ -85,6 +113,12 @@ async function isWhole(visitor, { engine, kept }) {
   for (const [key, value] of Object.entries(kept)) {
     same(await visitor.output(`get ${key}`), engine.shows(key, value), key);
   }
+}
+
+/** Checks the open session's contents, and that it takes a write that survives a reload. */
+async function isWhole(visitor, stored) {
+  const { engine } = stored;
+  await hasContents(visitor, stored);
   await visitor.output(engine.write);
   await visitor.call("flushed");
   await visitor.reload();
@@ -92,7 +126,7 @@ async function isWhole(visitor, { engine, kept }) {
 }
 
 async function opens({ address }, { release, file, sessions }) {
-  const { made_by, databases, state } = JSON.parse(gunzipSync(await readFile(referenceData(file))));
+  const { made_by, databases, state } = JSON.parse(gunzipSync(await readFile(join(FOLDER, file))));
   same(made_by, release, `the release of ${file}`);
   await inWindow(async (context) => {
     await store(await bystander(context, address), databases);
@@ -112,14 +146,31 @@ async function opens({ address }, { release, file, sessions }) {
   });
 }
 
-async function linksReplay({ address }) {
-  const { links, fingerprints } = JSON.parse(await readFile(referenceData("releases/20486b24/expected.json")));
-  for (const name of ["etcd-recording.scn", "zookeeper-recording.scn"]) {
+/** A file opens as an unsaved cluster, so a reload does not keep it. */
+async function fileOpens({ address }, { file, ...stored }) {
+  const bytes = [...(await readFile(join(FOLDER, file)))];
+  await inWindow(async (context) => {
+    const visitor = await Visitor.arrive(context, address);
+    await visitor.page.evaluate((bytes) => window.quorarium.load(new Blob([Uint8Array.from(bytes)])), bytes);
+    await visitor.cluster("Unsaved cluster");
+    await visitor.hurry();
+    await hasContents(visitor, stored);
+    const { write, since, shows } = stored.engine;
+    await visitor.output(write);
+    same(await visitor.output(`get ${since}`), shows(since, "then"), "a new write");
+    same(visitor.noise, [], "errors in the browser's console");
+  });
+}
+
+async function linksReplay({ address }, release) {
+  const { links, fingerprints } = JSON.parse(await readFile(join(FOLDER, release, "expected.json")));
+  same(Object.keys(links).length, 2, `the links of ${release}`);
+  for (const name of Object.keys(links)) {
     await inWindow(async (context) => {
       const visitor = await Visitor.arrive(context, address + links[name]);
       await visitor.page.locator(".notice", { hasText: "shared run" }).waitFor();
       // The link opens at the start of the run. The CLI knows how many events the run has.
-      const report = execFileSync(CLI, ["run", referenceData(`releases/20486b24/${name}`), "--json"]);
+      const report = execFileSync(CLI, ["run", join(FOLDER, release, name), "--json"]);
       await visitor.call("seek", JSON.parse(report).events);
       same(await visitor.call("fingerprint"), fingerprints[`link of ${name}`], `the fingerprint of ${name}`);
       same(visitor.noise, [], "errors in the browser's console");
@@ -128,12 +179,10 @@ async function linksReplay({ address }) {
 }
 
 async function allListed() {
-  for (const folder of ["sessions", "releases"]) {
-    const names = await readdir(referenceData(folder), { recursive: true });
-    const found = names.filter((name) => name.endsWith(".json.gz")).map((name) => `${folder}/${name}`);
-    const listed = SAMPLES.map(({ file }) => file).filter((file) => file.startsWith(folder));
-    same(listed.sort(), found.sort(), `the samples of ${folder} in the table`);
-  }
+  const found = await readdir(FOLDER, { recursive: true });
+  const listed = [...SAMPLES, ...SAVED_FILES].map(({ file }) => file);
+  listed.push(...LINKS.map(({ release }) => `${release}/expected.json`));
+  same(listed.sort(), found.filter((name) => /\.(gz|bin|json)$/.test(name)).sort(), "the samples in the tables");
 }
 
 export const releases = [
@@ -143,5 +192,13 @@ export const releases = [
     journey: sample.journey,
     test: (place) => opens(place, sample),
   })),
-  { claim: "the links of an earlier release replay to their fingerprints", journey: true, test: linksReplay },
+  ...SAVED_FILES.map((saved) => ({
+    claim: `a file that an earlier release saved opens whole: ${saved.file}`,
+    test: (place) => fileOpens(place, saved),
+  })),
+  ...LINKS.map(({ release, journey }) => ({
+    claim: `the links of an earlier release replay to their fingerprints: ${release}`,
+    journey,
+    test: (place) => linksReplay(place, release),
+  })),
 ];

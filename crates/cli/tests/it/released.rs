@@ -1,6 +1,7 @@
-//! Tests that the CLI still reproduces the output and recordings of an earlier release. The samples are reference data.
+//! Tests that the CLI still reproduces the output and recordings of earlier releases. The samples are in
+//! `tests/releases`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -17,11 +18,15 @@ const CORRECTED: [(&str, &str); 1] = [
     ("ensemble-reconfig.scn", "f50c4b1dce30facc"),
 ];
 
-const RECORDINGS: [&str; 2] = ["etcd-recording.scn", "zookeeper-recording.scn"];
+/// Each release's folder, with its recordings.
+const RELEASES: [(&str, [&str; 2]); 2] = [
+    ("20486b24", ["etcd-recording.scn", "zookeeper-recording.scn"]),
+    ("e50df9f5", ["etcd-recording.scn", "stand-in-recording.scn"]),
+];
 
 /// For each list of keys in `expected.json`, commands that together print all of them. `@` starts a path in the
-/// reference data, and `OUT` is a new folder.
-const COMMANDS: [(&str, &[&str]); 13] = [
+/// reference data, `%` a path in `tests/releases`, and `OUT` is a new folder.
+const COMMANDS: [(&str, &[&str]); 19] = [
     (
         "inspect etcd",
         &["inspect @corpus/etcd/A1_single.tar.gz", "inspect @corpus/etcd/B1_lowsnap.tar.gz"],
@@ -47,15 +52,28 @@ const COMMANDS: [(&str, &[&str]); 13] = [
             "diff @corpus/zookeeper/d01-basic-3.8/data.tar.gz @corpus/zookeeper/d05-basic-3.9/data.tar.gz",
         ],
     ),
-    ("run", &["run @releases/20486b24/etcd-recording.scn"]),
+    ("inspect kubernetes", &["inspect @reports3/monday.db.gz"]),
+    ("objects", &["objects @reports3/monday.db.gz"]),
+    ("objects deleted", &["objects @reports3/deleted-object-only-in-the-log.tar.gz --deleted"]),
+    ("diff etcd", &["diff @reports3/monday.db.gz @reports3/tuesday.db.gz"]),
+    (
+        "history",
+        &[
+            "history @reports3/deleted-object-only-in-the-log.tar.gz /registry/configmaps/blog/press-settings",
+        ],
+    ),
+    ("verify members", &["verify @reports3/members-differ.tar.gz"]),
+    ("run", &["run %20486b24/etcd-recording.scn", "run %e50df9f5/etcd-recording.scn"]),
     ("bugs", &["bugs"]),
 ];
 
-/// Returns the release's folder and its `expected.json`.
-fn release() -> Option<(PathBuf, Value)> {
-    let folder = reference::data("releases/20486b24")?;
-    let expected = fs::read(folder.join("expected.json")).unwrap();
-    Some((folder, serde_json::from_slice(&expected).unwrap()))
+fn samples() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/releases")
+}
+
+fn expected(release: &str) -> Value {
+    serde_json::from_slice(&fs::read(samples().join(release).join("expected.json")).unwrap())
+        .unwrap()
 }
 
 fn fingerprint(scenario: &Path) -> Value {
@@ -64,47 +82,71 @@ fn fingerprint(scenario: &Path) -> Value {
 
 #[test]
 fn the_released_scenarios_keep_their_fingerprints() {
-    let Some((_, expected)) = release() else { return };
-    let mut compared = 0;
-    for (file, released) in expected["fingerprints"].as_object().unwrap() {
-        let Some(name) = file.strip_prefix("www/scenarios/") else { continue };
-        let start = name.replace(".scn", " ");
-        let line = FINGERPRINTS.lines().find(|line| line.starts_with(&start));
-        let corrected = CORRECTED.iter().find(|(one, _)| *one == name).map(|(_, now)| *now);
-        let wanted = corrected.or(released.as_str());
-        assert_eq!(line.and_then(|line| line.rsplit(' ').next()), wanted, "{file}");
-        compared += 1;
+    for (release, _) in RELEASES {
+        let mut compared = 0;
+        for (file, released) in expected(release)["fingerprints"].as_object().unwrap() {
+            let Some(name) = file.strip_prefix("www/scenarios/") else { continue };
+            let start = name.replace(".scn", " ");
+            let line = FINGERPRINTS.lines().find(|line| line.starts_with(&start));
+            let corrected = CORRECTED.iter().find(|(one, _)| *one == name).map(|(_, now)| *now);
+            let wanted = corrected.or(released.as_str());
+            assert_eq!(line.and_then(|line| line.rsplit(' ').next()), wanted, "{release}: {file}");
+            compared += 1;
+        }
+        assert_eq!(compared, 55, "{release}");
     }
-    assert_eq!(compared, 55);
 }
 
 #[test]
 fn the_released_recordings_and_their_links_replay() {
-    let Some((folder, expected)) = release() else { return };
-    for name in RECORDINGS {
-        assert_eq!(fingerprint(&folder.join(name)), expected["fingerprints"][name], "{name}");
-        let opened = quorarium(&["open", expected["links"][name].as_str().unwrap()]);
-        assert!(opened.status.success(), "{}", String::from_utf8_lossy(&opened.stderr));
-        let scenario = scratch("released-link").join(name);
-        fs::write(&scenario, opened.stdout).unwrap();
-        let link = format!("link of {name}");
-        assert_eq!(fingerprint(&scenario), expected["fingerprints"][&link], "{link}");
+    for (release, recordings) in RELEASES {
+        let expected = expected(release);
+        for name in recordings {
+            let recording = samples().join(release).join(name);
+            assert_eq!(
+                fingerprint(&recording),
+                expected["fingerprints"][name],
+                "{release}: {name}"
+            );
+            let opened = quorarium(&["open", expected["links"][name].as_str().unwrap()]);
+            assert!(opened.status.success(), "{}", String::from_utf8_lossy(&opened.stderr));
+            let scenario = scratch("released-link").join(name);
+            fs::write(&scenario, opened.stdout).unwrap();
+            let link = format!("link of {name}");
+            assert_eq!(
+                fingerprint(&scenario),
+                expected["fingerprints"][&link],
+                "{release}: {link}"
+            );
+        }
     }
 }
 
 #[test]
-fn every_released_json_key_is_still_printed() {
-    let Some((folder, expected)) = release() else { return };
-    let Some(_) = reference::data("corpus") else { return };
+fn every_released_json_key_of_the_simulator_is_still_printed() {
+    assert_keys_are_printed(None);
+}
+
+#[test]
+fn every_released_json_key_of_the_data_directory_commands_is_still_printed() {
+    let Some(_) = reference::data("reports3") else { return };
+    let Some(corpus) = reference::data("corpus") else { return };
+    assert_keys_are_printed(corpus.parent());
+}
+
+/// Checks the commands that read the reference data in `data`, or else those that read none.
+fn assert_keys_are_printed(data: Option<&Path>) {
     let mut changed = Vec::new();
-    for (name, released) in expected["keys"].as_object().unwrap() {
-        let (_, commands) = COMMANDS.iter().find(|(one, _)| one == name).expect(name);
+    for (name, released) in released_keys() {
+        let (_, commands) = COMMANDS.iter().find(|(one, _)| *one == name).expect(&name);
+        if commands[0].contains('@') != data.is_some() {
+            continue;
+        }
         let mut keys = BTreeSet::new();
         for command in *commands {
-            add_keys("", &documents(command, &folder.join("../..")), &mut keys);
+            add_keys("", &documents(command, data), &mut keys);
         }
-        let released = released.as_array().unwrap().iter().map(|key| key.as_str().unwrap());
-        let gone: Vec<&str> = released.filter(|key| !keys.contains(*key)).collect();
+        let gone: Vec<&String> = released.difference(&keys).collect();
         if !gone.is_empty() {
             changed.push(format!("{name} no longer prints {gone:?}"));
         }
@@ -112,10 +154,24 @@ fn every_released_json_key_is_still_printed() {
     assert!(changed.is_empty(), "{changed:#?}");
 }
 
+/// Returns the keys that any release printed, for each row of [`COMMANDS`].
+fn released_keys() -> BTreeMap<String, BTreeSet<String>> {
+    let mut all = BTreeMap::<String, BTreeSet<String>>::new();
+    for (release, _) in RELEASES {
+        let lists = serde_json::from_value::<BTreeMap<_, Vec<_>>>(expected(release)["keys"].take());
+        for (name, keys) in lists.unwrap() {
+            all.entry(name).or_default().extend(keys);
+        }
+    }
+    assert_eq!(all.len(), COMMANDS.len());
+    all
+}
+
 /// Runs a line of [`COMMANDS`] with `--json`, and returns the documents that it prints as an array.
-fn documents(command: &str, data: &Path) -> Value {
+fn documents(command: &str, data: Option<&Path>) -> Value {
     let words = command.split(' ').map(|word| match word.strip_prefix('@') {
-        Some(path) => data.join(path).display().to_string(),
+        Some(path) => data.unwrap().join(path).display().to_string(),
+        None if word.starts_with('%') => samples().join(&word[1..]).display().to_string(),
         None if word == "OUT" => scratch("released-keys").display().to_string(),
         None => word.to_owned(),
     });
