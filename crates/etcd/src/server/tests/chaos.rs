@@ -268,7 +268,7 @@ fn acknowledged_writes_are_there_after_any_schedule() {
     println!("{taken} snapshots saved, {installed} installed");
     println!("{count} seeds: {cuts} power cuts, {acknowledged} acknowledged writes, none lost");
     assert!(taken > count, "{taken} snapshots were saved");
-    assert!(installed > 0 || count < 200, "no member needed a snapshot");
+    assert!(installed >= count / 60, "{installed} snapshots were installed");
     assert!(cuts > 2 * count, "power was cut {cuts} times");
     assert!(acknowledged > 5 * count, "{acknowledged} writes were acknowledged");
 }

@@ -95,7 +95,9 @@ fn every_mark_in_the_log_names_a_file_that_is_there() {
 
 /// Invariant W7: a `.snap` file is durable before its WAL record. Files for older records may have been purged.
 fn check_marks(disk: &Disk, when: &str) {
-    let Ok(marks) = wal::valid_snapshots_on(disk, WAL, &mut |_, _| {}) else { return };
+    // A torn last record only ends the scan, so a power cut never causes an error.
+    let marks = wal::valid_snapshots_on(disk, WAL, &mut |_, _| {});
+    let marks = marks.unwrap_or_else(|error| panic!("{when}: {error}"));
     let Some(mark) = marks.iter().max_by_key(|mark| mark.index).filter(|mark| mark.index > 0)
     else {
         return;
