@@ -1,8 +1,8 @@
 //! Runs the data-driven tests of etcd-io/raft against this project's Raft crate.
 //!
 //! A test directory has up to three subdirectories: `interaction` (commands on a cluster), `quorum` (commit indexes and
-//! vote results) and `confchange` (configuration changes). Output is not normalized. A command passes only if its
-//! output matches the file byte for byte.
+//! vote results) and `confchange` (configuration changes). A checkout of etcd-io/raft works too. Output is not
+//! normalized. A command passes only if its output matches the file byte for byte.
 
 mod case;
 mod confchange;
@@ -43,10 +43,16 @@ pub fn run_dir(folder: &Path) -> Option<Report> {
     if !folder.is_dir() {
         return None;
     }
+    let is_checkout = folder.join("testdata").is_dir();
+    let [interaction, quorum, confchange] = if is_checkout {
+        ["testdata", "quorum/testdata", "confchange/testdata"]
+    } else {
+        ["interaction", "quorum", "confchange"]
+    };
     let mut report = Report::default();
-    report.run_kind(&folder.join("interaction"), interaction::Cluster::new);
-    report.run_kind(&folder.join("quorum"), || quorum::Quorum);
-    report.run_kind(&folder.join("confchange"), confchange::Changes::new);
+    report.run_kind(&folder.join(interaction), interaction::Cluster::new);
+    report.run_kind(&folder.join(quorum), || quorum::Quorum);
+    report.run_kind(&folder.join(confchange), confchange::Changes::new);
     Some(report)
 }
 
