@@ -49,7 +49,8 @@ const GROUPS: &[(Effect, &str)] = &[
          enable-lease-checkpoint*:b=false unsafe-no-fsync:b=false log-level=info log-outputs=default
          compact-hash-check-enabled*:b=false compact-hash-check-time*:d=1m cert-file key-file trusted-ca-file
          client-cert-auth:b=false client-crl-file client-cert-allowed-hostname auto-tls:b=false
-         self-signed-cert-validity:n=1 cipher-suites tls-min-version=TLS1.2 tls-max-version max-snapshots:n=5 max-wals:n=5",
+         self-signed-cert-validity:n=1 cipher-suites tls-min-version=TLS1.2 tls-max-version
+         max-snapshots:n=5 max-wals:n=5",
     ),
     (
         Effect::None,

@@ -55,7 +55,7 @@ impl Role {
 pub(super) struct Member {
     root: PathBuf,
     pub(super) owner: Owner,
-    /// Segments and snapshots. They are declared first, so a waiting etcd finds them unlocked when it gets the database.
+    /// Segments and snapshots. They are dropped before the database, so a waiting etcd finds them unlocked.
     others: BTreeMap<String, Arc<File>>,
     pub(super) database: Arc<File>,
     has_created_database: bool,
