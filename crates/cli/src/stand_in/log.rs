@@ -1,6 +1,5 @@
 //! Writes log lines in etcd's JSON format, as `--log-level` and `--log-outputs` select.
 
-use std::fs::OpenOptions;
 use std::io::{self, Write};
 use std::time::SystemTime;
 
@@ -53,7 +52,7 @@ impl Log {
                 Err("--log-outputs systemd/journal is refused: use stderr or a file".to_owned())
             }
             path => {
-                let file = OpenOptions::new().append(true).create(true).open(path);
+                let file = ::serve::private_file::options().append(true).create(true).open(path);
                 file.map(Output::File).map_err(|error| format!("--log-outputs {path}: {error}"))
             }
         };

@@ -25,7 +25,6 @@ mod variables;
 
 use std::cell::Cell;
 use std::ffi::OsString;
-use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
@@ -222,8 +221,10 @@ fn log_summary(log: &Log, summary: &RunSummary) {
         // Some harnesses discard the log.
         if let Some(path) = summary.recording.as_ref().map(|path| path.with_added_extension("json"))
         {
-            let written =
-                File::create_new(&path).and_then(|mut file| writeln!(file, "{}", report.to_json()));
+            let written = ::serve::private_file::options()
+                .create_new(true)
+                .open(&path)
+                .and_then(|mut file| writeln!(file, "{}", report.to_json()));
             if let Err(error) = written {
                 log.write(Level::Warn, &format!("cannot write {}: {error}", path.display()), &[]);
             }

@@ -118,7 +118,8 @@ fn parse(entry: &'static str, effect: Effect) -> Flag {
 /// its dashes.
 pub(super) fn help() -> String {
     let mut text = "Usage: etcd [FLAG]...\n\nA simulated etcd by Quorarium. A flag takes one dash or two. It can also be a \
-                    variable: --data-dir is ETCD_DATA_DIR.\n".to_owned();
+                    variable: --data-dir is ETCD_DATA_DIR.\n\nIt does not mask passwords, tokens or values: a recording \
+                    contains every request, including Kubernetes Secrets.\n".to_owned();
     let mut effect = None;
     for flag in flags() {
         if effect.replace(flag.effect) != Some(flag.effect) {

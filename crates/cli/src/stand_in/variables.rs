@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::{SystemTime, UNIX_EPOCH};
-use std::{env, fs};
+use std::env;
 
 use ::serve::SceneSpec;
 use etcd::release::Version;
@@ -48,7 +48,7 @@ impl Variables {
         if !path.is_dir() && !path.to_string_lossy().ends_with(std::path::is_separator) {
             return Ok(Some(path.clone()));
         }
-        fs::create_dir_all(path)
+        ::serve::private_file::create_dir_all(path)
             .map_err(|error| format!("QUORARIUM_RECORD={}: {error}", path.display()))?;
         let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
         Ok(Some(path.join(format!("etcd-{now_ms}-{}.scn", std::process::id()))))

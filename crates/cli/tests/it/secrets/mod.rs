@@ -100,6 +100,9 @@ fn secrets_coverage_includes_every_command() {
         let warns = help.split_whitespace().collect::<Vec<_>>().join(" ").contains("does not mask");
         assert_eq!(warns, showing.contains(command), "{help}");
     }
+    assert!(
+        String::from_utf8(quorarium(&["etcd", "--help"]).stdout).unwrap().contains("does not mask")
+    );
 }
 
 /// Runs a command line. Returns its exit code, and its standard output and standard error.

@@ -10,6 +10,7 @@ use rustix::process::Signal;
 use super::sample;
 use crate::directories::scratch;
 use crate::running::{QUORARIUM, Running, write};
+use crate::stand_in::{self, Etcd};
 
 fn mode(path: &Path) -> u32 {
     path.metadata().unwrap().permissions().mode() & 0o777
@@ -83,6 +84,18 @@ fn modes_of_recordings_and_reports_are_private() {
         assert_eq!(serve.end(Signal::INT).code, Some(0));
         assert_eq!(assert_private(&folder), 2);
     }
+}
+
+#[test]
+fn modes_of_the_files_of_the_stand_in_are_private() {
+    let folder = stand_in::folder("modes");
+    let line = format!(
+        "{} --log-outputs=stderr,etcd.log QUORARIUM_RECORD=runs/ QUORARIUM_SCENE=leader-change",
+        stand_in::FLAGS
+    );
+    Etcd::start(&folder, &line).stop(Signal::TERM);
+    assert_eq!(assert_private(&folder.join("runs")), 2, "the recording and its report");
+    assert_eq!([mode(&folder.join("runs")), mode(&folder.join("etcd.log"))], [0o700, 0o600]);
 }
 
 #[test]
