@@ -14,6 +14,7 @@ use prost::Message as _;
 use super::attempts::{Attempt, Outcome};
 use super::numbering::{Anchor, Evidence};
 use super::{Applied, Matching, SURE};
+use crate::read::masking::key_of_row;
 use crate::read::request::v3_request;
 use crate::read::rows::{digest, is_a_bit_away, main_of};
 use crate::read::wal::until;
@@ -101,9 +102,11 @@ impl Matching {
             match self.check(revision, writer(revision), self.stored_row(&kv, stored.tombstone)) {
                 RowCheck::Confirmed => {}
                 RowCheck::Unchecked => found.unchecked = revision,
-                RowCheck::Differs => {
-                    differing.push((revision, Bytes::copy_from_slice(name), kv.key))
-                }
+                RowCheck::Differs => differing.push((
+                    revision,
+                    Bytes::copy_from_slice(name),
+                    Bytes::copy_from_slice(key_of_row(row, &kv.key)),
+                )),
             }
         });
         let revisions: Vec<i64> = differing.iter().map(|(revision, ..)| *revision).collect();
