@@ -6,6 +6,7 @@
 )]
 
 mod acceptance;
+mod acceptance_repair;
 mod acceptance_simulated;
 mod data_loss;
 mod directories;
