@@ -15,39 +15,35 @@
 //! New files are read back, and the result is verified before it is returned. All discarded data is listed.
 
 mod compaction_marks;
+mod copy;
+mod database_only;
 mod flipped_bits;
 mod raft_log;
+mod rebuild;
 mod recovered_store;
 mod restored_revisions;
 mod salvage;
 
 use files::NewFiles;
 use files::report::Served;
-use ordered::Map;
 use phrase::{Phrase, Say, Text, say, text};
 
-use self::recovered_store::{Base, base, consecutive};
-use self::salvage::{salvage, scan_leaves};
-use crate::export::{self, Export, ExportError, Identity, Written, bumped};
-use crate::matching::two_histories::{self, ChosenHistory};
-use crate::read::backend::check_digest;
-use crate::read::kind::WAL_DIRECTORY;
+use self::copy::{cut, if_clean};
+use self::database_only::{snapshot, without_log};
+use self::rebuild::rebuilt;
+use crate::export::{self, ExportError};
+use crate::matching::two_histories::{self};
 use crate::read::release::release_of;
-use crate::read::wal::Contents;
-use crate::read::wal::until;
 use crate::read::whole_history::older_log;
-use crate::read::{etcd_2, ignored, snap};
-use crate::state::loss::Loss;
-use crate::state::replaced_keys;
-use crate::state::replay::Booting;
+use crate::read::{etcd_2, ignored};
 use crate::verify::sequence::{self, KNOWN_FLAWS};
-use crate::verify::{self, Scan, api_2};
+use crate::verify::{self, Scan};
 use crate::{
-    BackendFile, DamageAt, DamageKind, DataDir, DataDirError, DataFile, ExportAs, Kind, Release,
-    State, StateError, Verdict,
+    BackendFile, DamageAt, DamageKind, DataDir, DataDirError, DataFile, Kind, Release, State,
+    StateError, Verdict,
 };
 use bolt::PageStore;
-use etcd::mvcc::{Backend as _, Bucket, Compaction, Rules};
+use etcd::mvcc::{Backend as _, Bucket};
 
 /// For a server that used, or seems to have used, `--wal-dir`.
 const OWN_LOG: Text = text!(
@@ -59,11 +55,6 @@ const REJOIN: Text = text!(
     "do not start this member in its old cluster: it may have lost entries that it acknowledged. Remove the \
      member, then add it again with an empty data directory"
 );
-/// For a member that has lost its WAL and therefore starts a new cluster.
-const APART: Text = text!(
-    "the database lists other members. Isolate this member from them, because it accepts writes on its own"
-);
-
 /// The files of a repaired directory.
 #[derive(Debug, Clone)]
 pub struct Repaired {
@@ -200,183 +191,6 @@ fn is_of_others(directory: &DataDir) -> bool {
     directory.kind() == Kind::Bbolt && directory.backend().is_ok_and(has_none)
 }
 
-/// Pads a database that ends within a page with zeros. The missing bytes are usually zeros.
-fn up_to_the_page(directory: &DataDir) -> Option<DataDir> {
-    let [file] = directory.files() else { return None };
-    let page_bytes = u64::from(directory.backend().ok()?.file().meta().page_bytes);
-    let len = file.len().next_multiple_of(page_bytes);
-    let bytes = file.range(0, file.len()).ok().filter(|_| len > file.len())?;
-    DataDir::from_files([DataFile::new(&*file.path, bytes, len)]).ok()
-}
-
-/// Reads the state of a backend without its WAL, salvaging it if necessary, and returns the losses.
-fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
-    let error = match State::despite_digest(directory) {
-        Ok(state) => return Ok((state, Vec::new())),
-        Err(error) => error,
-    };
-    let longer = up_to_the_page(directory);
-    if let Some(state) = longer.and_then(|longer| State::despite_digest(&longer).ok()) {
-        return Ok((state, Vec::new()));
-    }
-    let file = directory.backend()?;
-    let read = salvage(&file, Rules::CURRENT).ok().or_else(|| scan_leaves(&file, Rules::CURRENT));
-    let (store, lost) = read.ok_or(error)?;
-    Ok((State::uncompacted(store, &[])?, lost))
-}
-
-/// Writes the contents of a snapshot file or bare backend to a new snapshot file with a correct digest.
-fn snapshot(
-    directory: &DataDir,
-    bump_revision: i64,
-    store: impl PageStore + 'static,
-) -> Result<Repaired, RepairError> {
-    let longer =
-        |error| up_to_the_page(directory).ok_or(error).and_then(|longer| readable(&longer));
-    let (state, lost) = readable(directory).or_else(longer)?;
-    let mut discarded: Vec<Phrase> = lost.iter().map(Loss::say).collect();
-    let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
-    let exported = export::export_state(directory, with_known_flaws(state), export, store)?;
-    let done = vec![say!("wrote the contents to a new file with a correct SHA-256 digest")];
-    discarded.extend(exported.discarded);
-    let (files, served) = (exported.files, Some(exported.revision));
-    Ok(Repaired {
-        files,
-        served,
-        done,
-        discarded,
-        warnings: exported.warnings.into_iter().chain(wrong_digest(directory)).collect(),
-        is_one_of_several: false,
-        lacks_entries: false,
-    })
-}
-
-/// The new digest covers whatever the file contains, so it hides the damage that the old digest showed.
-fn wrong_digest(directory: &DataDir) -> Option<Phrase> {
-    let is_wrong = directory.kind() == Kind::EtcdSnapshot
-        && directory.files().iter().any(|file| check_digest(file).is_err());
-    is_wrong.then(|| {
-        say!("not checked: all revisions: the digest does not match, and nothing shows which values are damaged")
-    })
-}
-
-/// Exports a backend without a WAL as a new cluster, with a new WAL at its consistent index.
-fn without_log(
-    directory: &DataDir,
-    bump_revision: i64,
-    store: impl PageStore + 'static,
-) -> Result<Repaired, RepairError> {
-    let (state, lost) = readable(directory)?;
-    let mut members = 0;
-    state.store().backend().each(Bucket::Members, &mut |_, _| members += 1);
-    let export = Export { bump_revision, ..ExportAs::Directory.into() };
-    let state = with_known_flaws(state);
-    let exported = if lost.is_empty() {
-        export::export(directory, state, export, store)?
-    } else {
-        export::export_state(directory, state, export, store)?
-    };
-    let done = vec![say!("wrote a new database, WAL and snapshot: the WAL was missing")];
-    let mut discarded = exported.discarded;
-    discarded.extend(lost.iter().map(Loss::say));
-    discarded.push(
-        say!("the WAL, including the member ID and all writes after the last database commit: etcd starts as a new \
-            single-member cluster"),
-    );
-    let mut warnings = vec![OWN_LOG.into()];
-    warnings.extend(unchecked(vec![say!("all revisions: the WAL does not cover them")]));
-    warnings.extend((members > 1).then(|| APART.into()));
-    Ok(Repaired {
-        files: exported.files,
-        served: None,
-        done,
-        discarded,
-        warnings,
-        is_one_of_several: false,
-        lacks_entries: false,
-    })
-}
-
-/// Like `without_log`, for a database next to an incomplete WAL with a different history.
-fn without_foreign_log(
-    directory: &DataDir,
-    bump_revision: i64,
-    store: impl PageStore + 'static,
-) -> Result<Repaired, RepairError> {
-    let mut repaired = without_log(&directory.database_only(), bump_revision, store)?;
-    repaired.done = vec![say!("wrote a new database, WAL and snapshot from the database only")];
-    repaired.discarded.insert(0, ChosenHistory::Database.other().into());
-    Ok(repaired)
-}
-
-/// The copy strategy. Returns `None` if readable entries follow the damage, except for etcd 2, whose keys a rebuilt
-/// store would not contain.
-fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
-    let mut repaired = Repaired {
-        files: Vec::new(),
-        served: None,
-        done: Vec::new(),
-        discarded: Vec::new(),
-        warnings: Vec::new(),
-        is_one_of_several: false,
-        lacks_entries: false,
-    };
-    let place = scan.damage.first().map(|damage| (damage.file.clone(), damage.offset));
-    let following = scan.damage.iter().find_map(|damage| {
-        let follows = damage.follows.as_ref()?;
-        Some((follows.first_index?, follows.last_index?))
-    });
-    if let Some((first, last)) = following {
-        if !etcd_2::is_one(directory) {
-            return None;
-        }
-        repaired.discarded.push(say!("entries {first} to {last}: they follow the damage"));
-    }
-    let mut is_behind = false;
-    for file in directory.files() {
-        let damaged = place.as_ref().filter(|place| place.0 == file.path).map(|place| place.1);
-        let broken = || file.at(format!("{}.broken", file.path));
-        if let Some(offset) = damaged {
-            repaired.done.push(say!(
-                "truncated {} at offset {offset}; the original is kept as .broken",
-                file.path
-            ));
-            repaired.files.push(broken());
-            repaired.files.extend((offset > 0).then(|| file.until(offset)));
-            is_behind = true;
-        } else if is_behind && is_segment(directory, file) {
-            repaired.discarded.push(say!("{}: it follows the damage", file.path));
-            repaired.files.push(broken());
-        } else if snap::name(file).is_some() && snap::read(file).is_err() {
-            repaired.done.push(say!("renamed {} to .broken", file.path));
-            repaired.files.push(broken());
-        } else if verify::is_stray(file) {
-            repaired.done.push(say!("left out {}", file.path));
-        } else {
-            repaired.files.push(file.clone());
-        }
-    }
-    let torn = scan.damage.iter().filter(|damage| was_record(damage));
-    repaired.discarded.extend(torn.map(|damage| {
-        say!("{} at {}: {} ({})", damage.file, damage.offset, damage.record, damage.kind)
-    }));
-    Some(repaired)
-}
-
-fn is_segment(directory: &DataDir, file: &DataFile) -> bool {
-    let name = file.path.strip_prefix(WAL_DIRECTORY);
-    name.is_some_and(|name| directory.segment(name).is_some())
-}
-
-/// Accepts a copy from which a server starts without loss or damage, and adds what could not be checked in it.
-fn if_clean(mut copy: Repaired, release: Release, is_patch_known: bool) -> Option<Repaired> {
-    let directory = DataDir::from_files(copy.files.clone()).ok()?;
-    let found = verify::verify(&directory, Some(release), is_patch_known);
-    let is_clean = found.verdict == Verdict::Boots && found.is_clean();
-    copy.warnings.extend(unchecked(found.not_checked));
-    is_clean.then_some(copy)
-}
-
 /// Verifies the result, and fails unless a server starts from it without loss.
 fn checked(
     mut repaired: Repaired,
@@ -406,99 +220,6 @@ fn checked(
     Ok(repaired)
 }
 
-/// The rebuild strategy, which recovers the state from all intact data.
-fn rebuilt(
-    directory: &DataDir,
-    scan: &Scan,
-    release: Release,
-    is_patch_known: bool,
-    bump_revision: i64,
-    store: impl PageStore + 'static,
-) -> Result<Repaired, RepairError> {
-    let log = Contents::of(directory);
-    let mut entries = raft_log::read(directory, scan, true);
-    let identity = Identity::of_member(directory, &log, &entries);
-    let is_lone = identity.as_ref().is_ok_and(|identity| identity.is_lone(&entries));
-    if !is_lone {
-        entries = raft_log::read(directory, scan, false);
-    }
-    let Some(base) = base(directory, &entries, release)? else {
-        return without_foreign_log(directory, bump_revision, store);
-    };
-    let Base {
-        store: base,
-        applied: from,
-        witness,
-        mut done,
-        mut discarded,
-        not_checked,
-        suspect,
-        is_database_foreign,
-        ..
-    } = base;
-    done.extend(base.compactions().last().map(|compaction| {
-        let revision = compaction.revision();
-        say!("finished an interrupted compaction: history up to revision {revision} is gone")
-    }));
-    if bump_revision != 0 && !is_lone && identity.is_ok() {
-        return Err(RepairError::BumpOfOne);
-    }
-    // The hard state is not synced when only the commit index changes, so the database may know of more.
-    let in_database = directory.backend().and_then(|backend| backend.consistent_index()).ok();
-    let in_database =
-        in_database.filter(|index| !is_database_foreign && entries.contains_key(index));
-    let end = if is_lone { u64::MAX } else { scan.commit.max(in_database.unwrap_or(0)) };
-    let following: Vec<raft::Entry> = consecutive(&entries, from).cloned().collect();
-    let committed = until(&following, end);
-    let state = match witness {
-        Some(left) => {
-            let witness = |key: &[u8]| left.get(Bucket::Key, key);
-            State::witnessed(base, committed.iter().cloned(), &witness)?
-        }
-        None => State::booted(base, committed, Booting::of(release, is_patch_known))?,
-    };
-    done.extend(replaced_keys_kept(&state));
-    let applied = state.applied_index();
-    discarded.extend(lost_entries(&entries, applied, &following));
-    let gone = known_of(directory, scan, applied, is_database_foreign);
-    let mut warnings = unchecked(not_checked);
-    warnings.extend(suspect.into_iter().chain(state.permission_warning()));
-    let lacks_entries = gone.is_some();
-    discarded.extend(gone);
-    let damaged = scan.damage.iter().filter(|damage| was_record(damage));
-    discarded.extend(damaged.filter_map(|damage| unread(damage, applied)));
-    let tail: Vec<raft::Entry> =
-        following.into_iter().filter(|entry| entry.index > applied).collect();
-    let identity = match identity {
-        Ok(identity) => identity.at(applied, &entries, tail),
-        Err(reason) => {
-            discarded.push(say!("the member's identity ({reason}): it starts a new cluster"));
-            export::restored(directory, applied.max(1))
-        }
-    };
-    let identity = if api_2::lacks_them(release) {
-        discarded.extend(api_2::lost(directory));
-        identity.without_v2_keys()
-    } else {
-        discarded.extend(identity.passed_over());
-        identity
-    };
-    let last = state.store().revision();
-    let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: true };
-    let files =
-        export::write(with_known_flaws(state), None, &identity, ExportAs::Directory, range, store)?;
-    done.push(say!("wrote a new database, WAL and snapshot as of entry {applied}"));
-    Ok(Repaired {
-        files,
-        served: None,
-        done,
-        discarded,
-        warnings,
-        is_one_of_several: false,
-        lacks_entries,
-    })
-}
-
 fn unchecked(not_checked: Vec<Phrase>) -> Vec<Phrase> {
     not_checked.into_iter().map(|what| say!("not checked: {what}")).collect()
 }
@@ -512,58 +233,8 @@ fn with_known_flaws(mut state: State) -> State {
     state
 }
 
-/// Reports the compactions that the repair runs itself because real etcd would lose keys in them.
-fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
-    let due: Vec<i64> = state.store().compactions().map(Compaction::revision).collect();
-    if due.is_empty() {
-        return Vec::new();
-    }
-    let at_risk = replaced_keys::at_risk(state.store().backend(), due[0]).into_iter();
-    at_risk
-        .filter(|one| due.contains(&one.revision))
-        .map(|one| say!("finished the compaction at revision {} and kept the keys replaced in that revision", one.revision))
-        .collect()
-}
-
-fn lost_entries(
-    entries: &Map<u64, raft::Entry>,
-    applied: u64,
-    following: &[raft::Entry],
-) -> Option<Phrase> {
-    let kept = following.last().map_or(applied, |entry| entry.index).max(applied);
-    let mut gone = entries.range(kept.saturating_add(1)..).map(|(index, _)| index);
-    let first = gone.next()?;
-    Some(match gone.next_back() {
-        Some(last) => say!("WAL entries {first} to {last}: earlier entries are missing"),
-        None => say!("WAL entry {first}: earlier entries are missing"),
-    })
-}
-
-/// Reports missing entries whose existence a commit index, a snapshot or the backend proves.
-fn known_of(
-    directory: &DataDir,
-    scan: &Scan,
-    applied: u64,
-    is_database_foreign: bool,
-) -> Option<Phrase> {
-    let snapshots = snap::files(directory).filter_map(snap::name).map(|name| name.index);
-    let backend = directory.backend().and_then(|backend| backend.consistent_index());
-    let backend = backend.ok().filter(|_| !is_database_foreign);
-    let last = snapshots.chain(backend).chain([scan.commit]).max()?;
-    let message = || say!("entries {} to {last}: missing from the WAL", applied + 1);
-    (last > applied).then(message)
-}
-
 /// Whether the damage affects a record, and is not just garbage after the end of the WAL. Bytes at the start of a sector
 /// are the rest of a record that began in a zeroed sector.
 fn was_record(damage: &DamageAt) -> bool {
     damage.kind != DamageKind::Garbage || damage.index.is_some() || damage.offset % 512 < 16
-}
-
-/// Describes an unreadable record, unless the state already includes its entry.
-fn unread(damage: &DamageAt, applied: u64) -> Option<Phrase> {
-    if damage.index.is_some_and(|index| index <= applied) {
-        return None;
-    }
-    Some(say!("{} at {}: {} ({})", damage.file, damage.offset, damage.record, damage.kind))
 }

@@ -9,6 +9,7 @@
 
 mod advice;
 mod against_log;
+mod against_replay;
 pub(super) mod api_2;
 mod backend;
 mod bit;

@@ -1,0 +1,80 @@
+//! The copy strategy, which repairs a directory as etcd itself would.
+
+use super::{Repaired, unchecked, was_record};
+use crate::read::kind::WAL_DIRECTORY;
+use crate::read::{etcd_2, snap};
+use crate::verify::{self, Scan};
+use crate::{DataDir, DataFile, Release, Verdict};
+use phrase::say;
+
+/// Copies the files, with the WAL cut at its damage. Returns `None` if readable entries follow the damage, except for etcd 2, whose keys a rebuilt
+/// store would not contain.
+pub(super) fn cut(directory: &DataDir, scan: &Scan) -> Option<Repaired> {
+    let mut repaired = Repaired {
+        files: Vec::new(),
+        served: None,
+        done: Vec::new(),
+        discarded: Vec::new(),
+        warnings: Vec::new(),
+        is_one_of_several: false,
+        lacks_entries: false,
+    };
+    let place = scan.damage.first().map(|damage| (damage.file.clone(), damage.offset));
+    let following = scan.damage.iter().find_map(|damage| {
+        let follows = damage.follows.as_ref()?;
+        Some((follows.first_index?, follows.last_index?))
+    });
+    if let Some((first, last)) = following {
+        if !etcd_2::is_one(directory) {
+            return None;
+        }
+        repaired.discarded.push(say!("entries {first} to {last}: they follow the damage"));
+    }
+    let mut is_behind = false;
+    for file in directory.files() {
+        let damaged = place.as_ref().filter(|place| place.0 == file.path).map(|place| place.1);
+        let broken = || file.at(format!("{}.broken", file.path));
+        if let Some(offset) = damaged {
+            repaired.done.push(say!(
+                "truncated {} at offset {offset}; the original is kept as .broken",
+                file.path
+            ));
+            repaired.files.push(broken());
+            repaired.files.extend((offset > 0).then(|| file.until(offset)));
+            is_behind = true;
+        } else if is_behind && is_segment(directory, file) {
+            repaired.discarded.push(say!("{}: it follows the damage", file.path));
+            repaired.files.push(broken());
+        } else if snap::name(file).is_some() && snap::read(file).is_err() {
+            repaired.done.push(say!("renamed {} to .broken", file.path));
+            repaired.files.push(broken());
+        } else if verify::is_stray(file) {
+            repaired.done.push(say!("left out {}", file.path));
+        } else {
+            repaired.files.push(file.clone());
+        }
+    }
+    let torn = scan.damage.iter().filter(|damage| was_record(damage));
+    repaired.discarded.extend(torn.map(|damage| {
+        say!("{} at {}: {} ({})", damage.file, damage.offset, damage.record, damage.kind)
+    }));
+    Some(repaired)
+}
+
+fn is_segment(directory: &DataDir, file: &DataFile) -> bool {
+    let name = file.path.strip_prefix(WAL_DIRECTORY);
+    name.is_some_and(|name| directory.segment(name).is_some())
+}
+
+/// Accepts a copy from which a server starts without loss or damage, and adds what could not be checked in it.
+pub(super) fn if_clean(
+    mut copy: Repaired,
+    release: Release,
+    is_patch_known: bool,
+) -> Option<Repaired> {
+    let directory = DataDir::from_files(copy.files.clone()).ok()?;
+    let found = verify::verify(&directory, Some(release), is_patch_known);
+    let is_clean = found.verdict == Verdict::Boots && found.is_clean();
+    copy.warnings.extend(unchecked(found.not_checked));
+    is_clean.then_some(copy)
+}

@@ -1,0 +1,126 @@
+//! Repairs a database that has no usable WAL: a snapshot file, a bare database, or a directory that has lost its WAL.
+
+use super::salvage::{salvage, scan_leaves};
+use super::{OWN_LOG, RepairError, Repaired, unchecked, with_known_flaws};
+use crate::export::{self, Export};
+use crate::matching::two_histories::ChosenHistory;
+use crate::read::backend::check_digest;
+use crate::state::loss::Loss;
+use crate::{DataDir, DataFile, ExportAs, Kind, State, StateError};
+use bolt::PageStore;
+use etcd::mvcc::{Bucket, Rules};
+use phrase::{Phrase, Say, Text, say, text};
+
+/// For a member that has lost its WAL and therefore starts a new cluster.
+const APART: Text = text!(
+    "the database lists other members. Isolate this member from them, because it accepts writes on its own"
+);
+
+/// Pads a database that ends within a page with zeros. The missing bytes are usually zeros.
+fn up_to_the_page(directory: &DataDir) -> Option<DataDir> {
+    let [file] = directory.files() else { return None };
+    let page_bytes = u64::from(directory.backend().ok()?.file().meta().page_bytes);
+    let len = file.len().next_multiple_of(page_bytes);
+    let bytes = file.range(0, file.len()).ok().filter(|_| len > file.len())?;
+    DataDir::from_files([DataFile::new(&*file.path, bytes, len)]).ok()
+}
+
+/// Reads the state of a backend without its WAL, salvaging it if necessary, and returns the losses.
+fn readable(directory: &DataDir) -> Result<(State, Vec<Loss>), StateError> {
+    let error = match State::despite_digest(directory) {
+        Ok(state) => return Ok((state, Vec::new())),
+        Err(error) => error,
+    };
+    let longer = up_to_the_page(directory);
+    if let Some(state) = longer.and_then(|longer| State::despite_digest(&longer).ok()) {
+        return Ok((state, Vec::new()));
+    }
+    let file = directory.backend()?;
+    let read = salvage(&file, Rules::CURRENT).ok().or_else(|| scan_leaves(&file, Rules::CURRENT));
+    let (store, lost) = read.ok_or(error)?;
+    Ok((State::uncompacted(store, &[])?, lost))
+}
+
+/// Writes the contents of a snapshot file or bare backend to a new snapshot file with a correct digest.
+pub(super) fn snapshot(
+    directory: &DataDir,
+    bump_revision: i64,
+    store: impl PageStore + 'static,
+) -> Result<Repaired, RepairError> {
+    let longer =
+        |error| up_to_the_page(directory).ok_or(error).and_then(|longer| readable(&longer));
+    let (state, lost) = readable(directory).or_else(longer)?;
+    let mut discarded: Vec<Phrase> = lost.iter().map(Loss::say).collect();
+    let export = Export { bump_revision, ..ExportAs::Snapshot.into() };
+    let exported = export::export_state(directory, with_known_flaws(state), export, store)?;
+    let done = vec![say!("wrote the contents to a new file with a correct SHA-256 digest")];
+    discarded.extend(exported.discarded);
+    let (files, served) = (exported.files, Some(exported.revision));
+    Ok(Repaired {
+        files,
+        served,
+        done,
+        discarded,
+        warnings: exported.warnings.into_iter().chain(wrong_digest(directory)).collect(),
+        is_one_of_several: false,
+        lacks_entries: false,
+    })
+}
+
+/// The new digest covers whatever the file contains, so it hides the damage that the old digest showed.
+fn wrong_digest(directory: &DataDir) -> Option<Phrase> {
+    let is_wrong = directory.kind() == Kind::EtcdSnapshot
+        && directory.files().iter().any(|file| check_digest(file).is_err());
+    is_wrong.then(|| {
+        say!("not checked: all revisions: the digest does not match, and nothing shows which values are damaged")
+    })
+}
+
+/// Exports a backend without a WAL as a new cluster, with a new WAL at its consistent index.
+pub(super) fn without_log(
+    directory: &DataDir,
+    bump_revision: i64,
+    store: impl PageStore + 'static,
+) -> Result<Repaired, RepairError> {
+    let (state, lost) = readable(directory)?;
+    let mut members = 0;
+    state.store().backend().each(Bucket::Members, &mut |_, _| members += 1);
+    let export = Export { bump_revision, ..ExportAs::Directory.into() };
+    let state = with_known_flaws(state);
+    let exported = if lost.is_empty() {
+        export::export(directory, state, export, store)?
+    } else {
+        export::export_state(directory, state, export, store)?
+    };
+    let done = vec![say!("wrote a new database, WAL and snapshot: the WAL was missing")];
+    let mut discarded = exported.discarded;
+    discarded.extend(lost.iter().map(Loss::say));
+    discarded.push(
+        say!("the WAL, including the member ID and all writes after the last database commit: etcd starts as a new \
+            single-member cluster"),
+    );
+    let mut warnings = vec![OWN_LOG.into()];
+    warnings.extend(unchecked(vec![say!("all revisions: the WAL does not cover them")]));
+    warnings.extend((members > 1).then(|| APART.into()));
+    Ok(Repaired {
+        files: exported.files,
+        served: None,
+        done,
+        discarded,
+        warnings,
+        is_one_of_several: false,
+        lacks_entries: false,
+    })
+}
+
+/// Like `without_log`, for a database next to an incomplete WAL with a different history.
+pub(super) fn without_foreign_log(
+    directory: &DataDir,
+    bump_revision: i64,
+    store: impl PageStore + 'static,
+) -> Result<Repaired, RepairError> {
+    let mut repaired = without_log(&directory.database_only(), bump_revision, store)?;
+    repaired.done = vec![say!("wrote a new database, WAL and snapshot from the database only")];
+    repaired.discarded.insert(0, ChosenHistory::Database.other().into());
+    Ok(repaired)
+}

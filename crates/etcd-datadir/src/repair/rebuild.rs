@@ -1,0 +1,160 @@
+//! The rebuild strategy, which writes new files from all intact data in the database and the WAL.
+
+use super::database_only::without_foreign_log;
+use super::recovered_store::{Base, base, consecutive};
+use super::{RepairError, Repaired, raft_log, unchecked, was_record, with_known_flaws};
+use crate::export::{self, Identity, Written, bumped};
+use crate::read::snap;
+use crate::read::wal::Contents;
+use crate::read::wal::until;
+use crate::state::replaced_keys;
+use crate::state::replay::Booting;
+use crate::verify::{Scan, api_2};
+use crate::{DamageAt, DataDir, ExportAs, Release, State};
+use bolt::PageStore;
+use etcd::mvcc::{Backend as _, Bucket, Compaction};
+use ordered::Map;
+use phrase::{Phrase, say};
+
+/// Recovers the state, and writes it with all members.
+pub(super) fn rebuilt(
+    directory: &DataDir,
+    scan: &Scan,
+    release: Release,
+    is_patch_known: bool,
+    bump_revision: i64,
+    store: impl PageStore + 'static,
+) -> Result<Repaired, RepairError> {
+    let log = Contents::of(directory);
+    let mut entries = raft_log::read(directory, scan, true);
+    let identity = Identity::of_member(directory, &log, &entries);
+    let is_lone = identity.as_ref().is_ok_and(|identity| identity.is_lone(&entries));
+    if !is_lone {
+        entries = raft_log::read(directory, scan, false);
+    }
+    let Some(base) = base(directory, &entries, release)? else {
+        return without_foreign_log(directory, bump_revision, store);
+    };
+    let Base {
+        store: base,
+        applied: from,
+        witness,
+        mut done,
+        mut discarded,
+        not_checked,
+        suspect,
+        is_database_foreign,
+        ..
+    } = base;
+    done.extend(base.compactions().last().map(|compaction| {
+        let revision = compaction.revision();
+        say!("finished an interrupted compaction: history up to revision {revision} is gone")
+    }));
+    if bump_revision != 0 && !is_lone && identity.is_ok() {
+        return Err(RepairError::BumpOfOne);
+    }
+    // The hard state is not synced when only the commit index changes, so the database may know of more.
+    let in_database = directory.backend().and_then(|backend| backend.consistent_index()).ok();
+    let in_database =
+        in_database.filter(|index| !is_database_foreign && entries.contains_key(index));
+    let end = if is_lone { u64::MAX } else { scan.commit.max(in_database.unwrap_or(0)) };
+    let following: Vec<raft::Entry> = consecutive(&entries, from).cloned().collect();
+    let committed = until(&following, end);
+    let state = match witness {
+        Some(left) => {
+            let witness = |key: &[u8]| left.get(Bucket::Key, key);
+            State::witnessed(base, committed.iter().cloned(), &witness)?
+        }
+        None => State::booted(base, committed, Booting::of(release, is_patch_known))?,
+    };
+    done.extend(replaced_keys_kept(&state));
+    let applied = state.applied_index();
+    discarded.extend(lost_entries(&entries, applied, &following));
+    let gone = known_of(directory, scan, applied, is_database_foreign);
+    let mut warnings = unchecked(not_checked);
+    warnings.extend(suspect.into_iter().chain(state.permission_warning()));
+    let lacks_entries = gone.is_some();
+    discarded.extend(gone);
+    let damaged = scan.damage.iter().filter(|damage| was_record(damage));
+    discarded.extend(damaged.filter_map(|damage| unread(damage, applied)));
+    let tail: Vec<raft::Entry> =
+        following.into_iter().filter(|entry| entry.index > applied).collect();
+    let identity = match identity {
+        Ok(identity) => identity.at(applied, &entries, tail),
+        Err(reason) => {
+            discarded.push(say!("the member's identity ({reason}): it starts a new cluster"));
+            export::restored(directory, applied.max(1))
+        }
+    };
+    let identity = if api_2::lacks_them(release) {
+        discarded.extend(api_2::lost(directory));
+        identity.without_v2_keys()
+    } else {
+        discarded.extend(identity.passed_over());
+        identity
+    };
+    let last = state.store().revision();
+    let range = Written { last, bumped: bumped(last, bump_revision)?, has_auth: true };
+    let files =
+        export::write(with_known_flaws(state), None, &identity, ExportAs::Directory, range, store)?;
+    done.push(say!("wrote a new database, WAL and snapshot as of entry {applied}"));
+    Ok(Repaired {
+        files,
+        served: None,
+        done,
+        discarded,
+        warnings,
+        is_one_of_several: false,
+        lacks_entries,
+    })
+}
+
+/// Reports the compactions that the repair runs itself because real etcd would lose keys in them.
+fn replaced_keys_kept(state: &State) -> Vec<Phrase> {
+    let due: Vec<i64> = state.store().compactions().map(Compaction::revision).collect();
+    if due.is_empty() {
+        return Vec::new();
+    }
+    let at_risk = replaced_keys::at_risk(state.store().backend(), due[0]).into_iter();
+    at_risk
+        .filter(|one| due.contains(&one.revision))
+        .map(|one| say!("finished the compaction at revision {} and kept the keys replaced in that revision", one.revision))
+        .collect()
+}
+
+fn lost_entries(
+    entries: &Map<u64, raft::Entry>,
+    applied: u64,
+    following: &[raft::Entry],
+) -> Option<Phrase> {
+    let kept = following.last().map_or(applied, |entry| entry.index).max(applied);
+    let mut gone = entries.range(kept.saturating_add(1)..).map(|(index, _)| index);
+    let first = gone.next()?;
+    Some(match gone.next_back() {
+        Some(last) => say!("WAL entries {first} to {last}: earlier entries are missing"),
+        None => say!("WAL entry {first}: earlier entries are missing"),
+    })
+}
+
+/// Reports missing entries whose existence a commit index, a snapshot or the backend proves.
+fn known_of(
+    directory: &DataDir,
+    scan: &Scan,
+    applied: u64,
+    is_database_foreign: bool,
+) -> Option<Phrase> {
+    let snapshots = snap::files(directory).filter_map(snap::name).map(|name| name.index);
+    let backend = directory.backend().and_then(|backend| backend.consistent_index());
+    let backend = backend.ok().filter(|_| !is_database_foreign);
+    let last = snapshots.chain(backend).chain([scan.commit]).max()?;
+    let message = || say!("entries {} to {last}: missing from the WAL", applied + 1);
+    (last > applied).then(message)
+}
+
+/// Describes an unreadable record, unless the state already includes its entry.
+fn unread(damage: &DamageAt, applied: u64) -> Option<Phrase> {
+    if damage.index.is_some_and(|index| index <= applied) {
+        return None;
+    }
+    Some(say!("{} at {}: {} ({})", damage.file, damage.offset, damage.record, damage.kind))
+}
