@@ -1,10 +1,10 @@
 //! The stand-in's own options. They are variables, because a test harness owns the command line.
 
+use std::env;
 use std::fmt::Display;
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::{SystemTime, UNIX_EPOCH};
-use std::env;
 
 use ::serve::SceneSpec;
 use etcd::release::Version;

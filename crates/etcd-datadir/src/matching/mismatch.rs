@@ -22,6 +22,11 @@ use crate::read::writes::{Writes, named};
 use etcd::mvcc::{Backend as _, Bucket, FileBackend, Revision};
 use etcd::proto::mvccpb::KeyValue;
 
+/// Each differing row costs a search of the entries around it. More such rows are not checked.
+const DIFFERING_MAX: usize = 1000;
+/// A row without a decided entry is checked only if at most this many attempts are candidates.
+const CANDIDATES_MAX: usize = 1000;
+
 /// What a comparison of the rows with the entries found.
 #[derive(Debug, Default)]
 pub(crate) struct Mismatches {
@@ -102,6 +107,7 @@ impl Matching {
             match self.check(revision, writer(revision), self.stored_row(&kv, stored.tombstone)) {
                 RowCheck::Confirmed => {}
                 RowCheck::Unchecked => found.unchecked = revision,
+                RowCheck::Differs if differing.len() >= DIFFERING_MAX => found.unchecked = revision,
                 RowCheck::Differs => differing.push((
                     revision,
                     Bytes::copy_from_slice(name),
@@ -128,7 +134,7 @@ impl Matching {
             _ if !self.is_supported(revision) => RowCheck::Unchecked,
             Some(writer) if row.may_be_written_by(writer) => RowCheck::Unchecked,
             Some(_) => RowCheck::Differs,
-            None if self.has_no_writer(revision, row) => RowCheck::Differs,
+            None if self.has_no_writer(revision, row, CANDIDATES_MAX) => RowCheck::Differs,
             None => RowCheck::Unchecked,
         }
     }
@@ -140,10 +146,11 @@ impl Matching {
     }
 
     /// Whether no entry between the nearest confirmed rows can have written a row.
-    fn has_no_writer(&self, revision: i64, row: StoredRow) -> bool {
+    fn has_no_writer(&self, revision: i64, row: StoredRow, candidates_max: usize) -> bool {
         self.flanks(revision).is_some_and(|(before, after)| {
             let between = &self.log.attempts[before.position + 1..after.position];
-            !between.iter().any(|attempt| row.may_be_written_by(attempt))
+            between.len() <= candidates_max
+                && !between.iter().any(|attempt| row.may_be_written_by(attempt))
         })
     }
 
@@ -178,8 +185,8 @@ impl Matching {
         let mut puts = writes.puts().filter(|put| put.key == kv.key);
         let put = puts.next().filter(|put| !put.ignore_value && puts.next().is_none())?;
         let is_flipped = is_a_bit_away(&put.value, &kv.value);
-        let is_alone =
-            attempt.cannot_fail || self.has_no_writer(main_of(name), self.stored_row(&kv, false));
+        let is_alone = attempt.cannot_fail
+            || self.has_no_writer(main_of(name), self.stored_row(&kv, false), usize::MAX);
         (put.value.len() == kv.value.len()
             && is_alone
             && self.is_certain(attempt, is_flipped, differing))

@@ -4,15 +4,20 @@ use super::database_only::without_foreign_log;
 use super::recovered_store::{Base, base, consecutive};
 use super::{RepairError, Repaired, raft_log, unchecked, was_record, with_known_flaws};
 use crate::export::{self, Identity, Written, bumped};
+use crate::read::request::v3_request;
 use crate::read::snap;
 use crate::read::wal::Contents;
 use crate::read::wal::until;
+use crate::read::writes::{Write, Writes, named};
 use crate::state::replaced_keys;
 use crate::state::replay::Booting;
 use crate::verify::{Scan, api_2};
 use crate::{DamageAt, DataDir, ExportAs, Release, State};
 use bolt::PageStore;
 use etcd::mvcc::{Backend as _, Bucket, Compaction};
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
 use ordered::Map;
 use phrase::{Phrase, say};
 
@@ -38,6 +43,8 @@ pub(super) fn rebuilt(
     let Base {
         store: base,
         applied: from,
+        committed: in_pages,
+        is_incomplete,
         witness,
         mut done,
         mut discarded,
@@ -57,9 +64,11 @@ pub(super) fn rebuilt(
     let in_database = directory.backend().and_then(|backend| backend.consistent_index()).ok();
     let in_database =
         in_database.filter(|index| !is_database_foreign && entries.contains_key(index));
-    let end = if is_lone { u64::MAX } else { scan.commit.max(in_database.unwrap_or(0)) };
+    let end =
+        if is_lone { u64::MAX } else { scan.commit.max(in_database.unwrap_or(0)).max(in_pages) };
     let following: Vec<raft::Entry> = consecutive(&entries, from).cloned().collect();
     let committed = until(&following, end);
+    let doubtful = doubtful_writes(committed, base.revision()).filter(|_| is_incomplete);
     let state = match witness {
         Some(left) => {
             let witness = |key: &[u8]| left.get(Bucket::Key, key);
@@ -72,7 +81,7 @@ pub(super) fn rebuilt(
     discarded.extend(lost_entries(&entries, applied, &following));
     let gone = known_of(directory, scan, applied, is_database_foreign);
     let mut warnings = unchecked(not_checked);
-    warnings.extend(suspect.into_iter().chain(state.permission_warning()));
+    warnings.extend(suspect.into_iter().chain(doubtful).chain(state.permission_warning()));
     let lacks_entries = gone.is_some();
     discarded.extend(gone);
     let damaged = scan.damage.iter().filter(|damage| was_record(damage));
@@ -106,6 +115,23 @@ pub(super) fn rebuilt(
         warnings,
         is_one_of_several: false,
         lacks_entries,
+    })
+}
+
+/// Names the keys of the entries that are applied to an incomplete store at `revision`. Their comparisons may fail or
+/// succeed where they did not before.
+fn doubtful_writes(entries: &[raft::Entry], revision: i64) -> Option<Phrase> {
+    let writes = entries.iter().filter_map(|entry| Some(Writes::of(*v3_request(entry)?)));
+    let keys: BTreeSet<Bytes> = writes
+        .flat_map(|writes| writes.all().iter().map(Write::first_key).collect::<Vec<_>>())
+        .collect();
+    (!keys.is_empty()).then(|| {
+        say!(
+            "the WAL was applied to an incomplete database, so revisions {} and later may differ from what clients \
+             saw. They write to {}",
+            revision + 1,
+            named(&keys.iter().collect::<Vec<_>>())
+        )
     })
 }
 

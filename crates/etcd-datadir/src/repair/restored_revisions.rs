@@ -4,6 +4,7 @@
 //! removed. An intact revision with a different value is kept and reported, because the WAL may be the side with a
 //! different history.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
@@ -21,7 +22,7 @@ pub(super) struct Correction {
     /// The revisions that were corrected, in no particular order.
     pub(super) changed: Vec<i64>,
     /// The revisions that were kept although the WAL has a different value, each with the key in the WAL.
-    pub(super) kept: Vec<(i64, Bytes)>,
+    pub(super) kept: BTreeMap<i64, Bytes>,
     /// The first revision that was compared. Earlier revisions may have been compacted.
     pub(super) first: i64,
 }
@@ -49,7 +50,7 @@ pub(super) fn correct(
         let is_deletion = Revision::from_bytes(key).is_some_and(|stored| stored.tombstone);
         is_deletion && main_of(key) <= compact && !are_pages_lost
     };
-    let (mut backend, mut changed, mut kept) = (there.clone(), Vec::new(), Vec::new());
+    let (mut backend, mut changed, mut kept) = (there.clone(), Vec::new(), BTreeMap::new());
     let mut divergence = Divergence::new(made, (!are_pages_lost).then_some(compact));
     there.each(Bucket::Key, &mut |key, value| {
         let revision = main_of(key);
@@ -62,7 +63,7 @@ pub(super) fn correct(
         }
         match (divergence.take(key, value, right.as_ref()), right) {
             (RowMatch::Same, _) => {}
-            (RowMatch::Another, Some(right)) => kept.push((revision, key_of(&right))),
+            (RowMatch::Another, Some(right)) => _ = kept.insert(revision, key_of(&right)),
             (RowMatch::Damaged, Some(right)) => {
                 backend.put(Bucket::Key, key, right);
                 changed.push(revision);
@@ -84,8 +85,8 @@ pub(super) fn correct(
         if is_lost {
             backend.put(Bucket::Key, key, Bytes::copy_from_slice(value));
             changed.push(revision);
-        } else if kept.iter().all(|(other, _)| *other != revision) && revision <= store.revision() {
-            kept.push((revision, key_of(value)));
+        } else if revision <= store.revision() {
+            kept.entry(revision).or_insert_with(|| key_of(value));
         }
     });
     let mut right = Store::restore(backend, store.rules()).ok()?;

@@ -102,7 +102,7 @@ pub(super) fn scan_leaves(
     rules: Rules,
 ) -> Option<(Store<FileBackend>, Vec<Loss>)> {
     let mut backend = FileBackend::default();
-    file.file().each_strewn(&mut |key, value| {
+    each_row(file, &mut |key, value| {
         if revision_of(key, value).is_some() {
             backend.put(Bucket::Key, key, Bytes::copy_from_slice(value));
         }
@@ -111,6 +111,17 @@ pub(super) fn scan_leaves(
     let store = Store::restore(backend, rules).ok().filter(|store| !store.index().is_empty())?;
     let loss = Loss { path: file.path().to_owned(), held: LostData::Tree, wrong: Phrase::new() };
     Some((store, vec![loss]))
+}
+
+/// Visits the pairs of all leaf pages in any order, and those of a `key` bucket that is too small to have a page.
+fn each_row(file: &BackendFile, visit: &mut dyn FnMut(&[u8], &[u8])) {
+    file.file().each_strewn(visit);
+    let bucket = file.file().root().bucket(Bucket::Key.name().as_bytes()).ok().flatten();
+    let Some(inline) = bucket.filter(|bucket| bucket.root_page().is_none()) else { return };
+    let mut cursor = inline.cursor();
+    while let Ok(Some(item)) = cursor.next() {
+        visit(&item.key, &item.value);
+    }
 }
 
 /// Removes tombstones that have the same revision as a put. A tombstone's value does not contain its revision, so a
@@ -176,7 +187,7 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(LostData, 
         let place = ranges.iter().rposition(is_before);
         regained.extend(place.map(|place| (key, place)));
     }
-    file.file().each_strewn(&mut |key, value| {
+    each_row(file, &mut |key, value| {
         // A row that is already in the backend was not moved.
         let is_moved = || backend.get(Bucket::Key, key).is_none();
         let moved = || revision_but_for_a_bit(key, value).filter(|_| is_moved());
@@ -207,7 +218,7 @@ fn regain(file: &BackendFile, backend: &mut FileBackend, lost: &mut [(LostData, 
 /// the key of its neighbor, which then seems to be out of order.
 fn replace_misplaced(file: &BackendFile, backend: &mut FileBackend) -> Vec<Vec<u8>> {
     let mut replaced = Vec::new();
-    file.file().each_strewn(&mut |key, value| {
+    each_row(file, &mut |key, value| {
         let is_invalid = |stored: &Bytes| stored != value && revision_of(key, stored).is_none();
         let invalid = backend.get(Bucket::Key, key).filter(is_invalid);
         let Some(invalid) = invalid.filter(|_| revision_of(key, value).is_some()) else { return };

@@ -4,7 +4,6 @@ use etcd::mvcc::Bucket;
 use etcd::request::{Compact, Compare, CompareResult, CompareTarget, Operation, Put, Request, Txn};
 use etcd_datadir::{DamageKind, DataDir, DataFile, ExportAs};
 
-use crate::corpus;
 use crate::fixtures::{WAL, after_a_restore, cut, with_db_changed};
 use crate::lab::Lab;
 use crate::machine::{Machine, changed, directory};
@@ -134,7 +133,8 @@ fn purged_wal_only_names_a_key_if_the_evidence_is_ambiguous() {
 #[test]
 fn purged_wal_of_a_kubernetes_member_restores_a_config_map() {
     let Some(folder) = reference::data("reports3") else { return };
-    let source = corpus::open_file(&folder, "deleted-object-only-in-the-log.tar.gz");
+    let archive = std::fs::read(folder.join("deleted-object-only-in-the-log.tar.gz")).unwrap();
+    let source = directory(files::archive::read("report", &archive).unwrap());
     let stored = source.history().unwrap();
     let mut versions = stored.of_key(b"/registry/configmaps/blog/press-settings").unwrap();
     let value = versions.by_ref().last().unwrap().unwrap().value.unwrap();

@@ -4,6 +4,7 @@
 //! the [`Matching`] places its entries. The WAL never replaces intact revisions that contradict it.
 //! A WAL whose applied entries were later removed, by `--force-new-cluster` or a truncation, has a different history.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use phrase::{Phrase, say};
@@ -12,6 +13,7 @@ use prost::Message as _;
 use super::{Base, OF_REVISIONS, Sources, is_of_compaction, is_of_index};
 use crate::matching::mismatch::Mismatches;
 use crate::matching::{Applied, Matching};
+use crate::read::request::v3_request;
 use crate::read::rows::{excerpt, main_of};
 use crate::read::unloaded::Unloaded;
 use crate::read::wal::until;
@@ -203,10 +205,18 @@ impl Sources<'_> {
         let others = [Bucket::Auth, Bucket::AuthRoles, Bucket::Lease];
         let others = others.map(|bucket| (bucket, made.store().backend().bucket(bucket)));
         let users = (Bucket::AuthUsers, export::users(&made).into_iter().collect());
+        // The replay ends at the first gap, and later entries may have revoked a lease.
+        let later =
+            self.entries.range(made.applied_index().saturating_add(1)..).map(|(_, entry)| entry);
+        let later = later.take_while(|entry| entry.index <= base.applied);
+        let revoked: BTreeSet<[u8; 8]> = later
+            .filter_map(|entry| Some(v3_request(entry)?.lease_revoke?.id.to_be_bytes()))
+            .collect();
         let mut count = 0;
         for (bucket, rows) in others.into_iter().chain([users]) {
             for (key, value) in rows {
-                if backend.get(bucket, &key).is_none() {
+                let is_revoked = bucket == Bucket::Lease && revoked.contains(&key[..]);
+                if !is_revoked && backend.get(bucket, &key).is_none() {
                     backend.put(bucket, &key, value);
                     count += 1;
                 }

@@ -37,6 +37,10 @@ pub(super) struct Base {
     pub(super) store: Store<FileBackend>,
     /// The index of the last entry applied to the store.
     pub(super) applied: u64,
+    /// The last entry that the remains of the database show to be committed, or 0.
+    pub(crate) committed: u64,
+    /// Whether the store lacks revisions, or has damaged revisions, that the WAL could not restore.
+    pub(crate) is_incomplete: bool,
     /// The remains of the original database, which show how the entries after `applied` took effect.
     pub(super) witness: Option<FileBackend>,
     /// What was done.
@@ -59,6 +63,8 @@ impl Base {
         Base {
             store,
             applied,
+            committed: 0,
+            is_incomplete: false,
             witness: None,
             done,
             discarded,
@@ -145,6 +151,7 @@ pub(super) fn base(
     }
     let found = SOURCES.into_iter().find_map(|source| sources.base(source));
     let mut base = found.ok_or_else(|| sources.nothing_left())?;
+    base.is_incomplete = !base.discarded.is_empty() || base.suspect.is_some();
     if sources.path != DB {
         base.done.insert(0, say!("used {} as the database", sources.path));
     }
@@ -266,7 +273,7 @@ impl Sources<'_> {
         let is_index_known = has_consistent_index(&store);
         let not_checked = if is_index_known {
             self.remove_unapplied(&mut store, &gone)
-        } else if self.log_has_revisions_of(&store) {
+        } else if self.entry_of_last_row(&store).is_some() {
             return None;
         } else {
             Some(self.assume_applied(&mut store, &gone))
@@ -339,8 +346,10 @@ impl Sources<'_> {
             Ok(last) => {
                 let left =
                     self.backend.as_ref().ok().and_then(|file| scan_leaves(file, self.rules));
-                let is_enough = left.is_none_or(|(store, _)| self.log_has_revisions_of(&store));
-                (is_enough && self.last_common(None) == i64::MAX).then(|| self.rebuilt(*last))
+                let committed =
+                    left.map_or(Some(0), |(store, _)| self.entry_of_last_row(&store))?;
+                (self.last_common(None) == i64::MAX)
+                    .then(|| Base { committed, ..self.rebuilt(*last) })
             }
             Err(reason) => {
                 let last = consecutive(self.entries, 0).last().filter(|_| is_missing)?;
@@ -391,8 +400,10 @@ impl Sources<'_> {
         consecutive(self.entries, first).cloned().collect()
     }
 
-    /// Whether a replay of the WAL from its first entry gets as far as the last valid row of a store.
-    fn log_has_revisions_of(&self, store: &Store<FileBackend>) -> bool {
+    /// The entry that writes the last valid row of a store, or 0 if it has none. Returns `None` if a replay of the WAL from
+    /// its first entry does not get that far.
+    fn entry_of_last_row(&self, store: &Store<FileBackend>) -> Option<u64> {
+        self.log.as_ref().ok()?;
         let mut last = 0;
         store.backend().each(Bucket::Key, &mut |name, row| {
             let revision =
@@ -401,9 +412,8 @@ impl Sources<'_> {
             last = revision.unwrap_or(last + i64::from(is_next));
         });
         let witness = |key: &[u8]| store.backend().get(Bucket::Key, key);
-        self.log.is_ok()
-            && state::made(&self.known(), self.rules, &witness)
-                .is_ok_and(|made| made.store().revision() >= last)
+        let made = state::made(&self.known(), self.rules, &witness).ok()?;
+        (made.store().revision() >= last).then(|| made.entry_of(last).unwrap_or(0))
     }
 
     /// Whether the WAL covers the full history up to `index`.

@@ -12,6 +12,7 @@ use prost::Message as _;
 
 use super::damage::{Change, Damage, Stored};
 use super::history::{Requests, Truth, Values, Written};
+use crate::fixtures::DB;
 use crate::machine::directory;
 
 /// A flipped value must be restored from a purged WAL if its term has this many earlier rows in both.
@@ -144,8 +145,8 @@ impl<'a> Case<'a> {
                 continue;
             }
             let written = self.truth.rows.get(name).map(|written| content(&written.row));
-            let is_damaged = |row: &Stored| !row.is_intact(self.damage);
-            ensure!(self.stored.iter().any(is_damaged), "invented revision {}", main_of(name));
+            let is_damaged = self.damage.iter().any(|one| one.path == DB);
+            ensure!(is_damaged, "invented revision {} beside an intact database", main_of(name));
             let names = |key: &Bytes| output.names(key);
             let is_named = names(&key) || written.is_some_and(|(key, _)| names(&key));
             // Pages have no checksums, so nothing reveals a damaged value that no WAL entry confirms.
