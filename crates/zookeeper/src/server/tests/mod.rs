@@ -2,6 +2,7 @@
 
 mod answers;
 mod boots;
+mod directories;
 mod ensemble;
 mod lab;
 mod power_cuts;

@@ -17,45 +17,45 @@ use crate::server::{
 use crate::session::password_of;
 
 const MILLI: u64 = 1_000_000;
-pub(super) const TICK_MS: u64 = 100;
+pub(crate) const TICK_MS: u64 = 100;
 
-pub(super) struct Machine {
-    pub(super) config: ServerConfig,
-    pub(super) disk: Disk,
-    pub(super) server: Option<Server>,
-    pub(super) died_of: Option<Fatal>,
-    pub(super) syncs: VecDeque<Ticket>,
+pub(crate) struct Machine {
+    pub(crate) config: ServerConfig,
+    pub(crate) disk: Disk,
+    pub(crate) server: Option<Server>,
+    pub(crate) died_of: Option<Fatal>,
+    pub(crate) syncs: VecDeque<Ticket>,
 }
 
-pub(super) struct Lab {
+pub(crate) struct Lab {
     now_ns: u64,
-    pub(super) machines: BTreeMap<ServerId, Machine>,
+    pub(crate) machines: BTreeMap<ServerId, Machine>,
     /// Segments in flight, by sender, receiver and connection.
-    pub(super) wires: BTreeMap<(ServerId, ServerId, Link), VecDeque<Segment>>,
+    pub(crate) wires: BTreeMap<(ServerId, ServerId, Link), VecDeque<Segment>>,
     /// Servers that can neither send nor receive.
-    pub(super) isolated: Vec<ServerId>,
+    pub(crate) isolated: Vec<ServerId>,
     /// Servers whose syncs do not complete.
-    pub(super) stalled: Vec<ServerId>,
-    pub(super) messages: Vec<(ConnectionId, Message)>,
-    pub(super) events: Vec<(ServerId, QuorumEvent)>,
+    pub(crate) stalled: Vec<ServerId>,
+    pub(crate) messages: Vec<(ConnectionId, Message)>,
+    pub(crate) events: Vec<(ServerId, QuorumEvent)>,
     /// Numbers restarts, connections and requests.
     counter: u32,
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Client {
-    pub(super) server: ServerId,
-    pub(super) connection: ConnectionId,
-    pub(super) session: i64,
+pub(crate) struct Client {
+    pub(crate) server: ServerId,
+    pub(crate) connection: ConnectionId,
+    pub(crate) session: i64,
 }
 
-pub(super) fn line(id: ServerId) -> String {
+pub(crate) fn line(id: ServerId) -> String {
     format!("server.{id}=n{id}:2888:3888;2181")
 }
 
 impl Lab {
     /// Creates a stopped ensemble. Each extra machine is configured with the voters and itself.
-    pub(super) fn of(voters: i64, machines: u8, change: fn(&mut ServerConfig)) -> Lab {
+    pub(crate) fn of(voters: i64, machines: u8, change: fn(&mut ServerConfig)) -> Lab {
         let machine = |id: u8| {
             let lines: Vec<String> = (1..=voters).chain([id.into()]).map(line).collect();
             let members: Members = lines.join("\n").parse().expect("a list");
@@ -86,21 +86,21 @@ impl Lab {
     }
 
     /// Starts three servers; the third is the leader.
-    pub(super) fn new() -> Lab {
+    pub(crate) fn new() -> Lab {
         Lab::of(3, 3, |_| {}).started()
     }
 
-    pub(super) fn started(mut self) -> Lab {
+    pub(crate) fn started(mut self) -> Lab {
         self.ids().into_iter().for_each(|id| self.boot(id));
         self.pass_ms(1000);
         self
     }
 
-    pub(super) fn ids(&self) -> Vec<ServerId> {
+    pub(crate) fn ids(&self) -> Vec<ServerId> {
         self.machines.keys().copied().collect()
     }
 
-    pub(super) fn machine(&mut self, id: ServerId) -> &mut Machine {
+    pub(crate) fn machine(&mut self, id: ServerId) -> &mut Machine {
         self.machines.get_mut(&id).expect("a machine")
     }
 
@@ -109,7 +109,7 @@ impl Lab {
         self.counter
     }
 
-    pub(super) fn boot(&mut self, id: ServerId) {
+    pub(crate) fn boot(&mut self, id: ServerId) {
         let seed = self.count().into();
         let machine = self.machine(id);
         (machine.server, machine.died_of) = (Some(Server::new(machine.config.clone(), seed)), None);
@@ -117,7 +117,7 @@ impl Lab {
     }
 
     /// Kills the process. Its unsynced writes stay in the page cache.
-    pub(super) fn kill(&mut self, id: ServerId) {
+    pub(crate) fn kill(&mut self, id: ServerId) {
         let machine = self.machine(id);
         machine.server = None;
         machine.syncs.clear();
@@ -125,12 +125,12 @@ impl Lab {
         self.wires.retain(|(from, ..), _| *from != id);
     }
 
-    pub(super) fn power_cut(&mut self, id: ServerId, survives: &mut dyn FnMut(Unsynced) -> bool) {
+    pub(crate) fn power_cut(&mut self, id: ServerId, survives: &mut dyn FnMut(Unsynced) -> bool) {
         self.kill(id);
         let _report = self.machine(id).disk.crash(survives);
     }
 
-    pub(super) fn step(&mut self, id: ServerId, input: Input) {
+    pub(crate) fn step(&mut self, id: ServerId, input: Input) {
         let now_ns = self.now_ns;
         let machine = self.machine(id);
         let Some(server) = &mut machine.server else { return };
@@ -157,7 +157,7 @@ impl Lab {
     }
 
     /// Completes a machine's oldest sync.
-    pub(super) fn sync(&mut self, id: ServerId) -> bool {
+    pub(crate) fn sync(&mut self, id: ServerId) -> bool {
         let Some(ticket) = self.machine(id).syncs.pop_front() else { return false };
         self.machine(id).disk.complete(ticket);
         self.step(id, Input::Synced(ticket));
@@ -165,7 +165,7 @@ impl Lab {
     }
 
     /// Returns the connections with segments to deliver.
-    pub(super) fn busy(&self) -> Vec<(ServerId, ServerId, Link)> {
+    pub(crate) fn busy(&self) -> Vec<(ServerId, ServerId, Link)> {
         let is_reachable = |id: &ServerId| !self.isolated.contains(id);
         self.wires
             .keys()
@@ -175,7 +175,7 @@ impl Lab {
     }
 
     /// Lets the oldest segment of a connection arrive.
-    pub(super) fn deliver(&mut self, wire: (ServerId, ServerId, Link)) {
+    pub(crate) fn deliver(&mut self, wire: (ServerId, ServerId, Link)) {
         let (from, to, link) = wire;
         let Some(segment) = self.wires.get_mut(&wire).and_then(VecDeque::pop_front) else { return };
         self.wires.retain(|_, segments| !segments.is_empty());
@@ -187,7 +187,7 @@ impl Lab {
     }
 
     /// Breaks a connection. Segments in flight are lost, and both ends are notified.
-    pub(super) fn reset(&mut self, (from, to, link): (ServerId, ServerId, Link)) {
+    pub(crate) fn reset(&mut self, (from, to, link): (ServerId, ServerId, Link)) {
         let Some(port) = self.wires[&(from, to, link)].front().map(|one| one.port) else { return };
         for wire in [(from, to, link), (to, from, link)] {
             self.wires.insert(wire, [Segment { link, port, body: Body::Reset }].into());
@@ -195,7 +195,7 @@ impl Lab {
     }
 
     /// Delivers one segment per connection and completes one sync per machine. Returns false if there was none.
-    pub(super) fn advance(&mut self) -> bool {
+    pub(crate) fn advance(&mut self) -> bool {
         let (busy, mut has_synced) = (self.busy(), false);
         for wire in &busy {
             self.deliver(*wire);
@@ -207,18 +207,18 @@ impl Lab {
     }
 
     /// Runs everything that does not require time to pass.
-    pub(super) fn settle(&mut self) {
+    pub(crate) fn settle(&mut self) {
         let is_settled = (0..10_000).any(|_| !self.advance());
         assert!(is_settled, "the servers loop without waiting: {:?}", self.events.last());
     }
 
     /// Moves the clock, and nothing else.
-    pub(super) fn tick_ms(&mut self, ms: u64) {
+    pub(crate) fn tick_ms(&mut self, ms: u64) {
         self.now_ns += ms * MILLI;
         self.ids().into_iter().for_each(|id| self.step(id, Input::Timer));
     }
 
-    pub(super) fn pass_ms(&mut self, ms: u64) {
+    pub(crate) fn pass_ms(&mut self, ms: u64) {
         for _ in 0..ms / 10 {
             self.settle();
             self.tick_ms(10);
@@ -226,12 +226,12 @@ impl Lab {
         self.settle();
     }
 
-    pub(super) fn view(&self, id: ServerId) -> View<'_> {
+    pub(crate) fn view(&self, id: ServerId) -> View<'_> {
         let Machine { server, died_of, .. } = &self.machines[&id];
         server.as_ref().unwrap_or_else(|| panic!("{id} has died: {died_of:?}")).view()
     }
 
-    pub(super) fn serving(&self) -> Vec<ServerId> {
+    pub(crate) fn serving(&self) -> Vec<ServerId> {
         let serves = |id: &ServerId| {
             self.machines[id]
                 .server
@@ -241,7 +241,7 @@ impl Lab {
         self.ids().into_iter().filter(serves).collect()
     }
 
-    pub(super) fn leader(&self) -> Option<ServerId> {
+    pub(crate) fn leader(&self) -> Option<ServerId> {
         let leads = |id: &ServerId| {
             self.view(*id).peer().is_some_and(|peer| peer.state() == PeerState::Leading)
         };
@@ -249,14 +249,14 @@ impl Lab {
     }
 
     /// Returns the paths in a server's tree, without the reserved nodes.
-    pub(super) fn paths(&self, id: ServerId) -> Vec<String> {
+    pub(crate) fn paths(&self, id: ServerId) -> Vec<String> {
         let nodes = self.view(id).database().expect("it runs").tree.nodes();
         let paths = nodes.map(|(path, _)| path.to_owned());
         paths.filter(|path| !path.is_empty() && !path.starts_with("/zookeeper")).collect()
     }
 
     /// Connects without waiting; `session` is 0 for a new one.
-    pub(super) fn dial(&mut self, server: ServerId, session: i64, seen: Zxid) -> Client {
+    pub(crate) fn dial(&mut self, server: ServerId, session: i64, seen: Zxid) -> Client {
         let connection = ConnectionId(self.count().into());
         let (password, timeout_ms) = (password_of(session), 2000);
         let connect =
@@ -265,7 +265,7 @@ impl Lab {
         Client { server, connection, session }
     }
 
-    pub(super) fn connect(&mut self, server: ServerId) -> Client {
+    pub(crate) fn connect(&mut self, server: ServerId) -> Client {
         let client = self.dial(server, 0, Zxid::ZERO);
         self.settle();
         let Some(Message::Connected { session, .. }) = self.messages_to(client).pop() else {
@@ -274,13 +274,13 @@ impl Lab {
         Client { session, ..client }
     }
 
-    pub(super) fn messages_to(&self, client: Client) -> Vec<Message> {
+    pub(crate) fn messages_to(&self, client: Client) -> Vec<Message> {
         let own = self.messages.iter().filter(|(to, _)| *to == client.connection);
         own.map(|(_, message)| message.clone()).collect()
     }
 
     /// Sends a request without waiting for the response.
-    pub(super) fn send(
+    pub(crate) fn send(
         &mut self,
         Client { server, connection, .. }: Client,
         request: Request,
@@ -293,14 +293,14 @@ impl Lab {
         xid
     }
 
-    pub(super) fn answer(&self, xid: i32) -> Option<Result<Reply, Code>> {
+    pub(crate) fn answer(&self, xid: i32) -> Option<Result<Reply, Code>> {
         self.messages.iter().rev().find_map(|(_, message)| {
             let Message::Answer { xid: of, result, .. } = message else { return None };
             (*of == xid).then(|| result.clone())
         })
     }
 
-    pub(super) fn call(&mut self, client: Client, request: Request) -> Option<Result<Reply, Code>> {
+    pub(crate) fn call(&mut self, client: Client, request: Request) -> Option<Result<Reply, Code>> {
         let xid = self.send(client, request);
         self.settle();
         self.answer(xid)

@@ -1,6 +1,6 @@
 //! Tests ensemble members on simulated disks. The test controls the clients, the clock and the network.
 
-mod lab;
+pub(super) mod lab;
 mod refusals;
 mod rejoining;
 mod schedules;
