@@ -49,7 +49,7 @@ pub struct NodeSummary {
 impl NodeSummary {
     /// Summarizes a node of `tree`.
     pub fn of(tree: &Tree, path: &str, node: &Node) -> NodeSummary {
-        let (stat, owner) = (&node.stat, node.stat.owner());
+        let (stat, owner) = (&node.stat, tree.owner(node));
         NodeSummary {
             path: if path.is_empty() { "/".into() } else { path.into() },
             data: Base64(node.data.clone()),

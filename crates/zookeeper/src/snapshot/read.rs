@@ -31,7 +31,9 @@ impl SnapshotFile {
         let (mut sessions, mut loader) = (Map::new(), Loader::default());
         match self.load(length_max, &mut sessions, &mut loader) {
             Ok((digest, last_processed)) => {
-                Ok(Snapshot { sessions, tree: loader.finish(), digest, last_processed })
+                let mut tree = loader.finish();
+                sessions.keys().for_each(|session| tree.note_session(*session));
+                Ok(Snapshot { sessions, tree, digest, last_processed })
             }
             Err(error) => Err((error, Remains::of(&sessions, &loader.finish()))),
         }

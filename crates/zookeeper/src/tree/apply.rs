@@ -63,6 +63,7 @@ type Observer<'a> = &'a mut dyn FnMut(Change<'_>, &str);
 impl Tree {
     /// Applies a transaction. The caller updates the sessions and the last zxid.
     pub fn apply(&mut self, header: &Header, txn: &Txn, observer: Observer<'_>) -> Applied {
+        self.note_session(header.session);
         if let Txn::Multi(operations) = txn {
             return self.multi(header, operations, observer);
         }

@@ -27,7 +27,7 @@ pub use node::Node;
 pub use quota::{Quota, Usage};
 
 use crate::acl::Acl;
-use crate::stat::Stat;
+use crate::stat::{ClientStat, Owner, Stat};
 use acl_cache::AclCache;
 
 /// The root of the server's reserved nodes.
@@ -46,6 +46,8 @@ pub struct Tree {
     ephemerals: SharedSet<(i64, Arc<str>)>,
     /// Containers and TTL nodes.
     transient: SharedSet<Arc<str>>,
+    /// Sessions whose ID also encodes a TTL, which happens on server 255. Their nodes are in `transient`.
+    ttl_like_sessions: Set<i64>,
     /// The paths that have a quota.
     quotas: Set<Arc<str>>,
     /// The sum of the nodes' digests.
@@ -109,7 +111,31 @@ impl Tree {
     /// Returns the paths of a session's ephemeral nodes.
     pub fn ephemerals(&self, session: i64) -> impl Iterator<Item = &str> {
         let of_session = self.ephemerals.range((session, Arc::from(""))..);
-        of_session.take_while(move |(owner, _)| *owner == session).map(|(_, path)| &**path)
+        let indexed = of_session.take_while(move |(owner, _)| *owner == session);
+        let is_ttl_like = self.ttl_like_sessions.contains(&session);
+        let ttl_like = is_ttl_like.then(|| self.transient()).into_iter().flatten();
+        let ttl_like = ttl_like.filter(move |(_, node)| node.stat.ephemeral_owner == session);
+        indexed.map(|(_, path)| &**path).chain(ttl_like.map(|(path, _)| path))
+    }
+
+    /// Returns a node's lifetime. Unlike [`Stat::owner`], this recognizes a session whose ID looks like a TTL.
+    pub fn owner(&self, node: &Node) -> Owner {
+        let field = node.stat.ephemeral_owner;
+        if self.ttl_like_sessions.contains(&field) { Owner::Session(field) } else { node.stat.owner() }
+    }
+
+    /// Like [`Node::client_stat`], with the owner from [`Tree::owner`].
+    pub fn client_stat(&self, node: &Node) -> ClientStat {
+        let stat = node.client_stat();
+        let Owner::Session(ephemeral_owner) = self.owner(node) else { return stat };
+        ClientStat { ephemeral_owner, ..stat }
+    }
+
+    /// Records that an ID belongs to a session.
+    pub(crate) fn note_session(&mut self, session: i64) {
+        if let Owner::Ttl(_) = Owner::decode(session) {
+            self.ttl_like_sessions.insert(session);
+        }
     }
 
     /// Containers and nodes with a TTL.
