@@ -81,6 +81,18 @@ pub struct Restored {
     pub digest: Option<ZxidDigest>,
     /// Transactions whose logged digest differs from the digest of the replayed tree. ZooKeeper only logs a warning.
     pub mismatches: Vec<Zxid>,
+    /// Whether replay undoes changes in the snapshot. This happens if the snapshot contains transactions after its
+    /// name, and the log has only the earlier ones among them.
+    pub is_rolled_back: bool,
+    /// Whether replay then returns to the snapshot's tree. ZooKeeper does not.
+    pub(crate) undoes_rollback: bool,
+}
+
+/// The tree of a snapshot that contains transactions after its name, while those transactions are replayed.
+struct Ahead {
+    tree: Tree,
+    /// Whether the log lacks any of the transactions so far.
+    has_gap: bool,
 }
 
 impl Default for Restored {
@@ -97,6 +109,8 @@ impl Default for Restored {
             missing_acl: None,
             digest: None,
             mismatches: Vec::new(),
+            is_rolled_back: false,
+            undoes_rollback: false,
         }
     }
 }
@@ -140,14 +154,20 @@ impl Restored {
         let from = self.database.last_processed.next();
         let mut replay = Replay::new(logs, from).with_length_max(length_max);
         let lacks_acls = self.database.tree.without_acl().next().is_some();
+        let is_ahead = self.complete_until > self.database.last_processed;
+        let mut ahead = is_ahead.then(|| Ahead { tree: self.database.tree.clone(), has_gap: false });
         while let Some(Entry { logged, .. }) = replay.read().map_err(|end| {
             let file = replay.file().map_or_else(String::new, |log| log.file.path.clone());
             RestoreError::Log { file, end }
         })? {
             let next = logged.header.zxid;
             if until.is_some_and(|until| next > until) {
-                return Ok(());
+                break;
             }
+            if let Some(Ahead { has_gap, .. }) = &mut ahead {
+                *has_gap |= !self.database.last_processed.is_followed_by(next);
+            }
+            self.leave(ahead.take_if(|_| next > self.complete_until), true);
             self.compare_zxid(next);
             if lacks_acls && self.missing_acl.is_none() {
                 let missing = self.database.tree.missing_acl(logged.header.session, &logged.txn);
@@ -155,13 +175,30 @@ impl Restored {
             }
             self.database.apply(&logged, &mut |_, _| {});
             self.replayed += 1;
+            self.leave(ahead.take_if(|_| next == self.complete_until), false);
             self.compare_digest(next, logged.digest);
             observer(self, Some(logged));
             if until == Some(next) {
-                return Ok(());
+                break;
             }
         }
+        self.leave(ahead, true);
         Ok(())
+    }
+
+    /// Checks the tree once replay leaves the transactions that the snapshot contains. With `is_early`, the log lacks
+    /// the last of them.
+    fn leave(&mut self, ahead: Option<Ahead>, is_early: bool) {
+        let Some(Ahead { tree, .. }) = ahead.filter(|ahead| ahead.has_gap || is_early) else { return };
+        self.is_rolled_back = tree.digest() != self.database.tree.digest();
+        if self.undoes_rollback {
+            // The snapshot's digest is proven, so the logged digests apply from here on.
+            self.digest = None;
+            if self.is_rolled_back {
+                let replayed = std::mem::replace(&mut self.database.tree, tree);
+                self.database.tree.adopt_acls(&replayed);
+            }
+        }
     }
 
     /// Records a gap if transactions are missing before `next`.

@@ -41,6 +41,22 @@ impl Tree {
         self.acl(node).is_none().then_some(node.acl)
     }
 
+    /// Takes the missing ACLs from another version of the tree. Takes none unless it has them all, because a new ACL
+    /// may get the ID that a remaining node refers to.
+    pub(crate) fn adopt_acls(&mut self, other: &Tree) {
+        let known = |path: &str| {
+            let (ours, theirs) = (self.node(path)?.stat, other.node(path)?);
+            let is_same = (ours.czxid, ours.aversion) == (theirs.stat.czxid, theirs.stat.aversion);
+            Some((path.to_owned(), other.acl(theirs).filter(|_| is_same)?))
+        };
+        let acls: Option<Vec<(String, &[Acl])>> = self.without_acl().map(known).collect();
+        for (path, acl) in acls.unwrap_or_default() {
+            let acl = self.acls.id_of(Some(acl));
+            // The node was just found.
+            let _ = self.change(&path, |node| node.acl = acl);
+        }
+    }
+
     /// Gives each node without an ACL a superuser-only ACL, and returns the paths of these nodes.
     pub fn close_without_acl(&mut self) -> Vec<String> {
         let paths: Vec<String> = self.without_acl().map(str::to_owned).collect();
