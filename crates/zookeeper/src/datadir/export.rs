@@ -5,8 +5,9 @@ use files::{DataFile, NewFiles};
 use phrase::{Phrase, Say as _, say};
 
 use super::read_back::Summary;
-use super::{DataDir, StateError};
-use crate::database::Database;
+use super::verify::lost;
+use super::{DataDir, Release, Repaired, StateError, caveats};
+use crate::database::{Database, Restored};
 use crate::snapshot::{SnapshotWriter, ZxidDigest};
 use crate::{FileKind, Zxid};
 
@@ -20,32 +21,81 @@ pub struct Exported {
     pub files: Vec<DataFile>,
     /// The last transaction in the snapshot.
     pub last: Zxid,
+    /// What was done with stray or damaged files.
+    pub done: Vec<Phrase>,
     /// Data that is missing from the source, and therefore from the export.
     pub discarded: Vec<Phrase>,
+    /// Why the tree may be wrong.
+    pub warnings: Vec<Phrase>,
 }
 
 impl From<Exported> for NewFiles {
-    fn from(Exported { files, last, discarded }: Exported) -> NewFiles {
+    fn from(Exported { files, last, done, discarded, warnings }: Exported) -> NewFiles {
         let served = Some(Served::Transaction(last));
-        NewFiles { files, served, discarded, ..NewFiles::default() }
+        NewFiles { files, is_snapshot: false, served, done, discarded, warnings }
     }
+}
+
+/// The state to export, and the notes about it.
+struct Source {
+    restored: Restored,
+    done: Vec<Phrase>,
+    discarded: Vec<Phrase>,
+    warnings: Vec<Phrase>,
 }
 
 impl DataDir {
     /// Exports the state after transaction `at` (default: the last transaction) as a bootable directory. Reads the
     /// output back and fails on any mismatch.
     pub fn export(&self, at: Option<Zxid>) -> Result<Exported, StateError> {
-        let mut restored = self.state_after(at)?;
-        let closed = restored.database.tree.close_without_acl();
-        let missing =
-            |(after, next): &(Zxid, Zxid)| say!("the transactions between {after} and {next}");
-        let discarded =
-            restored.gaps.iter().map(missing).chain(closed.iter().map(lost_acl)).collect();
-        let (files, last) = (vec![snapshot(&restored.database)], restored.database.last_processed);
-        let expected = Summary::of(&restored.database);
+        let source = self.source(self.state_after(at)?);
+        let Source { mut restored, done, mut discarded, warnings } =
+            if at.is_some() { source } else { self.with_losses(source) };
+        discarded.extend(restored.database.tree.close_without_acl().iter().map(lost_acl));
+        // A snapshot may contain more than its name says, and a server must not reuse those zxids.
+        let last = restored.last();
+        restored.database.last_processed = last;
+        let (files, expected) = (vec![snapshot(&restored.database)], Summary::of(&restored.database));
         drop(restored);
         read_back(&files, expected).map_err(StateError::ReadBack)?;
-        Ok(Exported { files, last, discarded })
+        Ok(Exported { files, last, done, discarded, warnings })
+    }
+
+    fn source(&self, restored: Restored) -> Source {
+        let missing =
+            |(after, next): &(Zxid, Zxid)| say!("the transactions between {after} and {next}");
+        let discarded = restored.gaps.iter().map(missing).collect();
+        let done = self.strays.iter().flat_map(|strays| strays.done()).collect();
+        let mut warnings = caveats::of_tree(self.plain(), &restored);
+        warnings.extend(self.strays.iter().flat_map(|strays| strays.doubts()));
+        Source { restored, done, discarded, warnings }
+    }
+
+    /// Lists what recovery loses silently. If damage is the cause, uses the tree of `repair`, which may lose less.
+    fn with_losses(&self, mut source: Source) -> Source {
+        let (plain, restored) = (self.plain(), &source.restored);
+        let mut lost: Vec<Phrase> = lost::besides_gaps(plain, restored).iter().map(lost::line).collect();
+        lost.extend(plain.lost_records(restored));
+        let is_damaged = !lost.is_empty()
+            || !restored.is_complete()
+            || (!restored.gaps.is_empty() && !restored.skipped.is_empty());
+        if let Some(repaired) = is_damaged.then(|| self.repaired(restored)).flatten() {
+            return repaired;
+        }
+        source.discarded.extend(lost);
+        source
+    }
+
+    /// Returns the result of `repair`, unless it fails or ends before the point that `restored` reaches without a gap.
+    fn repaired(&self, restored: &Restored) -> Option<Source> {
+        // This release starts across gaps, so `repair` keeps the transactions after them.
+        let Repaired { files, discarded, .. } = self.repair(Some(Release::NEWEST_3_8)).ok()?;
+        let repaired = DataDir::from_files(files).ok()?.state().ok()?;
+        let is_further = restored.gaps.first().is_some_and(|(after, _)| repaired.last() > *after);
+        let is_as_good = is_further || repaired.last() >= restored.last();
+        let mut source = Source { discarded, ..self.source(repaired) };
+        source.done.push(say!("exported the tree that `repair` recovers"));
+        is_as_good.then_some(source)
     }
 }
 

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::export::snapshot_bytes;
 use super::survey::{self, LogSummary, Run, SnapshotSummary};
-use super::verify::membership;
+use super::verify::{children, membership};
 use super::{DataDir, StateError, purge};
 use crate::database::{Database, Files, Restored};
 use crate::{FileKind, Owner, Zxid};
@@ -65,6 +65,9 @@ pub struct Inspection {
     /// Files that recovery needs, but that autopurge would delete in favor of damaged snapshots.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub purge_breaks: Vec<String>,
+    /// Stray files, and znodes whose children cannot be listed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Phrase>,
     /// Always empty, because ZooKeeper's files do not record a release.
     pub versions: [String; 0],
     /// All files.
@@ -132,12 +135,19 @@ pub(super) fn inspect(directory: &DataDir) -> Inspection {
         current_epoch: epoch("currentEpoch"),
         accepted_epoch: epoch("acceptedEpoch"),
         logs,
-        snapshots: snapshots(directory, &state),
+        snapshots: snapshots(directory.plain(), &state),
         purgeable: purge::purgeable(directory, restored),
         purge_breaks: restored.map_or_else(Vec::new, |one| purge::endangered(directory, one)),
+        warnings: warnings(directory, restored),
         versions: [],
         files: directory.files.iter().map(FileSummary::of).collect(),
     }
+}
+
+fn warnings(directory: &DataDir, restored: Option<&Restored>) -> Vec<Phrase> {
+    let strays = directory.strays.iter().flat_map(|strays| strays.descriptions());
+    let trees = restored.into_iter().map(|restored| &restored.database.tree);
+    strays.chain(trees.flat_map(children::unlistable)).collect()
 }
 
 impl DataDir {
@@ -177,7 +187,7 @@ impl NodeCounts {
         let mut counts = NodeCounts { total: database.tree.len(), ..NodeCounts::default() };
         for (_, node) in database.tree.nodes() {
             counts.data_bytes += node.data_len() as u64;
-            match node.stat.owner() {
+            match database.tree.owner(node) {
                 Owner::Nobody => {}
                 Owner::Session(_) => counts.ephemeral += 1,
                 Owner::Container => counts.containers += 1,

@@ -58,7 +58,7 @@ pub(super) fn find(mut files: Vec<DataFile>) -> Result<DataDir, DataDirError> {
         .filter_map(|file| Some(below(file, &folder)?.path))
         .collect();
     let files = files.iter().filter_map(|file| below(file, &folder)).collect();
-    Ok(DataDir { files, database, folder, log_folder, misplaced_snapshots })
+    Ok(DataDir { files, database, folder, log_folder, misplaced_snapshots, strays: None })
 }
 
 /// Returns the only folder with logs if it is a log directory that contains copies of the other folder's snapshots. A

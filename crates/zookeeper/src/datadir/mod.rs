@@ -6,6 +6,7 @@
 //! [`Inspection`] starts with what an operator asks first: which transactions the log has without gaps, and whether the
 //! tree can be restored.
 
+mod caveats;
 mod diff;
 mod error;
 mod export;
@@ -22,6 +23,7 @@ mod records;
 mod repair;
 mod scan;
 mod state;
+mod strays;
 mod survey;
 mod verify;
 
@@ -54,13 +56,15 @@ pub struct DataDir {
     log_folder: Option<String>,
     /// Paths of snapshots in the log directory. They are not read.
     misplaced_snapshots: Vec<String>,
+    strays: Option<Box<strays::Strays>>,
 }
 
 impl DataDir {
     /// Locates the data directory at any depth in `files`. The log may be in a separate `dataLogDir`. A bare
     /// `version-2` folder or a single log or snapshot is also accepted.
     pub fn from_files(files: impl IntoIterator<Item = DataFile>) -> Result<DataDir, DataDirError> {
-        layout::find(files.into_iter().collect())
+        let directory = layout::find(files.into_iter().collect())?;
+        Ok(DataDir { strays: strays::Strays::of(&directory), ..directory })
     }
 
     /// Reads a server's directory from a simulated disk, including `myid`, as the server process would see it now.

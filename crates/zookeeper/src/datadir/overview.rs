@@ -28,7 +28,8 @@ impl Inspection {
             (text!("Safe to delete"), self.purgeable_files().map(file).collect()),
             (text!("overview" => "Files"), self.files.iter().map(file).collect()),
         ];
-        let summary = summary.into_iter().chain(warnings).flatten().collect();
+        let more = self.warnings.iter().map(|warning| say!("WARNING: {warning}"));
+        let summary = summary.into_iter().chain(warnings).flatten().chain(more).collect();
         Overview::new(say!("ZooKeeper data directory"), summary, topics)
     }
 

@@ -14,10 +14,11 @@ use crate::jute::LENGTH_MAX;
 /// The minimum number of snapshots that autopurge keeps.
 const SNAPSHOTS_KEPT: usize = 3;
 
-/// Returns the files older than the third-newest readable snapshot. Returns none if the tree cannot be restored,
-/// because any file may be needed for a repair.
+/// Returns the files older than the third-newest readable snapshot. Returns none if the tree cannot be restored
+/// completely, because any file may be needed for a repair.
 pub(super) fn purgeable(directory: &DataDir, restored: Option<&Restored>) -> Vec<String> {
-    let Some(restored) = restored else { return Vec::new() };
+    let is_whole = |restored: &&Restored| restored.is_complete() && restored.gaps.is_empty();
+    let Some(restored) = restored.filter(is_whole) else { return Vec::new() };
     let files = &directory.database;
     if third(files, |_| true).is_none() {
         return Vec::new();
@@ -51,6 +52,7 @@ fn third(files: &Files, is_wanted: impl Fn(usize) -> bool) -> Option<Zxid> {
 /// taken.
 fn before(Files { snapshots, logs }: &Files, oldest: Zxid) -> Vec<String> {
     let older = snapshots.iter().filter(|file| file.zxid < oldest).map(|file| &file.file.path);
-    let newer_logs = logs.iter().rposition(|log| log.zxid < oldest).unwrap_or(0);
-    older.chain(logs[..newer_logs].iter().map(|log| &log.file.path)).cloned().collect()
+    let open = logs.iter().map(|log| log.zxid).rfind(|zxid| *zxid < oldest);
+    let closed = logs.iter().filter(|log| Some(log.zxid) < open).map(|log| &log.file.path);
+    older.chain(closed).cloned().collect()
 }

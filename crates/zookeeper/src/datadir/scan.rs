@@ -2,7 +2,7 @@
 
 use files::DataFile;
 
-use crate::txnlog::{Entries, FRAME_BYTES, HEADER_BYTES};
+use crate::txnlog::{COMPLETE, Entries, FRAME_BYTES, HEADER_BYTES};
 
 /// Number of bytes scanned at a time.
 const WINDOW_BYTES: u64 = 1 << 20;
@@ -58,6 +58,34 @@ pub(super) fn is_unused(file: &DataFile, from: u64) -> bool {
         }
     }
     true
+}
+
+/// Returns the file's length without its trailing zeros, or `None` if it cannot be read.
+pub(super) fn written_end(file: &DataFile) -> Option<u64> {
+    end_of_last(file, |byte| byte != 0)
+}
+
+/// Returns the offset just past the last byte that could be a record's end marker, or 0.
+pub(super) fn last_marker(file: &DataFile) -> u64 {
+    end_of_last(file, |byte| byte == COMPLETE).unwrap_or_default()
+}
+
+/// Searches backward for a nonzero byte.
+fn end_of_last(file: &DataFile, is_it: fn(u8) -> bool) -> Option<u64> {
+    const PIECE_BYTES: usize = 1 << 16;
+    let zeros = vec![0; PIECE_BYTES];
+    let mut end = file.kept().map_or(file.len(), |kept| kept.len() as u64);
+    while end > 0 {
+        let begin = end.saturating_sub(PIECE_BYTES as u64);
+        let piece = file.range(begin, end - begin).ok()?;
+        if *piece != zeros[..piece.len()]
+            && let Some(last) = piece.iter().rposition(|byte| is_it(*byte))
+        {
+            return Some(begin + last as u64 + 1);
+        }
+        end = begin;
+    }
+    Some(0)
 }
 
 /// The unit in which disks lose or overwrite data.

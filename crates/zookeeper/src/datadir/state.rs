@@ -1,14 +1,15 @@
 //! Restores the tree at any zxid that the files can still reach.
 //!
 //! Unlike ZooKeeper, this module accepts nodes and transactions that exceed `jute.maxbuffer`, and log files that were
-//! created but never written. Neither is damage.
+//! created but never written. Neither is damage. It also reads each transaction once, whatever copies of a log exist
+//! ([`super::strays`]), and never lets an incomplete log roll a snapshot back.
 
 use phrase::{Phrase, Say, say};
 
 use super::{DataDir, scan};
 use crate::Zxid;
 use crate::database::{Files, RestoreError, Restored, Unreadable};
-use crate::txnlog::{End, EndKind, HEADER_BYTES, LogFile};
+use crate::txnlog::{End, EndKind, Entries, HEADER_BYTES, LogFile};
 
 /// Why the tree cannot be restored at a zxid.
 #[derive(Debug, Clone, PartialEq, Eq, Say, thiserror::Error)]
@@ -67,7 +68,7 @@ impl DataDir {
     pub fn state(&self) -> Result<Restored, StateError> {
         let files = self.written();
         let snapshot = files.newest_snapshot(i32::MAX);
-        replayed(snapshot.map_err(|error| self.without_snapshot(error))?, &files, None)
+        replayed(snapshot.map_err(|error| self.plain().without_snapshot(error))?, &files, None)
     }
 
     /// Passes the error through if the log is complete, so that the caller can replay from an empty tree.
@@ -112,7 +113,7 @@ impl DataDir {
     /// Restores the state after `zxid`. Starts from the newest snapshot with no later changes, or from an empty tree if
     /// the log is complete. Damage after `zxid` is ignored.
     pub fn state_at(&self, zxid: Zxid) -> Result<Restored, StateError> {
-        let mut restored = replayed(self.base_for(zxid)?, &self.written(), Some(zxid))?;
+        let mut restored = replayed(self.plain().base_for(zxid)?, &self.written(), Some(zxid))?;
         if let Some((after, next)) = restored.gaps.first().copied() {
             return Err(StateError::Gap { zxid, after, next });
         }
@@ -161,16 +162,16 @@ impl DataDir {
         first.epoch() > 0 && (named.any(|zxid| zxid < first && zxid.counter() > 0) || differs())
     }
 
-    /// Returns the log's first zxid, unless the start of the log is damaged.
+    /// Returns the log's first zxid, unless the first record is damaged.
     fn first_transaction(&self) -> Option<Zxid> {
         let first = self.database.logs.iter().find(|log| !is_unwritten(log))?;
-        let entry = first.entries().with_length_max(i32::MAX).read().ok()?;
-        (entry.offset == HEADER_BYTES).then_some(entry.logged.header.zxid)
+        let entry = Entries::from(&first.file, HEADER_BYTES).with_length_max(i32::MAX).read();
+        Some(entry.ok()?.logged.header.zxid)
     }
 
-    /// Returns the snapshots and logs, without log files that were never written.
+    /// Returns the plain snapshots and logs, without log files that were never written.
     fn written(&self) -> Files {
-        let mut files = self.database.clone();
+        let mut files = self.plain().database.clone();
         files.logs.retain(|log| !is_unwritten(log));
         files
     }
@@ -190,6 +191,7 @@ fn replayed(
     files: &Files,
     until: Option<Zxid>,
 ) -> Result<Restored, StateError> {
+    restored.undoes_rollback = true;
     match restored.replay(&files.logs, until, i32::MAX) {
         Ok(()) => Ok(restored),
         Err(RestoreError::Log { file, end }) => {

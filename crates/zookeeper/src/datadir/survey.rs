@@ -67,10 +67,14 @@ pub struct SnapshotSummary {
     pub damage: Option<Phrase>,
 }
 
-/// Summarizes the log files, and returns the ranges of transactions that ZooKeeper can read from them.
+/// Summarizes the log files, and returns the ranges of transactions that ZooKeeper can read from them. A copy of
+/// a log does not repeat its range.
 pub(super) fn logs(directory: &DataDir) -> (Vec<LogSummary>, Vec<Run>) {
     let mut zxids = Vec::new();
     let files = directory.database.logs.iter().map(|log| summary(log, &mut zxids)).collect();
+    if directory.strays.is_some() {
+        return (files, logs(directory.plain()).1);
+    }
     (files, runs(zxids))
 }
 

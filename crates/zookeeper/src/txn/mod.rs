@@ -208,4 +208,12 @@ impl Txn {
             | Txn::Multi(_) => None,
         }
     }
+
+    /// Returns the type and the first few paths, without any data: `multi /a /b`.
+    pub(crate) fn subject(&self) -> String {
+        const PATHS_MAX: usize = 10;
+        let operations = if let Txn::Multi(all) = self { all } else { std::slice::from_ref(self) };
+        let paths = operations.iter().filter_map(Txn::path).take(PATHS_MAX);
+        paths.fold(self.name().to_owned(), |text, path| format!("{text} {}", path.escape_debug()))
+    }
 }

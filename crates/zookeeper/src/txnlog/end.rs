@@ -156,11 +156,26 @@ impl Say for EndKind {
             EndKind::Undecodable { error, .. } => {
                 say!("valid checksum but invalid transaction: {error}")
             }
-            EndKind::Magic(magic) => {
-                say!("bad magic number {magic:#010x}, expected {MAGIC:#010x} (\"ZKLG\")")
-            }
+            EndKind::Magic(magic) => match packer(*magic) {
+                Some(packer) => say!("the file is compressed with {packer}"),
+                None => say!("bad magic number {magic:#010x}, expected {MAGIC:#010x} (\"ZKLG\")"),
+            },
             EndKind::Header => say!("the file is shorter than its 16-byte header"),
             EndKind::Unreadable(error) => error.say(),
         }
+    }
+}
+
+/// Returns the compression program whose files start with this magic number.
+pub(crate) fn packer(magic: i32) -> Option<&'static str> {
+    match magic.to_be_bytes() {
+        [0x1f, 0x8b, ..] => Some("gzip"),
+        [b'P', b'K', 3, 4] => Some("zip"),
+        [0xfd, b'7', b'z', b'X'] => Some("xz"),
+        [0x28, 0xb5, 0x2f, 0xfd] => Some("zstd"),
+        [0x04, 0x22, 0x4d, 0x18] => Some("lz4"),
+        [b'B', b'Z', b'h', b'1'..=b'9'] => Some("bzip2"),
+        [b'7', b'z', 0xbc, 0xaf] => Some("7-Zip"),
+        _ => None,
     }
 }

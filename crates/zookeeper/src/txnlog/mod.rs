@@ -24,6 +24,7 @@ mod entries;
 mod replay;
 
 pub use append::{Appended, PREALLOCATION_BYTES, TxnLog, contains};
+pub(crate) use end::packer;
 pub use end::{End, EndKind};
 pub use entries::{Entries, Entry};
 pub use replay::Replay;

@@ -39,6 +39,15 @@ pub(super) struct Intact<'a> {
     log: Parts<'a>,
 }
 
+/// Where the kept log may continue.
+#[derive(Debug, Clone, Copy)]
+struct Joins {
+    /// Whether the log ends at the first gap.
+    ends_at_holes: bool,
+    /// Whether a new epoch is kept after damage.
+    crosses_epochs: bool,
+}
+
 impl Attempt {
     /// Copies every file unchanged, except temporary epoch files.
     pub(super) fn copy(directory: &DataDir) -> Attempt {
@@ -64,6 +73,24 @@ impl Attempt {
         }
     }
 
+    fn state(&self) -> Option<Restored> {
+        self.directory().ok()?.state().ok()
+    }
+
+    /// Adds the tree as a new snapshot.
+    pub(super) fn write_tree(&mut self, directory: &DataDir, database: &Database) {
+        let (snapshot, last) = (snapshot(directory, database), database.last_processed);
+        self.done.push(say!("wrote the tree as of transaction {last} to {}", snapshot.path));
+        self.tree = Some(Summary::of(database));
+        self.replace_snapshot(snapshot, last);
+    }
+
+    /// Adds a snapshot. ZooKeeper might prefer another snapshot with the same zxid, so those are removed.
+    fn replace_snapshot(&mut self, snapshot: DataFile, zxid: Zxid) {
+        self.files.retain(|_, file| SnapshotFile::of(file).is_none_or(|other| other.zxid != zxid));
+        self.keep(snapshot);
+    }
+
     /// The directory that consists of these files.
     pub(super) fn directory(&self) -> Result<DataDir, Phrase> {
         let files = self.files.iter().map(|(path, file)| file.at(path.clone()));
@@ -87,14 +114,28 @@ impl<'a> Intact<'a> {
     }
 
     /// Keeps the readable snapshots and the intact log records. With `ends_at_holes`, the log ends at the first gap.
+    ///
+    /// If damage ends an epoch, the zxids do not show whether it hides a transaction. The next epoch is kept if its
+    /// digests prove that the tree lacks nothing.
     pub(super) fn attempt(&self, ends_at_holes: bool) -> Result<Attempt, RepairError> {
+        let cautious = self.attempt_with(Joins { ends_at_holes, crosses_epochs: false })?;
+        if cautious.discarded.is_empty() {
+            return Ok(cautious);
+        }
+        let bold = self.attempt_with(Joins { ends_at_holes, crosses_epochs: true })?;
+        let is_proven = bold.transactions > cautious.transactions
+            && bold.state().is_some_and(|state| state.mismatches.is_empty() && state.is_complete());
+        Ok(if is_proven { bold } else { cautious })
+    }
+
+    fn attempt_with(&self, joins: Joins) -> Result<Attempt, RepairError> {
         let mut attempt = self.without_log();
         for (file, _) in &self.snapshots {
             attempt.keep(file.file.clone());
         }
         self.add_first_snapshot(&mut attempt)?;
         let contained = self.snapshots.iter().map(|(_, until)| *until).max();
-        self.add_log(&mut attempt, contained, ends_at_holes, |_| true)?;
+        self.add_log(&mut attempt, contained, joins, |_| true)?;
         self.drop_unfinished(&mut attempt);
         Ok(attempt)
     }
@@ -102,17 +143,20 @@ impl<'a> Intact<'a> {
     /// Drops the newest snapshots if they contain partial changes from lost transactions and older snapshots reach the
     /// same zxid without them.
     fn drop_unfinished(&self, attempt: &mut Attempt) {
-        let state = |attempt: &Attempt| attempt.directory().ok()?.state().ok();
-        let Some(newest) = state(attempt).filter(|newest| !newest.is_complete()) else { return };
+        let Some(newest) = attempt.state().filter(|newest| !newest.is_complete()) else { return };
         let last = newest.last();
         let is_better =
             |older: &Restored| older.is_complete() && older.gaps.is_empty() && older.last() >= last;
         let mut older = attempt.clone();
+        let partial = newest.digest.map(|digest| digest.zxid).filter(|_| older.discarded.is_empty());
+        older.discarded.extend(partial.map(|end| {
+            say!("the transactions after {last}, up to {end}: a snapshot has only parts of them")
+        }));
         for (SnapshotFile { file, .. }, _) in self.snapshots.iter().rev() {
             older.files.remove(&file.path);
             let why = say!("it contains partial changes from lost transactions after {last}");
             older.done.push(say!("omitted {}: {why}", file.path));
-            if state(&older).is_some_and(|older| is_better(&older)) {
+            if older.state().is_some_and(|older| is_better(&older)) {
                 *attempt = older;
                 return;
             }
@@ -126,8 +170,9 @@ impl<'a> Intact<'a> {
             .directory()
             .and_then(|directory| directory.state().map_err(|error| error.say()));
         let mut restored = restored.map_err(RepairError::Refused)?;
+        restored.database.last_processed = restored.last();
         let closed = restored.database.tree.close_without_acl();
-        let snapshot = self.snapshot(&restored.database);
+        let snapshot = snapshot(self.directory, &restored.database);
         let mut attempt = self.without_log();
         attempt.discarded = continuous.discarded;
         attempt.tree = Some(Summary::of(&restored.database));
@@ -146,9 +191,10 @@ impl<'a> Intact<'a> {
             attempt.keep(file.file.clone());
         }
         let discarded = attempt.discarded.len();
-        self.add_log(&mut attempt, Some(last), true, |part| !part.is_too_long)?;
+        let joins = Joins { ends_at_holes: true, crosses_epochs: false };
+        self.add_log(&mut attempt, Some(last), joins, |part| !part.is_too_long)?;
         attempt.discarded.truncate(discarded);
-        attempt.keep(snapshot);
+        attempt.replace_snapshot(snapshot, last);
         Ok(attempt)
     }
 
@@ -183,7 +229,7 @@ impl<'a> Intact<'a> {
             let why = self.directory.state().err();
             return Err(RepairError::NoTree(why.map_or_else(Phrase::new, |why| why.say())));
         }
-        attempt.keep(self.snapshot(&Database::new()));
+        attempt.keep(snapshot(self.directory, &Database::new()));
         let done = text!("added an empty snapshot.0 so that ZooKeeper replays the log");
         attempt.done.push(done.into());
         Ok(())
@@ -195,7 +241,7 @@ impl<'a> Intact<'a> {
         &self,
         attempt: &mut Attempt,
         contained: Option<Zxid>,
-        ends_at_holes: bool,
+        Joins { ends_at_holes, crosses_epochs }: Joins,
         is_wanted: impl Fn(&Part<'_>) -> bool,
     ) -> Result<(), RepairError> {
         let (mut reached, mut broken_by) = (None::<Zxid>, None);
@@ -208,7 +254,10 @@ impl<'a> Intact<'a> {
                 Predecessor::Hole => ends_at_holes.then_some(text!("break in a log" => "a gap")),
                 Predecessor::Damage => Some(DAMAGE),
             };
-            let follows = |last: Zxid| last.next() >= part.first;
+            let may_cross = crosses_epochs && part.has_digest && broken_by.is_none();
+            let follows = |last: Zxid| {
+                last.next() >= part.first || (may_cross && last.is_followed_by(part.first))
+            };
             let is_joined = reached.is_some_and(follows) || contained.is_some_and(follows);
             broken_by = broken_by.or(here).filter(|_| !is_joined);
             if let Some(cause) = broken_by {
@@ -218,10 +267,7 @@ impl<'a> Intact<'a> {
             reached = reached.max(Some(part.last));
             kept.push(*part);
         }
-        // A damaged record is a loss unless it is a torn tail, or a snapshot or a later record has its transaction.
-        let lost = self.log.unreadable.iter();
-        let lost =
-            lost.filter(|record| !record.is_torn && reached.max(contained) < Some(record.zxid));
+        let lost = self.log.unreadable.iter().filter(|it| it.may_be_lost(contained, reached));
         attempt.discarded.extend(lost.map(lost_record));
         self.log.damage.iter().for_each(|damage| attempt.done.push(cut(damage, &kept)));
         attempt.transactions = Some(transactions(&kept));
@@ -262,13 +308,6 @@ impl<'a> Intact<'a> {
         Ok(())
     }
 
-    /// Serializes a new snapshot into the snapshot directory.
-    fn snapshot(&self, database: &Database) -> DataFile {
-        let file = export::snapshot(database);
-        let path = self.directory.path_of(&file.path);
-        file.at(path)
-    }
-
     /// Copies a range of records into a new log file.
     fn own_file(&self, first: &Part<'_>, end: u64) -> Result<DataFile, RepairError> {
         let file = &first.log.file;
@@ -289,6 +328,12 @@ impl<'a> Intact<'a> {
     }
 }
 
+/// Serializes a new snapshot into the snapshot directory.
+fn snapshot(directory: &DataDir, database: &Database) -> DataFile {
+    let file = export::snapshot(database);
+    file.at(directory.path_of(&file.path))
+}
+
 fn transactions(parts: &[Part<'_>]) -> u64 {
     parts.iter().map(|part| part.transactions).sum()
 }
@@ -301,7 +346,7 @@ fn discarded(part: &Part<'_>, cause: Text) -> Phrase {
     )
 }
 
-fn lost_record(Unreadable { log, offset, .. }: &Unreadable<'_>) -> Phrase {
+pub(super) fn lost_record(Unreadable { log, offset, .. }: &Unreadable<'_>) -> Phrase {
     let path = &log.file.path;
     say!(
         "the damaged record in {path} at offset {offset}, which may have held an acknowledged transaction"

@@ -1,7 +1,8 @@
 //! Writes a bootable copy of a damaged directory, preserving every state that can still be restored.
 //!
-//! Repair first restores single flipped bits in the log and the snapshots ([`super::flipped_bits`]). It then uses the
-//! first strategy in [`SOURCES`] that lets ZooKeeper load all recoverable data.
+//! Repair first merges the copies of each log ([`super::strays`]), and restores single flipped bits in the log and the
+//! snapshots ([`super::flipped_bits`]). It then uses the first strategy in [`SOURCES`] that lets ZooKeeper load all
+//! recoverable data.
 //!
 //! Intact transactions are copied unchanged, and no checksum is ever computed for damaged bytes. Transactions after
 //! damage are kept only if an intact snapshot covers everything before them, because skipping transactions would
@@ -14,15 +15,18 @@ mod parts;
 
 use std::cell::LazyCell;
 
-use files::report::{DamageAt, DamageKind, Served, Verdict, Verification};
+use files::report::{Advice, Lost, LostKind, Served, Verdict, Verification};
 use files::{DataFile, NewFiles, ReadError};
 use phrase::{Phrase, Say, say};
 
-use self::attempt::{Attempt, Intact};
+use self::attempt::{Attempt, Intact, lost_record};
+use self::parts::Parts;
+use super::verify::{is_out_of_order, lost};
 use super::verify::membership::{self, Removed};
-use super::{DataDir, Release, StateError, flipped_bits};
+use super::{DataDir, Release, StateError, caveats, export, flipped_bits};
+use crate::database::{Database, Restored};
 use crate::jute::LENGTH_MAX;
-use crate::{FileKind, Zxid};
+use crate::Zxid;
 
 /// The repair strategies, in the order in which they are tried. A strategy succeeds if its files are undamaged and
 /// ZooKeeper starts from them and reaches their last transaction.
@@ -73,6 +77,14 @@ pub enum RepairError {
     /// No snapshot can be read, and the log does not begin with the first transaction.
     #[say("cannot restore a data tree: {0}")]
     NoTree(Phrase),
+    /// A compressed file cannot be unpacked, and may have the data that the other files lack.
+    #[say("{cause}: {remedy}")]
+    Packed {
+        /// The file and its format.
+        cause: Phrase,
+        /// What the operator must do.
+        remedy: Phrase,
+    },
     /// A file cannot be read.
     #[say("{file}: {error}")]
     Read {
@@ -93,6 +105,26 @@ impl DataDir {
     /// Repairs the directory for `release`, which defaults to the release line that wrote it.
     pub fn repair(&self, release: Option<Release>) -> Result<Repaired, RepairError> {
         let release = release.unwrap_or_else(|| self.written_by());
+        let Some(strays) = &self.strays else { return self.repair_plain(release) };
+        let repaired = self.renamed().repair_plain(release);
+        let is_whole = repaired.as_ref().is_ok_and(|repaired| repaired.discarded.is_empty());
+        if let Some(Advice { cause, remedy }) = strays.unpack_first().filter(|_| !is_whole) {
+            return Err(RepairError::Packed { cause, remedy });
+        }
+        let mut repaired = repaired?;
+        repaired.done.splice(0..0, strays.done());
+        repaired.warnings.extend(strays.doubts());
+        Ok(repaired)
+    }
+
+    /// Describes the damaged records that may have held a transaction that `restored` lacks.
+    pub(super) fn lost_records(&self, restored: &Restored) -> Vec<Phrase> {
+        let (contained, reached) = (Some(restored.complete_until), Some(restored.last()));
+        let unreadable = Parts::of(self).unreadable;
+        unreadable.iter().filter(|it| it.may_be_lost(contained, reached)).map(lost_record).collect()
+    }
+
+    fn repair_plain(&self, release: Release) -> Result<Repaired, RepairError> {
         let (directory, flipped) = flipped_bits::restored(self);
         // `Intact::of` reads every file, and most directories need no repair.
         let intact = LazyCell::new(|| Intact::of(&directory));
@@ -128,6 +160,9 @@ impl Attempt {
         let refused = |error: StateError| RepairError::Refused(error.say());
         let restored = self.directory().map_err(RepairError::Refused)?.state().map_err(refused)?;
         let last = restored.database.last_processed;
+        if source == Source::Directory && !restored.is_complete() {
+            return Err(RepairError::Refused(Phrase::list(caveats::of_tree(damaged, &restored))));
+        }
         self.write_epochs(damaged, last);
         let found = self.directory().map_err(RepairError::Refused)?.verify_files(release);
         // Only a higher `jute.maxbuffer` lets ZooKeeper read such a node.
@@ -143,16 +178,57 @@ impl Attempt {
             check(&found, last, source).map_err(RepairError::Refused)?;
         }
         self.read_back(&restored).map_err(RepairError::ReadBack)?;
-        let dropped = found.lost.iter();
-        let dropped = dropped.map(|one| say!("{}: {}", one.title(), one.detail));
-        self.discarded.extend(dropped);
-        self.warnings.extend(found.warnings);
+        // The new snapshot undoes a rollback, so that is no loss.
+        let dropped = found.lost.iter().filter(|lost| lost.what != LostKind::Snapshot);
+        self.discarded.extend(dropped.chain(&unlogged(damaged, &restored)).map(lost::line));
+        let (served, warnings) = if found.lost.is_empty() || source == Source::Tree {
+            (last, found.warnings)
+        } else {
+            (restored.last(), self.settle(damaged, &restored, release)?)
+        };
+        self.warnings.extend(warnings);
         self.warnings.extend(membership::id_warning(damaged));
+        self.warnings.extend(membership::missing_id(damaged));
         self.warnings.extend(membership::removed(damaged, &restored).map(Removed::warning));
         let Attempt { files, done, discarded, warnings, .. } = self;
         let files = files.into_iter().map(|(path, file)| file.at(path)).collect();
-        Ok(Repaired { files, served: last, done, discarded, warnings })
+        Ok(Repaired { files, served, done, discarded, warnings })
     }
+
+    /// Writes the tree as a snapshot, as ZooKeeper would at startup, so that recovery no longer meets the listed
+    /// losses. Returns the warnings for the result.
+    fn settle(
+        &mut self,
+        damaged: &DataDir,
+        restored: &Restored,
+        release: Release,
+    ) -> Result<Vec<Phrase>, RepairError> {
+        let (before, last) = (self.directory().map_err(RepairError::ReadBack)?, restored.last());
+        for log in before.database.logs.iter().filter(|log| log.zxid > last.next()) {
+            self.files.remove(&log.file.path);
+            self.done.push(say!("omitted {}: it has no transactions", log.file.path));
+        }
+        if restored.replayed > 0 {
+            let mut database = Database { last_processed: last, ..restored.database.clone() };
+            self.discarded.extend(database.tree.close_without_acl().iter().map(export::lost_acl));
+            self.write_tree(damaged, &database);
+        }
+        let after = self.directory().map_err(RepairError::ReadBack)?;
+        let read = after.state().map_err(|error| RepairError::ReadBack(error.say()))?;
+        self.read_back(&read).map_err(RepairError::ReadBack)?;
+        let mut warnings = after.verify_files(release).warnings;
+        let hidden = caveats::of_tree(&before, restored);
+        warnings.retain(|warning| !hidden.contains(warning));
+        Ok([hidden, warnings].concat())
+    }
+}
+
+/// Returns the transactions that only the names of omitted files prove. Intact records are listed where they are
+/// dropped.
+fn unlogged(damaged: &DataDir, restored: &Restored) -> Option<Lost> {
+    lost::after_the_end(damaged, restored.last())?;
+    let logged = damaged.records().filter_map(|record| Some(record.what.ok()?.header.zxid));
+    lost::after_the_end(damaged, logged.fold(restored.last(), Zxid::max))
 }
 
 /// Checks that ZooKeeper starts from these files and reaches `last`.
@@ -161,11 +237,7 @@ fn check(found: &Verification, last: Zxid, source: Source) -> Result<(), Phrase>
         return Err(found.reason.clone());
     }
     // ZooKeeper replays out-of-order transactions without failing.
-    let is_replayed = |damage: &DamageAt| {
-        let name = damage.file.rsplit('/').next().unwrap_or_default();
-        damage.kind == DamageKind::Order && FileKind::Log.zxid(name).is_some()
-    };
-    let mut damage = found.damage.iter().filter(|damage| !is_replayed(damage));
+    let mut damage = found.damage.iter().filter(|damage| !is_out_of_order(damage));
     if source != Source::Tree
         && let Some(damage) = damage.next()
     {

@@ -1,9 +1,10 @@
 //! Splits the log into parts: ranges of consecutive, intact transactions within one file.
 
 use super::super::state::is_unwritten;
-use super::super::{DataDir, Record, Records};
+use super::super::{DataDir, Record, Records, scan};
 use crate::Zxid;
-use crate::txnlog::{EndKind, HEADER_BYTES, LogFile};
+use crate::txn::Logged;
+use crate::txnlog::{EndKind, FRAME_BYTES, HEADER_BYTES, LogFile};
 
 /// What comes before a part.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,6 +33,8 @@ pub(super) struct Part<'a> {
     pub(super) transactions: u64,
     /// Whether the part is a single transaction that exceeds `jute.maxbuffer`.
     pub(super) is_too_long: bool,
+    /// Whether the first transaction has a tree digest.
+    pub(super) has_digest: bool,
 }
 
 /// The first damage in a file.
@@ -52,6 +55,27 @@ pub(super) struct Unreadable<'a> {
     /// Whether the record looks like an interrupted write at the end of its file. Such a write was never synced, so it
     /// was never acknowledged.
     pub(super) is_torn: bool,
+    /// Whether the damage may cover more than one record.
+    is_wide: bool,
+    /// The first intact transaction after the damage.
+    next: Option<Zxid>,
+}
+
+impl Unreadable<'_> {
+    /// Whether an acknowledged transaction may be gone, if snapshots contain everything up to `contained` and the kept
+    /// log ends at `reached`.
+    pub(super) fn may_be_lost(&self, contained: Option<Zxid>, reached: Option<Zxid>) -> bool {
+        let may_be_lost = match self.next {
+            // An epoch may end at any zxid, so later transactions do not show what the damage covers.
+            Some(next) if next.epoch() > self.zxid.epoch() => {
+                let is_closed = contained.is_some_and(|last| last.epoch() > self.zxid.epoch());
+                !is_closed && (self.is_wide || contained < Some(self.zxid))
+            }
+            None if self.is_wide => true,
+            Some(_) | None => reached.max(contained) < Some(self.zxid),
+        };
+        may_be_lost && !self.is_torn
+    }
 }
 
 /// The intact parts and the damage of the whole log.
@@ -62,6 +86,8 @@ pub(super) struct Parts<'a> {
     pub(super) unreadable: Vec<Unreadable<'a>>,
     /// What comes before the next record.
     before: Option<Predecessor>,
+    /// The last end marker and the end of the data in the current file, once damage needs them.
+    ends: Option<(u64, Option<u64>)>,
 }
 
 impl<'a> Parts<'a> {
@@ -69,6 +95,7 @@ impl<'a> Parts<'a> {
         let mut parts = Parts::default();
         for log in &directory.database.logs {
             let is_unwritten = is_unwritten(log);
+            parts.ends = None;
             for (number, record) in Records::new(log).enumerate() {
                 parts.add(&record, number == 0, is_unwritten);
             }
@@ -106,7 +133,9 @@ impl<'a> Parts<'a> {
             Some(Predecessor::TornTail) if !is_first => Predecessor::Damage,
             before => before.unwrap_or(Predecessor::Nothing),
         };
-        self.transaction(record, logged.header.zxid, before);
+        let open = self.unreadable.iter_mut().rev().take_while(|damage| damage.next.is_none());
+        open.for_each(|damage| damage.next = Some(logged.header.zxid));
+        self.transaction(record, logged, before);
     }
 
     fn add_unreadable(&mut self, record: &Record<'a>, kind: &EndKind) {
@@ -114,12 +143,29 @@ impl<'a> Parts<'a> {
         let previous = self.intact.last().filter(|part| std::ptr::eq(part.log, log));
         // A log file is named after its first transaction.
         let zxid = previous.map_or(log.zxid, |part| part.last.next());
-        let is_torn =
-            matches!(kind, EndKind::Zeros | EndKind::Cut { .. } | EndKind::Partial { .. });
-        self.unreadable.push(Unreadable { log, offset, zxid, is_torn });
+        let end = offset + kind.length().unwrap_or_default();
+        let ends = || (scan::last_marker(&log.file), scan::written_end(&log.file));
+        let (marker, written) = *self.ends.get_or_insert_with(ends);
+        // An interrupted write stops before its end marker, and nothing is written after it.
+        let is_torn = match kind {
+            EndKind::Zeros => marker <= offset,
+            EndKind::Cut { .. } | EndKind::Partial { .. } => {
+                written.is_some_and(|written| written < end.max(offset + FRAME_BYTES) && written != marker)
+            }
+            EndKind::File
+            | EndKind::Checksum { .. }
+            | EndKind::Length(_)
+            | EndKind::Undecodable { .. }
+            | EndKind::Magic(_)
+            | EndKind::Header
+            | EndKind::Unreadable(_) => false,
+        };
+        let is_wide = !matches!(kind, EndKind::Checksum { .. }) || written > Some(end);
+        self.unreadable.push(Unreadable { log, offset, zxid, is_torn, is_wide, next: None });
     }
 
-    fn transaction(&mut self, record: &Record<'a>, zxid: Zxid, before: Predecessor) {
+    fn transaction(&mut self, record: &Record<'a>, logged: &Logged, before: Predecessor) {
+        let (zxid, has_digest) = (logged.header.zxid, logged.digest.is_some());
         let (log, offset, end) = (record.log, record.offset, record.offset + record.length);
         let is_too_long = record.is_too_long();
         let last = self.intact.last_mut();
@@ -139,6 +185,6 @@ impl<'a> Parts<'a> {
         let is_hole = !is_next && before == Predecessor::Nothing;
         let before = if is_hole { Predecessor::Hole } else { before };
         let (first, last, transactions) = (zxid, zxid, 1);
-        self.intact.push(Part { log, before, offset, end, first, last, transactions, is_too_long });
+        self.intact.push(Part { log, before, offset, end, first, last, transactions, is_too_long, has_digest });
     }
 }

@@ -1,14 +1,15 @@
 //! Gives the cause and the remedy for a startup failure or a silent loss, following the advice of ZooKeeper's
 //! maintainers and operators.
 
-use files::report::{Advice, DamageKind, LostKind, Verification};
+use files::report::{Advice, LostKind, Verification};
 use phrase::{Phrase, Text, say, text};
 
 use super::super::state::is_unwritten;
 use super::super::{DataDir, Records, flipped_bits};
 use super::Refusal;
+use super::log_damage::is_out_of_order;
 use super::membership::{NO_ID, WRITE_ID};
-use crate::database::RestoreError;
+use crate::database::{RestoreError, Restored};
 use crate::jute::LENGTH_MAX;
 use crate::txnlog::{End, EndKind, Entries, FRAME_BYTES};
 
@@ -95,36 +96,54 @@ pub(super) fn of_losses(directory: &DataDir, found: &Verification) -> Option<Adv
 }
 
 /// Returns advice for damage or missing transactions that do not prevent startup.
-pub(super) fn of_damage(directory: &DataDir, found: &Verification) -> Option<Advice> {
+pub(super) fn of_damage(directory: &DataDir, restored: &Restored, found: &Verification) -> Option<Advice> {
     let newest = directory.database.logs.last();
     let empty = newest.filter(|log| log.file.is_empty()).map(|log| &log.file.path);
     // `repair` does not reorder transactions.
-    let mut damage = found.damage.iter().filter(|damage| damage.kind != DamageKind::Order);
+    let mut damage = found.damage.iter().filter(|damage| !is_out_of_order(damage));
     if let Some(first) = damage.find(|damage| Some(&damage.file) != empty) {
+        let is_whole = found.lost.is_empty() && has_tree(directory);
         return Some(Advice {
             cause: say!("{} is damaged, but ZooKeeper still starts", first.file),
-            remedy: if found.lost.is_empty() { REPAIR.into() } else { remedy(directory) },
+            remedy: if is_whole { REPAIR.into() } else { remedy(directory) },
         });
     }
     if !found.lost.is_empty() {
         let cause = say!("ZooKeeper starts without the transactions listed as lost");
         return Some(Advice { cause, remedy: remedy(directory) });
     }
-    empty.map(|path| Advice {
+    let empty = empty.map(|path| Advice {
         cause: never_written(path),
         remedy: say!("start the server, which deletes the file. On releases before 3.9.3, delete {path} first"),
-    })
+    });
+    of_partial(directory, restored).or(empty)
 }
 
 fn never_written(path: &str) -> Phrase {
     say!("{path} was created but never written (often a full disk), so it has no transactions")
 }
 
-fn remedy(directory: &DataDir) -> Phrase {
-    let mut snapshots = directory.database.snapshots.iter();
-    let has_tree = directory.begins_with_the_first()
-        || snapshots.any(|file| file.is_candidate() && file.read(i32::MAX).is_ok());
-    match (directory.is_member(), has_tree) {
+/// Returns advice for a snapshot with parts of lost transactions. `repair` may find an older snapshot without them.
+fn of_partial(directory: &DataDir, restored: &Restored) -> Option<Advice> {
+    (!restored.is_complete() && !directory.database.logs.is_empty()).then(|| Advice {
+        cause: say!("the log ends before the last transaction that the snapshot has parts of"),
+        remedy: remedy(directory),
+    })
+}
+
+/// Whether `repair` finds a tree to start from.
+fn has_tree(directory: &DataDir) -> bool {
+    let is_there = |directory: &DataDir| {
+        let mut snapshots = directory.database.snapshots.iter();
+        directory.begins_with_the_first()
+            || snapshots.any(|file| file.is_candidate() && file.read(i32::MAX).is_ok())
+    };
+    is_there(directory) || is_there(&flipped_bits::restored(directory).0)
+}
+
+/// Returns the remedy for lost data.
+pub(super) fn remedy(directory: &DataDir) -> Phrase {
+    match (directory.is_member(), has_tree(directory)) {
         (true, true) => say!("{COPY}. Otherwise {REPAIR}"),
         (true, false) => say!("{COPY}. Otherwise {BACKUP}"),
         (false, true) => REPAIR.into(),
@@ -147,7 +166,7 @@ fn misplaced(directory: &DataDir) -> Advice {
 
 /// Returns advice for a log without any snapshot file.
 fn without_snapshot(directory: &DataDir) -> Advice {
-    if directory.begins_with_the_first() {
+    if flipped_bits::restored(directory).0.begins_with_the_first() {
         return Advice {
             cause: say!(
                 "the snapshots were deleted, or an old release never wrote one; the log still has every transaction"

@@ -5,13 +5,13 @@ use phrase::{Say, say};
 
 use super::super::flipped_bits::Search;
 use super::super::{DataDir, Record, Records, scan};
-use crate::Zxid;
+use crate::{FileKind, Zxid};
 use crate::txn::Logged;
 use crate::txnlog::{EndKind, FRAME_BYTES, LogFile};
 
-pub(super) fn find(directory: &DataDir) -> Vec<DamageAt> {
+pub(super) fn find(directory: &DataDir, logs: &[LogFile]) -> Vec<DamageAt> {
     let mut last = Zxid::default();
-    directory.database.logs.iter().flat_map(|log| of_file(directory, log, &mut last)).collect()
+    logs.iter().flat_map(|log| of_file(directory, log, &mut last)).collect()
 }
 
 /// `last` is the zxid that precedes the file on entry, and the file's last zxid on return.
@@ -72,6 +72,12 @@ fn out_of_order(record: &Record<'_>, zxid: Zxid, last: Zxid, number: usize) -> D
     let mut damage = DamageAt::new(&record.log.file.path, place, DamageKind::Order, name, detail);
     damage.zxid = Some(zxid);
     damage
+}
+
+/// Whether a finding is an out-of-order transaction. A misplaced znode in a snapshot has the same kind.
+pub(in super::super) fn is_out_of_order(damage: &DamageAt) -> bool {
+    let name = damage.file.rsplit('/').next().unwrap_or_default();
+    damage.kind == DamageKind::Order && FileKind::Log.zxid(name).is_some()
 }
 
 /// Counts an intact record that follows the damage.

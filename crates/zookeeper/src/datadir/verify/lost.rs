@@ -1,15 +1,15 @@
 //! Finds data that ZooKeeper loses silently at startup.
 //!
 //! This covers transactions after damage that it treats as the end of a file, transactions missing from every file,
-//! transactions in a skipped snapshot, and nodes that it deletes by mistake.
+//! transactions in a skipped or rolled back snapshot, and nodes that it deletes by mistake.
 
 use files::report::{Lost, LostKind};
-use phrase::{Say, say, text};
+use phrase::{Phrase, Say, say, text};
 
 use super::super::{DataDir, Records};
 use super::doomed;
 use crate::Zxid;
-use crate::database::Restored;
+use crate::database::{Files, Restored};
 
 pub(super) fn find(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
     let mut lost = after_damage(directory, restored);
@@ -27,12 +27,38 @@ pub(super) fn find(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
             lost.push(missing(&file, begin, end, &detail));
         }
     }
-    lost.extend(in_snapshot(directory, restored));
+    lost.extend(after_the_end(directory, restored.last()));
     if lost.is_empty() {
         lost.extend(before_epoch(directory, restored));
     }
+    lost.extend(rolled_back(directory, restored));
     lost.extend(doomed::find(restored));
     lost
+}
+
+/// Returns the lost transactions that [`Restored::gaps`] does not explain.
+pub(in super::super) fn besides_gaps(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
+    let mut lost = after_damage(directory, restored);
+    // Unlike ZooKeeper, `restored` has read past any transaction that exceeds `jute.maxbuffer`.
+    let is_unbroken = restored.gaps.is_empty() && restored.mismatches.is_empty();
+    lost.retain(|lost| !is_unbroken || lost.last_zxid > Some(restored.last()));
+    lost.extend(after_the_end(directory, restored.last()));
+    if lost.is_empty() && restored.gaps.is_empty() {
+        lost.extend(before_epoch(directory, restored));
+    }
+    lost
+}
+
+/// Reports changes that only the snapshot has, and that replay overwrites with older ones.
+fn rolled_back(directory: &DataDir, restored: &Restored) -> Option<Lost> {
+    let mut snapshots = directory.database.snapshots.iter().rev();
+    let used = snapshots.find(|file| restored.is_rolled_back && restored.snapshot == Some(file.zxid))?;
+    let detail = say!(
+        "it has the changes up to transaction {}, but the log has only some of them, and replaying those rolls \
+         znodes back",
+        restored.complete_until
+    );
+    Some(Lost::new(LostKind::Snapshot, &used.file.path, detail))
 }
 
 /// Detects missing transactions at the end of an epoch. An epoch may end at any zxid, so only the digests reveal them.
@@ -63,20 +89,30 @@ fn after_damage(directory: &DataDir, restored: &Restored) -> Vec<Lost> {
     directory.database.logs.iter().filter_map(of_file).collect()
 }
 
-/// Returns the transactions that are only in a skipped snapshot, because the log ends earlier.
-fn in_snapshot(directory: &DataDir, restored: &Restored) -> Option<Lost> {
-    let newest = directory.database.snapshots.last()?;
-    let last = restored.last();
-    let first = first_after(last, newest.zxid);
-    if newest.zxid <= last || first > newest.zxid {
-        return None;
-    }
-    let detail = if newest.read(i32::MAX).is_ok() {
-        text!("ZooKeeper skips this intact snapshot because a znode exceeds jute.maxbuffer")
-    } else {
-        text!("stored only in this damaged snapshot, not in the log")
-    };
-    Some(missing(&newest.file.path, first, newest.zxid, &detail))
+/// Returns the transactions after `last` that the name of a skipped snapshot or of a later log file proves.
+pub(in super::super) fn after_the_end(directory: &DataDir, last: Zxid) -> Option<Lost> {
+    let Files { snapshots, logs } = &directory.database;
+    let range = |end: Zxid| Some(first_after(last, end)).filter(|first| last < end && *first <= end);
+    let in_snapshot = snapshots.iter().rev().find_map(|newest| {
+        let first = range(newest.zxid)?;
+        let detail = if newest.read(i32::MAX).is_ok() {
+            text!("ZooKeeper skips this intact snapshot because a znode exceeds jute.maxbuffer")
+        } else {
+            text!("stored only in this damaged snapshot, not in the log")
+        };
+        Some(missing(&newest.file.path, first, newest.zxid, &detail))
+    });
+    let before_log = logs.iter().rev().find_map(|newest| {
+        let end = Zxid(newest.zxid.0 - 1);
+        let detail = text!("this log file starts after them, but the earlier files lack them");
+        Some(missing(&newest.file.path, range(end)?, end, &detail))
+    });
+    before_log.into_iter().chain(in_snapshot).max_by_key(|lost| lost.last_zxid)
+}
+
+/// Formats a loss for the report of `repair` or `export`.
+pub(in super::super) fn line(lost: &Lost) -> Phrase {
+    say!("{}: {}", lost.title(), lost.detail)
 }
 
 fn missing(file: &str, first: Zxid, last: Zxid, detail: &dyn Say) -> Lost {

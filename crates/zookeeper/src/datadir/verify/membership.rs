@@ -4,6 +4,7 @@ use phrase::{Phrase, Text, say, text};
 
 use super::super::DataDir;
 use crate::database::Restored;
+use crate::epoch_files::{ACCEPTED, CURRENT};
 use crate::tree::CONFIG;
 use crate::{Zxid, epoch_files};
 
@@ -22,6 +23,26 @@ pub(super) fn invalid_id(directory: &DataDir) -> Option<String> {
 pub(in super::super) fn id_warning(directory: &DataDir) -> Option<Phrase> {
     invalid_id(directory)
         .map(|_| say!("{}. The server refuses to start until you {}", NO_ID, WRITE_ID))
+}
+
+/// Warns if there are epoch files but no `myid` next to their `version-2` folder. This is no verdict, because the user
+/// may have copied only part of the directory.
+pub(in super::super) fn missing_id(directory: &DataDir) -> Option<Phrase> {
+    let paths = || directory.files.iter().map(|file| &*file.path);
+    let folders = paths().flat_map(|path| [CURRENT, ACCEPTED].map(|name| path.strip_suffix(name)));
+    let folders = folders.flatten().filter(|folder| folder.is_empty() || folder.ends_with('/'));
+    let folder = folders.min_by_key(|folder| folder.len())?;
+    let expected = format!("{}myid", folder.strip_suffix("version-2/").unwrap_or(folder));
+    if paths().any(|path| path == expected) {
+        return None;
+    }
+    let cause = match paths().find(|path| path.split('/').any(|part| part == "myid")) {
+        Some(path) => say!("there are epoch files and {path}, but no file {expected}"),
+        None => say!("there are epoch files, but no file {expected}"),
+    };
+    Some(say!(
+        "{cause}. An ensemble member exits with \"myid file is missing\" unless dataDir has this file: {WRITE_ID}"
+    ))
 }
 
 /// A member that a reconfiguration has removed.

@@ -4,16 +4,19 @@
 //! damage to that part of the log makes it exit or continue silently. Older files are checked too.
 
 mod advice;
+pub(super) mod children;
+mod copies;
 mod doomed;
 mod epochs;
 mod log_damage;
-mod lost;
+pub(super) mod lost;
 pub(super) mod membership;
 mod release;
 mod snapshot_damage;
 mod warnings;
 
 pub(super) use epochs::{ACCEPTED, CURRENT, epoch};
+pub(super) use log_damage::is_out_of_order;
 pub use release::{Release, UnknownRelease};
 
 use files::report::{Served, Verdict, Verification};
@@ -75,12 +78,23 @@ impl Refusal {
     }
 }
 
+fn reject(found: &mut Verification, refusal: &Refusal) {
+    found.verdict = Verdict::Refuses;
+    found.reason = refusal.message().into();
+    found.served = None;
+    found.lost.clear();
+}
+
 impl DataDir {
     /// Reports how `release` would start from the directory, and all damage. The default is the release line that wrote
     /// the directory.
     pub fn verify(&self, release: Option<Release>) -> Verification {
         let release = release.unwrap_or_else(|| self.written_by());
-        let (mut found, restored) = self.examine(release);
+        let (mut found, restored) = self.plain().examine(release);
+        if let Some(strays) = &self.strays {
+            copies::add(self, strays, release, &mut found);
+        }
+        found.warnings.extend(membership::missing_id(self));
         let removed = restored.ok().and_then(|restored| membership::removed(self, &restored));
         // A server reads `myid` with its configuration, before any other file.
         let invalid = membership::invalid_id(self).map(Refusal::Id);
@@ -90,12 +104,13 @@ impl DataDir {
         found
     }
 
-    /// Like `verify`, but without the checks of `myid` and membership.
+    /// Like `verify`, but without the checks of stray files, `myid` and membership.
     pub(super) fn verify_files(&self, release: Release) -> Verification {
         self.examine(release).0
     }
 
-    fn examine(&self, release: Release) -> (Verification, Result<Restored, RestoreError>) {
+    /// Runs a server's recovery. Returns its result, and why the server exits.
+    fn start(&self, release: Release) -> (Result<Restored, RestoreError>, Option<Refusal>) {
         let restored = self.files_for(release).restore_with(release.forgets_acls(), &mut |_, _| {});
         let refusal = match &restored {
             _ if !self.misplaced_snapshots.is_empty() => Some(Refusal::SnapshotsInLog),
@@ -103,8 +118,13 @@ impl DataDir {
             Ok(restored) => self.refusal(restored, release),
             Err(error) => Some(Refusal::Restore(error.clone())),
         };
+        (restored, refusal)
+    }
+
+    fn examine(&self, release: Release) -> (Verification, Result<Restored, RestoreError>) {
+        let (restored, refusal) = self.start(release);
         let mut found = Verification::new(release.to_string());
-        found.damage = log_damage::find(self);
+        found.damage = log_damage::find(self, &self.database.logs);
         found.damage.extend(snapshot_damage::find(self));
         if let Ok(restored) = &restored {
             found.damage.extend(snapshot_damage::missing_acls(self, restored));
@@ -115,7 +135,7 @@ impl DataDir {
             found.served = Some(Served::Transaction(restored.database.last_processed));
             found.lost = lost::find(self, restored);
             found.advice =
-                advice::of_losses(self, &found).or_else(|| advice::of_damage(self, &found));
+                advice::of_losses(self, &found).or_else(|| advice::of_damage(self, restored, &found));
             found.warnings = warnings::of(self, restored);
         }
         if release.is_unknown() {
@@ -126,16 +146,14 @@ impl DataDir {
     }
 
     fn refuse(&self, found: &mut Verification, refusal: &Refusal) {
-        found.verdict = Verdict::Refuses;
-        found.reason = refusal.message().into();
+        reject(found, refusal);
         found.advice = Some(advice::of(self, refusal));
-        found.served = None;
-        found.lost.clear();
     }
 
     /// Returns the newest release of the line that wrote the snapshots. Only 3.9 appends the last zxid to a snapshot.
     pub(super) fn written_by(&self) -> Release {
-        let newest = self.database.snapshots.iter().rev().find_map(|file| file.read(i32::MAX).ok());
+        let mut snapshots = self.plain().database.snapshots.iter().rev();
+        let newest = snapshots.find_map(|file| file.read(i32::MAX).ok());
         let is_3_9 = newest.is_some_and(|snapshot| snapshot.last_processed.is_some());
         if is_3_9 { Release::NEWEST_3_9 } else { Release::NEWEST_3_8 }
     }

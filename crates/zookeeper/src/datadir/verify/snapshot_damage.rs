@@ -3,7 +3,7 @@
 use files::report::{DamageAt, DamageKind};
 use phrase::{Say, say, text};
 
-use super::super::{DataDir, flipped_bits};
+use super::super::{DataDir, flipped_bits, scan};
 use crate::FileKind;
 use crate::database::Restored;
 use crate::jute::ErrorKind;
@@ -73,18 +73,7 @@ const ZEROS_MAX: u64 = 128;
 
 /// Returns the offset of the file's trailing zeros. An intact snapshot ends with a checksum and `/`.
 fn tail_of_zeros(file: &files::DataFile) -> Option<u64> {
-    const PIECE_BYTES: u64 = 1 << 16;
-    let mut end = file.len();
-    while end > 0 {
-        let begin = end.saturating_sub(PIECE_BYTES);
-        let piece = file.range(begin, end - begin).ok()?;
-        if let Some(last) = piece.iter().rposition(|byte| *byte != 0) {
-            end = begin + last as u64 + 1;
-            break;
-        }
-        end = begin;
-    }
-    (end + ZEROS_MAX < file.len()).then_some(end)
+    scan::written_end(file).filter(|end| end + ZEROS_MAX < file.len())
 }
 
 /// Returns the nodes that still have no ACL after the log is replayed.

@@ -2,7 +2,8 @@
 
 use phrase::{Phrase, say};
 
-use super::super::{DataDir, purge};
+use super::super::{DataDir, caveats, purge};
+use super::children;
 use crate::Owner;
 use crate::database::Restored;
 use crate::tree::Tree;
@@ -35,19 +36,7 @@ pub(super) fn of(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {
             database.last_processed
         ));
     }
-    if let Some(zxid) = restored.mismatches.first() {
-        warnings.push(say!(
-            "the tree does not match the logged digest at transaction {zxid} (\"Digests are not matching\"); run \
-             `diff` against another member to find the znodes"
-        ));
-    }
-    if let Some(digest) = restored.digest.filter(|_| !restored.is_complete()) {
-        warnings.push(say!(
-            "the snapshot has partial changes from transactions up to {} that are missing from the log, so the \
-             tree may be inconsistent",
-            digest.zxid
-        ));
-    }
+    warnings.extend(caveats::of_tree(directory, restored));
     let dead =
         database.tree.owners().into_iter().filter(|owner| !database.sessions.contains_key(owner));
     let ended: usize = dead.map(|owner| database.tree.ephemerals(owner).count()).sum();
@@ -55,14 +44,8 @@ pub(super) fn of(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {
         warnings
             .push(say!("{ended} ephemeral znodes of closed sessions will be deleted at startup"));
     }
-    let is_ttl = |owner| matches!(owner, Owner::Ttl(_));
-    let ttl = database.tree.nodes().filter(|(_, node)| is_ttl(node.stat.owner())).count();
-    if ttl > 0 {
-        warnings.push(say!(
-            "{ttl} znodes have a TTL; ZooKeeper deletes them at startup unless \
-             -Dzookeeper.extendedTypesEnabled=true is set"
-        ));
-    }
+    warnings.extend(ttl(directory, &database.tree));
+    warnings.extend(children::unlistable(&database.tree));
     warnings.extend(sequences(&database.tree));
     let counter = database.last_processed.counter();
     if counter > COUNTER_HIGH {
@@ -72,6 +55,24 @@ pub(super) fn of(directory: &DataDir, restored: &Restored) -> Vec<Phrase> {
         ));
     }
     warnings
+}
+
+/// Warns about TTL nodes. A server with ID 255 does not start with extended types, so it cannot keep them.
+fn ttl(directory: &DataDir, tree: &Tree) -> Option<Phrase> {
+    const EXTENDED_ID: i64 = 255;
+    let ttl = tree.transient().filter(|(_, node)| matches!(tree.owner(node), Owner::Ttl(_))).count();
+    let warning = if directory.number_in("myid") == Some(EXTENDED_ID) {
+        say!(
+            "{ttl} znodes have a TTL or belong to a closed session; server 255 supports no TTL and deletes them at \
+             startup"
+        )
+    } else {
+        say!(
+            "{ttl} znodes have a TTL; ZooKeeper deletes them at startup unless \
+             -Dzookeeper.extendedTypesEnabled=true is set"
+        )
+    };
+    (ttl > 0).then_some(warning)
 }
 
 /// Parents whose counter of sequential nodes is nearly full.

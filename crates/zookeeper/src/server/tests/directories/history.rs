@@ -227,7 +227,9 @@ impl Run<'_> {
 
     fn folder(&self, id: ServerId) -> Folder {
         let machine = &self.lab.machines[&id];
-        let files = on_disk::files(&machine.disk, &machine.config.snapshot_dir()).unwrap();
+        let mut files = on_disk::files(&machine.disk, &machine.config.snapshot_dir()).unwrap();
+        // A power failure can leave a new file empty. That is a kind of damage too.
+        files.retain(|file| !file.is_empty());
         let entry = |file: &files::DataFile| {
             let path = file.path[machine.config.data_dir.len() + 1..].to_owned();
             (path, file.range(0, file.len()).unwrap().to_vec())

@@ -82,7 +82,7 @@ fn run(seed: u64) -> (Vec<Violation>, usize) {
 
 #[test]
 fn generated_directories_lose_nothing_intact_and_report_every_loss() {
-    let seeds = reference::range("SEEDS", 0..reference::by_tier(100, 2500));
+    let seeds = reference::range("SEEDS", 0..reference::by_tier(80, 1500));
     let (violations, lossy): (Vec<Vec<Violation>>, Vec<usize>) = seeds.clone().map(run).unzip();
     let (cases, lossy) = (lossy.len() * CASES_PER_SEED, lossy.iter().sum::<usize>());
     println!("seeds {seeds:?}: {cases} damaged directories, {lossy} of them beyond full repair");

@@ -54,13 +54,17 @@ pub(super) fn undamaged(history: &History) -> Result<(), Violation> {
     }
     let directory = DataDir::from_files(files).unwrap();
     let found = directory.verify(None);
-    require!(found.is_clean() && found.warnings.is_empty(), "undamaged: {found:?}");
+    // ZooKeeper itself fails on a fuzzy snapshot that lacks an ACL, so this finding is true without any damage.
+    let lacks_acl = found.reason.contains("Failed to fetch acls");
+    require!(found.is_clean() || lacks_acl, "undamaged: {found:?}");
+    require!(found.damage.is_empty() && found.warnings.is_empty(), "undamaged: {found:?}");
     let repaired = directory.repair(None).map_err(|error| format!("undamaged: {error}"))?;
     let exported = directory.export(None).map_err(|error| format!("undamaged: {error}"))?;
     for output in [NewFiles::from(repaired), exported.into()] {
         let started = Started::from(&output.files).map(|started| started.nodes);
         require!(started.as_ref() == history.trees.get(&history.last), "undamaged: another tree");
-        require!(output.notes().len() == 1, "undamaged: {:?}", output.notes());
+        let is_quiet = output.discarded.is_empty() && output.warnings.is_empty();
+        require!(is_quiet && (output.done.is_empty() || lacks_acl), "undamaged: {:?}", output.notes());
     }
     Ok(())
 }
@@ -151,7 +155,9 @@ impl Case<'_> {
         let is_listed = !output.discarded.is_empty();
         require!(is_listed || !self.is_short(started), "it silently ends at {}", started.last);
         let is_warned = output.warnings.iter().any(|warning| doubts_the_tree(warning));
-        require!(is_listed || is_warned || self.has_existed(started), "this tree never existed");
+        let truth = self.history.trees.get(&started.last);
+        let is_right = is_listed || is_warned || self.has_existed(started);
+        require!(is_right, "it has {started:?} instead of {truth:?}");
         Ok(())
     }
 
