@@ -17,5 +17,7 @@ mod repaired;
 mod reported;
 mod restored;
 mod round_trip;
+mod stray_files;
 mod taken_over;
 mod verdicts;
+mod warnings;

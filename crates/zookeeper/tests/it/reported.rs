@@ -5,7 +5,7 @@ use files::report::{DamageKind, LostKind, Served, Verdict, Verification};
 use zookeeper::datadir::{DataDir, Repaired, diff};
 use zookeeper::{Acl, Zxid};
 
-use crate::corpus::report;
+use crate::corpus::{edited, report};
 use crate::real::{self, RealZooKeeper};
 
 fn served(found: &Verification) -> Option<i64> {
@@ -436,19 +436,6 @@ fn a_real_server_starts_with_what_repair_writes() {
         let (theirs, ours) = (written.read(i32::MAX).unwrap(), result.state().unwrap());
         assert_eq!(diff(&theirs.tree, &ours.database.tree).collect::<Vec<_>>(), [], "{name}");
     }
-}
-
-/// The directory without the files whose names begin with one of `prefixes`, and with `added` in place of others.
-fn edited(directory: &DataDir, prefixes: &[&str], added: &[(&str, &[u8])]) -> DataDir {
-    let is_kept = |file: &&DataFile| {
-        let name = file.path.rsplit('/').next().unwrap();
-        !prefixes.iter().any(|prefix| name.starts_with(prefix))
-            && added.iter().all(|(path, _)| *path != file.path)
-    };
-    let new = added
-        .iter()
-        .map(|(path, bytes)| DataFile::new((*path).to_owned(), bytes.to_vec(), bytes.len() as u64));
-    DataDir::from_files(directory.files().iter().filter(is_kept).cloned().chain(new)).unwrap()
 }
 
 /// A member whose log begins with the second epoch, as after a restart and a purge.

@@ -28,6 +28,25 @@ pub(crate) fn report(name: &str) -> Option<DataDir> {
     Some(DataDir::from_files(unpack(&archive)).unwrap())
 }
 
+/// Like [`report`], for the directories that operators have edited or that need a warning.
+pub(crate) fn operated(name: &str) -> Option<DataDir> {
+    let archive = reference::data(&format!("reports4-zookeeper/{name}.tar.gz"))?;
+    Some(DataDir::from_files(unpack(&archive)).unwrap())
+}
+
+/// The directory without the files whose names begin with one of `prefixes`, and with `added` in place of others.
+pub(crate) fn edited(directory: &DataDir, prefixes: &[&str], added: &[(&str, &[u8])]) -> DataDir {
+    let is_kept = |file: &&DataFile| {
+        let name = file.path.rsplit('/').next().unwrap();
+        !prefixes.iter().any(|prefix| name.starts_with(prefix))
+            && added.iter().all(|(path, _)| *path != file.path)
+    };
+    let new = added
+        .iter()
+        .map(|(path, bytes)| DataFile::new((*path).to_owned(), bytes.to_vec(), bytes.len() as u64));
+    DataDir::from_files(directory.files().iter().filter(is_kept).cloned().chain(new)).unwrap()
+}
+
 /// The directories in a folder of cases, in order.
 pub(crate) fn cases(folder: &Path) -> Vec<Case> {
     let folders = entries(folder).into_iter().filter(|path| path.is_dir());
