@@ -258,6 +258,7 @@ fn node(
     let path = path
         .ok_or_else(|| fails(&"missing node path, such as /app; use `tree` to list the nodes"))?;
     let restored = directory.state_after(arguments.at).map_err(|error| fails(&error))?;
+    directory.caveats(&restored).into_iter().for_each(warn);
     let tree = &restored.database.tree;
     let node = tree.node(path).ok_or_else(|| fails(&format!("Node does not exist: {path}")))?;
     let mut output = Output::new();
@@ -267,7 +268,7 @@ fn node(
         output.raw(node.data.as_deref().unwrap_or_default())?;
     } else if arguments.stat {
         output.bytes(node.data.as_deref().unwrap_or(b"null"))?;
-        output.lines(&node.client_stat().to_string())?;
+        output.lines(&tree.client_stat(node).to_string())?;
     } else {
         output.raw_line(node.data.as_deref().unwrap_or(b"null"))?;
     }

@@ -8,7 +8,7 @@ use zookeeper::tree::{Node, Tree};
 use zookeeper::{Acl, Acls, Data, Owner, Zxid};
 
 use crate::failure::Failure;
-use crate::output::Output;
+use crate::output::{Output, warn};
 use crate::{number, source};
 
 /// The hint for an etcd directory.
@@ -42,6 +42,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode, Failure> {
     let fails =
         |error: &dyn std::fmt::Display| Failure::state(arguments.path.display().to_string(), error);
     let restored = directory.state_after(arguments.at).map_err(|error| fails(&error))?;
+    directory.caveats(&restored).into_iter().for_each(warn);
     let tree = &restored.database.tree;
     let top = arguments.node.as_str();
     let node = tree.node(top).ok_or_else(|| fails(&format!("node {top:?} does not exist")))?;
@@ -80,7 +81,7 @@ fn nodes(
 /// Formats a node: its path as in zkCli's `ls -R`, its data and version, and any owner or non-default ACL.
 fn describe(tree: &Tree, path: &str, node: &Node) -> String {
     let path = if path.is_empty() { "/" } else { path };
-    let owner = match node.stat.owner() {
+    let owner = match tree.owner(node) {
         Owner::Nobody => String::new(),
         Owner::Session(session) => format!("  ephemeral, session {session:#x}"),
         Owner::Container => "  container".into(),

@@ -9,7 +9,7 @@ use zookeeper::tree::Tree;
 
 use super::Arguments;
 use crate::failure::Failure;
-use crate::output::Output;
+use crate::output::{Output, warn};
 
 /// Returns whether the trees are equal.
 pub(super) fn print(
@@ -52,6 +52,9 @@ impl<'a> Side<'a> {
     fn read(path: &'a Path, directory: DataDir, at: Option<Zxid>) -> Result<Side<'a>, Failure> {
         let fails = |error| Failure::state(path.display().to_string(), &error);
         let restored = directory.state_after(at).map_err(fails)?;
+        for caveat in directory.caveats(&restored) {
+            warn(format_args!("{}: {caveat}", path.display()));
+        }
         Ok(Side { path, directory, restored })
     }
 

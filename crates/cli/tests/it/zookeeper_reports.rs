@@ -71,3 +71,31 @@ fn repair_says_what_a_server_needs() {
     let warning = repaired["warnings"][0].as_str().unwrap();
     assert!(warning.contains("-Djute.maxbuffer=2640000"), "{warning}");
 }
+
+#[test]
+fn a_copy_of_a_log_is_named_by_every_command_that_prints_the_tree() {
+    let name = "reports4-zookeeper/copy-of-a-log-rolls-the-tree-back.tar.gz";
+    let Some(path) = reference::data(name) else { return };
+    let path = path.to_str().unwrap();
+    let copy = "version-2/log.1.bak is a copy of version-2/log.1";
+    assert_eq!(text(&["get", path, "/config"], 0), "value-7\n");
+    for arguments in [&["get", path, "/config"][..], &["tree", path], &["diff", path, path]] {
+        let warnings = String::from_utf8(quorarium(arguments).stderr).unwrap();
+        assert!(warnings.contains(copy), "{arguments:?}: {warnings}");
+    }
+    let out = scratch("zookeeper-copy").join("out");
+    assert!(text(&["export", path, "--out", out.to_str().unwrap()], 0).contains(copy));
+    assert!(text(&["inspect", path], 0).contains(copy));
+    assert!(text(&["verify", path], 1).contains("next: move version-2/log.1.bak out"));
+}
+
+#[test]
+fn an_ephemeral_node_of_server_255_is_printed_with_its_session() {
+    let name = "reports4-zookeeper/server-255-ephemeral-called-ttl.tar.gz";
+    let Some(path) = reference::data(name) else { return };
+    let path = path.to_str().unwrap();
+    let tree = text(&["tree", path, "/brokers/1"], 0);
+    assert!(tree.ends_with("ephemeral, session 0xff000009ef8a0000\n"), "{tree}");
+    let stat = text(&["get", path, "/brokers/1", "--stat"], 0);
+    assert!(stat.contains("ephemeralOwner = 0xff000009ef8a0000"), "{stat}");
+}
