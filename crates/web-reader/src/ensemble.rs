@@ -130,7 +130,7 @@ impl Ensemble {
 
 /// Returns a directory's snapshots and logs by file name, without their folders.
 pub(super) fn database(directory: &DataDir) -> Vec<DataFile> {
-    let files = directory.database();
+    let files = directory.plain().database();
     let snapshots = files.snapshots.iter().map(|one| &one.file);
     snapshots.chain(files.logs.iter().map(|one| &one.file)).map(by_name).collect()
 }
